@@ -75,6 +75,20 @@ std::uint64_t hash_of_backup(std::string_view encoded_head) {
     return load_big_endian<std::uint64_t>(encoded_head.data() + encoded_head.size() - head_hash_bytes);
 }
 
+BackupInfo info_of(const BackupHead& head) {
+    const std::string encoded = encode_backup_head(head);
+    const machine::ImageHeader& header = head.manifest.header;
+    return {.hash = hash_of_backup(encoded),
+            .cluster = head.cluster,
+            .version = head.version,
+            .taken = head.taken,
+            .revision = header.revision,
+            .compacted = header.compacted,
+            .keys = header.key_count,
+            .bytes = backup_bytes(encoded, head.manifest),
+            .state_hash = header.state_hash};
+}
+
 std::uint64_t backup_bytes(std::string_view encoded_head, const SnapshotManifest& manifest) {
     const std::uint64_t chunks = std::uint64_t{manifest.chunks[0]} + manifest.chunks[1];
     return encoded_head.size() + chunks * chunk_header_bytes + manifest.bytes;

@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 
+#include <kvbus/backup.h>
 #include <kvbus/error.h>
 #include <kvbus/types.h>
 
@@ -31,6 +32,7 @@ struct BackupHead {
 // Of an encoded head. It names the backup, since the head has the hash of all chunks.
 [[nodiscard]] std::uint64_t hash_of_backup(std::string_view encoded_head);
 
+[[nodiscard]] BackupInfo info_of(const BackupHead& head);
 // How long a whole backup is.
 [[nodiscard]] std::uint64_t backup_bytes(std::string_view encoded_head, const SnapshotManifest& manifest);
 

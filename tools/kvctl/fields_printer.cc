@@ -275,7 +275,7 @@ class FieldsPrinter final : public Printer {
         return fields.text();
     }
 
-    [[nodiscard]] std::string backup(const BackupView& backup) const override {
+    [[nodiscard]] std::string backup(const BackupInfo& backup) const override {
         Fields fields;
         fields.add("Hash", backup.hash);
         fields.add("Revision", backup.revision.value);

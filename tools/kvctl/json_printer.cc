@@ -351,7 +351,7 @@ class JsonPrinter : public Printer {
         return object.text() + "\n";
     }
 
-    [[nodiscard]] std::string backup(const BackupView& backup) const override {
+    [[nodiscard]] std::string backup(const BackupInfo& backup) const override {
         return JsonObject()
                    .add("hash", backup.hash)
                    .add("revision", backup.revision.value)

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include <kvbus/backup.h>
 #include <kvbus/client.h>
 
 #include "base/time.h"
@@ -37,18 +38,6 @@ struct LeaseView {
     bool with_keys = false;
 };
 
-// What a backup is of.
-struct BackupView {
-    std::uint64_t hash = 0;
-    ClusterId cluster;
-    std::string version;                // of the program that made it
-    std::chrono::milliseconds taken{};  // since 1970
-    Revision revision, compacted;
-    std::uint64_t keys = 0;
-    std::uint64_t bytes = 0;
-    std::uint64_t state_hash = 0;
-};
-
 class Printer {
   public:
     virtual ~Printer() = default;
@@ -73,7 +62,7 @@ class Printer {
     [[nodiscard]] virtual std::string alarms(const std::vector<EndpointStatus>& nodes) const = 0;
     [[nodiscard]] virtual std::string health(const std::vector<Health>& endpoints) const = 0;
     [[nodiscard]] virtual std::string members(const MemberList& list) const = 0;
-    [[nodiscard]] virtual std::string backup(const BackupView& backup) const = 0;
+    [[nodiscard]] virtual std::string backup(const BackupInfo& backup) const = 0;
 };
 
 struct PrintOptions {

@@ -162,7 +162,7 @@ class SimplePrinter final : public Printer {
         return out;
     }
 
-    [[nodiscard]] std::string backup(const BackupView& backup) const override {
+    [[nodiscard]] std::string backup(const BackupInfo& backup) const override {
         return hex_number(backup.hash) + ", " + std::to_string(backup.revision.value) + ", " +
                std::to_string(backup.keys) + ", " + size_text(backup.bytes) + ", " +
                hex_number(backup.cluster.value) + ", " + utc_text(backup.taken) + "\n";

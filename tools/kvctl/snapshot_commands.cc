@@ -13,24 +13,10 @@
 namespace kvbus::kvctl {
 namespace {
 
-BackupView view_of(const wire::BackupHead& head) {
-    const std::string encoded = wire::encode_backup_head(head);
-    const machine::ImageHeader& header = head.manifest.header;
-    return {.hash = wire::hash_of_backup(encoded),
-            .cluster = head.cluster,
-            .version = head.version,
-            .taken = head.taken,
-            .revision = header.revision,
-            .compacted = header.compacted,
-            .keys = header.key_count,
-            .bytes = wire::backup_bytes(encoded, head.manifest),
-            .state_hash = header.state_hash};
-}
-
 // For people a sentence, for programs what the backup is.
 Finish done(const Globals& globals, const std::string& sentence, const wire::BackupHead& head) {
     if (globals.print.format == Format::simple) return {exit_ok, sentence + "\n", {}};
-    return {exit_ok, make_printer(globals.print)->backup(view_of(head)), {}};
+    return {exit_ok, make_printer(globals.print)->backup(wire::info_of(head)), {}};
 }
 
 // Of a file that is bad input when it is no good.
@@ -78,15 +64,15 @@ Finish status(const Globals& globals, const FileFlags& flags) {
     wire::BackupReader reader(*in);
     const auto head = reader.head();
     if (!head.ok()) return fail_on(flags.file, head.error());
-    const BackupView view = view_of(*head);
+    const BackupInfo info = wire::info_of(*head);
     std::error_code error;
     const auto size = std::filesystem::file_size(flags.file, error);
     if (error) return unreadable({Code::io, flags.file + " cannot be read: " + error.message()});
-    if (size != view.bytes) {
+    if (size != info.bytes) {
         return fail(exit_input, flags.file + ": it has " + std::to_string(size) + " bytes, and should have " +
-                                    std::to_string(view.bytes));
+                                    std::to_string(info.bytes));
     }
-    return {exit_ok, make_printer(globals.print)->backup(view), {}};
+    return {exit_ok, make_printer(globals.print)->backup(info), {}};
 }
 
 // Builds what a node would build.
@@ -113,7 +99,7 @@ Finish verify(const Globals& globals, const FileFlags& flags) {
     if (!in.ok()) return unreadable(in.error());
     const auto verified = verify_all(*in);
     if (!verified.ok()) return fail_on(flags.file, verified.error());
-    return {exit_ok, make_printer(globals.print)->backup(view_of(*verified)), {}};
+    return {exit_ok, make_printer(globals.print)->backup(wire::info_of(*verified)), {}};
 }
 
 // --- restore ---

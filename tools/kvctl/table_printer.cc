@@ -168,7 +168,7 @@ class TablePrinter final : public Printer {
         return table.text();
     }
 
-    [[nodiscard]] std::string backup(const BackupView& backup) const override {
+    [[nodiscard]] std::string backup(const BackupInfo& backup) const override {
         return row(
             {"HASH", "REVISION", "COMPACTED", "TOTAL KEYS", "TOTAL SIZE", "CLUSTER", "TIME", "VERSION"},
             {hex_number(backup.hash), number(backup.revision), number(backup.compacted),

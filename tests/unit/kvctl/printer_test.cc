@@ -266,7 +266,7 @@ TEST(EveryPrinter, Compaction) {
 }
 
 TEST(EveryPrinter, Backups) {
-    const BackupView backup{.hash = 0xfeed,
+    const BackupInfo backup{.hash = 0xfeed,
                             .cluster = ClusterId{10},
                             .version = "0.1.0",
                             .taken = 1'700'000'000'999ms,
