@@ -1,13 +1,23 @@
-// Backups: the state of a cluster at one revision, in one file.
+// Backups: the state of a cluster at one revision, in one file. `kvctl snapshot restore` makes a new cluster
+// of it.
+//
+//     auto backup = kvbus::save_backup(client, path);
+//     if (!backup.ok()) return fail(backup.error());
+//     std::cout << backup->keys << " keys at revision " << backup->revision.value << "\n";
 #pragma once
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <vector>
 
+#include <kvbus/error.h>
 #include <kvbus/types.h>
 
 namespace kvbus {
+
+class Client;
 
 // The summary of a backup, as `kvctl snapshot status` prints it.
 struct BackupInfo {
@@ -21,5 +31,28 @@ struct BackupInfo {
     std::uint64_t bytes = 0;       // of the file
     std::uint64_t state_hash = 0;  // as in a node's status
 };
+
+// The functions are optional, and run on the thread that called save_backup().
+struct BackupOptions {
+    // Asked in order; the first node that answers takes the snapshot. Empty: those of the client's options.
+    std::vector<std::string> endpoints{};
+    std::function<void(std::uint64_t bytes, std::uint64_t total)> progress{};  // after each chunk
+    // Gets a line for a person when the download resumes, starts over, or waits for the node.
+    std::function<void(const std::string&)> notice{};
+    // Polled every 100 ms or sooner while a node is waited for. True ends the call with Code::closed.
+    std::function<bool()> cancelled{};
+};
+
+// Writes a backup while the cluster goes on serving. It has every write that was acknowledged before the
+// download began. Blocks, so it must not be called in a callback. The client's timeout is for each request.
+//
+// The file grows as `path`.part, and is renamed once it is complete, verified and synced. Only its owner can
+// read it. A call that fails leaves the part. The next call resumes that download, with its older revision,
+// unless no node has the missing chunks any more.
+//
+// Errors: invalid_argument (`path` exists), in_use (another call writes the part), io, no_space, damaged,
+// unavailable (also when the node has replaced its snapshot), closed, and those of all calls.
+[[nodiscard]] Result<BackupInfo> save_backup(Client& client, const std::string& path,
+                                             BackupOptions options = {});
 
 }  // namespace kvbus

@@ -56,7 +56,9 @@ struct LockOptions {
     std::chrono::milliseconds ttl{60'000};  // of the lease that is granted for it, and revoked with it
     LeaseId lease{};                        // one that its owner keeps alive, instead
     std::optional<std::chrono::milliseconds> timeout{};  // to wait in line; none: for ever
-    KeepAlive::OnLost lost{};  // the lease that was granted for it is lost: it is held no longer, or may not
+    // Called at most once, on the client's thread, when the lock is lost: see Lock::lost(). Not called once
+    // the holder unlocks.
+    KeepAlive::OnLost lost{};
 };
 
 // Held until destroyed or unlocked. Needs a client that outlives it. One thread at a time.
@@ -72,7 +74,10 @@ class Lock {
 
     [[nodiscard]] Revision token() const;  // grows from holder to holder
     [[nodiscard]] const std::string& key() const;
-    [[nodiscard]] bool lost() const;  // the lease that was granted for it is
+    // True once the key is known to be removed, or the lease that was granted for the lock has ended or can
+    // no longer be confirmed. Does not block. The key is watched from 100 ms after acquire() on; an earlier
+    // removal is noticed then. With LockOptions::lease, only the caller's KeepAlive notices an outage.
+    [[nodiscard]] bool lost() const;
     // Errors: place_lost (it was held no longer), and those of all calls: then it ends with its lease.
     Result<void> unlock();
 

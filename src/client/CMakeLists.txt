@@ -6,9 +6,9 @@ kvbus_library(client_core SIMULATED
 
 find_library(ZMQ_LIBRARY zmq REQUIRED)
 kvbus_library(client
-  SOURCES callbacks.cc client.cc client_impl.cc client_options.cc conditional_put.cc connection.cc election.cc
-          endpoint_url.cc keep_alive.cc lock.cc lock_state.cc loop.cc loop_gate.cc operations.cc scan.cc
-          watch_impl.cc watcher.cc
+  SOURCES backup.cc callbacks.cc client.cc client_impl.cc client_options.cc conditional_put.cc connection.cc election.cc
+          endpoint_url.cc keep_alive.cc lock.cc lock_monitor.cc lock_state.cc loop.cc loop_gate.cc operations.cc
+          part_file.cc scan.cc watch_impl.cc watcher.cc
   DEPENDS kvbus_client_core
   PRIVATE_DEPENDS ${ZMQ_LIBRARY})
 

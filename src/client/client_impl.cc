@@ -13,6 +13,7 @@ Result<std::unique_ptr<client::Loop>> start_loop(const ClientOptions& options) {
     session.stay_on_endpoints = options.stay_on_endpoints;
     session.calls_max = options.in_flight_max;
     session.connect_timeout = options.connect_timeout.value_or(options.timeout);
+    session.watches_max = client::watches_max + client::lock_watches_max;
     session.seed = random_seed();
     while (!session.client)
         session.client = ClientId{random_seed()};
@@ -22,7 +23,9 @@ Result<std::unique_ptr<client::Loop>> start_loop(const ClientOptions& options) {
 }  // namespace
 
 Client::Impl::Impl(const ClientOptions& options)
-    : loop_(start_loop(options)), gate_(std::make_shared<client::LoopGate>(loop())) {}
+    : endpoints_(options.endpoints),
+      loop_(start_loop(options)),
+      gate_(std::make_shared<client::LoopGate>(loop())) {}
 
 Client::Impl::~Impl() {
     gate_->close();

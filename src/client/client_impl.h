@@ -19,6 +19,8 @@ class Client::Impl {
   public:
     explicit Impl(const ClientOptions& options);
     ~Impl();
+    [[nodiscard]] static Impl& of(Client& client) { return *client.impl_; }
+    [[nodiscard]] const std::vector<std::string>& endpoints() const { return endpoints_; }  // of the options
 
     // Any thread. Without a timeout of its own the call has that of the client.
     void submit(const client::Operation& operation, client::Callback done, client::Route route = {});
@@ -41,6 +43,7 @@ class Client::Impl {
     [[nodiscard]] const Error& reason() const { return loop_.error(); }  // why there is no loop
 
   private:
+    std::vector<std::string> endpoints_;
     Result<std::unique_ptr<client::Loop>> loop_;
     std::shared_ptr<client::LoopGate> gate_;  // closed before the loop goes
 };

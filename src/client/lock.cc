@@ -33,7 +33,7 @@ const std::string& Lock::key() const {
     return state_->key;
 }
 bool Lock::lost() const {
-    return state_->keep_alive && state_->keep_alive->lost();
+    return state_->held && (state_->monitor->lost() || (state_->keep_alive && state_->keep_alive->lost()));
 }
 
 Result<void> Lock::unlock() {
@@ -70,7 +70,7 @@ Result<void> Leadership::proclaim(std::string_view value) {
     const TxnOperation put{TxnPut{state.key, std::string(value), {.lease = state.lease}}};
     const Result<TxnResult> proclaimed = state.client.txn(state.if_held(put));
     if (!proclaimed.ok()) return proclaimed.error();
-    if (!proclaimed->succeeded) return state.place_lost();
+    if (!proclaimed->succeeded) return client::place_lost(state.key);
     return {};
 }
 

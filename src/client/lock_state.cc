@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/clock.h"
+#include "client/client_impl.h"
 #include "client/watch_place.h"
 #include "machine/line.h"
 
@@ -42,13 +43,25 @@ Error out_of_time(std::string_view name) {
                                "; the place in it was given up"};
 }
 
+// The monitor is started in the callback, since it belongs to the loop thread.
+Result<Candidacy> campaign_once(const Lock::State& state, std::string_view name, std::string_view value,
+                                milliseconds timeout) {
+    return client::wait_for<Candidacy>([&](const Client::OnCampaign& done) {
+        state.client.campaign_async(name, state.lease, value, timeout,
+                                    [&state, done](Result<Candidacy> place) {
+                                        if (place.ok()) state.monitor->start(*place);
+                                        done(std::move(place));
+                                    });
+    });
+}
+
 // In rounds, until the place is the first or there is no hope left.
 Result<Candidacy> wait_in_line(const Lock::State& state, std::string_view name, std::string_view value,
                                std::optional<milliseconds> timeout) {
     const Patience patience(timeout);
     Error last = out_of_time(name);
     for (milliseconds left = patience.left(); left > milliseconds{}; left = patience.left()) {
-        Result<Candidacy> place = state.client.campaign(name, state.lease, value, left);
+        Result<Candidacy> place = campaign_once(state, name, value, left);
         if (place.ok() || !worth_another_round(place.error().code)) return place;
         last = client::is_final(place.error().code) ? out_of_time(name) : place.error();
         if (state.keep_alive && state.keep_alive->lost())
@@ -63,13 +76,18 @@ Result<std::unique_ptr<Lock::State>> Lock::State::take(Client& client, std::stri
                                                        std::string_view value, LockOptions options) {
     if (options.timeout && *options.timeout < milliseconds{1})
         return Error{Code::invalid_argument, "timeout: must be at least 1 ms, or none to wait for ever"};
+    const Client::Impl& impl = Client::Impl::of(client);
+    if (impl.on_loop_thread()) return Client::Impl::waits_for_itself();
     std::unique_ptr<State> state(new State{.client = client, .lease = options.lease});
+    state->monitor = std::make_shared<client::LockMonitor>(impl.gate(), std::move(options.lost));
     if (!state->lease) {
         const Result<LeaseResult> lease = client.grant_lease(options.ttl);
         if (!lease.ok()) return lease.error();
         state->lease = lease->lease;
         state->granted = true;
-        state->keep_alive.emplace(client, lease->lease, lease->ttl, std::move(options.lost));
+        state->keep_alive.emplace(client, lease->lease, lease->ttl, [monitor = state->monitor](Error reason) {
+            monitor->lose(std::move(reason));
+        });
     }
     Result<Candidacy> place = wait_in_line(*state, name, value, options.timeout);
     if (place.ok()) {
@@ -93,22 +111,20 @@ Txn Lock::State::if_held(TxnOperation operation) const {
     return txn;
 }
 
-Error Lock::State::place_lost() const {
-    return {Code::place_lost, key + " is not held any more: its lease ended, or somebody removed it"};
-}
-
 Result<void> Lock::State::give_up() {
-    if (!held) return place_lost();
+    if (!held) return client::place_lost(key);
+    monitor->cancel();  // the holder's own removal is no loss
     const Result<TxnResult> removed = client.txn(if_held({TxnRemove{key}}));
     end_lease();
     if (!removed.ok()) return removed.error();
     held = false;
-    if (!removed->succeeded) return place_lost();
+    if (!removed->succeeded) return client::place_lost(key);
     return {};
 }
 
 void Lock::State::give_up_without_waiting() {
     if (!std::exchange(held, false)) return;
+    monitor->cancel();
     client.txn_async(if_held({TxnRemove{key}}), [](const Result<TxnResult>&) {});
     end_lease();
 }

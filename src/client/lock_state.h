@@ -9,6 +9,8 @@
 
 #include <kvbus/lock.h>
 
+#include "client/lock_monitor.h"
+
 namespace kvbus {
 
 struct Lock::State {
@@ -16,6 +18,7 @@ struct Lock::State {
     LeaseId lease;
     bool granted = false;                 // for this: it ends with it
     std::optional<KeepAlive> keep_alive;  // of a lease that was granted
+    std::shared_ptr<client::LockMonitor> monitor;
     std::string key;
     Revision token;
     bool held = false;  // for all that is known here
@@ -26,7 +29,6 @@ struct Lock::State {
 
     // Something to be done only while the place is held.
     [[nodiscard]] Txn if_held(TxnOperation operation) const;
-    [[nodiscard]] Error place_lost() const;
 
     Result<void> give_up();
     void give_up_without_waiting();  // nothing happens when it is not held

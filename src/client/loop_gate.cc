@@ -20,10 +20,4 @@ void LoopGate::close() {
     loop_ = nullptr;
 }
 
-bool LoopGate::enter_watch() {
-    if (watches_++ < watches_max) return true;
-    --watches_;
-    return false;
-}
-
 }  // namespace kvbus::client

@@ -13,6 +13,17 @@
 
 namespace kvbus::client {
 
+struct Quota {
+    std::atomic<std::ptrdiff_t> left;
+
+    [[nodiscard]] bool try_take() {
+        if (--left >= 0) return true;
+        give_back();
+        return false;
+    }
+    void give_back() { ++left; }
+};
+
 class LoopGate {
   public:
     explicit LoopGate(Loop* loop) : loop_(loop) {}
@@ -25,15 +36,15 @@ class LoopGate {
     // The loop is about to be destroyed.
     void close();
 
-    // A watch holds one of a bounded number of places from its beginning until it is destroyed. False: none
-    // is left.
-    [[nodiscard]] bool enter_watch();
-    void leave_watch() { --watches_; }
+    // Two quotas, so that locks take no watches from the program.
+    [[nodiscard]] Quota& watches() { return watches_; }
+    [[nodiscard]] Quota& lock_watches() { return lock_watches_; }
 
   private:
     std::mutex mutex_;
     Loop* loop_;
-    std::atomic<std::size_t> watches_ = 0;
+    Quota watches_{watches_max};
+    Quota lock_watches_{lock_watches_max};
 };
 
 }  // namespace kvbus::client

@@ -31,7 +31,8 @@
 
 namespace kvbus::client {
 
-constexpr std::size_t watches_max = 8192;
+constexpr std::size_t watches_max = 8192;       // of a program
+constexpr std::size_t lock_watches_max = 4096;  // of its locks' keys, besides; further keys are polled
 
 struct SessionOptions {
     std::vector<std::string> endpoints;

@@ -14,13 +14,13 @@ constexpr Duration request_timeout = std::chrono::minutes{1};
 Watch::Impl::Impl(std::shared_ptr<client::LoopGate> gate, std::string_view key, const WatchOptions& options,
                   Pace pace, OnWatch tell)
     : gate_(std::move(gate)),
-      entered_(gate_->enter_watch()),
+      entered_(gate_->watches().try_take()),
       pace_(pace),
       place_(key, options),
       tell_(std::move(tell)) {}
 
 Watch::Impl::~Impl() {
-    if (entered_) gate_->leave_watch();
+    if (entered_) gate_->watches().give_back();
 }
 
 void Watch::Impl::start() {

@@ -15,6 +15,7 @@ using ExamplesTest = SystemTest;
 TEST_F(ExamplesTest, EachDoesWhatItSays) {
     const std::vector<std::pair<std::string, std::string>> examples = {
         {"put_get", "hello\ncondition_failed\n"},
+        {"backup", "1 keys at revision 2\n"},
         {"txn", "taken\nit belongs to me\n"},
         {"watch", "jobs/1: sweep\njobs/2: polish\n"},
         {"lock", "first page\nsecond page\n"},
@@ -72,7 +73,7 @@ TEST(ExamplesInHeaders, AreThoseThatAreRun) {
             ++count;
         }
     }
-    EXPECT_EQ(count, 6U);
+    EXPECT_EQ(count, 7U);
 }
 
 }  // namespace

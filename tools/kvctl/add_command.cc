@@ -6,6 +6,20 @@
 #include <CLI/CLI.hpp>
 
 namespace kvbus::kvctl {
+namespace {
+
+struct Subcommand : CLI::App {
+    Subcommand(CLI::App& parent, const CommandText& text)
+        : App(text.what, text.name, &parent), trailing(text.trailing) {}
+    TrailingCommand trailing;
+};
+
+}  // namespace
+
+TrailingCommand trailing_command_of(const CLI::App& command) {
+    const auto* declared = dynamic_cast<const Subcommand*>(&command);
+    return declared == nullptr ? TrailingCommand::none : declared->trailing;
+}
 
 CLI::App& add_group(CLI::App& parent, const char* name, const char* what, const char* footer) {
     CLI::App* group = parent.add_subcommand(name, what);
@@ -16,7 +30,7 @@ CLI::App& add_group(CLI::App& parent, const char* name, const char* what, const 
 
 void add_command(CLI::App& parent, Command& chosen, const CommandText& text,
                  const std::function<void(CLI::App&)>& add_flags, Command run) {
-    CLI::App* command = parent.add_subcommand(text.name, text.what);
+    CLI::App* command = parent.add_subcommand(std::make_shared<Subcommand>(parent, text));
     add_flags(*command);
     command->footer(std::string(text.footer) + "\n\nkvctl --help shows the global options.");
     if (text.alias != nullptr) command->alias(text.alias);

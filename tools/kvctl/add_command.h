@@ -8,11 +8,20 @@
 
 namespace kvbus::kvctl {
 
+// Where the words of another program begin, for a command that runs one.
+enum class TrailingCommand : std::uint8_t {
+    none,
+    after_separator,  // ARGUMENTS -- CMD…
+    after_argument,   // ARGUMENT [--] CMD…
+};
+[[nodiscard]] TrailingCommand trailing_command_of(const CLI::App& command);
+
 struct CommandText {
     const char* name;
     const char* what;
     const char* footer;  // with an example
     const char* alias = nullptr;
+    TrailingCommand trailing = TrailingCommand::none;
 };
 
 // Of commands of which one must be given, as in "lease grant".

@@ -1,4 +1,3 @@
-// alarm list.
 #include "kvctl/add_command.h"
 #include "kvctl/each_endpoint.h"
 

@@ -1,4 +1,3 @@
-// cluster recover.
 #include <filesystem>
 
 #include "kvctl/add_command.h"

@@ -42,31 +42,6 @@ struct Finish {
 
 using Command = std::function<Finish(const Globals&)>;
 
-// Each adds its commands to the parser; parsing one sets `chosen`, which outlives the parsing.
-void add_put_command(CLI::App& app, Command& chosen);
-void add_get_command(CLI::App& app, Command& chosen);
-void add_del_command(CLI::App& app, Command& chosen);
-void add_txn_command(CLI::App& app, Command& chosen);
-void add_value_commands(CLI::App& app, Command& chosen);  // incr append cas
-void add_lease_commands(CLI::App& app, Command& chosen);  // lease grant revoke timetolive list keep-alive
-void add_watch_command(CLI::App& app, Command& chosen);
-void add_lock_command(CLI::App& app, Command& chosen);
-void add_elect_command(CLI::App& app, Command& chosen);
-void add_history_command(CLI::App& app, Command& chosen);
-void add_repl_command(CLI::App& app, Command& chosen);
-void add_compaction_command(CLI::App& app, Command& chosen);
-void add_diff_command(CLI::App& app, Command& chosen);
-void add_export_command(CLI::App& app, Command& chosen);
-void add_import_command(CLI::App& app, Command& chosen);
-void add_snapshot_commands(CLI::App& app, Command& chosen);  // snapshot save, status, verify, restore
-void add_endpoint_commands(CLI::App& app, Command& chosen);  // endpoint status health hashkv
-void add_alarm_commands(CLI::App& app, Command& chosen);     // alarm list
-void add_cluster_commands(CLI::App& app, Command& chosen);   // cluster recover
-void add_member_commands(CLI::App& app, Command& chosen);    // member …, move-leader
-void add_version_command(CLI::App& app, Command& chosen);
-void add_help_command(CLI::App& app, Command& chosen);
-void add_completion_command(CLI::App& app, Command& chosen);  // after all others, which it completes
-
 [[nodiscard]] Client& connect(const Globals& globals);  // the session's
 
 }  // namespace kvbus::kvctl

@@ -7,6 +7,7 @@
 #include <CLI/CLI.hpp>
 
 #include "base/flag_words.h"
+#include "kvctl/add_command.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -77,14 +78,15 @@ CommandLine cut(std::vector<std::string> words, std::size_t own, std::size_t run
 CommandLine split_command_line(const CLI::App& app, std::vector<std::string> words) {
     Walk walk{&app};
     walk.to_argument(words);
-    const std::string name = walk.app->get_name();
-    if (name == "watch") {
+    const TrailingCommand trailing = trailing_command_of(*walk.app);
+    if (trailing == TrailingCommand::after_separator) {
         const auto separator = std::ranges::find(words, "--");
         const auto own = static_cast<std::size_t>(separator - words.begin());
-        return cut(std::move(words), own, std::min(own + 1, words.size()));
+        const std::size_t run = std::min(own + 1, words.size());
+        return cut(std::move(words), own, run);
     }
-    if (name == "lock" && walk.at < words.size() && words[walk.at] != "--") {
-        ++walk.at;  // NAME
+    if (trailing == TrailingCommand::after_argument && walk.at < words.size() && words[walk.at] != "--") {
+        ++walk.at;  // the argument
         walk.to_argument(words);
         const std::size_t own = std::min(walk.at, words.size());
         const bool separated = own < words.size() && words[own] == "--";

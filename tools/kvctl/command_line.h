@@ -19,8 +19,7 @@ struct CommandLine {
     bool ends_at_separator = false;  // a -- with nothing behind it
 };
 
-// watch KEY [RANGE_END] -- CMD…: what stands behind the first --.
-// lock NAME [--] CMD…: what stands behind NAME.
+// Splits where the named command declares it: see TrailingCommand.
 [[nodiscard]] CommandLine split_command_line(const CLI::App& app, std::vector<std::string> words);
 
 // The command that these words name so far, the innermost, and the flag whose value comes next, if any.

@@ -1,4 +1,3 @@
-// compaction.
 #include "kvctl/add_command.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"

@@ -1,4 +1,3 @@
-// completion.
 #include <CLI/CLI.hpp>
 
 #include "kvctl/add_command.h"

@@ -1,4 +1,3 @@
-// del.
 #include "kvctl/add_command.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/requests.h"

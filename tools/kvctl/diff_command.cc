@@ -1,4 +1,3 @@
-// diff.
 #include <CLI/CLI.hpp>
 
 #include "kvctl/add_command.h"

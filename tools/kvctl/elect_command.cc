@@ -1,11 +1,13 @@
-// elect.
 #include <condition_variable>
 #include <deque>
 #include <mutex>
 
+#include <kvbus/lock.h>
+
 #include "kvctl/add_command.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
+#include "kvctl/interruption.h"
 #include "kvctl/output.h"
 #include "kvctl/place_in_line.h"
 
@@ -13,21 +15,18 @@ namespace kvbus::kvctl {
 namespace {
 
 struct ElectFlags {
-    std::string name;
     std::optional<std::string> value;
     bool listen = false;
     PlaceFlags place;
 };
 
 void add_flags(CLI::App& app, ElectFlags& flags) {
-    add_required(app, "NAME", flags.name, "The election");
+    add_required(app, "NAME", flags.place.name, "The election");
     add_optional(app, "VALUE", flags.value, "What the others shall know of this candidate, once it leads");
     add_switch(app, "-l,--listen", flags.listen,
                "Do not stand for election: show who leads, whenever that changes");
     add_place_flags(app, flags.place, "60");
 }
-
-// --- listening ---------------------------------------------------------------------------------------------
 
 // From the client's thread to the one that prints. Of leaders that nobody has printed yet the oldest are
 // forgotten: the last is the one that counts.
@@ -60,7 +59,7 @@ Finish listen(const Globals& globals, const ElectFlags& flags) {
     const auto printer = make_printer(globals.print);
     Leaders leaders;
     const Watch watch =
-        observe(client, flags.name, [&](Result<KeyValue> leader) { leaders.add(std::move(leader)); });
+        observe(client, flags.place.name, [&](Result<KeyValue> leader) { leaders.add(std::move(leader)); });
     while (!interruption.over()) {
         auto leader = leaders.next();
         if (!leader) continue;
@@ -73,42 +72,18 @@ Finish listen(const Globals& globals, const ElectFlags& flags) {
     return {};
 }
 
-// --- standing for election
-// -----------------------------------------------------------------------------------
-
-Finish lead(const Globals& globals, const ElectFlags& flags, PlaceInLine& place,
-            const Interruption& interruption) {
-    const auto entry = connect(globals).get(place.key());
-    if (!entry.ok()) return fail(entry.error());
-    if (!write_out(make_printer(globals.print)->get(*entry, false))) return fail(exit_error, cannot_write);
-    while (interruption.signal() == 0) {
-        if (place.lost(between_looks))
-            return fail(exit_lost, "\"" + flags.name +
-                                       "\" is led no longer: the lease has ended, or somebody "
-                                       "removed the key");
-    }
-    return {};
-}
-
-Finish stand(const Globals& globals, const ElectFlags& flags) {
-    const Interruption interruption;
-    auto place = PlaceInLine::take(connect(globals), flags.place);
-    if (!place.ok()) return fail(place.error());
-    const auto held = place->wait(flags.name, *flags.value, flags.place, interruption);
-    Finish finish = held.ok() ? lead(globals, flags, *place, interruption) : fail(held.error());
-    if (const auto left = place->leave(); !left.ok())
-        finish.errors.push_back("nobody else leads before the lease ends: " + left.error().message);
-    return finish;
-}
-
 Finish elect(const Globals& globals, const ElectFlags& flags) {
-    if (flags.name.empty()) return fail(exit_input, "NAME is empty; an election needs a name");
+    if (flags.place.name.empty()) return fail(exit_input, "NAME is empty; an election needs a name");
     if (flags.listen && flags.value)
         return fail(exit_arguments, "-l only listens; leave out -l or the VALUE \"" + *flags.value + "\"");
     if (!flags.listen && !flags.value)
         return fail(exit_arguments,
                     "VALUE is missing: what this candidate says of itself; to listen only, -l");
-    return flags.listen ? listen(globals, flags) : stand(globals, flags);
+    if (flags.listen) return listen(globals, flags);
+    return hold_first_place(globals, flags.place, *flags.value,
+                            {.lost = '"' + flags.place.name +
+                                     "\" is led no longer: the lease has ended, or somebody removed the key",
+                             .not_released = "nobody else leads before the lease ends"});
 }
 
 }  // namespace

@@ -1,4 +1,3 @@
-// export.
 #include "kvctl/add_command.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"

@@ -1,4 +1,3 @@
-// get.
 #include "kvctl/add_command.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"

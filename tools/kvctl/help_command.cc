@@ -1,4 +1,3 @@
-// help.
 #include <CLI/CLI.hpp>
 
 #include "kvctl/add_command.h"

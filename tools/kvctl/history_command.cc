@@ -1,4 +1,3 @@
-// history.
 #include <iterator>
 #include <utility>
 

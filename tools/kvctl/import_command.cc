@@ -1,4 +1,3 @@
-// import.
 #include <iostream>
 #include <latch>
 

@@ -1,4 +1,3 @@
-// lease grant, revoke, timetolive, list, keep-alive.
 #include <algorithm>
 
 #include "kvctl/add_command.h"

@@ -3,10 +3,103 @@
 #include <future>
 #include <utility>
 
+#include <kvbus/lock.h>
+
+#include "base/clock.h"
+#include "kvctl/child_process.h"
+#include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
+#include "kvctl/interruption.h"
+#include "kvctl/output.h"
 #include "kvctl/parse_text.h"
 
 namespace kvbus::kvctl {
+namespace {
+
+constexpr Duration grace = std::chrono::seconds{10};  // between SIGTERM and SIGKILL
+
+Environment lock_environment(const Leadership& held) {
+    const std::string token = std::to_string(held.token().value);
+    return {"KVBUS_LOCK_KEY=" + held.key(), "KVBUS_LOCK_TOKEN=" + token, "ETCD_LOCK_KEY=" + held.key(),
+            "ETCD_LOCK_REV=" + token};
+}
+
+void terminate(ChildProcess& child) {
+    child.signal(SIGTERM);
+    const Instant until = monotonic_now() + grace;
+    while (monotonic_now() < until) {
+        if (child.wait(between_looks)) return;
+    }
+    child.signal(SIGKILL);
+    while (!child.wait(between_looks)) {
+    }
+}
+
+// kvctl has a lease of its own, because revoking it is the way to end a campaign that waits.
+struct Candidate {
+    const Globals& globals;
+    Interruption& interruption;
+    LeaseId lease;
+    KeepAlive keep_alive;
+    std::string lost_message;
+    std::promise<void> key_removed{};
+
+    [[nodiscard]] Result<Leadership> wait(const PlaceFlags& flags, const std::string& value) {
+        Client& client = connect(globals);
+        auto campaign = std::async(std::launch::async, [&] {
+            return Leadership::campaign(client, flags.name, value,
+                                        {.lease = lease,
+                                         .timeout = flags.timeout,
+                                         .lost = [this](const Error&) { key_removed.set_value(); }});
+        });
+        bool revoked = false;
+        while (campaign.wait_for(between_looks) != std::future_status::ready) {
+            const bool give_up = interruption.signal() != 0 || keep_alive.lost();
+            if (give_up && !std::exchange(revoked, true)) (void)client.revoke_lease(lease);
+        }
+        auto place = campaign.get();
+        const std::string name = '"' + flags.name + '"';
+        if (interruption.signal() != 0) return Error{Code::closed, "interrupted while waiting for " + name};
+        if (place.ok() || !flags.timeout) return place;
+        const Code code = place.error().code;
+        if (code != Code::timeout && code != Code::not_first && code != Code::outcome_unknown) return place;
+        return Error{Code::timeout, name + " was not to be had within --timeout: somebody else is first"};
+    }
+
+    // As etcdctl: shows the key, and holds it until a signal.
+    [[nodiscard]] Finish hold(const Leadership& place) {
+        const auto entry = connect(globals).get(place.key());
+        if (!entry.ok()) return fail(entry.error());
+        if (!write_out(make_printer(globals.print)->get(*entry, false)))
+            return fail(exit_error, cannot_write);
+        const std::future<void> removal = key_removed.get_future();
+        while (interruption.signal() == 0) {
+            if (place.lost() || keep_alive.lost()) return fail(exit_lost, lost_message);
+            removal.wait_for(between_looks);
+        }
+        return {};
+    }
+
+    // Signals are passed on to the command.
+    [[nodiscard]] Finish run_command(const Leadership& place) const {
+        auto child = ChildProcess::start(globals.run, lock_environment(place));
+        if (!child.ok()) return fail(exit_error, child.error().message);
+        while (true) {
+            if (const auto status = child->wait(between_looks)) return {*status, {}, {}};
+            if (place.lost() || keep_alive.lost()) {
+                write_error(lost_message + "; the command is terminated");
+                terminate(*child);
+                return {exit_lost, {}, {}};
+            }
+            if (interruption.signal() == 0) continue;
+            if (!interruption.from_terminal()) child->signal(interruption.signal());
+            interruption.forget();
+        }
+    }
+};
+
+}  // namespace
+
 void add_place_flags(CLI::App& app, PlaceFlags& flags, const char* standard) {
     flags.ttl = *parse_ttl(standard);
     add_parsed(
@@ -18,68 +111,22 @@ void add_place_flags(CLI::App& app, PlaceFlags& flags, const char* standard) {
                 "Give up when it is not to be had within this time; else exit status 1", false, "for ever"});
 }
 
-PlaceInLine::PlaceInLine(Client& client, const LeaseResult& lease)
-    : client_(&client),
-      lease_(lease.lease),
-      lease_lost_(std::make_shared<std::atomic<bool>>(false)),
-      keep_alive_(std::make_unique<KeepAlive>(client, lease.lease, lease.ttl,
-                                              [lost = lease_lost_](const Error&) { *lost = true; })) {}
-
-Result<PlaceInLine> PlaceInLine::take(Client& client, const PlaceFlags& flags) {
-    const auto lease = client.grant_lease(flags.ttl);
-    if (!lease.ok()) return lease.error();
-    return PlaceInLine(client, *lease);
-}
-
-// Revoking the lease ends a campaign that waits.
-Result<void> PlaceInLine::wait(const std::string& name, const std::string& value, const PlaceFlags& flags,
-                               const Interruption& interruption) {
-    auto campaign = std::async(std::launch::async, [&] {
-        return Leadership::campaign(*client_, name, value, {.lease = lease_, .timeout = flags.timeout});
-    });
-    bool interrupted = false;
-    while (campaign.wait_for(std::chrono::milliseconds{100}) != std::future_status::ready) {
-        const bool give_up = interruption.signal() != 0 || *lease_lost_;
-        if (give_up && !std::exchange(interrupted, true)) static_cast<void>(leave());
-    }
-    auto leadership = campaign.get();
-    if (interruption.signal() != 0)
-        return Error{Code::closed, "interrupted while waiting for \"" + name + "\""};
-    if (!leadership.ok()) {
-        const Code code = leadership.error().code;
-        const bool too_late =
-            code == Code::timeout || code == Code::not_first || code == Code::outcome_unknown;
-        if (!flags.timeout || !too_late) return leadership.error();
-        return Error{Code::timeout,
-                     "\"" + name + "\" was not to be had within --timeout: somebody else is first"};
-    }
-    leadership_ = std::move(*leadership);
-    watch_removal(token());
-    return {};
-}
-
-void PlaceInLine::watch_removal(Revision after) {
-    WatchOptions removal{.revision = Revision{after.value + 1}, .keys_only = true, .no_put = true};
-    removal_ = std::make_unique<Watcher>(*client_, key(), std::move(removal));
-}
-
-bool PlaceInLine::lost(std::chrono::milliseconds look) {
-    const auto removed = removal_->next(look);
-    if (*lease_lost_ || (removed.ok() && !removed->events.empty())) return true;
-    if (removed.ok() || removed.error().code == Code::timeout) return false;
-    // The watch fell behind what is compacted: the key itself tells.
-    const auto now = client_->get(key(), {.keys_only = true});
-    if (!now.ok()) return false;
-    if (now->kvs.empty() || now->kvs.front().create_revision != token()) return true;
-    watch_removal(now->header.revision);
-    return false;
-}
-
-Result<void> PlaceInLine::leave() {
-    keep_alive_.reset();
-    const auto revoked = client_->revoke_lease(lease_);
-    if (!revoked.ok() && revoked.error().code != Code::lease_not_found) return revoked.error();
-    return {};
+Finish hold_first_place(const Globals& globals, const PlaceFlags& flags, const std::string& value,
+                        const PlaceMessages& messages) {
+    Interruption interruption;
+    Client& client = connect(globals);
+    const auto granted = client.grant_lease(flags.ttl);
+    if (!granted.ok()) return fail(granted.error());
+    Candidate candidate{globals, interruption, granted->lease,
+                        KeepAlive(client, granted->lease, granted->ttl), messages.lost};
+    const Result<Leadership> place = candidate.wait(flags, value);
+    Finish finish = !place.ok()           ? fail(place.error())
+                    : globals.run.empty() ? candidate.hold(*place)
+                                          : candidate.run_command(*place);
+    const auto revoked = client.revoke_lease(granted->lease);
+    if (!revoked.ok() && revoked.error().code != Code::lease_not_found)
+        finish.errors.push_back(messages.not_released + ": " + revoked.error().message);
+    return finish;
 }
 
 }  // namespace kvbus::kvctl

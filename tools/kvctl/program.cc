@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "kvctl/command_line.h"
+#include "kvctl/commands.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/output.h"
 
@@ -53,29 +54,8 @@ void add_everything(CLI::App& app, GlobalFlags& flags, Command& chosen) {
     app.require_subcommand(0, 1);
     app.fallthrough();
     add_global_flags(app, flags);
-    add_put_command(app, chosen);
-    add_get_command(app, chosen);
-    add_del_command(app, chosen);
-    add_txn_command(app, chosen);
-    add_value_commands(app, chosen);
-    add_watch_command(app, chosen);
-    add_lease_commands(app, chosen);
-    add_lock_command(app, chosen);
-    add_elect_command(app, chosen);
-    add_history_command(app, chosen);
-    add_diff_command(app, chosen);
-    add_compaction_command(app, chosen);
-    add_export_command(app, chosen);
-    add_import_command(app, chosen);
-    add_snapshot_commands(app, chosen);
-    add_endpoint_commands(app, chosen);
-    add_alarm_commands(app, chosen);
-    add_member_commands(app, chosen);
-    add_cluster_commands(app, chosen);
-    add_version_command(app, chosen);
-    add_repl_command(app, chosen);
-    add_help_command(app, chosen);
-    add_completion_command(app, chosen);
+    for (AddCommands* add : all_commands)
+        add(app, chosen);
     app.footer(
         "The global options may stand before or after the command. Without a command, on a terminal: repl.\n"
         "Exit status: 0 ok, 1 error, 2 no connection, 3 bad input, 4 refused by the cluster, 5 unhealthy, "

@@ -1,4 +1,3 @@
-// put.
 #include "kvctl/add_command.h"
 #include "kvctl/condition.h"
 #include "kvctl/exit_status.h"

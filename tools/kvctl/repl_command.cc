@@ -1,4 +1,3 @@
-// repl.
 #include <cstdio>
 #include <iostream>
 #include <sstream>

@@ -1,22 +1,23 @@
-// snapshot save, status, verify, restore.
+#include <cstdio>
 #include <filesystem>
 
 #include "kvctl/add_command.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
 #include "kvctl/input.h"
+#include "kvctl/interruption.h"
 #include "kvctl/parse_text.h"
 #include "kvctl/progress.h"
-#include "kvctl/snapshot_save.h"
 #include "storage/restore.h"
+#include "wire/backup.h"
 
 namespace kvbus::kvctl {
 namespace {
 
 // For people a sentence, for programs what the backup is.
-Finish done(const Globals& globals, const std::string& sentence, const wire::BackupHead& head) {
+Finish done(const Globals& globals, const std::string& sentence, const BackupInfo& info) {
     if (globals.print.format == Format::simple) return {exit_ok, sentence + "\n", {}};
-    return {exit_ok, make_printer(globals.print)->backup(wire::info_of(head)), {}};
+    return {exit_ok, make_printer(globals.print)->backup(info), {}};
 }
 
 // Of a file that is bad input when it is no good.
@@ -31,28 +32,33 @@ Finish unreadable(const Error& error) {
 
 // --- save ---
 
-struct SaveFlags {
+struct FileFlags {
     std::string file;
 };
 
-void add_save_flags(CLI::App& app, SaveFlags& flags) {
+void add_save_flags(CLI::App& app, FileFlags& flags) {
     add_required(app, "FILE", flags.file, "The backup; until it is whole it is called FILE.part");
 }
 
-Finish save(const Globals& globals, const SaveFlags& flags) {
+Finish save(const Globals& globals, const FileFlags& flags) {
     const Interruption interruption;
-    auto file = PartFile::open(flags.file);
-    if (!file.ok()) return fail(file.error());
-    const auto saved = SnapshotSave(globals, *file, interruption).run();
+    std::optional<Progress> progress;
+    const auto show_progress = [&](std::uint64_t bytes, std::uint64_t total) {
+        if (!progress) progress.emplace("MiB saved", total >> 20);
+        progress->at(bytes >> 20);
+    };
+    const auto saved =
+        save_backup(connect(globals), flags.file,
+                    {.progress = show_progress,
+                     .notice = [](const std::string& line) { std::fprintf(stderr, "%s\n", line.c_str()); },
+                     .cancelled = [&] { return interruption.signal() != 0; }});
+    if (!saved.ok() && saved.error().code == Code::invalid_argument)
+        return fail(exit_input, "FILE: " + saved.error().message);
     if (!saved.ok()) return fail(saved.error());
     return done(globals, "Snapshot saved at " + flags.file, *saved);
 }
 
 // --- status, verify ---
-
-struct FileFlags {
-    std::string file;
-};
 
 void add_file_flags(CLI::App& app, FileFlags& flags) {
     add_required(app, "FILE", flags.file, "A backup, as snapshot save makes it");
@@ -133,7 +139,7 @@ Finish restore(const Globals& globals, const RestoreFlags& flags) {
                 std::to_string(header.key_count) + " keys at revision " +
                     std::to_string(header.revision.value) + " restored to " + flags.data_dir +
                     "; restore the same for each node, then start them with kvd",
-                *restored);
+                wire::info_of(*restored));
 }
 
 }  // namespace

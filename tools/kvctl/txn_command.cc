@@ -1,4 +1,3 @@
-// txn.
 #include <iostream>
 
 #include <unistd.h>

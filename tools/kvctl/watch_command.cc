@@ -1,4 +1,3 @@
-// watch.
 #include <mutex>
 
 #include "kvctl/add_command.h"
@@ -24,26 +23,28 @@ Finish watch(const Globals& globals, const WatchFlags& flags) {
         .run();
 }
 
+constexpr const char* watch_help =
+    "kvctl watch [options] KEY [RANGE_END] [-- CMD args…]\n\n"
+    "It goes on through failures of nodes, without a gap, until it is interrupted. What follows -- is a\n"
+    "command that is run for each change, with KVBUS_WATCH_REVISION, KVBUS_WATCH_EVENT_TYPE (\"PUT\" or\n"
+    "\"DELETE\"), KVBUS_WATCH_KEY and KVBUS_WATCH_VALUE in its environment, all but the first in quotes\n"
+    "as etcdctl has them, and the same as ETCD_WATCH_…; when it fails, the watch ends.\n\n"
+    "Exit status: 5 when the revision is compacted; the error names the first to watch from.\n\n"
+    "Examples: kvctl watch greeting\n"
+    "          kvctl watch --prefix planet/ --rev 7 --prev-kv\n"
+    "          kvctl watch --prefix \"\" -w jsonl --text | jq .key_text\n"
+    "          kvctl watch --prefix config/ -- systemctl reload nginx\n"
+    "          kvctl watch state --count 1     # waits for a change";
+
 }  // namespace
 
 void add_watch_command(CLI::App& app, Command& chosen) {
     add_command(
         app, chosen,
-        {"watch", "Shows the changes of a key or a range of keys, as they are made or from a revision on",
-         "kvctl watch [options] KEY [RANGE_END] [-- CMD args…]\n\n"
-         "It goes on through failures of nodes, without a gap, until it is interrupted. What follows -- is "
-         "a\n"
-         "command that is run for each change, with KVBUS_WATCH_REVISION, KVBUS_WATCH_EVENT_TYPE (\"PUT\" "
-         "or\n"
-         "\"DELETE\"), KVBUS_WATCH_KEY and KVBUS_WATCH_VALUE in its environment, all but the first in "
-         "quotes\n"
-         "as etcdctl has them, and the same as ETCD_WATCH_…; when it fails, the watch ends.\n\n"
-         "Exit status: 5 when the revision is compacted; the error names the first to watch from.\n\n"
-         "Examples: kvctl watch greeting\n"
-         "          kvctl watch --prefix planet/ --rev 7 --prev-kv\n"
-         "          kvctl watch --prefix \"\" -w jsonl --text | jq .key_text\n"
-         "          kvctl watch --prefix config/ -- systemctl reload nginx\n"
-         "          kvctl watch state --count 1     # waits for a change"},
+        {.name = "watch",
+         .what = "Shows the changes of a key or a range of keys, as they are made or from a revision on",
+         .footer = watch_help,
+         .trailing = TrailingCommand::after_separator},
         add_watch_flags, watch);
 }
 

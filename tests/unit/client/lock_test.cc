@@ -5,6 +5,7 @@
 
 #include <kvbus/lock.h>
 
+#include "client/client_impl.h"
 #include "unit/client/client_fixture.h"
 
 namespace kvbus::client {
@@ -175,6 +176,87 @@ TEST_F(LockTest, KeepingALeaseAliveEndsWithTheObject) {
     const KeepAlive never(nowhere, LeaseId{1}, 2s, [&](const Error&) { ++calls; });
     EXPECT_TRUE(never.lost());
     EXPECT_EQ(calls, 1);
+}
+
+// --- a key that is removed -------------------------------------------------------------------------------
+
+class LostLockTest : public LockTest {
+  protected:
+    LockOptions counting(LeaseId lease = {}) {
+        return {.lease = lease, .lost = [this](const Error& error) { losses.add(error.code); }};
+    }
+    void wait_until_watched(std::size_t count = 1) {
+        const auto until = std::chrono::steady_clock::now() + patience;
+        while (node->watches() < count && std::chrono::steady_clock::now() < until)
+            std::this_thread::yield();
+        ASSERT_GE(node->watches(), count);
+    }
+    // In one step, so that the compaction overtakes the watch.
+    void change_and_compact(machine::Change change) {
+        const std::lock_guard lock(cluster.mutex);
+        const Revision revision = cluster.machine.apply(machine::without_session(std::move(change))).revision;
+        ASSERT_EQ(cluster.machine.apply(machine::without_session(machine::Compact{revision})).code, Code::ok);
+    }
+    void expect_one_loss() { EXPECT_THAT(losses.wait_for(1), testing::ElementsAre(Code::place_lost)); }
+
+    Tally losses;
+};
+
+// etcd-io/etcd#6127, hashicorp/consul#873
+TEST_F(LostLockTest, ARemovalIsNoticedAndAProclamationIsNone) {
+    auto leadership = Leadership::campaign(*client, "e", "me", counting());
+    wait_until_watched();
+    ASSERT_TRUE(leadership->proclaim("still me").ok());
+    ASSERT_EQ(keys("e/"), 1U);
+    EXPECT_FALSE(leadership->lost());
+    ASSERT_TRUE(client->remove(leadership->key()).ok());
+    expect_one_loss();
+    EXPECT_TRUE(leadership->lost());
+}
+
+// etcd-io/etcd#22082
+TEST_F(LostLockTest, TheSameKeyCreatedAgainIsAnotherLock) {
+    const LeaseId lease = client->grant_lease(1min)->lease;
+    auto first = Lock::acquire(*client, "printer", counting(lease));
+    ASSERT_TRUE(client->remove(first->key()).ok());
+    const auto second = Lock::acquire(*client, "printer", counting(lease));
+    expect_one_loss();
+    EXPECT_TRUE(first->lost());
+    EXPECT_EQ(code_of(first->unlock()), Code::place_lost);
+    EXPECT_EQ(keys("printer/"), 1U);
+    EXPECT_FALSE(second->lost());
+}
+
+TEST_F(LostLockTest, ACompactionNeitherIsALossNorHidesOne) {
+    const auto lock = Lock::acquire(*client, "printer", counting());
+    wait_until_watched();
+    change_and_compact(machine::Put{"another", "key"});
+    wait_until_watched(2);
+    EXPECT_FALSE(lock->lost());
+    change_and_compact(machine::Delete{lock->key(), ""});
+    expect_one_loss();
+}
+
+TEST_F(LostLockTest, UnlockingIsNoLoss) {
+    auto lock = Lock::acquire(*client, "printer", counting());
+    wait_until_watched();
+    EXPECT_TRUE(lock->unlock().ok());
+    expect_nothing_left("printer");
+    EXPECT_FALSE(lock->lost());
+    EXPECT_THAT(losses.wait_for(0), testing::IsEmpty());
+}
+
+TEST_F(LostLockTest, WithoutAWatchLeftTheKeyIsPolled) {
+    Client::Impl::of(*client).gate()->lock_watches().left = 0;
+    const auto lock = Lock::acquire(*client, "printer", counting());
+    const auto until = std::chrono::steady_clock::now() + patience;
+    for (const auto seen = node->requests(); node->requests() < seen + 2;) {
+        ASSERT_LT(std::chrono::steady_clock::now(), until);
+        std::this_thread::yield();
+    }
+    ASSERT_TRUE(client->remove(lock->key()).ok());
+    expect_one_loss();
+    EXPECT_EQ(node->watches(), 0U);
 }
 
 // --- elections -------------------------------------------------------------------------------------------

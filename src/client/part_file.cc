@@ -1,4 +1,4 @@
-#include "kvctl/part_file.h"
+#include "client/part_file.h"
 
 #include <cerrno>
 #include <cstdio>
@@ -11,25 +11,31 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-namespace kvbus::kvctl {
+namespace kvbus::client {
 namespace {
 
-Error exists(const std::string& path) {
+Error already_there(const std::string& path) {
     return {Code::invalid_argument,
-            "FILE: " + path + " is there already and is not overwritten; remove it, or give another name"};
+            path + " is there already and is not overwritten; remove it, or give another name"};
 }
 
 }  // namespace
 
 Result<PartFile> PartFile::open(const std::string& path) {
     std::error_code ignored;
-    if (std::filesystem::exists(path, ignored)) return exists(path);
+    if (std::filesystem::exists(path, ignored)) return already_there(path);
     PartFile part(path, -1);
     part.fd_ = ::open(part.part_path().c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (part.fd_ < 0) return part.error("create");
-    if (flock(part.fd_, LOCK_EX | LOCK_NB) == 0) return part;
-    close(std::exchange(part.fd_, -1));  // it is not ours to remove
-    return Error{Code::in_use, part.part_path() + " is being written by another kvctl; wait for it"};
+    if (flock(part.fd_, LOCK_EX | LOCK_NB) != 0) {
+        close(std::exchange(part.fd_, -1));  // it is not ours to remove
+        return Error{Code::in_use,
+                     part.part_path() + " is being written by another kvctl or program; wait for it"};
+    }
+    // Another writer may have finished between open() and flock(): then the descriptor is its complete file.
+    if (std::filesystem::exists(path, ignored)) return already_there(path);
+    (void)fchmod(part.fd_, 0600);  // for a part that existed; some filesystems have no modes
+    return part;
 }
 
 PartFile::PartFile(PartFile&& other) noexcept
@@ -43,7 +49,7 @@ PartFile::~PartFile() {
     close(fd_);
 }
 
-Result<void> PartFile::cut(std::uint64_t size) {
+Result<void> PartFile::truncate(std::uint64_t size) {
     const auto end = static_cast<off_t>(size);
     if (ftruncate(fd_, end) != 0 || lseek(fd_, end, SEEK_SET) != end) return error("write");
     return {};
@@ -62,7 +68,7 @@ Result<void> PartFile::append(std::string_view bytes) {
 Result<void> PartFile::finish() {
     if (fsync(fd_) != 0) return error("sync");
     int renamed = renameat2(AT_FDCWD, part_path().c_str(), AT_FDCWD, path_.c_str(), RENAME_NOREPLACE);
-    if (renamed != 0 && errno == EEXIST) return exists(path_);
+    if (renamed != 0 && errno == EEXIST) return already_there(path_);
     if (renamed != 0 && errno == EINVAL) renamed = rename(part_path().c_str(), path_.c_str());
     if (renamed != 0) return error("rename");
 
@@ -82,4 +88,4 @@ Error PartFile::error(std::string_view doing) const {
             "cannot " + std::string(doing) + " " + part_path() + ": " + reason};
 }
 
-}  // namespace kvbus::kvctl
+}  // namespace kvbus::client

@@ -1,5 +1,5 @@
 // A file that grows as FILE.part and gets its name once it is whole and durable, so that a FILE is never half
-// of one. Locked meanwhile. What an earlier process left of it is still there. One thread.
+// of one. It is locked meanwhile. Opening it keeps the bytes of an earlier process. One thread.
 #pragma once
 
 #include <cstdint>
@@ -8,7 +8,7 @@
 
 #include <kvbus/error.h>
 
-namespace kvbus::kvctl {
+namespace kvbus::client {
 
 class PartFile {
   public:
@@ -18,10 +18,9 @@ class PartFile {
     PartFile& operator=(PartFile&&) = delete;
     ~PartFile();  // leaves the part, if there is anything in it
 
-    [[nodiscard]] const std::string& path() const { return path_; }
     [[nodiscard]] std::string part_path() const { return path_ + ".part"; }
 
-    [[nodiscard]] Result<void> cut(std::uint64_t size);  // what is behind goes
+    [[nodiscard]] Result<void> truncate(std::uint64_t size);  // append() continues there
     [[nodiscard]] Result<void> append(std::string_view bytes);
     [[nodiscard]] Result<void> finish();  // and nothing after this
 
@@ -33,4 +32,4 @@ class PartFile {
     int fd_ = -1;
 };
 
-}  // namespace kvbus::kvctl
+}  // namespace kvbus::client

@@ -1,0 +1,220 @@
+// Saving a backup: a node takes a snapshot, and its chunks are fetched one by one into a PartFile. Runs on
+// the caller's thread.
+#include "wire/backup.h"
+
+#include <fstream>
+#include <future>
+#include <thread>
+#include <utility>
+
+#include <kvbus/backup.h>
+
+#include "client/client_impl.h"
+#include "client/endpoint_url.h"
+#include "client/part_file.h"
+#include "wire/stored_chunk.h"
+
+namespace kvbus {
+namespace {
+
+constexpr std::chrono::milliseconds cancel_poll_interval{100};
+constexpr std::chrono::milliseconds chunk_retry_pause{1000};
+constexpr int chunk_tries_max = 5;
+
+// Reads to the end of the backup, or to the first damage.
+Result<void> verify_chunks(wire::BackupReader& reader) {
+    for (;;) {
+        const auto chunk = reader.next();
+        if (!chunk.ok()) return chunk.error();
+        if (!*chunk) return {};
+    }
+}
+
+class Download {
+  public:
+    Download(Client& client, client::PartFile file, BackupOptions options)
+        : client_(client), file_(std::move(file)), options_(std::move(options)) {}
+
+    Result<BackupInfo> run() {
+        const Result<bool> resumed = resume();
+        if (!resumed.ok()) return resumed.error();
+        if (auto ready = *resumed ? file_.truncate(bytes_) : begin(); !ready.ok()) return ready.error();
+        if (auto fetched = fetch_chunks(); !fetched.ok()) return fetched.error();
+        return finish();
+    }
+
+  private:
+    // Takes over the intact beginning of an earlier call's file. False: there is none, or no node has the
+    // rest.
+    Result<bool> resume() {
+        std::ifstream in(file_.part_path(), std::ios::binary);
+        wire::BackupReader reader(in);
+        auto head = reader.head();
+        if (!head.ok()) return false;
+        (void)verify_chunks(reader);
+        head_ = std::move(*head);
+        chunks_ = reader.chunks();
+        bytes_ = reader.offset();
+
+        const auto missing = wire::chunk_at(head_.manifest, chunks_);
+        Result<bool> resumable = missing ? find_holder(*missing) : true;
+        if (!resumable.ok()) return resumable;
+        const BackupInfo info = wire::info_of(head_);
+        const std::string snapshot = "the snapshot of revision " + std::to_string(info.revision.value);
+        if (*resumable) {
+            notify(file_.part_path() + ": goes on with " + snapshot + " at byte " + std::to_string(bytes_) +
+                   " of " + std::to_string(info.bytes));
+        } else {
+            notify(file_.part_path() + ": begins anew, since no endpoint has " + snapshot + " any more");
+        }
+        return resumable;
+    }
+
+    // Fails when no node answers: the file is not given up for a mere outage.
+    Result<bool> find_holder(const wire::ChunkName& name) {
+        Error error;
+        bool answered = false;
+        for (const std::string& endpoint : options_.endpoints) {
+            holder_ = endpoint;
+            const auto chunk = ask<SnapshotChunk>(wire::SnapshotChunkRequest{name});
+            if (chunk.ok() && chunk->found) return true;
+            if (!chunk.ok()) error = chunk.error();
+            if (error.code == Code::closed) return error;
+            answered |= chunk.ok();
+        }
+        if (answered) return false;
+        return error;
+    }
+
+    Result<void> begin() {
+        Result<void> taken;
+        for (const std::string& endpoint : options_.endpoints) {
+            holder_ = endpoint;
+            taken = take_snapshot();
+            if (taken.ok() || taken.error().code == Code::closed) break;
+        }
+        if (!taken.ok()) return taken;
+        chunks_ = bytes_ = 0;
+        if (auto emptied = file_.truncate(0); !emptied.ok()) return emptied;
+        return append(wire::encode_backup_head(head_));
+    }
+
+    // A large snapshot takes longer than one request may, so the node is asked again as long as it answers.
+    Result<void> take_snapshot() {
+        auto taken = ask<SnapshotTaken>(wire::SnapshotRequest{});
+        while (taken.ok() && taken->manifest.empty()) {
+            notify(
+                holder_ +
+                ": the node is still taking the snapshot, or another backup is being made of its last one");
+            taken = ask<SnapshotTaken>(wire::SnapshotRequest{Index{taken->at_least}});
+        }
+        if (!taken.ok()) return taken.error();
+        auto manifest = wire::decode_manifest(taken->manifest);
+        if (!manifest.ok()) return manifest.error();
+        const auto now = std::chrono::system_clock::now().time_since_epoch();
+        head_ = {.manifest = std::move(*manifest),
+                 .cluster = taken->header.cluster,
+                 .version = KVBUS_VERSION,
+                 .taken = std::chrono::duration_cast<std::chrono::milliseconds>(now)};
+        return {};
+    }
+
+    Result<void> fetch_chunks() {
+        const std::uint64_t total = wire::info_of(head_).bytes;
+        for (; const auto name = wire::chunk_at(head_.manifest, chunks_); ++chunks_) {
+            const auto chunk = fetch_chunk(*name);
+            if (!chunk.ok()) return chunk.error();
+            const auto header = wire::encode_chunk_header({*name, chunk->bytes.size(), chunk->hash});
+            if (auto written = append({header.data(), header.size()}); !written.ok()) return written;
+            if (auto written = append(chunk->bytes); !written.ok()) return written;
+            if (options_.progress) options_.progress(bytes_, total);
+        }
+        return {};
+    }
+
+    // Tries several times: a node that restarts still has its snapshot.
+    Result<SnapshotChunk> fetch_chunk(const wire::ChunkName& name) {
+        for (int tries = 1;; ++tries) {
+            auto chunk = ask<SnapshotChunk>(wire::SnapshotChunkRequest{name});
+            if (chunk.ok() && !chunk->found) {
+                return Error{
+                    Code::unavailable,
+                    holder_ +
+                        ": the node has taken another snapshot meanwhile; the same command begins anew"};
+            }
+            if (chunk.ok() && wire::hash_of(name, chunk->bytes) != chunk->hash)
+                chunk = Error{Code::damaged, holder_ + ": " + wire::described(name) + " came damaged"};
+            if (chunk.ok() || chunk.error().code == Code::closed) return chunk;
+            if (tries == chunk_tries_max) return Error{chunk.error().code, chunk.error().message + way_out()};
+            for (auto left = chunk_retry_pause; left.count() > 0; left -= cancel_poll_interval) {
+                if (is_cancelled()) return interrupted();
+                std::this_thread::sleep_for(cancel_poll_interval);
+            }
+        }
+    }
+
+    // A restore will read the file, so the file itself is verified before it gets its name.
+    Result<BackupInfo> finish() {
+        std::ifstream in(file_.part_path(), std::ios::binary);
+        wire::BackupReader reader(in);
+        const auto head = reader.head();
+        if (!head.ok()) return head.error();
+        if (auto intact = verify_chunks(reader); !intact.ok())
+            return Error{intact.error().code, file_.part_path() + ": " + intact.error().message};
+        if (auto finished = file_.finish(); !finished.ok()) return finished.error();
+        return wire::info_of(*head);
+    }
+
+    // Asks the holder. The callback owns the promise, since a cancelled call does not wait for the reply.
+    template <class T>
+    Result<T> ask(const client::Operation& request) {
+        const auto promise = std::make_shared<std::promise<Result<T>>>();
+        auto reply = promise->get_future();
+        const std::function done = [promise](Result<T> result) { promise->set_value(std::move(result)); };
+        Client::Impl::of(client_).submit(request, done, {.url = holder_});
+        while (!is_cancelled()) {
+            if (reply.wait_for(cancel_poll_interval) == std::future_status::ready) return reply.get();
+        }
+        return interrupted();
+    }
+
+    Result<void> append(std::string_view bytes) {
+        bytes_ += bytes.size();
+        return file_.append(bytes);
+    }
+    void notify(const std::string& message) const {
+        if (options_.notice) options_.notice(message);
+    }
+    [[nodiscard]] bool is_cancelled() const { return options_.cancelled && options_.cancelled(); }
+    [[nodiscard]] std::string way_out() const {
+        return "; the same command goes on with " + file_.part_path();
+    }
+    [[nodiscard]] Error interrupted() const {
+        return {Code::closed, "interrupted" + way_out() +
+                                  " while the node keeps the snapshot, which is 15 seconds and often longer"};
+    }
+
+    Client& client_;
+    client::PartFile file_;
+    BackupOptions options_;
+    std::string holder_;  // the endpoint of the node that has the snapshot
+    wire::BackupHead head_;
+    std::uint64_t chunks_ = 0;  // in the file
+    std::uint64_t bytes_ = 0;   // of the file, to the end of those chunks
+};
+
+}  // namespace
+
+Result<BackupInfo> save_backup(Client& client, const std::string& path, BackupOptions options) {
+    const Client::Impl& impl = Client::Impl::of(client);
+    if (impl.loop() == nullptr) return impl.reason();
+    if (impl.on_loop_thread()) return Client::Impl::waits_for_itself();
+    if (options.endpoints.empty()) options.endpoints = impl.endpoints();
+    for (const std::string& endpoint : options.endpoints)
+        if (auto valid = client::validate_endpoint_url(endpoint); !valid.ok()) return valid.error();
+    auto file = client::PartFile::open(path);
+    if (!file.ok()) return file.error();
+    return Download(client, std::move(*file), std::move(options)).run();
+}
+
+}  // namespace kvbus

@@ -1,0 +1,45 @@
+// Notices that a lock's key is gone: reads the key, then watches it from that revision on. When the watch
+// fails, as after a compaction, it reads again. An outage alone loses no lock: the lease decides that.
+//
+// Runs on the loop thread; lose(), lost() and cancel() are for any thread. Always true: the callback runs at
+// most once, and never after cancel().
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include <kvbus/lock.h>
+
+#include "client/guarded_callback.h"
+#include "client/loop_gate.h"
+
+namespace kvbus::client {
+
+[[nodiscard]] Error place_lost(const std::string& key);
+
+class LockMonitor : public std::enable_shared_from_this<LockMonitor> {
+  public:
+    LockMonitor(std::shared_ptr<LoopGate> gate, KeepAlive::OnLost on_lost)
+        : gate_(std::move(gate)), on_lost_(std::move(on_lost)) {}
+
+    void start(const Candidacy& place);
+    void lose(Error reason);
+    [[nodiscard]] bool lost() const { return lost_; }
+    void cancel() { on_lost_.cancel(); }
+
+  private:
+    void read_after(Duration pause);
+    void read();
+    void watch(Revision from, std::uint64_t offset);
+    void send(const Operation& request, Callback done);
+    void failed(const Error& error);
+
+    std::shared_ptr<LoopGate> gate_;
+    GuardedCallback<void(Error)> on_lost_;
+    std::atomic<bool> lost_ = false;
+    Candidacy place_;
+};
+
+}  // namespace kvbus::client

@@ -1,0 +1,27 @@
+// All commands of kvctl. A new one is a file NAME_command.cc that defines add_NAME_command(), named here.
+#pragma once
+
+#include <array>
+
+#include "kvctl/command.h"
+
+namespace kvbus::kvctl {
+
+// Adds commands to the parser. Parsing one of them sets `chosen`, which outlives the parsing.
+using AddCommands = void(CLI::App& app, Command& chosen);
+AddCommands add_put_command, add_get_command, add_del_command, add_txn_command, add_value_commands,
+    add_watch_command, add_lease_commands, add_lock_command, add_elect_command, add_history_command,
+    add_diff_command, add_compaction_command, add_export_command, add_import_command, add_snapshot_commands,
+    add_endpoint_commands, add_alarm_commands, add_member_commands, add_cluster_commands, add_version_command,
+    add_repl_command, add_help_command, add_completion_command;
+
+// In the order of --help. Completion is last, since it completes the others.
+inline constexpr std::array all_commands{
+    add_put_command,    add_get_command,     add_del_command,       add_txn_command,
+    add_value_commands, add_watch_command,   add_lease_commands,    add_lock_command,
+    add_elect_command,  add_history_command, add_diff_command,      add_compaction_command,
+    add_export_command, add_import_command,  add_snapshot_commands, add_endpoint_commands,
+    add_alarm_commands, add_member_commands, add_cluster_commands,  add_version_command,
+    add_repl_command,   add_help_command,    add_completion_command};
+
+}  // namespace kvbus::kvctl
