@@ -32,6 +32,7 @@
 #include <kvbus/error.h>
 #include <kvbus/members.h>
 #include <kvbus/operations.h>
+#include <kvbus/status.h>
 #include <kvbus/types.h>
 #include <kvbus/watch.h>
 
@@ -51,43 +52,6 @@ struct ClientOptions {
     // How long a call waits while no endpoint can be connected to, before it fails with Code::connection;
     // when not set, as long as `timeout`.
     std::optional<std::chrono::milliseconds> connect_timeout{};
-};
-
-// A node's own account of itself. Counters are since its start.
-struct EndpointStatus {
-    Header header;
-    std::string endpoint;
-    std::string name;
-    std::string version;
-    std::string role;                                              // leader, follower, candidate
-    std::uint64_t commit = 0, applied = 0, last = 0, durable = 0;  // log indexes
-    std::uint64_t state_hash = 0;  // at `applied`; equal on all nodes at equal indexes
-    std::uint64_t keys = 0, bytes = 0, sessions = 0;
-    std::uint64_t disk_bytes = 0, disk_free_bytes = 0;
-    std::uint64_t cpu_us = 0, rss_peak_bytes = 0, uptime_ms = 0;
-    std::uint64_t writes_applied = 0, reads_served = 0, bad_client_frames = 0, bad_peer_frames = 0,
-                  elections = 0;
-    std::uint64_t disk_syncs = 0, log_entries = 0, loop_turns = 0;
-    std::uint64_t client_frames_in = 0, client_frames_out = 0, peer_frames_in = 0, peer_frames_out = 0;
-    std::uint64_t bad_client_connections = 0,
-                  bad_peer_connections = 0;  // accepted, but not ZeroMQ, or not yet
-    std::uint64_t frames_dropped = 0;        // to clients and nodes that were gone or did not keep up
-    std::uint64_t wake_ups = 0;              // of all threads, from waiting
-    std::uint64_t loop_busy_permille = 0;    // in the last second or more; 1000: the node is saturated
-    std::uint64_t history_bytes = 0;         // of what was overwritten or removed and can still be read
-    Revision compacted;                      // the first that can be read; none: nothing is compacted
-    std::uint64_t leases = 0;
-    std::uint64_t watches = 0, campaigns = 0;  // that wait at this node
-    std::uint64_t log_start = 0;               // the log holds what comes after this index
-    std::uint64_t snapshot_index = 0;          // the last log index in the snapshot on disk; 0: there is none
-    std::uint64_t snapshot_bytes = 0;
-    std::uint64_t snapshots_installed = 0;  // received from other nodes, since start
-    std::uint64_t memory_bytes = 0;         // that the state takes, about
-    std::uint64_t memory_limit_bytes = 0;   // above which it refuses writes; 0: there is none
-    std::vector<Alarm> alarms;              // for which it refuses work now
-    // Of the cluster, as far as the node knows, and up to which the node can follow. Once the first is higher
-    // than what a release reads, its nodes cannot go back to that.
-    std::uint64_t level = 1, reads_level = 1;
 };
 
 struct MemberList {

@@ -1,7 +1,5 @@
 #include "client/callbacks.h"
 
-#include <algorithm>
-
 #include "base/check.h"
 #include "client/operations.h"
 
@@ -58,57 +56,9 @@ SnapshotChunk result_for(const Client::OnSnapshotChunk&, wire::Reply& reply) {
 }
 
 EndpointStatus result_for(const Client::OnStatus&, wire::Reply& reply) {
-    auto& status = std::get<wire::NodeStatus>(reply.body);
-    EndpointStatus result;
-    result.header = reply.head.header;
-    result.name = std::move(status.name);
-    result.version = std::move(status.version);
-    result.role = std::move(status.role);
-    result.commit = status.commit;
-    result.applied = status.applied;
-    result.last = status.last;
-    result.durable = status.durable;
-    result.state_hash = status.state_hash;
-    result.keys = status.keys;
-    result.bytes = status.bytes;
-    result.sessions = status.sessions;
-    result.disk_bytes = status.disk_bytes;
-    result.disk_free_bytes = status.disk_free_bytes;
-    result.cpu_us = status.cpu_us;
-    result.rss_peak_bytes = status.rss_peak_bytes;
-    result.uptime_ms = status.uptime_ms;
-    result.writes_applied = status.writes_applied;
-    result.reads_served = status.reads_served;
-    result.bad_client_frames = status.bad_client_frames;
-    result.bad_peer_frames = status.bad_peer_frames;
-    result.elections = status.elections;
-    result.disk_syncs = status.disk_syncs;
-    result.log_entries = status.log_entries;
-    result.loop_turns = status.loop_turns;
-    result.client_frames_in = status.client_frames_in;
-    result.client_frames_out = status.client_frames_out;
-    result.peer_frames_in = status.peer_frames_in;
-    result.peer_frames_out = status.peer_frames_out;
-    result.bad_client_connections = status.bad_client_connections;
-    result.bad_peer_connections = status.bad_peer_connections;
-    result.frames_dropped = status.frames_dropped;
-    result.wake_ups = status.wake_ups;
-    result.loop_busy_permille = status.loop_busy_permille;
-    result.history_bytes = status.history_bytes;
-    result.compacted = Revision{status.compacted};
-    result.leases = status.leases;
-    result.watches = status.watches;
-    result.campaigns = status.campaigns;
-    result.log_start = status.log_start;
-    result.snapshot_index = status.snapshot_index;
-    result.snapshot_bytes = status.snapshot_bytes;
-    result.snapshots_installed = status.snapshots_installed;
-    result.memory_bytes = status.memory_bytes;
-    result.memory_limit_bytes = status.memory_limit_bytes;
-    result.alarms = std::move(status.alarms);
-    result.level = std::max<std::uint64_t>(1, status.level);
-    result.reads_level = std::max<std::uint64_t>(1, status.reads_level);
-    return result;
+    auto& status = std::get<EndpointStatus>(reply.body);
+    status.header = reply.head.header;
+    return std::move(status);
 }
 
 }  // namespace

@@ -1,10 +1,7 @@
 #include "client/stored_operation.h"
 
-#include "base/overloaded.h"
 #include "client/watch_place.h"
 #include "machine/machine.h"
-#include "wire/checks.h"
-#include "wire/request_type.h"
 
 namespace kvbus::client {
 namespace {
@@ -44,32 +41,14 @@ void clear_buffer(std::string& buffer) {
     }
 }
 
-Result<void> result_of(std::optional<Error> flaw) {
-    if (flaw) return *std::move(flaw);
-    return {};
-}
-
-wire::RequestType type_of(const Operation& operation) {
-    return std::visit([](const auto& body) { return wire::type_of(body); }, operation);
-}
-
 }  // namespace
 
 Result<void> validate(const Operation& operation) {
-    return std::visit(
-        Overloaded{[](const machine::Command& command) { return result_of(wire::check_command(command)); },
-                   [](const wire::RangeRequest& range) { return result_of(wire::check_range(range.query)); },
-                   [](const wire::WatchRequest& watch) { return result_of(wire::check_watch(watch)); },
-                   [](const wire::LeaseStatusRequest& request) {
-                       return result_of(wire::check_lease(request.lease));
-                   },
-                   [](const MemberChange& change) { return result_of(wire::check_member_change(change)); },
-                   [](const auto&) { return Result<void>{}; }},
-        operation);
+    return wire::check(operation);
 }
 
 void StoredOperation::store(const Operation& operation) {
-    type_ = type_of(operation);
+    type_ = wire::type_of(operation);
     const auto* command = std::get_if<machine::Command>(&operation);
     is_write_ = command != nullptr;
     if (is_write_) {

@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "base/sometimes.h"
-#include "wire/command_fields.h"
+#include "wire/client_frames.h"
 #include "wire/limits.h"
 
 namespace kvbus::node {

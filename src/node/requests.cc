@@ -10,9 +10,7 @@
 #include "base/random.h"
 #include "base/sometimes.h"
 #include "node/state.h"
-#include "wire/command_fields.h"
 #include "wire/limits.h"
-#include "wire/request_type.h"
 
 namespace kvbus::node {
 namespace {

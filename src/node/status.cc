@@ -57,7 +57,7 @@ wire::NodeStatus Node::State::status(Instant now) const {
         .wake_ups = process.wake_ups,
         .loop_busy_permille = process.loop_busy_permille,
         .history_bytes = machine.history_bytes(),
-        .compacted = machine.compacted().value,
+        .compacted = machine.compacted(),
         .leases = machine.lease_count(),
         .watches = watches.size(),
         .campaigns = campaigns.size(),

@@ -17,7 +17,6 @@ constexpr std::string_view magic = "kvbackup";
 constexpr std::size_t prefix_bytes = magic.size() + sizeof(std::uint32_t);  // with the size of the record
 constexpr std::size_t head_hash_bytes = sizeof(std::uint64_t);
 constexpr std::size_t record_bytes_max = limits::snapshot_manifest_bytes_max + limits::frame_overhead;
-constexpr std::size_t head_elements = 5;
 constexpr std::size_t read_at_once = 1 << 20;
 
 // The size of the record that follows; nothing when it is no beginning of a backup.
@@ -36,11 +35,7 @@ std::string encode_backup_head(const BackupHead& head) {
     std::string manifest;
     encode_manifest(manifest, head.manifest);
     std::string record;
-    Packer packer = open_stored_record(record, head_elements);
-    packer.uint(head.cluster.value);
-    packer.text(head.version);
-    packer.integer(head.taken.count());
-    packer.bytes(manifest);
+    write_stored(record, [&](auto& io) { backup_fields(io, head, manifest); });
 
     std::string out(magic);
     out.resize(prefix_bytes);
@@ -58,13 +53,11 @@ Result<BackupHead> decode_backup_head(std::string_view bytes) {
         return Error{Code::damaged, "the head of the backup is cut off, or something follows it"};
     if (hash_bytes(bytes.substr(0, bytes.size() - head_hash_bytes)) != hash_of_backup(bytes))
         return Error{Code::damaged, "the head of the backup is damaged: its hash is another"};
-    StoredRecord record("head of the backup", bytes.substr(prefix_bytes, *size));
     BackupHead head;
-    head.cluster = ClusterId{record.fields().uint()};
-    head.version = record.fields().bytes();
-    head.taken = std::chrono::milliseconds{record.fields().integer()};
-    const std::string_view manifest = record.fields().bytes();
-    if (auto finished = record.finish(); !finished.ok()) return finished.error();
+    std::string_view manifest;
+    const auto read = read_stored("head of the backup", bytes.substr(prefix_bytes, *size),
+                                  [&](auto& io, std::uint64_t) { backup_fields(io, head, manifest); });
+    if (!read.ok()) return read.error();
     auto decoded = decode_manifest(manifest);
     if (!decoded.ok()) return decoded.error();
     head.manifest = std::move(*decoded);

@@ -15,6 +15,8 @@
 namespace kvbus::wire {
 
 void append_command(std::string& out, const machine::Command& command);
+// Takes the first command off `bytes`, with views into them. Nothing when they do not begin with a valid one.
+[[nodiscard]] std::optional<machine::Command> take_command(std::string_view& bytes);
 
 class BatchBuilder {
   public:

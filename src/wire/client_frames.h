@@ -1,5 +1,6 @@
 // The client protocol (PROTOCOL.md): requests and replies as msgpack arrays, one or more back to back in a
-// body. Decoding is bounded and takes views into the body; nothing is copied until someone keeps it.
+// body. Decoding is bounded and takes views into the body; nothing is copied until someone keeps it. Their
+// fields stand in schema/requests.h and schema/replies.h.
 #pragma once
 
 #include <chrono>
@@ -12,6 +13,7 @@
 #include <vector>
 
 #include <kvbus/error.h>
+#include <kvbus/status.h>
 #include <kvbus/types.h>
 
 #include "machine/command.h"
@@ -95,12 +97,14 @@ struct Addressee {
     Index members_as_of{};  // a log index, as a members reply names it; none: it is not to tell
 };
 
+using RequestBody =
+    std::variant<machine::Command, RangeRequest, StatusRequest, MembersRequest, LeaseStatusRequest,
+                 LeasesRequest, WatchRequest, SnapshotRequest, SnapshotChunkRequest, MemberChange, Addressee>;
+
 struct Request {
     std::uint64_t id = 0;          // chosen by the client, echoed in the reply
     std::uint32_t timeout_ms = 0;  // how long the node may hold it; 0: the node's default
-    std::variant<machine::Command, RangeRequest, StatusRequest, MembersRequest, LeaseStatusRequest,
-                 LeasesRequest, WatchRequest, SnapshotRequest, SnapshotChunkRequest, MemberChange, Addressee>
-        body;
+    RequestBody body;
 };
 
 // Bytes that are not a valid request. With an id there is someone to tell.
@@ -110,7 +114,46 @@ struct BadRequest {
     Error error;
 };
 
+[[nodiscard]] RequestType type_of(const RequestBody& body);
+[[nodiscard]] inline RequestType type_of(const Request& request) {
+    return type_of(request.body);
+}
+
+// The error that every node would answer with, whatever its state. A command's session is not looked at.
+[[nodiscard]] Result<void> check(const RequestBody& body);
+
+// No less than the command takes in a request, in a log entry, or in a frame that forwards it.
+[[nodiscard]] std::size_t command_bytes_max(const machine::Command& command);
+
 void append_request(std::string& out, const Request& request);
+
+// Ties the attempts of one write together (machine::Command).
+struct WriteSession {
+    ClientId client;
+    Sequence sequence;
+    Sequence first_unanswered;
+};
+
+// A request that is encoded once and may be sent many times, each time behind another head.
+class EncodedRequest {
+  public:
+    void assign(const RequestBody& body);  // reuses the buffer; a command's session is left out
+    void clear();                          // gives back a large buffer, keeps a small one
+
+    [[nodiscard]] RequestType type() const { return type_; }
+    [[nodiscard]] bool is_write() const { return is_write_; }
+    [[nodiscard]] std::size_t bytes() const { return fields_.size(); }
+
+    // The session counts for writes only.
+    void append_to(std::string& out, std::uint64_t id, std::uint32_t timeout_ms,
+                   const WriteSession& session) const;
+
+  private:
+    std::string fields_;
+    std::size_t field_count_ = 0;
+    RequestType type_ = unknown_type;
+    bool is_write_ = false;
+};
 
 // Reads the requests of one body. After bytes that are not msgpack, or not an array, nothing more can be
 // read.
@@ -133,58 +176,7 @@ struct ReplyHead {
     Header header;
 };
 
-struct NodeStatus {
-    std::string name;
-    std::string version;       // of the program, "0.1.0"
-    std::string role;          // "leader", "follower", "candidate"
-    std::uint64_t commit = 0;  // log indexes
-    std::uint64_t applied = 0;
-    std::uint64_t last = 0;
-    std::uint64_t durable = 0;
-    std::uint64_t state_hash = 0;  // at `applied`
-    std::uint64_t keys = 0;
-    std::uint64_t bytes = 0;  // of keys and values
-    std::uint64_t sessions = 0;
-    std::uint64_t disk_bytes = 0;  // of the data directory's log, as RocksDB counts it
-    std::uint64_t disk_free_bytes = 0;
-    std::uint64_t cpu_us = 0;  // user and system time of the process since its start
-    std::uint64_t rss_peak_bytes = 0;
-    std::uint64_t uptime_ms = 0;
-    // Since start:
-    std::uint64_t writes_applied = 0;
-    std::uint64_t reads_served = 0;
-    std::uint64_t bad_client_frames = 0;
-    std::uint64_t bad_peer_frames = 0;
-    std::uint64_t elections = 0;  // times this node became leader
-    std::uint64_t disk_syncs = 0;
-    std::uint64_t log_entries = 0;  // appended to the disk
-    std::uint64_t loop_turns = 0;
-    std::uint64_t client_frames_in = 0;
-    std::uint64_t client_frames_out = 0;
-    std::uint64_t peer_frames_in = 0;
-    std::uint64_t peer_frames_out = 0;
-    std::uint64_t bad_client_connections = 0;  // accepted, but they do not speak ZeroMQ, or not yet
-    std::uint64_t bad_peer_connections = 0;
-    std::uint64_t frames_dropped = 0;  // to clients and peers that were gone or did not keep up
-    std::uint64_t wake_ups = 0;        // of all threads, from waiting
-    // Not since start, but of the last second or more:
-    std::uint64_t loop_busy_permille = 0;  // 1000: the loop thread is saturated
-    // Now:
-    std::uint64_t history_bytes = 0;  // of what is no longer live
-    std::uint64_t compacted = 0;      // the lowest revision that can be read; 0: nothing is compacted
-    std::uint64_t leases = 0;
-    std::uint64_t watches = 0;         // requests that wait for a change
-    std::uint64_t campaigns = 0;       // requests that wait in a line
-    std::uint64_t log_start = 0;       // the log holds what comes after this index
-    std::uint64_t snapshot_index = 0;  // the last entry in the snapshot on disk; 0: there is none
-    std::uint64_t snapshot_bytes = 0;
-    std::uint64_t snapshots_installed = 0;  // received from others, since start
-    std::uint64_t memory_bytes = 0;         // of the state, about
-    std::uint64_t memory_limit_bytes = 0;   // 0: there is none
-    std::vector<Alarm> alarms;
-    std::uint64_t level = 0;        // of the cluster, as far as this node knows; 0: it has never heard of one
-    std::uint64_t reads_level = 0;  // up to which the node reads
-};
+using NodeStatus = EndpointStatus;  // the client fills in its header and endpoint
 
 // `first_revision` belongs to compacted.
 void append_error_reply(std::string& out, const ReplyHead& head, Code code, std::string_view message,

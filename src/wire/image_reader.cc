@@ -4,31 +4,16 @@
 #include <utility>
 #include <vector>
 
-#include "wire/answer_fields.h"
-#include "wire/cursor.h"
-#include "wire/fields.h"
-#include "wire/forward_fields.h"
 #include "wire/limits.h"
+#include "wire/reader.h"
+#include "wire/schema/image.h"
 #include "wire/snapshot.h"
-#include "wire/snapshot_fields.h"
 
 namespace kvbus::wire {
 namespace {
 
 Error damaged(const std::string& what, std::string_view reason) {
     return {Code::damaged, what + ": " + std::string(reason)};
-}
-
-machine::Record read_any_record(Fields& fields) {
-    const machine::Record record = read_viewed_record(fields.nested());
-    if (record.key.empty() || record.key.size() > limits::key_bytes_max ||
-        record.value.size() > limits::value_bytes_max)
-        fields.fail();
-    return record;
-}
-
-constexpr SnapshotSection section_of(SnapshotRecord kind) {
-    return kind == SnapshotRecord::change ? SnapshotSection::changes : SnapshotSection::state;
 }
 
 constexpr std::size_t waiting_max = 32;
@@ -41,9 +26,20 @@ struct ImageReader::State {
 
     // The chunk to be added next; none: all have been.
     [[nodiscard]] std::optional<ChunkName> next() const { return chunk_at(manifest, added); }
-    [[nodiscard]] Result<void> read(SnapshotSection section, Cursor& cursor);
-    [[nodiscard]] Result<void> read_record(SnapshotRecord kind, Fields& fields);
+    [[nodiscard]] Result<void> read(SnapshotSection section, std::string_view chunk);
     [[nodiscard]] Result<void> add_waiting(SnapshotSection section);
+
+    template <Of<ImageBase, ImageChange> Part>
+    Result<void> add(const Part& part) {
+        waiting.push_back(part.record);
+        return waiting.size() < waiting_max ? Result<void>{} : add_waiting(section_of<Part>);
+    }
+    Result<void> add(const ImageLease& part) { return builder.lease(part.lease, part.ttl, part.deadline); }
+    Result<void> add(const ImageDeadline& part) { return builder.deadline(part.key, part.deadline); }
+    Result<void> add(const machine::ImageSession& part) { return builder.session(part); }
+    Result<void> add(const ImageOutcome& part) {
+        return builder.outcome(Sequence{part.kept.id}, part.kept.outcome);
+    }
 
     SnapshotManifest manifest;
     machine::ImageBuilder builder;
@@ -60,9 +56,7 @@ ImageReader::~ImageReader() = default;
 Result<void> ImageReader::add(const ChunkName& name, std::string_view bytes) {
     if (state_->next() != name) return damaged(described(name), "it is not the next one of the snapshot");
     if (bytes.size() > limits::snapshot_chunk_bytes_max) return damaged(described(name), "it is too large");
-    Cursor cursor(bytes);
-    const auto read = state_->read(name.section, cursor);
-    if (!cursor.ok()) return damaged(described(name), "it cannot be read");
+    const auto read = state_->read(name.section, bytes);
     if (!read.ok()) return damaged(described(name), read.error().message);
     ++state_->added;
     state_->bytes += bytes.size();
@@ -70,18 +64,20 @@ Result<void> ImageReader::add(const ChunkName& name, std::string_view bytes) {
     return {};
 }
 
-Result<void> ImageReader::State::read(SnapshotSection section, Cursor& cursor) {
-    while (cursor.ok() && cursor.remaining() > 0) {
-        Fields fields(cursor);
-        const std::uint64_t number = fields.uint();
-        const auto kind = static_cast<SnapshotRecord>(number <= 0xff ? number : 0);
-        if (section_of(kind) != section) fields.fail();
-        if (auto read = read_record(kind, fields); !read.ok()) return read;
-        fields.finish();
-        if (waiting.size() < waiting_max || !cursor.ok()) continue;
-        if (auto added = add_waiting(section); !added.ok()) return added;
+Result<void> ImageReader::State::read(SnapshotSection section, std::string_view chunk) {
+    ImagePart part;
+    for (Reader<Cursor> reader("chunk", chunk); !reader.rest().empty();) {
+        reader.array([&](auto& io) {
+            kind_field(io, part, "kind: no part of an image");
+            chosen_fields(io, part);
+        });
+        const auto add_if_valid = [&]<class Part>(const Part& chosen) -> Result<void> {
+            if (!reader.ok() || section_of<Part> != section) return Error{Code::damaged, "it cannot be read"};
+            return add(chosen);
+        };
+        if (auto added = std::visit(add_if_valid, part); !added.ok()) return added;
     }
-    return cursor.ok() ? add_waiting(section) : Result<void>{};
+    return add_waiting(section);
 }
 
 Result<void> ImageReader::State::add_waiting(SnapshotSection section) {
@@ -93,39 +89,6 @@ Result<void> ImageReader::State::add_waiting(SnapshotSection section) {
         if (!added.ok()) return added;
     }
     waiting.clear();
-    return {};
-}
-
-// A record that cannot be read fails the cursor, and is not handed on.
-Result<void> ImageReader::State::read_record(SnapshotRecord kind, Fields& fields) {
-    switch (kind) {
-        case SnapshotRecord::base:
-        case SnapshotRecord::change:
-            waiting.push_back(read_any_record(fields));
-            return {};
-        case SnapshotRecord::lease: {
-            const LeaseId lease{fields.uint()};
-            const std::chrono::milliseconds ttl{fields.integer()};
-            const machine::ClusterTime deadline{fields.integer()};
-            return fields.ok() ? builder.lease(lease, ttl, deadline) : Result<void>{};
-        }
-        case SnapshotRecord::deadline: {
-            const std::string_view key = fields.bytes();
-            const machine::ClusterTime deadline{fields.integer()};
-            return fields.ok() ? builder.deadline(key, deadline) : Result<void>{};
-        }
-        case SnapshotRecord::session: {
-            const ClientId client{fields.uint()};
-            const machine::ClusterTime last_use{fields.integer()};
-            const Sequence first{fields.uint()};
-            return fields.ok() ? builder.session({client, last_use, first}) : Result<void>{};
-        }
-        case SnapshotRecord::outcome: {
-            const ForwardedOutcome outcome = read_forwarded_outcome(fields.nested());
-            return fields.ok() ? builder.outcome(Sequence{outcome.id}, outcome.outcome) : Result<void>{};
-        }
-    }
-    fields.fail();
     return {};
 }
 

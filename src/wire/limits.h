@@ -46,6 +46,9 @@ constexpr std::size_t snapshot_chunk_bytes_max = 12
                                                  << 20;  // the largest record is the answer of a transaction
 constexpr std::size_t snapshot_manifest_bytes_max = 1 << 20;  // the marks of a history by age: 20 KiB mostly
 
+// Values in one message or record that msgpack-c reads. A manifest has the most.
+constexpr std::size_t unpacked_values_max = snapshot_manifest_bytes_max;
+
 constexpr std::size_t frame_overhead = 4 << 10;  // more than any header, array or length prefix adds up to
 
 static_assert(key_bytes_max + value_bytes_max + frame_overhead <= request_bytes_max);

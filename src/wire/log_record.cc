@@ -18,63 +18,37 @@ std::uint64_t chain_hash(std::uint64_t previous, const raft::Entry& entry) {
 }
 
 void encode_log_record(std::string& out, const raft::Entry& entry, std::uint64_t chain) {
-    Packer packer = open_stored_record(out, 5);
-    packer.uint(entry.id.term.value);
-    packer.uint(static_cast<std::uint64_t>(entry.type));
-    packer.uint(chain);
-    packer.bytes(entry.data.view());
+    write_stored(out, [&](auto& io) { log_record_fields(io, entry, chain); });
 }
 
 Result<LogRecord> decode_log_record(Index index, std::string_view bytes) {
-    StoredRecord record("record", bytes);
     LogRecord result;
-    result.entry.id = {Term{record.fields().uint()}, index};
-    const std::uint64_t type = record.fields().uint();
-    result.chain = record.fields().uint();
-    const std::string_view data = record.fields().bytes();
-    if (auto finished = record.finish(); !finished.ok()) return finished.error();
-    if (type > static_cast<std::uint64_t>(raft::EntryType::membership)) {
+    result.entry.id.index = index;
+    const auto read = read_stored<Cursor>(
+        "record", bytes, [&](auto& io, std::uint64_t) { log_record_fields(io, result.entry, result.chain); });
+    if (!read.ok()) return read.error();
+    if (result.entry.type > raft::EntryType::membership) {
         return Error{Code::unsupported,
-                     "the record is of type " + std::to_string(type) +
+                     "the record is of type " + std::to_string(static_cast<int>(result.entry.type)) +
                          ", which only a newer version of kvbus knows; start that version"};
     }
-    result.entry.type = static_cast<raft::EntryType>(type);
-    result.entry.data = Blob::copy_of(data);
     return result;
 }
 
 void encode_hard_state(std::string& out, const raft::HardState& hard_state) {
-    Packer packer = open_stored_record(out, 4);
-    packer.uint(hard_state.term.value);
-    packer.uint(hard_state.vote.value);
-    packer.uint(hard_state.commit.value);
+    write_stored(out, [&](auto& io) { fields(io, hard_state); });
 }
 
 Result<raft::HardState> decode_hard_state(std::string_view bytes) {
-    StoredRecord record("term and vote", bytes);
-    raft::HardState result;
-    result.term = Term{record.fields().uint()};
-    result.vote = NodeId{record.fields().uint()};
-    result.commit = Index{record.fields().uint()};
-    if (auto finished = record.finish(); !finished.ok()) return finished.error();
-    return result;
+    return decode_stored<raft::HardState>("term and vote", bytes);
 }
 
 void encode_log_start(std::string& out, const LogStart& start) {
-    Packer packer = open_stored_record(out, 4);
-    packer.uint(start.previous.term.value);
-    packer.uint(start.previous.index.value);
-    packer.uint(start.chain);
+    write_stored(out, [&](auto& io) { fields(io, start); });
 }
 
 Result<LogStart> decode_log_start(std::string_view bytes) {
-    StoredRecord record("start of the log", bytes);
-    LogStart result;
-    result.previous.term = Term{record.fields().uint()};
-    result.previous.index = Index{record.fields().uint()};
-    result.chain = record.fields().uint();
-    if (auto finished = record.finish(); !finished.ok()) return finished.error();
-    return result;
+    return decode_stored<LogStart>("start of the log", bytes);
 }
 
 Identity restored_from(Identity configured, std::uint64_t origin) {
@@ -88,22 +62,11 @@ Identity restored_from(Identity configured, std::uint64_t origin) {
 }
 
 void encode_identity(std::string& out, const Identity& identity) {
-    Packer packer = open_stored_record(out, 5);
-    packer.uint(identity.cluster.value);
-    packer.uint(identity.node.value);
-    packer.text(identity.node_name);
-    packer.uint(identity.origin);
+    write_stored(out, [&](auto& io) { fields(io, identity); });
 }
 
 Result<Identity> decode_identity(std::string_view bytes) {
-    StoredRecord record("identity", bytes);
-    Identity result;
-    result.cluster = ClusterId{record.fields().uint()};
-    result.node = NodeId{record.fields().uint()};
-    result.node_name = record.fields().bytes();
-    result.origin = record.fields().uint_or(0);
-    if (auto finished = record.finish(); !finished.ok()) return finished.error();
-    return result;
+    return decode_stored<Identity>("identity", bytes);
 }
 
 }  // namespace kvbus::wire

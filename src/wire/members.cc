@@ -4,28 +4,12 @@
 #include <utility>
 
 #include "raft/membership.h"
-#include "wire/forward_fields.h"
 #include "wire/limits.h"
 #include "wire/stored_record.h"
 #include "wire/tcp_url.h"
 
 namespace kvbus::wire {
 namespace {
-
-namespace option {
-constexpr std::uint64_t stays_learner = 1;
-constexpr std::uint64_t is_forced = 2;
-}  // namespace option
-
-MemberRecord read_member_record(Fields fields) {
-    MemberRecord record;
-    record.id = NodeId{fields.uint()};
-    record.name = read_text(fields, limits::name_bytes_max);
-    record.peer_url = read_text(fields, limits::url_bytes_max);
-    record.stays_learner = fields.boolean();
-    fields.finish();
-    return record;
-}
 
 Error wrong(std::string message) {
     return {Code::invalid_argument, std::move(message)};
@@ -35,28 +19,13 @@ Error wrong(std::string message) {
 
 Blob encode_directory(std::span<const MemberRecord> directory) {
     std::string bytes;
-    Packer packer = open_stored_record(bytes, 2);
-    packer.array(directory.size());
-    for (const MemberRecord& record : directory) {
-        packer.array(4);
-        packer.uint(record.id.value);
-        packer.text(record.name);
-        packer.text(record.peer_url);
-        packer.boolean(record.stays_learner);
-    }
+    write_stored(bytes, [&](auto& io) { fields(io, directory); });
     return Blob::copy_of(bytes);
 }
 
 Result<std::vector<MemberRecord>> decode_directory(std::string_view bytes) {
-    std::vector<MemberRecord> directory;
-    if (bytes.empty()) return directory;
-    StoredRecord record("directory of the members", bytes);
-    Fields records = record.fields().nested();
-    while (records.ok() && !records.done() && directory.size() < limits::directory_members_max)
-        directory.push_back(read_member_record(records.nested()));
-    records.finish();
-    if (auto finished = record.finish(); !finished.ok()) return finished.error();
-    return directory;
+    if (bytes.empty()) return std::vector<MemberRecord>{};
+    return decode_stored<std::vector<MemberRecord>>("directory of the members", bytes);
 }
 
 std::optional<raft::Membership> checked_membership(std::string_view bytes) {
@@ -75,31 +44,6 @@ raft::Membership founding_membership(std::span<const Member> members) {
     std::ranges::sort(membership.voters);
     membership.directory = encode_directory(directory);
     return membership;
-}
-
-void pack_member_change(Packer& packer, const MemberChange& change) {
-    packer.uint(static_cast<std::uint64_t>(change.kind));
-    packer.uint(change.member.value);
-    packer.uint(change.successor.value);
-    packer.text(change.name);
-    packer.text(change.peer_url);
-    packer.uint((change.stays_learner ? option::stays_learner : 0) |
-                (change.is_forced ? option::is_forced : 0));
-    packer.uint(change.reads_level);
-}
-
-MemberChange read_member_change(Fields& fields) {
-    MemberChange change;
-    change.kind = static_cast<MemberChangeKind>(std::min<std::uint64_t>(fields.uint(), 0xff));
-    change.member = NodeId{fields.uint()};
-    change.successor = NodeId{fields.uint_or(0)};
-    change.name = fields.bytes_or({});
-    change.peer_url = fields.bytes_or({});
-    const std::uint64_t options = fields.uint_or(0);
-    change.stays_learner = (options & option::stays_learner) != 0;
-    change.is_forced = (options & option::is_forced) != 0;
-    change.reads_level = fields.uint_or(0);
-    return change;
 }
 
 std::optional<Error> check_member_change(const MemberChange& change) {

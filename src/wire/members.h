@@ -1,5 +1,5 @@
 // What nodes and clients say of the members of a cluster: the directory that goes with each raft::Membership,
-// and how changes (kvbus/members.h) go over the wire.
+// and the rules for changes (kvbus/members.h).
 #pragma once
 
 #include <cstddef>
@@ -16,8 +16,6 @@
 
 #include "base/blob.h"
 #include "raft/types.h"
-#include "wire/fields.h"
-#include "wire/pack.h"
 
 namespace kvbus::wire {
 
@@ -42,9 +40,6 @@ struct MemberRecord {
 // What a cluster begins with: all of them vote.
 [[nodiscard]] raft::Membership founding_membership(std::span<const Member> members);
 
-constexpr std::size_t member_change_fields = 7;
-void pack_member_change(Packer& packer, const MemberChange& change);
-[[nodiscard]] MemberChange read_member_change(Fields& fields);
 [[nodiscard]] std::optional<Error> check_member_change(const MemberChange& change);
 
 // 1 to 64 letters, digits, '-', '_' and '.', the first of which is no '.'.

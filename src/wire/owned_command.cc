@@ -5,7 +5,6 @@
 #include "base/check.h"
 #include "base/overloaded.h"
 #include "wire/batch.h"
-#include "wire/command_fields.h"
 
 namespace kvbus::wire {
 
@@ -35,8 +34,8 @@ void OwnedCommand::clear() {
 
 machine::Command OwnedCommand::view() const {
     if (is_encoded_) {
-        Cursor cursor(bytes_);
-        auto command = read_command(Fields(cursor));
+        std::string_view bytes = bytes_;
+        auto command = take_command(bytes);
         KV_CHECK(command, "it was encoded here");
         return *std::move(command);
     }

@@ -78,8 +78,8 @@ class ImageWriter final : public machine::ImageSink {
         std::string open;  // the chunk that is not full
         std::uint32_t chunks = 0;
     };
-    std::string& open(SnapshotSection section);
-    void store_if_full(SnapshotSection section);
+    template <class Part>
+    void add(const Part& part);
     void store(SnapshotSection section);
 
     std::uint64_t snapshot_;

@@ -2,6 +2,7 @@
 // has not.
 #include "kvctl/go_duration.h"
 #include "kvctl/printer.h"
+#include "kvctl/status_figures.h"
 #include "kvctl/text_forms.h"
 
 namespace kvbus::kvctl {
@@ -55,56 +56,14 @@ void add_status(Fields& fields, const EndpointStatus& node) {
     fields.add("Version", node.version);
     fields.add("DBSize", node.disk_bytes);
     fields.add("Leader", node.header.leader.value);
-    fields.add_flag("IsLearner", false);
+    fields.add_flag("IsLearner", node.is_learner);
     fields.add("RaftIndex", node.commit);
     fields.add("RaftTerm", node.header.term);
     fields.add("RaftAppliedIndex", node.applied);
     fields.add_raw("Errors", "[" + alarm_types(node) + "]");
     fields.add("Endpoint", node.endpoint);
-    fields.add("Name", node.name);
-    fields.add("Role", node.role);
-    fields.add("Commit", node.commit);
-    fields.add("Applied", node.applied);
-    fields.add("Last", node.last);
-    fields.add("Durable", node.durable);
-    fields.add("StateHash", hex_number(node.state_hash));
-    fields.add("Keys", node.keys);
-    fields.add("Bytes", node.bytes);
-    fields.add("Sessions", node.sessions);
-    fields.add("DiskFree", node.disk_free_bytes);
-    fields.add("CPUMicroseconds", node.cpu_us);
-    fields.add("PeakMemory", node.rss_peak_bytes);
-    fields.add("UptimeMilliseconds", node.uptime_ms);
-    fields.add("WritesApplied", node.writes_applied);
-    fields.add("ReadsServed", node.reads_served);
-    fields.add("Elections", node.elections);
-    fields.add("DiskSyncs", node.disk_syncs);
-    fields.add("LogEntries", node.log_entries);
-    fields.add("LoopTurns", node.loop_turns);
-    fields.add("ClientFramesIn", node.client_frames_in);
-    fields.add("ClientFramesOut", node.client_frames_out);
-    fields.add("PeerFramesIn", node.peer_frames_in);
-    fields.add("PeerFramesOut", node.peer_frames_out);
-    fields.add("BadClientFrames", node.bad_client_frames);
-    fields.add("BadPeerFrames", node.bad_peer_frames);
-    fields.add("BadClientConnections", node.bad_client_connections);
-    fields.add("BadPeerConnections", node.bad_peer_connections);
-    fields.add("FramesDropped", node.frames_dropped);
-    fields.add("WakeUps", node.wake_ups);
-    fields.add("LoopBusyPermille", node.loop_busy_permille);
-    fields.add("HistoryBytes", node.history_bytes);
-    fields.add("CompactRevision", node.compacted.value);
-    fields.add("Leases", node.leases);
-    fields.add("Watches", node.watches);
-    fields.add("Campaigns", node.campaigns);
-    fields.add("LogStart", node.log_start);
-    fields.add("SnapshotIndex", node.snapshot_index);
-    fields.add("SnapshotSize", node.snapshot_bytes);
-    fields.add("SnapshotsInstalled", node.snapshots_installed);
-    fields.add("MemoryBytes", node.memory_bytes);
-    fields.add("MemoryLimit", node.memory_limit_bytes);
-    fields.add("Level", node.level);
-    fields.add("ReadsLevel", node.reads_level);
+    for (const StatusFigure& figure : status_figures(node))
+        fields.add_raw(figure.fields_name, figure.is_text ? go_quoted(figure.value) : figure.value);
 }
 
 class FieldsPrinter final : public Printer {

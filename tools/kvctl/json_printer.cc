@@ -7,6 +7,7 @@
 #include "kvctl/go_duration.h"
 #include "kvctl/json_object.h"
 #include "kvctl/printer.h"
+#include "kvctl/status_figures.h"
 #include "kvctl/text_forms.h"
 
 namespace kvbus::kvctl {
@@ -164,43 +165,9 @@ std::string status_text(const EndpointStatus& node) {
     status.add("raftTerm", node.header.term);
     status.add("raftAppliedIndex", node.applied);
     status.add("dbSizeInUse", node.disk_bytes);
-    // What etcdctl has not. The hash is text: a JSON number of its size loses digits in many readers.
-    status.add("name", node.name);
-    status.add("role", node.role);
-    status.add("lastIndex", node.last);
-    status.add("durableIndex", node.durable);
-    status.add("stateHash", hex_number(node.state_hash));
-    status.add("keys", node.keys);
-    status.add("bytes", node.bytes);
-    status.add("sessions", node.sessions);
-    status.add("diskFree", node.disk_free_bytes);
-    status.add("cpuMicroseconds", node.cpu_us);
-    status.add("peakMemory", node.rss_peak_bytes);
-    status.add("uptimeMilliseconds", node.uptime_ms);
-    status.add("writesApplied", node.writes_applied);
-    status.add("readsServed", node.reads_served);
-    status.add("elections", node.elections);
-    status.add("diskSyncs", node.disk_syncs);
-    status.add("badClientFrames", node.bad_client_frames);
-    status.add("badPeerFrames", node.bad_peer_frames);
-    status.add("badClientConnections", node.bad_client_connections);
-    status.add("badPeerConnections", node.bad_peer_connections);
-    status.add("framesDropped", node.frames_dropped);
-    status.add("wakeUps", node.wake_ups);
-    status.add("loopBusyPermille", node.loop_busy_permille);
-    status.add("historyBytes", node.history_bytes);
-    status.add("compactRevision", node.compacted.value);
-    status.add("leases", node.leases);
-    status.add("watches", node.watches);
-    status.add("campaigns", node.campaigns);
-    status.add("logStart", node.log_start);
-    status.add("snapshotIndex", node.snapshot_index);
-    status.add("snapshotSize", node.snapshot_bytes);
-    status.add("snapshotsInstalled", node.snapshots_installed);
-    status.add("memoryBytes", node.memory_bytes);
-    status.add("memoryLimit", node.memory_limit_bytes);
-    status.add("level", node.level);
-    status.add("readsLevel", node.reads_level);
+    status.add_raw("isLearner", node.is_learner ? "true" : "false");
+    for (const StatusFigure& figure : status_figures(node))
+        status.add_raw(figure.json_name, figure.is_text ? json_string(figure.value) : figure.value);
     if (!node.alarms.empty()) {
         status.add_raw("alarms",
                        json_array(node.alarms, [&](const Alarm& alarm) { return alarm_text(node, alarm); }));

@@ -114,8 +114,9 @@ class SimplePrinter final : public Printer {
         for (const EndpointStatus& node : nodes) {
             out += node.endpoint + ", " + hex_number(node.header.node.value) + ", " + node.version + ", " +
                    size_text(node.disk_bytes) + ", " + (node.role == "leader" ? "true" : "false") +
-                   ", false, " + std::to_string(node.header.term) + ", " + std::to_string(node.commit) +
-                   ", " + std::to_string(node.applied) + ", " + alarm_types(node) + "\n";
+                   (node.is_learner ? ", true, " : ", false, ") + std::to_string(node.header.term) + ", " +
+                   std::to_string(node.commit) + ", " + std::to_string(node.applied) + ", " +
+                   alarm_types(node) + "\n";
         }
         return out;
     }

@@ -20,9 +20,7 @@
 #include "machine/key_span.h"
 #include "machine/machine.h"
 #include "wire/client_frames.h"
-#include "wire/command_fields.h"
 #include "wire/peer_frames.h"
-#include "wire/request_type.h"
 
 namespace kvbus::client {
 

@@ -1,6 +1,9 @@
 // Each output format word for word: scripts read them, and so do eyes that know etcdctl.
+#include <sstream>
+
 #include <gtest/gtest.h>
 
+#include "kvctl/status_figures.h"
 #include "unit/kvctl/printing.h"
 
 namespace kvbus::kvctl {
@@ -115,6 +118,51 @@ TEST(FieldsPrinter, Nodes) {
               "\"Endpoint\" : \"tcp://h:1\"\n\"Health\" : true\n\"Took\" : 1.5ms\n\"Error\" : \n\n");
     EXPECT_NE(printer(Format::fields)->members(two_members()).find("\"ID\" : 205\n\"Name\" : \"n2\"\n"),
               std::string::npos);
+}
+
+TEST(StatusFigures, KeepTheNamesThatScriptsKnow) {
+    std::istringstream lines(printer(Format::fields)->status({node()}));
+    std::string names;
+    for (std::string line; std::getline(lines, line) && !line.empty();)
+        names += line.substr(1, line.find('"', 1) - 1) + " ";
+    EXPECT_TRUE(names.starts_with(
+        "ClusterID MemberID Revision RaftTerm Version DBSize Leader IsLearner RaftIndex RaftTerm "
+        "RaftAppliedIndex Errors Endpoint Name Role Commit Applied Last Durable StateHash Keys Bytes "
+        "Sessions DiskFree CPUMicroseconds PeakMemory UptimeMilliseconds WritesApplied ReadsServed Elections "
+        "DiskSyncs LogEntries LoopTurns ClientFramesIn ClientFramesOut PeerFramesIn PeerFramesOut "
+        "BadClientFrames BadPeerFrames BadClientConnections BadPeerConnections FramesDropped WakeUps "
+        "LoopBusyPermille HistoryBytes CompactRevision Leases Watches Campaigns LogStart SnapshotIndex "
+        "SnapshotSize SnapshotsInstalled MemoryBytes MemoryLimit Level ReadsLevel "))
+        << names;
+    const std::string json = printer(Format::json)->status({node()});
+    std::istringstream keys(
+        "version dbSize leader raftIndex raftTerm raftAppliedIndex dbSizeInUse name role lastIndex "
+        "durableIndex stateHash keys bytes sessions diskFree cpuMicroseconds peakMemory uptimeMilliseconds "
+        "writesApplied readsServed elections diskSyncs badClientFrames badPeerFrames badClientConnections "
+        "badPeerConnections framesDropped wakeUps loopBusyPermille historyBytes compactRevision leases "
+        "watches campaigns logStart snapshotIndex snapshotSize snapshotsInstalled memoryBytes memoryLimit "
+        "level readsLevel");
+    for (std::string key; keys >> key;)
+        EXPECT_NE(json.find('"' + key + "\":"), std::string::npos) << key;
+}
+
+TEST(StatusFigures, StandInJsonAsInFieldsAlsoWhenTheyAreZero) {
+    EndpointStatus status = node();
+    status.peer_frames_out = 77;
+    const std::string json = printer(Format::json)->status({status});
+    EXPECT_NE(json.find(R"("peerFramesIn":0,"peerFramesOut":77,)"), std::string::npos) << json;
+    for (const StatusFigure& figure : status_figures(status))
+        EXPECT_NE(json.find('"' + figure.json_name + "\":"), std::string::npos) << figure.json_name;
+}
+
+TEST(StatusFigures, ALearnerSaysThatItIsOne) {
+    EndpointStatus learner = node();
+    learner.role = "follower";
+    learner.is_learner = true;
+    EXPECT_EQ(printer(Format::simple)->status({learner}),
+              "tcp://h:1, ab, 0.1.0, 20 kB, false, true, 3, 12, 11, \n");
+    EXPECT_NE(printer(Format::json)->status({learner}).find(R"("isLearner":true)"), std::string::npos);
+    EXPECT_NE(printer(Format::fields)->status({learner}).find(R"("IsLearner" : true)"), std::string::npos);
 }
 
 TEST(TablePrinter, DrawsAsEtcdctlDoes) {

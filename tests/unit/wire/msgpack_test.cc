@@ -6,7 +6,6 @@
 #include "base/random.h"
 #include "unit/wire/oracle.h"
 #include "wire/cursor.h"
-#include "wire/fields.h"
 #include "wire/pack.h"
 
 namespace kvbus::wire {
@@ -246,46 +245,6 @@ TEST(Cursor, SkipsExactlyOneValueOfAnyType) {
         truncated.skip();
         ASSERT_FALSE(truncated.ok());
     }
-}
-
-TEST(Fields, MissingOnesDefaultAndFurtherOnesAreSkipped) {
-    const std::string bytes = packed([](Packer& packer) {
-        packer.array(4);
-        packer.uint(1);
-        packer.array(1);
-        packer.uint(9);
-        packer.text("new");
-        packer.nil();
-        packer.uint(42);  // after the array
-    });
-    Cursor cursor(bytes);
-    Fields fields(cursor);
-    EXPECT_EQ(fields.count(), 4U);
-    EXPECT_EQ(fields.uint(), 1U);
-    Fields inner = fields.nested();
-    EXPECT_EQ(inner.uint_or(5), 9U);
-    EXPECT_EQ(inner.uint_or(5), 5U);
-    EXPECT_EQ(inner.bytes_or("none"), "none");
-    fields.finish();
-    EXPECT_EQ(cursor.uint(), 42U);
-    EXPECT_TRUE(cursor.ok());
-}
-
-TEST(Fields, AMissingRequiredOneFailsAtItsPosition) {
-    Cursor cursor("\x91\x01\x02");
-    Fields fields(cursor);
-    EXPECT_EQ(fields.uint(), 1U);
-    EXPECT_EQ(fields.uint(), 0U);
-    EXPECT_FALSE(fields.ok());
-    EXPECT_EQ(fields.position(), 2U);
-}
-
-TEST(Fields, FinishExactlyRefusesFurtherOnes) {
-    Cursor cursor("\x92\x01\x02");
-    Fields fields(cursor);
-    EXPECT_EQ(fields.uint(), 1U);
-    fields.finish_exactly();
-    EXPECT_FALSE(cursor.ok());
 }
 
 }  // namespace

@@ -6,7 +6,6 @@
 #include <gtest/gtest.h>
 
 #include "unit/wire/three_places.h"
-#include "wire/command_fields.h"
 #include "wire/limits.h"
 
 namespace kvbus::wire {

@@ -58,7 +58,7 @@ NodeStatus numbered_status() {
             .wake_ups = 29,
             .loop_busy_permille = 30,
             .history_bytes = 31,
-            .compacted = 32,
+            .compacted = Revision{32},
             .leases = 33,
             .watches = 34,
             .campaigns = 35,
@@ -71,7 +71,8 @@ NodeStatus numbered_status() {
             .alarms = {{"MEMORY", std::chrono::milliseconds{42}, "too much"},
                        {"CORRUPT", std::chrono::milliseconds{43}, "differs"}},
             .level = 44,
-            .reads_level = 45};
+            .reads_level = 45,
+            .is_learner = true};
 }
 
 std::string error_reply(Code code, std::string_view message) {
@@ -121,7 +122,7 @@ TEST(Replies, OnTheWire) {
               "[1 4 7 0 11 12 13 14 15 [\"n1\" \"0.1.0\" \"leader\" 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 "
               "17 18 19 20 "
               "21 22 23 24 25 26 27 28 29 30 31 32 33 34 35 36 37 38 39 40 41 "
-              "[[\"MEMORY\" 42 \"too much\"] [\"CORRUPT\" 43 \"differs\"]] 44 45]]");
+              "[[\"MEMORY\" 42 \"too much\"] [\"CORRUPT\" 43 \"differs\"]] 44 45 true]]");
     EXPECT_EQ(oracle::read(
                   members_reply({{NodeId{1}, "n1", "tcp://p", "tcp://c"}, {NodeId{2}, "n2", "tcp://q", ""}})),
               "[1 5 7 0 11 12 13 14 15 [[1 \"n1\" \"tcp://p\" \"tcp://c\" false] [2 \"n2\" \"tcp://q\" \"\" "
@@ -177,7 +178,7 @@ TEST(Replies, StatusReadsBackFieldByField) {
     EXPECT_EQ(status.peer_frames_out, 25U);
     EXPECT_EQ(status.loop_busy_permille, 30U);
     EXPECT_EQ(status.history_bytes, 31U);
-    EXPECT_EQ(status.compacted, 32U);
+    EXPECT_EQ(status.compacted, Revision{32});
     EXPECT_EQ(status.leases, 33U);
     EXPECT_EQ(status.watches, 34U);
     EXPECT_EQ(status.campaigns, 35U);
@@ -190,6 +191,7 @@ TEST(Replies, StatusReadsBackFieldByField) {
     EXPECT_EQ(status.alarms, numbered_status().alarms);
     EXPECT_EQ(status.level, 44U);
     EXPECT_EQ(status.reads_level, 45U);
+    EXPECT_TRUE(status.is_learner);
 }
 
 TEST(Replies, AlarmsHaveLimits) {

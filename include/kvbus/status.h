@@ -1,0 +1,53 @@
+// The status of a node, with all its metrics: see Client::status(). Plain data.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include <kvbus/types.h>
+
+namespace kvbus {
+
+// A figure that a node of an older release does not send keeps its default.
+struct EndpointStatus {
+    Header header;
+    std::string endpoint;  // that was asked
+    std::string name;
+    std::string version;  // of the program, such as "0.4.0"
+    std::string role;     // leader, follower or candidate; a learner is a follower
+    std::uint64_t commit = 0, applied = 0, last = 0, durable = 0;  // log indexes
+    std::uint64_t state_hash = 0;                       // at `applied`; equal on all nodes at equal indexes
+    std::uint64_t keys = 0, bytes = 0, sessions = 0;    // bytes: of live keys and values
+    std::uint64_t disk_bytes = 0, disk_free_bytes = 0;  // taken by log and snapshots, and left for them
+
+    // Since the node started:
+    std::uint64_t cpu_us = 0, rss_peak_bytes = 0, uptime_ms = 0;
+    std::uint64_t writes_applied = 0, reads_served = 0, bad_client_frames = 0, bad_peer_frames = 0;
+    std::uint64_t elections = 0;  // that this node won
+    std::uint64_t disk_syncs = 0, log_entries = 0, loop_turns = 0;
+    std::uint64_t client_frames_in = 0, client_frames_out = 0, peer_frames_in = 0, peer_frames_out = 0;
+    std::uint64_t bad_client_connections = 0, bad_peer_connections = 0;  // without a ZeroMQ handshake so far
+    std::uint64_t frames_dropped = 0;  // to clients and nodes that were gone or did not keep up
+    std::uint64_t wake_ups = 0;        // of all threads, from waiting
+
+    // Now:
+    std::uint64_t loop_busy_permille = 0;  // in the last second or more; 1000: the node is saturated
+    std::uint64_t history_bytes = 0;       // of overwritten and removed values that can still be read
+    Revision compacted;                    // the first that can be read; none: nothing is compacted
+    std::uint64_t leases = 0;
+    std::uint64_t watches = 0, campaigns = 0;  // requests that wait at this node
+    std::uint64_t log_start = 0;               // the log holds the entries after this index
+    std::uint64_t snapshot_index = 0;          // the last log index in the snapshot on disk; 0: there is none
+    std::uint64_t snapshot_bytes = 0;
+    std::uint64_t snapshots_installed = 0;  // received from other nodes, since the start
+    std::uint64_t memory_bytes = 0;         // that the state takes, about
+    std::uint64_t memory_limit_bytes = 0;   // above which the node refuses writes; 0: there is none
+    std::vector<Alarm> alarms;              // for which the node refuses work
+    // The cluster's level as the node knows it, and the highest level that the node reads. No node can go
+    // back to a release that does not read the cluster's level.
+    std::uint64_t level = 1, reads_level = 1;
+    bool is_learner = false;  // the node gets all entries and has no vote
+};
+
+}  // namespace kvbus

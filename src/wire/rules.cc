@@ -1,0 +1,51 @@
+#include "wire/rules.h"
+
+#include <algorithm>
+#include <vector>
+
+namespace kvbus::wire {
+
+Error too_large(std::string_view field, std::size_t bytes, std::size_t bytes_max) {
+    return {Code::too_large, std::string(field) + ": " + std::to_string(bytes) + " bytes, at most " +
+                                 std::to_string(bytes_max)};
+}
+
+Error broken_rule(std::string_view field, std::string_view found, std::string_view rule, Code code) {
+    return {code, std::string(field).append(": ").append(found).append(", must ").append(rule)};
+}
+
+std::string listed(std::span<const Kind> kinds, std::string_view conjunction) {
+    std::vector<Kind> sorted(kinds.begin(), kinds.end());
+    std::ranges::sort(sorted, {}, &Kind::number);
+    std::string line;
+    for (const Kind& kind : sorted) {
+        if (kind.number == 0) continue;
+        if (!line.empty()) line += &kind == &sorted.back() ? conjunction : ", ";
+        line.append(std::to_string(kind.number)).append(" ").append(kind.name);
+    }
+    return line;
+}
+
+Error TimeToLive::error(const char* field, std::chrono::milliseconds ttl) {
+    return broken_rule(field, std::to_string(ttl.count()),
+                       "be from 0 to " + std::to_string(limits::ttl_ms_max));
+}
+
+void Checker::refuse(const char* complaint) {
+    if (ok()) error_ = Error{Code::invalid_argument, complaint};
+}
+
+Error Checker::too_deep() {
+    return {Code::too_large, "txn: more than " + std::to_string(limits::txn_depth_max) + " in each other"};
+}
+
+Error Checker::too_many_parts() {
+    return {Code::too_large, "txn: more than " + std::to_string(limits::txn_parts_max) +
+                                 " comparisons and operations, nested ones included"};
+}
+
+void Checker::add_place(const char* list, std::size_t index) {
+    error_->message = std::string(list) + "[" + std::to_string(index) + "]." + error_->message;
+}
+
+}  // namespace kvbus::wire

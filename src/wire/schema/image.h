@@ -1,0 +1,72 @@
+// The parts of a machine's image, as they stand in the chunks of a snapshot (PROTOCOL.md, 14).
+#pragma once
+
+#include "wire/schema/peers.h"
+
+namespace kvbus::wire {
+
+struct ImageBase {
+    machine::Record record;
+};
+struct ImageChange {
+    machine::Record record;
+};
+struct ImageLease {
+    LeaseId lease;
+    std::chrono::milliseconds ttl{};
+    machine::ClusterTime deadline{};
+};
+struct ImageDeadline {
+    std::string_view key;
+    machine::ClusterTime deadline{};
+};
+struct ImageOutcome {
+    ForwardedOutcome kept;  // its id is the sequence
+};
+using ImagePart =
+    std::variant<ImageBase, ImageChange, ImageLease, ImageDeadline, machine::ImageSession, ImageOutcome>;
+
+template <class Part>
+constexpr SnapshotSection section_of =
+    Of<Part, ImageChange> ? SnapshotSection::changes : SnapshotSection::state;
+
+template <>
+inline constexpr Kind kind_of<ImageBase>{1, "base"};
+template <>
+inline constexpr Kind kind_of<ImageChange>{2, "change"};
+void fields(auto& io, Of<ImageBase, ImageChange> auto& part) {
+    io("record", part.record);
+    io.require(key_size.holds(part.record.key) && value_size.holds(part.record.value),
+               "record: impossible size");
+}
+
+template <>
+inline constexpr Kind kind_of<ImageLease>{3, "lease"};
+void fields(auto& io, Of<ImageLease> auto& part) {
+    io("lease", part.lease);
+    io("ttl_ms", part.ttl);
+    io("deadline_ns", part.deadline);
+}
+
+template <>
+inline constexpr Kind kind_of<ImageDeadline>{4, "deadline"};
+void fields(auto& io, Of<ImageDeadline> auto& part) {
+    io("key", part.key);
+    io("deadline_ns", part.deadline);
+}
+
+template <>
+inline constexpr Kind kind_of<machine::ImageSession>{5, "session"};
+void fields(auto& io, Of<machine::ImageSession> auto& part) {
+    io("client_id", part.client);
+    io("last_use_ns", part.last_use);
+    io("first_unanswered", part.first);
+}
+
+template <>
+inline constexpr Kind kind_of<ImageOutcome>{6, "outcome"};
+void fields(auto& io, Of<ImageOutcome> auto& part) {
+    io("outcome", part.kept);
+}
+
+}  // namespace kvbus::wire

@@ -1,0 +1,227 @@
+// Each frame between nodes: its kind and its fields (PROTOCOL.md, 11).
+#pragma once
+
+#include "wire/peer_frames.h"
+#include "wire/schema/records.h"
+#include "wire/schema/replies.h"
+
+namespace kvbus::wire {
+
+void head_fields(auto& io, Of<PeerHeader> auto& header, auto& version, auto& kind) {
+    io("version", version);
+    io("cluster", header.cluster);
+    io("group", header.group);
+    io("from", header.from);
+    io("to", header.to);
+    io("kind", kind);
+}
+
+// --- Raft --------------------------------------------------------------------------------------------------
+
+template <>
+inline constexpr Kind kind_of<raft::Message>{};
+void fields(auto& io, Of<raft::Message> auto& message) {
+    io("term", message.term);
+    chosen_fields(io, message.body);
+}
+
+template <>
+inline constexpr Kind kind_of<raft::VoteRequest>{1, "vote_request"};
+void fields(auto& io, Of<raft::VoteRequest> auto& request) {
+    io("pre", request.pre);
+    io("last_term", request.last.term);
+    io("last_index", request.last.index);
+    io.optional();
+    io("handed_over", request.handed_over);
+}
+
+template <>
+inline constexpr Kind kind_of<raft::VoteReply>{2, "vote_reply"};
+void fields(auto& io, Of<raft::VoteReply> auto& reply) {
+    io("pre", reply.pre);
+    io("granted", reply.granted);
+}
+
+void fields(auto& io, Of<raft::Entry> auto& entry) {
+    io("term", entry.id.term);
+    io("type", entry.type, UpTo<raft::EntryType::membership>{"be 0 empty, 1 commands or 2 members"});
+    io("data", entry.data);
+    io.require(entry.type != raft::EntryType::membership || checked_membership(entry.data.view()),
+               "data: no membership");
+}
+
+template <>
+inline constexpr Kind kind_of<raft::Append>{3, "append"};
+void fields(auto& io, Of<raft::Append> auto& append) {
+    io("previous_term", append.previous.term);
+    io("previous_index", append.previous.index);
+    io("commit", append.commit);
+    io("entries", list(append.entries, limits::append_entries_max));
+    for (std::size_t i = 0; i < append.entries.size(); ++i)
+        derive(append.entries[i].id.index, append.previous.index + (i + 1));
+}
+
+template <>
+inline constexpr Kind kind_of<raft::AppendReply>{4, "append_reply"};
+void fields(auto& io, Of<raft::AppendReply> auto& reply) {
+    io("accepted", reply.accepted);
+    io("match", reply.match);
+    io("hint_term", reply.hint.term);
+    io("hint_index", reply.hint.index);
+}
+
+template <>
+inline constexpr Kind kind_of<raft::Heartbeat>{5, "heartbeat"};
+void fields(auto& io, Of<raft::Heartbeat> auto& heartbeat) {
+    io("commit", heartbeat.commit);
+    io("round", heartbeat.round);
+}
+
+template <>
+inline constexpr Kind kind_of<raft::HeartbeatReply>{6, "heartbeat_reply"};
+void fields(auto& io, Of<raft::HeartbeatReply> auto& reply) {
+    io("round", reply.round);
+    io("last", reply.last);
+    io.optional();
+    io("room", reply.room);
+    derive(reply.room, std::min(reply.room, raft::Room::none));  // a later release's numbers mean no room
+}
+
+template <>
+inline constexpr Kind kind_of<raft::ReadRequest>{7, "read_request"};
+void fields(auto& io, Of<raft::ReadRequest> auto& request) {
+    io("id", request.id);
+}
+
+template <>
+inline constexpr Kind kind_of<raft::ReadReply>{8, "read_reply"};
+void fields(auto& io, Of<raft::ReadReply> auto& reply) {
+    io("id", reply.id);
+    io("index", reply.index);
+}
+
+template <>
+inline constexpr Kind kind_of<raft::InstallSnapshot>{12, "install_snapshot"};
+void fields(auto& io, Of<raft::InstallSnapshot> auto& install) {
+    fields(io, install.snapshot);
+    membership_field(io, install.snapshot.membership);
+}
+
+template <>
+inline constexpr Kind kind_of<raft::TimeoutNow>{18, "timeout_now"};
+void fields(auto& /*io*/, Of<raft::TimeoutNow> auto& /*message*/) {}
+
+// --- forwarded writes --------------------------------------------------------------------------------------
+
+void fields(auto& io, Of<ForwardedCommand> auto& forwarded) {
+    io("id", forwarded.id);
+    io("timeout_ms", forwarded.timeout_ms);
+    io("command", forwarded.command);
+}
+
+template <>
+inline constexpr Kind kind_of<Forward>{10, "forward"};
+void fields(auto& io, Of<Forward> auto& forward) {
+    io("commands", list(forward.commands, limits::forward_commands_max));
+    io.optional();
+    io("term", forward.term);
+    io("origin", forward.origin);
+}
+
+void fields(auto& io, Of<ForwardedOutcome> auto& forwarded) {
+    auto& outcome = forwarded.outcome;
+    io("id", forwarded.id);
+    io("code", outcome.code);
+    io("revision", outcome.revision);
+    io("deleted", outcome.deleted);
+    message_field(io, forwarded.message);
+    if (!io.rare(outcome.answer != nullptr)) return;
+    io.require(outcome.code == Code::ok, "answer: a refusal has none");
+    io("answer", content(outcome.answer));
+}
+
+template <>
+inline constexpr Kind kind_of<ForwardReply>{11, "forward_reply"};
+void fields(auto& io, Of<ForwardReply> auto& reply) {
+    io("outcomes", list(reply.outcomes));
+    io.optional();
+    io("refuses_for_good", reply.refuses_for_good);
+}
+
+// --- snapshots and verification ----------------------------------------------------------------------------
+
+template <>
+inline constexpr Kind kind_of<ChunkRequest>{13, "chunk_request"};
+void fields(auto& io, Of<ChunkRequest> auto& request) {
+    fields(io, request.chunk);
+}
+
+template <>
+inline constexpr Kind kind_of<ChunkReply>{14, "chunk_reply"};
+void fields(auto& io, Of<ChunkReply> auto& reply) {
+    fields(io, reply.chunk);
+    io("found", reply.found);
+    io("manifest", reply.manifest, Size{limits::snapshot_manifest_bytes_max});
+    io("chunk", reply.bytes, Size{limits::snapshot_chunk_bytes_max});
+    io("hash", reply.hash);
+}
+
+template <>
+inline constexpr Kind kind_of<StateCheck>{16, "state_check"};
+void fields(auto& io, Of<StateCheck> auto& check) {
+    bool is_agreed = check.agreed.has_value();
+    std::uint64_t agreed = check.agreed.value_or(0);
+    io("index", check.index);
+    io("form", check.form);
+    io("is_agreed", is_agreed);
+    io("agreed", agreed);
+    if (is_agreed) derive(check.agreed, agreed);
+}
+
+template <>
+inline constexpr Kind kind_of<StateReport>{17, "state_report"};
+void fields(auto& io, Of<StateReport> auto& report) {
+    io("index", report.index);
+    io("form", report.form);
+    io("hash", report.hash);
+    io("is_corrupt", report.is_corrupt);
+}
+
+// --- members -----------------------------------------------------------------------------------------------
+
+template <>
+inline constexpr Kind kind_of<Greeting>{9, "greeting"};
+void fields(auto& io, Of<Greeting> auto& greeting) {
+    io("name", text(greeting.name), name_size);
+    io("client_url", text(greeting.client_url), url_size);
+    io("version", text(greeting.version), name_size);
+    io("reply_wanted", greeting.reply_wanted);
+    io.optional();
+    io("peer_url", text(greeting.peer_url), url_size);
+    io("reads_level", greeting.reads);
+    io("process", greeting.process);
+    io("machine", text(greeting.machine), name_size);
+}
+
+template <>
+inline constexpr Kind kind_of<ForwardedChange>{19, "member_change"};
+void fields(auto& io, Of<ForwardedChange> auto& forwarded) {
+    io("id", forwarded.id);
+    io("timeout_ms", forwarded.timeout_ms);
+    fields(io, forwarded.change);
+}
+
+template <>
+inline constexpr Kind kind_of<ChangeReply>{20, "member_change_reply"};
+void fields(auto& io, Of<ChangeReply> auto& reply) {
+    io("id", reply.id);
+    io("code", reply.code);
+    message_field(io, reply.message);
+    io("index", reply.index);
+}
+
+template <>
+inline constexpr Kind kind_of<Dismissal>{21, "dismissal"};
+void fields(auto& /*io*/, Of<Dismissal> auto& /*dismissal*/) {}
+
+}  // namespace kvbus::wire

@@ -1,0 +1,287 @@
+// Each request: its type, its answer, its fields and their rules (PROTOCOL.md, 3). A write has the same
+// fields in a client's request, in a log entry, in a frame that forwards it, and inside a transaction.
+#pragma once
+
+#include "wire/client_frames.h"
+#include "wire/rules.h"
+
+namespace kvbus::wire {
+
+// Answer is the body of the reply (replies.h). For a write it follows the revision; void: nothing follows.
+template <class AnswerType>
+struct AnsweredBy : Kind {
+    using Answer = AnswerType;
+    constexpr AnsweredBy(RequestType type, std::string_view name)
+        : Kind{static_cast<std::uint64_t>(type), name} {}
+};
+
+// --- the head ----------------------------------------------------------------------------------------------
+
+struct RequestHead {
+    std::uint64_t version = protocol_version;
+    std::uint64_t type = 0;
+    std::uint64_t id = 0;
+    std::uint64_t timeout_ms = 0;
+};
+// `after_id` runs behind the three fields that every version of the protocol begins with.
+void head_fields(auto& io, Of<RequestHead> auto& head, const auto& after_id) {
+    io("version", head.version);
+    io("type", head.type);
+    io("request_id", head.id);
+    after_id();
+    io("timeout_ms", head.timeout_ms);
+}
+
+void session_fields(auto& io, Of<WriteSession, machine::Command> auto& session) {
+    io("client_id", session.client);
+    io("sequence", session.sequence);
+    io("first_unanswered", session.first_unanswered);
+    if (!session.client) {  // the numbers mean nothing without a session
+        derive(session.sequence, Sequence{});
+        return derive(session.first_unanswered, Sequence{});
+    }
+    io.require(session.sequence.value > 0, "sequence: 0, must be at least 1 when there is a client_id");
+    io.require(session.first_unanswered && session.first_unanswered <= session.sequence, [&] {
+        return broken_rule("first_unanswered", std::to_string(session.first_unanswered.value),
+                           "be from 1 to the sequence, " + std::to_string(session.sequence.value));
+    });
+}
+
+void key_range_fields(auto& io, auto& range) {
+    io("key", range.key, key_size);
+    io.optional();
+    io("range_end", range.range_end, range_end_size);
+}
+
+// --- writes ------------------------------------------------------------------------------------------------
+
+template <>
+inline constexpr AnsweredBy<void> kind_of<machine::Command>{unknown_type, {}};
+// In a log entry, or forwarded. A command must mean the same on every node.
+void fields(auto& io, Of<machine::Command> auto& command) {
+    io.exactly();
+    kind_field(io, command.operation, "kind: no command");
+    session_fields(io, command);
+    chosen_fields(io, command.operation);
+}
+
+template <>
+inline constexpr AnsweredBy<machine::PutAnswer> kind_of<machine::Put>{RequestType::put, "put"};
+void fields(auto& io, Of<machine::Put> auto& put) {
+    io("key", put.key, key_size);
+    io("value", put.value, value_size);
+    const auto flags = options(&put.prev_kv, &put.ignore_value, &put.ignore_lease, &put.is_level_trial);
+    if (!io.rare(flags.bits() != 0 || put.lease || put.ttl.count() != 0)) return;
+    io.optional();
+    io("options", flags);
+    io("lease", put.lease);
+    io("ttl_ms", put.ttl, TimeToLive{});
+    const bool has_ttl = put.ttl.count() != 0;
+    io.require(!put.ignore_value || put.value.empty(), "value: must be empty with the option ignore_value");
+    io.require(!put.ignore_lease || !put.lease, "lease: must be 0 with the option ignore_lease");
+    io.require(!put.ignore_lease || !has_ttl, "ttl_ms: must be 0 with the option ignore_lease");
+    io.require(!put.lease || !has_ttl, "ttl_ms: must be 0 when there is a lease");
+}
+
+template <>
+inline constexpr AnsweredBy<machine::DeleteAnswer> kind_of<machine::Delete>{RequestType::remove, "remove"};
+void fields(auto& io, Of<machine::Delete> auto& remove) {
+    key_range_fields(io, remove);
+    if (io.rare(remove.prev_kv)) io("options", options(&remove.prev_kv));
+}
+
+template <>
+inline constexpr AnsweredBy<machine::AppendAnswer> kind_of<machine::Append>{RequestType::append, "append"};
+void fields(auto& io, Of<machine::Append> auto& append) {
+    io("key", append.key, key_size);
+    io("value", append.value, value_size);
+}
+
+template <>
+inline constexpr AnsweredBy<machine::IncrementAnswer> kind_of<machine::Increment>{RequestType::increment,
+                                                                                  "increment"};
+void fields(auto& io, Of<machine::Increment> auto& increment) {
+    io("key", increment.key, key_size);
+    io.optional();
+    io("delta", increment.delta);
+}
+
+template <>
+inline constexpr AnsweredBy<machine::LeaseAnswer> kind_of<machine::LeaseGrant>{RequestType::lease_grant,
+                                                                               "lease_grant"};
+void fields(auto& io, Of<machine::LeaseGrant> auto& grant) {
+    io("lease", grant.lease);
+    io("ttl_ms", grant.ttl, TimeToLive{});
+}
+
+template <>
+inline constexpr AnsweredBy<void> kind_of<machine::LeaseRevoke>{RequestType::lease_revoke, "lease_revoke"};
+template <>
+inline constexpr AnsweredBy<machine::LeaseAnswer> kind_of<machine::LeaseKeepAlive>{
+    RequestType::lease_keep_alive, "lease_keep_alive"};
+void fields(auto& io, Of<machine::LeaseRevoke, machine::LeaseKeepAlive> auto& command) {
+    io("lease", command.lease, names_a_lease);
+}
+
+template <>
+inline constexpr AnsweredBy<void> kind_of<machine::Compact>{RequestType::compact, "compact"};
+void fields(auto& io, Of<machine::Compact> auto& compact) {
+    io("revision", compact.revision, NotZero{"be at least 1"});
+}
+
+template <>
+inline constexpr AnsweredBy<machine::CampaignAnswer> kind_of<machine::Campaign>{RequestType::campaign,
+                                                                                "campaign"};
+void fields(auto& io, Of<machine::Campaign> auto& campaign) {
+    io("name", campaign.name, Size{.bytes_max = limits::name_of_line_bytes_max, .may_be_empty = false});
+    io("value", campaign.value, value_size);
+    io("lease", campaign.lease, names_a_lease);
+}
+
+// --- reads -------------------------------------------------------------------------------------------------
+
+void query_fields(auto& io, Of<machine::RangeQuery> auto& query, decltype(&query.keys_only) serializable) {
+    using machine::SortOrder, machine::SortTarget;
+    key_range_fields(io, query);
+    io("limit", query.limit);
+    io("options", options(serializable, &query.keys_only, &query.count_only));
+    const bool is_sorted = query.sort_order != SortOrder::none || query.sort_target != SortTarget::key;
+    const bool is_filtered = query.mod_revision_min || query.mod_revision_max || query.create_revision_min ||
+                             query.create_revision_max;
+    if (!io.rare(query.revision || is_sorted || is_filtered)) return;
+    io("revision", query.revision);
+    io("sort_order", query.sort_order, UpTo<SortOrder::descend>{"be 0 none, 1 ascending or 2 descending"});
+    io("sort_target", query.sort_target,
+       UpTo<SortTarget::value>{"be 0 key, 1 version, 2 create revision, 3 mod revision or 4 value"});
+    io("mod_revision_min", query.mod_revision_min);
+    io("mod_revision_max", query.mod_revision_max);
+    io("create_revision_min", query.create_revision_min);
+    io("create_revision_max", query.create_revision_max);
+}
+
+template <>
+inline constexpr AnsweredBy<machine::RangeAnswer> kind_of<RangeRequest>{RequestType::range, "range"};
+void fields(auto& io, Of<RangeRequest> auto& range) {
+    query_fields(io, range.query, &range.serializable);
+}
+
+template <>
+inline constexpr AnsweredBy<WatchReply> kind_of<WatchRequest>{RequestType::watch, "watch"};
+void fields(auto& io, Of<WatchRequest> auto& watch) {
+    key_range_fields(io, watch);
+    io("from", watch.from);
+    io("offset", watch.offset);
+    io("options", options(&watch.prev_kv, &watch.keys_only, &watch.no_put, &watch.no_delete, &watch.no_wait));
+    io("bytes_max", watch.bytes_max);
+    io.require(watch.from || watch.offset == 0, [&] {
+        return broken_rule("offset", std::to_string(watch.offset),
+                           "be 0 when from is 0: it counts changes of that revision");
+    });
+    io.require(watch.bytes_max <= limits::watch_reply_bytes_max,
+               [&] { return too_large("bytes_max", watch.bytes_max, limits::watch_reply_bytes_max); });
+}
+
+template <>
+inline constexpr AnsweredBy<LeaseStatusReply> kind_of<LeaseStatusRequest>{RequestType::lease_status,
+                                                                          "lease_status"};
+void fields(auto& io, Of<LeaseStatusRequest> auto& request) {
+    io("lease", request.lease, names_a_lease);
+    io.optional();
+    io("options", options(&request.with_keys));
+}
+
+template <>
+inline constexpr AnsweredBy<std::vector<LeaseId>> kind_of<LeasesRequest>{RequestType::leases, "leases"};
+template <>
+inline constexpr AnsweredBy<NodeStatus> kind_of<StatusRequest>{RequestType::status, "status"};
+template <>
+inline constexpr AnsweredBy<MembersReply> kind_of<MembersRequest>{RequestType::members, "members"};
+void fields(auto& /*io*/, Of<LeasesRequest, StatusRequest, MembersRequest> auto& /*request*/) {}
+
+// --- transactions ------------------------------------------------------------------------------------------
+
+template <>
+inline constexpr AnsweredBy<machine::TxnAnswer> kind_of<machine::Txn>{RequestType::txn, "txn"};
+void fields(auto& io, Of<machine::Txn> auto& txn) {
+    io("compares", parts(txn.compares));
+    io("success", parts(txn.success));
+    io.optional();
+    io("failure", parts(txn.failure));
+}
+
+void fields(auto& io, Of<machine::Compare> auto& compare) {
+    using machine::CompareTarget, machine::Relation;
+    io("key", compare.key, key_size);
+    io("range_end", compare.range_end, range_end_size);
+    io("target", compare.target,
+       UpTo<CompareTarget::lease>{"be 0 version, 1 create revision, 2 mod revision, 3 value or 4 lease"});
+    io("relation", compare.relation,
+       UpTo<Relation::not_equal>{"be 0 equal, 1 greater, 2 less or 3 not equal"});
+    if (compare.target != CompareTarget::value) return io("number or value", compare.number);
+    io("number or value", compare.value);
+    io.require(value_size.holds(compare.value), [&] { return value_size.error("value", compare.value); });
+}
+
+// Inside a transaction a range has no option serializable.
+template <>
+inline constexpr Kind kind_of<machine::RangeQuery> = kind_of<RangeRequest>;
+void fields(auto& io, Of<machine::RangeQuery> auto& query) {
+    query_fields(io, query, nullptr);
+}
+
+void fields(auto& io, Of<machine::Operation> auto& operation) {
+    kind_field(io, operation.body, [&] {
+        return broken_rule("kind", "no operation of a transaction",
+                           "be " + listed(kinds_in(operation.body), " or "), Code::unsupported);
+    });
+    chosen_fields(io, operation.body);
+}
+
+// --- backups and members -----------------------------------------------------------------------------------
+
+template <>
+inline constexpr AnsweredBy<SnapshotReply> kind_of<SnapshotRequest>{RequestType::snapshot, "snapshot"};
+void fields(auto& io, Of<SnapshotRequest> auto& request) {
+    io.optional();
+    io("at_least", request.at_least);
+}
+
+void fields(auto& io, Of<ChunkName> auto& name) {
+    io("snapshot_id", name.snapshot);
+    io("section", name.section);
+    io.require(name.section <= SnapshotSection::changes,
+               [] { return broken_rule("section", "unknown", "be 0 state or 1 changes", Code::malformed); });
+    io("number", name.number);
+}
+
+template <>
+inline constexpr AnsweredBy<SnapshotChunkReply> kind_of<SnapshotChunkRequest>{RequestType::snapshot_chunk,
+                                                                              "snapshot_chunk"};
+void fields(auto& io, Of<SnapshotChunkRequest> auto& request) {
+    fields(io, request.chunk);
+}
+
+template <>
+inline constexpr AnsweredBy<MembersReply> kind_of<MemberChange>{RequestType::member_change, "member_change"};
+void fields(auto& io, Of<MemberChange> auto& change) {
+    io("kind", change.kind);
+    io("member", change.member);
+    io.optional();
+    io("successor", change.successor);
+    io("name", text(change.name));
+    io("peer_url", text(change.peer_url));
+    io("options", options(&change.stays_learner, &change.is_forced));
+    io("reads_level", change.reads_level);
+    const std::optional<Error> flaw = check_member_change(change);
+    io.require(!flaw, [&] { return *flaw; });
+}
+
+template <>
+inline constexpr AnsweredBy<void> kind_of<Addressee>{RequestType::addressee, "addressee"};
+void fields(auto& io, Of<Addressee> auto& addressee) {
+    io("cluster", addressee.cluster);
+    io.optional();
+    io("members_as_of", addressee.members_as_of);
+}
+
+}  // namespace kvbus::wire
