@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # What `cmake --install` puts where, whether systemd can read it, and whether the example configuration is true.
-#   deploy_test.sh install|units|config BUILD_DIR EXAMPLE
+#   deploy_test.sh install|units|config|settings BUILD_DIR EXAMPLE
 # Needs no running cluster. Exits 0 when all holds, 77 when what is needed to tell is not on this machine.
 set -euo pipefail
 
@@ -39,6 +39,7 @@ LIBDIR/cmake/kvbus/kvbusTargets-release.cmake
 LIBDIR/cmake/kvbus/kvbusTargets.cmake
 LIBDIR/libkvbus.a
 LIBDIR/pkgconfig/kvbus.pc
+/usr/share/doc/kvbus/CONFIGURATION.md
 /usr/share/doc/kvbus/LICENSE
 /usr/share/doc/kvbus/PROTOCOL.md
 /usr/share/doc/kvbus/README.md
@@ -100,6 +101,14 @@ test_config() {
     message=$("$build/bin/kvd" --config "$scratch/wrong.toml" --check-config 2>&1) || status=$?
     ((status == 3 || status == 128)) || fail "an unknown key gives exit status $status"
     [[ $message == *nmae* && $(wc -l <<<"$message") == 1 ]] || fail "an unknown key is answered with: $message"
+}
+
+# The tables of CONFIGURATION.md have the settings of kvd --help. A default in backquotes is the one shown there.
+test_settings() {
+    # shellcheck disable=SC2016 # the backquotes are Markdown's
+    local row='s/^\| `([a-z][a-z-]*)` \| (`([^`]*)` \|)?.*/\1=\3/p'
+    diff <(flags | sort) <(sed -nE "$row" "${example%/*}/CONFIGURATION.md" | sed 's/=$//' | sort) >&2 ||
+        fail 'the settings of CONFIGURATION.md (>) are not those of kvd --help (<)'
 }
 
 "test_$1"
