@@ -34,7 +34,7 @@ die() {
 
 packages_to_build=(
     build-essential cmake ninja-build ccache pkg-config
-    libzmq3-dev libmsgpack-cxx-dev librocksdb-dev libcli11-dev libspdlog-dev libfmt-dev
+    libzmq3-dev cppzmq-dev libmsgpack-cxx-dev librocksdb-dev libcli11-dev libspdlog-dev libfmt-dev
     libtomlplusplus-dev libabsl-dev robin-map-dev libxxhash-dev libsystemd-dev libmicrohttpd-dev
     nlohmann-json3-dev libedit-dev
 )

@@ -1,13 +1,10 @@
 #include "bus/client_endpoint.h"
 
-#include <cstdlib>
+#include <cstdint>
 #include <string_view>
 #include <utility>
 
-#include <zmq.h>
-
 #include "base/check.h"
-#include "base/random.h"
 #include "wire/limits.h"
 
 namespace kvbus::bus {
@@ -23,65 +20,59 @@ constexpr std::size_t little_bytes = 64 << 10;
 constexpr Intake::Limits waiting_limits{.sender_bytes = 32 << 20, .bytes = 96 << 20};
 static_assert(wire::limits::client_frame_bytes_max < waiting_limits.sender_bytes);
 
-Listener::Options options(int io_thread) {
-    return {.type = ZMQ_ROUTER,
-            .name = "clients",
-            .role = {.frame_bytes_max = wire::limits::client_frame_bytes_max,
-                     .sent_max = 1000,
-                     .linger_ms = 200,  // the last answers of a node that stops
-                     .io_thread = io_thread},
-            .descriptors_kept = 256};
-}
-
 }  // namespace
 
-Result<std::unique_ptr<ClientEndpoint>> ClientEndpoint::open(Context& context, const std::string& url,
-                                                             int io_thread) {
-    // libzmq 4.3.4 numbers anonymous clients from rand(), and aborts when a client has claimed the next
-    // number as its identity. Nobody can foresee the number once rand() is seeded.
-    std::srand(static_cast<unsigned>(random_seed()));
+ClientEndpoint::ClientEndpoint(LoopStats& stats) : stats_(stats), intake_(waiting_limits) {}
 
-    auto listener = Listener::open(context, url, options(io_thread));
+Result<void> ClientEndpoint::listen(const zmq::Context& context, const TcpUrl& url) {
+    const Listener::Options options{.name = "client",
+                                    .socket = {.type = zmq::Type::router,
+                                               .frame_bytes_max = wire::limits::client_frame_bytes_max,
+                                               .sent_max = 1000,
+                                               .linger_ms = 200},  // the last answers of a node that stops
+                                    .descriptors_kept = 256,
+                                    .counts = {stats_.client_connections, stats_.client_handshakes}};
+    auto listener = Listener::open(context, url, options);
     if (!listener) return listener.error();
-    (*listener)->socket().set(ZMQ_ROUTER_MANDATORY, 1);
-    return std::unique_ptr<ClientEndpoint>(new ClientEndpoint(std::move(*listener)));
+    listener_ = std::move(*listener);
+    return {};
 }
 
-ClientEndpoint::ClientEndpoint(std::unique_ptr<Listener> listener)
-    : listener_(std::move(listener)), inbox_(listener_->socket()), intake_(waiting_limits) {}
-
-void ClientEndpoint::drain(Instant now, Handler& handler) {
+void ClientEndpoint::turn(Instant now, const PollSet& polled, Handler& handler) {
     intake_.begin_turn();
     while (const auto frame = intake_.next()) {
-        ++frames_in_;
+        ++stats_.client_frames_in;
         handler.client_frame(now, frame->route, frame->body);
     }
-    inbox_.drain([&](const Frame& part) {
-        if (!part.more()) connections().heard(part);
-        switch (envelope_.add(part.view(), part.more())) {
+    listener_->drain(polled, [&](zmq::Part part) {
+        switch (envelope_.add(part.bytes, part.more)) {
             case EnvelopeReader::Verdict::incomplete:
                 break;
             case EnvelopeReader::Verdict::bad:
+                listener_->connections().log_refused_frame(now, "its parts are not an envelope and one body");
                 handler.bad_client_frame();
                 break;
             case EnvelopeReader::Verdict::body:
-                take(now, part.view(), handler);
+                take(now, part.bytes, handler);
                 break;
         }
     });
+    if (listener_->look_after(now, polled))
+        std::erase_if(unsent_, [](const auto& each) { return each.second->bytes == 0; });
 }
 
 void ClientEndpoint::take(Instant now, std::string_view body, Handler& handler) {
     const node::Route from = route();
     switch (intake_.offer(from, body)) {
         case Intake::Verdict::now:
-            ++frames_in_;
+            ++stats_.client_frames_in;
             handler.client_frame(now, from, body);
             break;
         case Intake::Verdict::later:
             break;
         case Intake::Verdict::refused:
-            ++frames_in_;
+            ++stats_.client_frames_in;
+            listener_->connections().log_refused_frame(now, "too many bytes wait already");
             handler.surplus_client_frame(now, from, body);
             break;
     }
@@ -92,41 +83,35 @@ node::Route ClientEndpoint::route() {
     return {address_, envelope_.has_delimiter()};
 }
 
-void ClientEndpoint::look_after(Instant now) {
-    if (!inbox_.is_drained() || !listener_->look_after(now)) return;
-    std::erase_if(unsent_, [](const auto& each) { return each.second->bytes() == 0; });
-}
-
-const std::shared_ptr<Unsent>& ClientEndpoint::unsent_of(const node::Route& route) {
+const std::shared_ptr<zmq::Unsent>& ClientEndpoint::unsent_of(const node::Route& route) {
     auto address = route.address.view();
     auto& unsent = unsent_[std::string(take_part(address))];
-    if (!unsent) unsent = std::make_shared<Unsent>(all_unsent_);
+    if (!unsent) unsent.reset(new zmq::Unsent{.total = all_unsent_});
     return unsent;
 }
 
 bool ClientEndpoint::has_room(const node::Route& route, std::size_t bytes) const {
     if (unsent_.empty()) return true;
-    if (bytes > little_bytes && all_unsent_->bytes() + bytes > unsent_bytes_of_all) return false;
+    if (bytes > little_bytes && all_unsent_->bytes + bytes > unsent_bytes_of_all) return false;
     auto address = route.address.view();
     const auto unsent = unsent_.find(std::string(take_part(address)));
-    return unsent == unsent_.end() || unsent->second->bytes() < unsent_bytes_of_one;
+    return unsent == unsent_.end() || unsent->second->bytes < unsent_bytes_of_one;
 }
 
 void ClientEndpoint::send(const node::Route& route, std::string body) {
-    inbox_.sent();
-    Socket& socket = listener_->socket();
+    zmq::Socket& socket = listener_->socket();
     auto address = route.address.view();
     // The routing id decides whether the client is there and has room; the other parts follow it
     // unconditionally.
-    if (socket.send_part(take_part(address)) != SendStatus::sent) {
-        ++frames_dropped_;
+    if (!socket.send_copy(take_part(address), /*more=*/true)) {
+        ++stats_.client_frames_dropped;
         return;
     }
     while (!address.empty())
-        KV_CHECK(socket.send_part(take_part(address)) == SendStatus::sent);
-    const auto unsent = Socket::is_copied(body.size()) ? nullptr : unsent_of(route);
-    KV_CHECK(socket.send(std::move(body), unsent) == SendStatus::sent);
-    ++frames_out_;
+        KV_CHECK(socket.send_copy(take_part(address), /*more=*/true));
+    const auto unsent = zmq::Socket::is_copied(body.size()) ? nullptr : unsent_of(route);
+    KV_CHECK(socket.send(std::move(body), unsent));
+    ++stats_.client_frames_out;
 }
 
 }  // namespace kvbus::bus

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <optional>
+#include <utility>
 
 #include <fmt/format.h>
 #include <linux/tcp.h>
@@ -29,39 +30,57 @@ void end(int descriptor) {
     shutdown(descriptor, SHUT_RDWR);
 }
 
+void log_refusal(LogGate& gate, Instant now, std::string_view port, std::string_view refused,
+                 std::string_view reason) {
+    if (const auto held_back = gate.pass(now))
+        log_debug(fmt::format("the {} port refused a {}: {} ({} more since the last such line)", port,
+                              refused, reason, *held_back));
+}
+
 }  // namespace
 
-void Connections::update() {
-    while (const auto news = monitor_.next()) {
-        const auto at = static_cast<std::size_t>(news->descriptor);
-        switch (news->event) {
-            case ConnectionEvent::accepted:
-                ++accepted_;
-                if (at >= by_descriptor_.size()) by_descriptor_.resize(at + 1);
-                if (!by_descriptor_[at].is_open) ++open_;
-                by_descriptor_[at] = {.is_open = true};
-                break;
-            case ConnectionEvent::established:
-                ++established_;
-                break;
-            case ConnectionEvent::ended:
-                if (at >= by_descriptor_.size() || !by_descriptor_[at].is_open) break;
-                by_descriptor_[at] = {};
-                --open_;
-                break;
-            case ConnectionEvent::listening:
-                break;
+void Connections::update(Instant now) {
+    using Kind = zmq::Event::Kind;
+    while (const auto event = socket_.next_event()) {
+        const auto at = static_cast<std::size_t>(event->descriptor);
+        if (event->kind == Kind::accepted) {
+            ++counts_.accepted;
+            ++handshakes_pending_;
+            if (at >= by_descriptor_.size()) by_descriptor_.resize(at + 1);
+            if (!by_descriptor_[at].is_open) ++open_;
+            by_descriptor_[at] = {.is_open = true};
+        } else if (event->kind == Kind::established) {
+            ++counts_.established;
+            if (handshakes_pending_ > 0) --handshakes_pending_;
+        } else if (event->kind == Kind::ended && at < by_descriptor_.size() && by_descriptor_[at].is_open) {
+            ended(now, by_descriptor_[at]);
         }
     }
 }
 
-void Connections::heard(const Frame& part) {
-    const auto at = static_cast<std::size_t>(part.connection());
+// libzmq does not say which connection completed a handshake. One that ends without a message while a
+// handshake is pending is taken for the pending one.
+void Connections::ended(Instant now, Connection& connection) {
+    const bool had_message = connection.was_heard || connection.received_at_heard > 0;
+    connection = {};
+    --open_;
+    if (had_message || handshakes_pending_ == 0) return;
+    --handshakes_pending_;
+    has_refused_handshake_ = true;
+    log_refusal(handshakes_gate_, now, port_, "connection", "no ZMTP 3 handshake of a matching socket type");
+}
+
+void Connections::log_refused_frame(Instant now, std::string_view reason) {
+    log_refusal(frames_gate_, now, port_, "frame", reason);
+}
+
+void Connections::heard(int descriptor) {
+    const auto at = static_cast<std::size_t>(descriptor);
     if (at < by_descriptor_.size()) by_descriptor_[at].was_heard = true;
 }
 
 void Connections::end_endless(Instant now) {
-    update();  // a descriptor may be another connection's by now
+    update(now);  // a descriptor may be another connection's by now
     std::size_t looks = 0;
     for (std::size_t left = by_descriptor_.size(); left > 0 && looks < looks_max; --left) {
         next_ = next_ + 1 < by_descriptor_.size() ? next_ + 1 : 0;

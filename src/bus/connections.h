@@ -7,33 +7,35 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <utility>
+#include <string_view>
 #include <vector>
 
 #include "base/log.h"
 #include "base/time.h"
-#include "bus/monitor.h"
+#include "zmq/socket.h"
 
 namespace kvbus::bus {
 
 class Connections {
   public:
-    // `message_bytes_max`: of the largest message that makes sense here.
-    Connections(Monitor monitor, std::uint64_t message_bytes_max)
-        : monitor_(std::move(monitor)), unseen_bytes_max_(message_bytes_max + slack) {}
+    struct Counts {
+        std::uint64_t& accepted;
+        std::uint64_t& established;  // the others sent something that is not ZMTP 3, or nothing
+    };
+    // `port`: its name in the log. `message_bytes_max`: of the largest message that makes sense here.
+    Connections(zmq::Socket& socket, std::string_view port, std::uint64_t message_bytes_max, Counts counts)
+        : socket_(socket), port_(port), unseen_bytes_max_(message_bytes_max + slack), counts_(counts) {}
 
-    [[nodiscard]] int fd() const { return monitor_.fd(); }
-    void update();  // when fd() is readable
+    void update(Instant now);  // when the socket has events
 
     // A message came through.
-    void heard(const Frame& part);
+    void heard(int descriptor);
     // Now and then, when all messages that came through have been heard.
     void end_endless(Instant now);
     [[nodiscard]] bool any() const { return open_ > 0; }
+    [[nodiscard]] bool has_refused_handshake() const { return has_refused_handshake_; }
 
-    [[nodiscard]] std::uint64_t accepted() const { return accepted_; }  // ever, as the next
-    // Those that never got so far sent something that is not ZMTP 3, or nothing.
-    [[nodiscard]] std::uint64_t established() const { return established_; }
+    void log_refused_frame(Instant now, std::string_view reason);  // at debug, once a second at most
 
   private:
     static constexpr std::uint64_t slack = 1 << 20;  // for what is just being read
@@ -44,14 +46,20 @@ class Connections {
         std::uint64_t received_at_heard = 0;  // bytes, or a little later
     };
 
-    Monitor monitor_;
+    void ended(Instant now, Connection& connection);
+
+    zmq::Socket& socket_;
+    std::string_view port_;
     std::uint64_t unseen_bytes_max_;
+    Counts counts_;
     std::vector<Connection> by_descriptor_;
     std::size_t open_ = 0;
     std::size_t next_ = 0;  // to be looked at
     LogGate gate_{std::chrono::minutes{1}};
-    std::uint64_t accepted_ = 0;
-    std::uint64_t established_ = 0;
+    LogGate frames_gate_{std::chrono::seconds{1}};
+    LogGate handshakes_gate_{std::chrono::seconds{1}};
+    std::size_t handshakes_pending_ = 0;
+    bool has_refused_handshake_ = false;
 };
 
 }  // namespace kvbus::bus

@@ -25,6 +25,7 @@ struct Door::State {
     const int listener;
     const int kept;
     std::atomic<bool> is_shut = false;
+    std::atomic<bool> accepts = true;
 };
 
 namespace {
@@ -88,6 +89,10 @@ Door::~Door() {
     std::erase(known.all, state_);
 }
 
+void Door::set_accepting(bool accepts) {
+    state_->accepts = accepts;
+}
+
 void Door::look_after() {
     if (!state_->is_shut) return;
     if (!is_told_)
@@ -109,9 +114,13 @@ void Door::look_after() {
 
 // In place of the C library's, for all of this process.
 extern "C" int accept4(int listener, sockaddr* address, socklen_t* length, int flags) {
+    const auto door = kvbus::bus::door_of(listener);
+    if (door != nullptr && !door->accepts) {
+        errno = EAGAIN;
+        return -1;
+    }
     const auto accepted = static_cast<int>(syscall(SYS_accept4, listener, address, length, flags));
     if (accepted < 0) return accepted;
-    const auto door = kvbus::bus::door_of(listener);
     if (door == nullptr || accepted < kvbus::bus::first_not_for(*door)) return accepted;
     close(accepted);
     kvbus::bus::shut(*door);

@@ -22,6 +22,9 @@ class Door {
     // Now and then: opens it again when there is room. Says in the log what happens to it.
     void look_after();
 
+    // False leaves new connections to another listener on the same port. Existing ones go on.
+    void set_accepting(bool accepts);
+
     struct State;
 
   private:

@@ -1,6 +1,6 @@
 // Frames on their way from a listening socket to the handler: as many in each turn as it has time for, while
 // the others wait here, each sender's behind its own. So what waits has a limit, and libzmq never has to stop
-// reading, which some clients would turn into the end of the process (socket_options.cc). Loop thread.
+// reading, which some clients would turn into the end of the process (zmq/socket.cc). Loop thread.
 #pragma once
 
 #include <cstddef>

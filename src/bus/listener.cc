@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "base/check.h"
-#include "bus/url.h"
 
 namespace kvbus::bus {
 namespace {
@@ -13,29 +12,36 @@ constexpr Duration look_interval = std::chrono::milliseconds{100};
 
 }  // namespace
 
-Result<std::unique_ptr<Listener>> Listener::open(Context& context, const std::string& url,
-                                                 const Options& options) {
-    const auto parsed = parse_tcp_url(url);
-    if (!parsed) return parsed.error();
-    auto socket = Socket::open(context, options.type);
+Result<std::unique_ptr<Listener>> Listener::open(const zmq::Context& context, const TcpUrl& url,
+                                                 const Options& options, const Listener* beside) {
+    auto socket =
+        zmq::Socket::listen(context, text_of(url), options.socket, beside ? beside->descriptor_ : -1);
     if (!socket) return socket.error();
-    set_listening(**socket, *parsed, options.role);
-    auto monitor = Monitor::open(context, **socket, options.name);
-    if (!monitor) return monitor.error();
-    if (const auto bound = (*socket)->bind(url); !bound) return bound.error();
-    const auto news = monitor->next();
-    KV_CHECK(news && news->event == ConnectionEvent::listening, "libzmq tells so before bind() returns");
-    return std::unique_ptr<Listener>(
-        new Listener(std::move(*socket), std::move(*monitor), news->descriptor, options));
+    const auto event = socket->next_event();
+    KV_CHECK(event && event->kind == zmq::Event::Kind::listening, "libzmq reports it before bind() returns");
+    return std::unique_ptr<Listener>(new Listener(std::move(*socket), event->descriptor, options));
 }
 
-Listener::Listener(std::unique_ptr<Socket> socket, Monitor monitor, int descriptor, const Options& options)
+Listener::Listener(zmq::Socket socket, int descriptor, const Options& options)
     : socket_(std::move(socket)),
-      connections_(std::move(monitor), options.role.frame_bytes_max),
+      descriptor_(descriptor),
+      connections_(socket_, options.name, options.socket.frame_bytes_max, options.counts),
       door_(descriptor, options.descriptors_kept) {}
 
-bool Listener::look_after(Instant now) {
-    if (now < next_look_) return false;
+void Listener::poll_for(PollSet& polled) const {
+    polled.add(socket_.fd());
+    polled.add(socket_.events_fd());
+}
+
+Instant Listener::deadline() {
+    // The first look reads the events to their end; only then does their descriptor signal further ones.
+    if (socket_.may_have_input() || next_look_ == at_once) return at_once;
+    return connections_.any() ? next_look_ : never;
+}
+
+bool Listener::look_after(Instant now, const PollSet& polled) {
+    if (polled.is_ready(socket_.events_fd())) connections_.update(now);
+    if (!is_drained_ || now < next_look_) return false;
     next_look_ = now + look_interval;
     connections_.end_endless(now);
     door_.look_after();

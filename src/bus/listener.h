@@ -1,47 +1,67 @@
-// A socket that anybody can connect to who reaches its port, with what keeps the process safe from them. Loop
+// A listening socket, with the guards that keep the process safe from any connection to its port. Loop
 // thread.
 #pragma once
 
+#include <cstddef>
 #include <memory>
-#include <string>
+#include <string_view>
 
 #include "base/time.h"
 #include "bus/connections.h"
 #include "bus/door.h"
-#include "bus/socket.h"
-#include "bus/socket_options.h"
+#include "bus/poll_set.h"
+#include "bus/url.h"
+#include "zmq/socket.h"
 
 namespace kvbus::bus {
 
 class Listener {
   public:
     struct Options {
-        int type = 0;      // ZMQ_…
-        std::string name;  // unique in the context
-        SocketRole role;
+        std::string_view name;  // of the port, for the log; a literal
+        zmq::Options socket;
         int descriptors_kept = 0;  // for all that are not connections of this listener
+        Connections::Counts counts;
     };
-    // Listens at `url`. Errors: invalid_argument, in_use, io.
-    [[nodiscard]] static Result<std::unique_ptr<Listener>> open(Context& context, const std::string& url,
-                                                                const Options& options);
+    // Listens at `url`, on the port of `beside` if that is given. Errors: in_use, io.
+    [[nodiscard]] static Result<std::unique_ptr<Listener>> open(const zmq::Context& context,
+                                                                const TcpUrl& url, const Options& options,
+                                                                const Listener* beside = nullptr);
 
-    [[nodiscard]] Socket& socket() { return *socket_; }
-    [[nodiscard]] const Socket& socket() const { return *socket_; }
+    void poll_for(PollSet& polled) const;
+    [[nodiscard]] Instant deadline();
+
+    // Calls on_part(zmq::Part) until libzmq's queue, which has no limit, is empty, unless it fills faster.
+    template <class OnPart>
+    void drain(const PollSet& polled, OnPart on_part) {
+        if (!polled.is_ready(socket_.fd()) && !socket_.may_have_input()) return;
+        for (std::size_t parts = 0; parts < parts_per_turn; ++parts) {
+            const auto part = socket_.receive();
+            is_drained_ = !part;
+            if (!part) return;
+            if (!part->more) connections_.heard(socket_.source());
+            on_part(*part);
+        }
+    }
+
+    // Once per turn, after drain(). Returns whether the periodic checks were due.
+    bool look_after(Instant now, const PollSet& polled);
+
+    [[nodiscard]] zmq::Socket& socket() { return socket_; }
     [[nodiscard]] Connections& connections() { return connections_; }
-    [[nodiscard]] const Connections& connections() const { return connections_; }
-
-    // Once per turn, when all messages have been read that came through, and at deadline() at the latest.
-    // Whether it was time for it.
-    bool look_after(Instant now);
-    [[nodiscard]] Instant deadline() const { return connections_.any() ? next_look_ : never; }
+    [[nodiscard]] Door& door() { return door_; }
 
   private:
-    Listener(std::unique_ptr<Socket> socket, Monitor monitor, int descriptor, const Options& options);
+    static constexpr std::size_t parts_per_turn = 1 << 15;
 
-    std::unique_ptr<Socket> socket_;
+    Listener(zmq::Socket socket, int descriptor, const Options& options);
+
+    zmq::Socket socket_;
+    int descriptor_;
     Connections connections_;
     Door door_;
-    Instant next_look_;
+    bool is_drained_ = true;
+    Instant next_look_ = at_once;
 };
 
 }  // namespace kvbus::bus

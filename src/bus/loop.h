@@ -7,20 +7,22 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <string>
 
 #include <kvbus/error.h>
 #include <kvbus/types.h>
 
 #include "bus/handler.h"
+#include "bus/peer_sockets.h"
 #include "node/ports.h"
+#include "wire/tcp_url.h"
 
 namespace kvbus::bus {
 
 struct BusOptions {
-    std::string listen_client;  // tcp://HOST:PORT
-    std::string listen_peer;
+    wire::TcpUrl listen_client;
+    wire::TcpUrl listen_peer;
     int io_threads = 1;  // libzmq's; from 2 on peers and clients have one each
+    PeerSockets peer_sockets = PeerSockets::dealer_router;
 };
 
 // Counts since open().
@@ -43,8 +45,7 @@ struct LoopStats {
 
 class Loop {
   public:
-    // Listens on both addresses. Errors, with the address in the message:
-    // invalid_argument, in_use, io.
+    // Listens on both addresses. Errors, with the address in the message: in_use, io.
     [[nodiscard]] static Result<std::unique_ptr<Loop>> open(const BusOptions& options);
     ~Loop();
     Loop(const Loop&) = delete;
@@ -52,6 +53,7 @@ class Loop {
 
     [[nodiscard]] node::Transport& transport();
     [[nodiscard]] node::Replies& replies();
+    void change_over();  // to PeerSockets::dealer_router, after this turn; may be repeated
 
     // Before run(): calls `readable` in every turn in which `fd` is readable. The descriptor stays the
     // caller's.

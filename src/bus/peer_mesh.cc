@@ -4,110 +4,99 @@
 #include <utility>
 
 #include <fmt/format.h>
-#include <zmq.h>
-
-#include "base/log.h"
-#include "wire/limits.h"
 
 namespace kvbus::bus {
-namespace {
 
-constexpr Duration try_interval = std::chrono::seconds{1};
+constexpr Duration look_up_interval = std::chrono::seconds{1};
 
-constexpr Intake::Limits waiting_limits{.sender_bytes = 96 << 20, .bytes = 96 << 20};
-
-Listener::Options options(int io_thread) {
-    return {.type = ZMQ_PULL,
-            .name = "peers",
-            .role = {.frame_bytes_max = wire::limits::peer_frame_bytes_max, .io_thread = io_thread},
-            .descriptors_kept = 128};
-}
-
-// Frames, not bytes. What limits a healthy peer is Raft's window, and on the bulk lane what it asked for:
-// some chunks, which are large.
-int sent_max(node::Lane lane) {
-    return lane == node::Lane::bulk ? 4 : 64;
-}
-
-SocketRole outbound_role(node::Lane lane, int io_thread) {
-    return {
-        .frame_bytes_max = 1 << 10,  // nobody sends anything back
-        .received_max = 1,
-        .sent_max = sent_max(lane),
-        .io_thread = io_thread,
-    };
-}
-
-}  // namespace
-
-Result<std::unique_ptr<PeerMesh>> PeerMesh::open(Context& context, const std::string& url, int io_thread) {
-    auto listener = Listener::open(context, url, options(io_thread));
-    if (!listener) return listener.error();
-    return std::unique_ptr<PeerMesh>(new PeerMesh(context, std::move(*listener), io_thread));
-}
-
-PeerMesh::PeerMesh(Context& context, std::unique_ptr<Listener> listener, int io_thread)
+PeerMesh::PeerMesh(const zmq::Context& context, const BusOptions& options, LoopStats& stats)
     : context_(context),
-      io_thread_(io_thread),
-      listener_(std::move(listener)),
-      inbox_(listener_->socket()),
-      intake_(waiting_limits) {}
+      io_thread_(options.io_threads > 1 ? 1 : 0),
+      stats_(stats),
+      sockets_(options.peer_sockets),
+      port_(context, options.listen_peer, io_thread_, stats) {}
 
-void PeerMesh::update_links(Instant now) {
-    if (wanted_) choose(*std::exchange(wanted_, std::nullopt), now);
+void PeerMesh::send(NodeId to, std::string frame, node::Lane lane) {
+    const auto peer = std::ranges::find(peers_, to, [](const Peer& each) { return each.node.id; });
+    const bool sent = peer != peers_.end() && peer->control &&
+                      (lane == node::Lane::bulk ? peer->bulk : peer->control)->send(std::move(frame));
+    ++(sent ? stats_.peer_frames_out : stats_.peer_frames_dropped);
+}
+
+void PeerMesh::update(Instant now) {
+    if (const auto used = port_.use(sockets_); !used && port_gate_.pass(now)) log_warn(used.error().message);
+    if (wanted_) choose(*std::exchange(wanted_, std::nullopt));
     take_addresses(now);
     for (Peer& peer : peers_) {
-        if (now < peer.next_try || !lacks_address(peer)) continue;
-        peer.next_try = now + try_interval;
-        if (peer.has_name) {
-            resolver_.look_up(peer.url.host, peer.url.port, now);
-        } else {
-            open_links(peer, peer.url, now);
-        }
+        if (now < peer.next_look_up || !peer.lacks_address()) continue;
+        peer.next_look_up = now + look_up_interval;
+        resolver_.look_up(peer.url.host, peer.url.port, now);
     }
 }
 
-Instant PeerMesh::deadline() const {
-    Instant first = listener_->deadline();
-    for (const Peer& peer : peers_)
-        if (lacks_address(peer)) first = std::min(first, peer.next_try);
+void PeerMesh::poll_for(PollSet& polled) const {
+    port_.poll_for(polled);
+    polled.add(resolver_.fd());
+    for (const Peer& peer : peers_) {
+        if (!peer.control) continue;
+        peer.control->poll_for(polled);
+        peer.bulk->poll_for(polled);
+    }
+}
+
+Instant PeerMesh::deadline() {
+    Instant first = port_.deadline();
+    for (const Peer& peer : peers_) {
+        if (peer.lacks_address()) first = std::min(first, peer.next_look_up);
+        if (peer.control) first = std::min({first, peer.control->deadline(), peer.bulk->deadline()});
+    }
     return first;
 }
 
-// A name may stand for another address by now, as long as nobody answers at the one that is known.
-bool PeerMesh::lacks_address(const Peer& peer) const {
-    return peer.address.empty() || (peer.has_name && !watch_.is_connected(peer.node.id));
+void PeerMesh::turn(Instant now, const PollSet& polled, Handler& handler) {
+    port_.turn(now, polled, handler);
+    bool may_have_older_peer = port_.has_refused_handshake();
+    stats_.peers_connected = 0;
+    for (const Peer& peer : peers_) {
+        if (!peer.control) continue;
+        peer.control->turn(now, polled, sockets_, handler);
+        peer.bulk->turn(now, polled, sockets_, handler);
+        if (peer.control->is_connected()) ++stats_.peers_connected;
+        if (peer.control->is_connected_by_push()) may_have_older_peer = true;
+    }
+    if (sockets_ == PeerSockets::tentative && may_have_older_peer) {
+        sockets_ = PeerSockets::push_pull;
+        log_info(
+            "a peer may run an older release: the peer port uses PUSH and PULL until the level is raised");
+    }
 }
 
-void PeerMesh::choose(const std::vector<Member>& wanted, Instant now) {
+void PeerMesh::choose(const std::vector<Member>& wanted) {
     const auto is_same = [](const Member& a, const Member& b) {
         return a.id == b.id && a.peer_url == b.peer_url;
     };
     std::erase_if(peers_, [&](const Peer& peer) {
-        const bool stays =
-            std::ranges::any_of(wanted, [&](const Member& node) { return is_same(node, peer.node); });
-        if (!stays) close_links(peer.node.id);
-        return !stays;
+        return std::ranges::none_of(wanted, [&](const Member& node) { return is_same(node, peer.node); });
     });
     for (const Member& node : wanted) {
         if (std::ranges::any_of(peers_, [&](const Peer& peer) { return is_same(node, peer.node); })) continue;
-        const auto url = parse_tcp_url(node.peer_url);
+        const auto url = wire::tcp_url_of(node.peer_url);
         if (!url || url->host == "*") {
             log_warn(fmt::format("cannot connect to '{}': name an address of the node '{}'", node.peer_url,
                                  node.name));
             continue;
         }
-        peers_.push_back({.node = node, .url = *url, .has_name = !is_address(url->host), .next_try = now});
+        peers_.push_back({.node = node, .url = *url, .has_name = !is_address(url->host)});
+        if (!peers_.back().has_name) open_links(peers_.back(), *url);
     }
 }
 
 void PeerMesh::take_addresses(Instant now) {
     for (const LookUp& found : resolver_.take()) {
         for (Peer& peer : peers_) {
-            if (peer.url.host != found.host || peer.url.port != found.port || !lacks_address(peer)) continue;
+            if (peer.url.host != found.host || peer.url.port != found.port || !peer.lacks_address()) continue;
             if (!found.address.empty()) {
-                open_links(peer, {found.address, found.port, found.address.find(':') != found.address.npos},
-                           now);
+                open_links(peer, {found.address, found.port, found.address.find(':') != found.address.npos});
             } else if (peer.gate.pass(now)) {
                 log_warn(
                     fmt::format("the address of node '{}', {}, cannot be looked up: {}; it is tried again",
@@ -117,73 +106,11 @@ void PeerMesh::take_addresses(Instant now) {
     }
 }
 
-void PeerMesh::open_links(Peer& peer, const TcpUrl& address, Instant now) {
-    const std::string url = text_of(address);
-    if (url == peer.address) return;
-    close_links(peer.node.id);
-    peer.address.clear();
-    auto opened = open_link(peer, node::Lane::control, address, socket_address(address), now);
-    if (opened) opened = open_link(peer, node::Lane::bulk, address, std::nullopt, now);
-    if (opened) {
-        peer.address = url;
-        return;
-    }
-    close_links(peer.node.id);
-    if (peer.gate.pass(now)) log_warn(opened.error().message);
-}
-
-Result<void> PeerMesh::open_link(const Peer& peer, node::Lane lane, const TcpUrl& address,
-                                 const std::optional<SocketAddress>& watched, Instant now) {
-    auto socket = Socket::open(context_, ZMQ_PUSH);
-    if (!socket) return socket.error();
-    set_connecting(**socket, address, outbound_role(lane, io_thread_));
-    const std::string url = text_of(address);
-    if (auto added = watch_.add(context_, peer.node.id, lane, **socket, url, watched, now); !added)
-        return added;
-    links_.push_back({peer.node.id, lane, std::move(*socket)});
-    return links_.back().socket->connect(url);
-}
-
-void PeerMesh::close_links(NodeId peer) {
-    watch_.remove(peer);
-    std::erase_if(links_, [&](const Link& link) { return link.peer == peer; });
-}
-
-void PeerMesh::send(NodeId to, std::string frame, node::Lane lane) {
-    const auto link =
-        std::ranges::find_if(links_, [&](const Link& each) { return each.peer == to && each.lane == lane; });
-    const bool sent = link != links_.end() && link->socket->send(std::move(frame)) == SendStatus::sent;
-    ++(sent ? frames_out_ : frames_dropped_);
-}
-
-void PeerMesh::drain(Instant now, Handler& handler) {
-    intake_.begin_turn();
-    while (const auto frame = intake_.next()) {
-        ++frames_in_;
-        handler.peer_frame(now, frame->body);
-    }
-    inbox_.drain([&](const Frame& part) {
-        const bool whole = !skipping_ && !part.more();
-        skipping_ = part.more();
-        if (part.more()) return;
-        connections().heard(part);
-        if (!whole) return handler.bad_peer_frame();
-        switch (intake_.offer({}, part.view())) {
-            case Intake::Verdict::now:
-                ++frames_in_;
-                handler.peer_frame(now, part.view());
-                break;
-            case Intake::Verdict::later:
-                break;
-            case Intake::Verdict::refused:
-                ++frames_dropped_;
-                break;
-        }
-    });
-}
-
-void PeerMesh::look_after(Instant now) {
-    if (inbox_.is_drained()) listener_->look_after(now);
+void PeerMesh::open_links(Peer& peer, const TcpUrl& address) {
+    if (address == peer.address) return;
+    peer.address = address;
+    peer.control = std::make_unique<PeerLink>(context_, io_thread_, peer.node, node::Lane::control, address);
+    peer.bulk = std::make_unique<PeerLink>(context_, io_thread_, peer.node, node::Lane::bulk, address);
 }
 
 }  // namespace kvbus::bus

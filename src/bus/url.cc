@@ -1,23 +1,11 @@
 #include "bus/url.h"
 
 #include <cstring>
-#include <utility>
+#include <string>
 
-#include <fmt/format.h>
 #include <netdb.h>
 
-#include "wire/limits.h"
-
 namespace kvbus::bus {
-
-Result<TcpUrl> parse_tcp_url(std::string_view url) {
-    if (auto parsed = wire::tcp_url_of(url)) return *std::move(parsed);
-    return Error{
-        Code::invalid_argument,
-        fmt::format("'{}' is not an address of the form tcp://HOST:PORT, e.g. tcp://127.0.0.1:4370, with a "
-                    "port from 1 to 65535; an IPv6 host stands in brackets",
-                    url.substr(0, wire::limits::url_bytes_max))};
-}
 
 std::optional<SocketAddress> socket_address(const TcpUrl& url) {
     addrinfo hints{};

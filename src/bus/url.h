@@ -2,20 +2,14 @@
 #pragma once
 
 #include <optional>
-#include <string_view>
 
 #include <sys/socket.h>
-
-#include <kvbus/error.h>
 
 #include "wire/tcp_url.h"
 
 namespace kvbus::bus {
 
 using wire::TcpUrl;
-
-// Error: invalid_argument.
-[[nodiscard]] Result<TcpUrl> parse_tcp_url(std::string_view url);
 
 struct SocketAddress {
     sockaddr_storage storage{};

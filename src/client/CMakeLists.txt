@@ -4,20 +4,19 @@ kvbus_library(client_core SIMULATED
           session_members.cc session_retry.cc stored_operation.cc watch_place.cc
   DEPENDS kvbus_wire)
 
-find_library(ZMQ_LIBRARY zmq REQUIRED)
 kvbus_library(client
   SOURCES backup.cc callbacks.cc client.cc client_impl.cc client_options.cc conditional_put.cc connection.cc election.cc
           endpoint_url.cc keep_alive.cc lock.cc lock_monitor.cc lock_state.cc loop.cc loop_gate.cc operations.cc
           part_file.cc scan.cc watch_impl.cc watcher.cc
   DEPENDS kvbus_client_core
-  PRIVATE_DEPENDS ${ZMQ_LIBRARY})
+  PRIVATE_DEPENDS kvbus_zmq)
 
 # What is installed for other programs: the client with all that it stands on in one archive, so that they need not
 # know our folders. It does not log, so it does not need spdlog either.
 add_library(kvbus STATIC)
 set_target_properties(kvbus PROPERTIES LINKER_LANGUAGE CXX)
 target_sources(kvbus PRIVATE $<FILTER:$<TARGET_OBJECTS:kvbus_base>,EXCLUDE,/log\.cc\.o$|/log_writer\.cc\.o$>)
-foreach(part raft machine wire client_core client)
+foreach(part raft machine wire zmq client_core client)
   target_sources(kvbus PRIVATE $<TARGET_OBJECTS:kvbus_${part}>)
 endforeach()
 target_compile_features(kvbus INTERFACE cxx_std_20)

@@ -27,8 +27,4 @@ Result<void> validate_endpoint_url(std::string_view url) {
                                              (lacks_brackets ? "tcp://[::1]:4370" : "tcp://127.0.0.1:4370")};
 }
 
-bool is_ipv6(std::string_view url) {
-    return url.starts_with("tcp://[");
-}
-
 }  // namespace kvbus::client

@@ -9,7 +9,4 @@ namespace kvbus::client {
 
 [[nodiscard]] Result<void> validate_endpoint_url(std::string_view url);
 
-// Whether the host is an IPv6 address in brackets.
-[[nodiscard]] bool is_ipv6(std::string_view url);
-
 }  // namespace kvbus::client

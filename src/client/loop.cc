@@ -39,7 +39,7 @@ int poll_timeout(Instant now, Instant deadline) {
 }  // namespace
 
 Result<std::unique_ptr<Loop>> Loop::start(SessionOptions options, Duration timeout) {
-    Result<Context> context = make_context();
+    Result<zmq::Context> context = zmq::make_context();
     if (!context.ok()) return context.error();
     std::unique_ptr<Loop> loop(new Loop(std::move(options), timeout, std::move(*context)));
     try {
@@ -50,7 +50,7 @@ Result<std::unique_ptr<Loop>> Loop::start(SessionOptions options, Duration timeo
     return loop;
 }
 
-Loop::Loop(SessionOptions options, Duration timeout, Context context)
+Loop::Loop(SessionOptions options, Duration timeout, zmq::Context context)
     : timeout_(timeout),
       waiting_max_(options.calls_max),
       mailbox_(SIZE_MAX),  // bounded by waiting_max_, and by what sends in the background
@@ -119,9 +119,9 @@ void Loop::run() {
 void Loop::wait() {
     fds_.assign({{stop_.fd(), POLLIN, 0}, {mailbox_.fd(), POLLIN, 0}, {resolver_.fd(), POLLIN, 0}});
     bool pending = false;
-    for (const Link& link : links_) {
-        fds_.push_back({link.connection ? link.connection->fd() : -1, POLLIN, 0});
-        fds_.push_back({link.connection ? link.connection->monitor_fd() : -1, POLLIN, 0});
+    for (Link& link : links_) {
+        fds_.push_back({link.connection ? link.connection->socket().fd() : -1, POLLIN, 0});
+        fds_.push_back({link.connection ? link.connection->socket().events_fd() : -1, POLLIN, 0});
         pending |= link.frames_pending || link.events_pending;
     }
     const Instant now = monotonic_now();
@@ -163,13 +163,13 @@ void Loop::accept(const Operation& operation, std::string_view url, Callback don
 }
 
 void Loop::receive(EndpointId endpoint, Link& link) {
-    ReceivedFrame frame;
     for (int count = 0; count < frames_per_turn_max; ++count) {
-        if (!link.connection->receive(frame)) {
+        const auto frame = link.connection->socket().receive();
+        if (!frame) {
             link.frames_pending = false;
             return;
         }
-        session_.received(now_, endpoint, frame.bytes());
+        session_.received(now_, endpoint, frame->bytes);
     }
     link.frames_pending = true;
 }
@@ -250,7 +250,7 @@ void Loop::take_addresses() {
 }
 
 void Loop::open(std::size_t link, const std::string& url) {
-    Result<Connection> connection = Connection::open(context_.get(), url);
+    Result<Connection> connection = Connection::open(context_, url);
     if (connection.ok()) {
         links_[link].connection.emplace(std::move(*connection));
         links_[link].events_pending = true;
@@ -264,13 +264,13 @@ void Loop::send() {
         Link& link = links_[i];
         const EndpointId endpoint{i + 1};
         if (!link.connection || !session_.has_frame(now_, endpoint)) continue;
-        while (link.connection->writable()) {
+        zmq::Socket& socket = link.connection->socket();
+        while (socket.writable()) {
             const std::string_view frame = session_.next_frame(now_, endpoint);
             if (frame.empty()) break;
-            link.connection->send(frame);
+            (void)socket.send_copy(frame);  // a failure shows as a lost connection
         }
-        // Sending may have taken the signal of the file descriptor.
-        link.frames_pending |= link.connection->readable();
+        link.frames_pending |= socket.may_have_input();
     }
 }
 

@@ -77,7 +77,7 @@ class Loop {
         }
     };
 
-    Loop(SessionOptions options, Duration timeout, Context context);
+    Loop(SessionOptions options, Duration timeout, zmq::Context context);
 
     void run();
     void wait();
@@ -101,7 +101,7 @@ class Loop {
     Wake stop_;
     std::atomic<bool> stopping_ = false;
 
-    Context context_;
+    zmq::Context context_;
     Session session_;
     Callbacks callbacks_;
     Timers timers_;

@@ -35,9 +35,9 @@ std::optional<std::pair<Number, std::string_view>> leading_number(std::string_vi
     return std::pair{number, text.substr(static_cast<std::size_t>(end - text.data()))};
 }
 
-bool is_wildcard(std::string_view text) {
+bool is_reachable_url(std::string_view text) {
     const auto url = wire::tcp_url_of(text);
-    return url && !wire::is_reachable(*url);
+    return url && wire::is_reachable(*url);
 }
 
 std::uint64_t id_from(std::string_view text) {
@@ -55,7 +55,7 @@ Result<std::vector<Member>> parse_members(std::string_view flag, std::string_vie
         begin = end + 1;
         const auto equals = part.find('=');
         if (equals == std::string_view::npos || !wire::is_member_name(part.substr(0, equals)) ||
-            !wire::tcp_url_of(part.substr(equals + 1)) || is_wildcard(part.substr(equals + 1)))
+            !is_reachable_url(part.substr(equals + 1)))
             return bad(flag, part, "NAME=tcp://HOST:PORT");
         members.push_back(
             {{}, std::string(part.substr(0, equals)), std::string(part.substr(equals + 1)), {}});
@@ -73,13 +73,6 @@ Result<std::vector<Member>> parse_members(std::string_view flag, std::string_vie
     return members;
 }
 
-// Of --listen-http, which stands without a scheme; none when it is empty.
-std::optional<wire::TcpUrl> http_address_of(std::string_view text) {
-    auto address = wire::tcp_url_of("tcp://" + std::string(text));
-    if (address && address->host == "localhost") address->host = "127.0.0.1";  // so that collide() sees it
-    return address;
-}
-
 // One address cannot be listened on twice, nor can all addresses beside one of them.
 bool collide(const wire::TcpUrl& one, const wire::TcpUrl& other) {
     return one.port == other.port &&
@@ -87,56 +80,52 @@ bool collide(const wire::TcpUrl& one, const wire::TcpUrl& other) {
 }
 
 // ZeroMQ listens on addresses and on network interfaces, and looks up no names.
-bool can_be_listened_on(const wire::TcpUrl& url) {
-    return url.host == "*" || bus::socket_address(url) || if_nametoindex(url.host.c_str()) != 0;
+Result<wire::TcpUrl> listen_url(std::string_view flag, const std::string& text) {
+    const auto url = wire::tcp_url_of(text);
+    if (!url) return bad(flag, text, url_form);
+    if (url->host == "*" || bus::socket_address(*url) || if_nametoindex(url->host.c_str()) != 0) return *url;
+    return Error{Code::io,  // the interface may come up later
+                 "--" + std::string(flag) + ": this machine has no network interface '" + url->host +
+                     "'; name an IP address, or * for all"};
 }
 
-Result<void> check_listening(const Flags& flags) {
-    const auto client = wire::tcp_url_of(flags.listen_client);
-    const auto peer = wire::tcp_url_of(flags.listen_peer);
-    for (const auto& [flag, url] : {std::pair{"listen-client", &client}, {"listen-peer", &peer}}) {
-        if (can_be_listened_on(**url)) continue;
-        return Error{Code::io,  // the interface may come up later
-                     "--" + std::string(flag) + ": this machine has no network interface '" + (*url)->host +
-                         "'; name an IP address, or * for all"};
-    }
+// Each address is parsed here and only here, all by wire::tcp_url_of().
+Result<void> check_listening(const Flags& flags, Config& config) {
+    const auto client = listen_url("listen-client", flags.listen_client);
+    if (!client) return client.error();
+    const auto peer = listen_url("listen-peer", flags.listen_peer);
+    if (!peer) return peer.error();
     if (collide(*client, *peer))
         return bad("listen-peer", flags.listen_peer, "free: --listen-client takes that port");
+    config.listen_client = *client;
+    config.listen_peer = *peer;
     if (flags.listen_http.empty()) return {};
-    const auto http = http_address_of(flags.listen_http);
+    auto http = wire::tcp_url_of("tcp://" + flags.listen_http);
     if (!http)
         return bad("listen-http", flags.listen_http, "HOST:PORT, such as 127.0.0.1:4372 or [::1]:4372");
+    if (http->host == "localhost") http->host = "127.0.0.1";  // so that collide() sees it
     if (collide(*http, *client))
         return bad("listen-http", flags.listen_http, "free: --listen-client takes that port");
     if (collide(*http, *peer))
         return bad("listen-http", flags.listen_http, "free: --listen-peer takes that port");
+    config.listen_http = http;
     return {};
 }
 
-Result<void> check_urls(const Flags& flags) {
-    const std::pair<std::string_view, const std::string*> urls[] = {
-        {"listen-client", &flags.listen_client},
-        {"listen-peer", &flags.listen_peer},
-        {"advertise-client", &flags.advertise_client},
-        {"advertise-peer", &flags.advertise_peer}};
-    for (const auto& [flag, url] : urls) {
-        if (flag.starts_with("advertise") && url->empty()) continue;
-        if (!wire::tcp_url_of(*url)) return bad(flag, *url, url_form);
-        if (flag.starts_with("advertise") && is_wildcard(*url))
-            return bad(flag, *url, "an address that others can connect to");
+// The URL that others connect to. It stays as it was written, since the cluster's id is derived from the
+// text.
+Result<std::string> advertised(std::string_view flag, const std::string& given,
+                               const std::string& listen_text, const wire::TcpUrl& listen) {
+    if (given.empty() && wire::is_reachable(listen)) return listen_text;
+    if (given.empty()) {
+        return Error{Code::invalid_argument, "--" + std::string(flag) +
+                                                 ": needed, since this node listens on every address (" +
+                                                 listen_text + ")"};
     }
-    return check_listening(flags);
-}
-
-// What others are told to connect to.
-Result<std::string> advertised(std::string_view flag, const std::string& given, const std::string& listen) {
-    if (!given.empty()) return given;
-    if (is_wildcard(listen)) {
-        return Error{
-            Code::invalid_argument,
-            "--" + std::string(flag) + ": needed, since this node listens on every address (" + listen + ")"};
-    }
-    return listen;
+    const auto url = wire::tcp_url_of(given);
+    if (!url) return bad(flag, given, url_form);
+    if (!wire::is_reachable(*url)) return bad(flag, given, "an address that others can connect to");
+    return given;
 }
 
 Result<void> check_timing(const Flags& flags, Config& config) {
@@ -258,8 +247,7 @@ Result<void> check_join(const Flags& flags, Config& config) {
         const auto end = std::min(flags.join.find(',', begin), flags.join.size());
         const auto part = flags.join.substr(begin, end - begin);
         begin = end + 1;
-        const auto url = wire::tcp_url_of(part);
-        if (!url || !wire::is_reachable(*url))
+        if (!is_reachable_url(part))
             return bad("join", part, "the client URL of a node that runs, tcp://HOST:PORT");
         // The same list may be given to all nodes.
         if (part != config.advertise_client) config.join.push_back(part);
@@ -270,6 +258,15 @@ Result<void> check_join(const Flags& flags, Config& config) {
 }
 
 }  // namespace
+
+std::string duration_text(Duration duration) {
+    const auto ms = to_milliseconds(duration);
+    return ms % 1000 == 0 ? std::to_string(ms / 1000) + "s" : std::to_string(ms) + "ms";
+}
+
+std::string bytes_text(std::uint64_t bytes) {
+    return bytes % (1 << 20) == 0 ? std::to_string(bytes >> 20) + "MiB" : std::to_string(bytes);
+}
 
 Result<Duration> parse_duration(const std::string& text) {
     const auto number = leading_number<std::uint32_t>(text);
@@ -309,15 +306,13 @@ Result<Config> check(const Flags& flags) {
         return bad("name", flags.name, "a name of 1 to 64 letters, digits, '-', '_' and '.'");
     config.name = flags.name;
     config.data_dir = flags.data_dir.empty() ? flags.name + ".kvbus" : flags.data_dir;
-    if (auto checked = check_urls(flags); !checked.ok()) return checked.error();
-    config.listen_client = flags.listen_client;
-    config.listen_peer = flags.listen_peer;
-    config.listen_http = http_address_of(flags.listen_http);
+    if (auto checked = check_listening(flags, config); !checked.ok()) return checked.error();
 
-    auto client_url = advertised("advertise-client", flags.advertise_client, flags.listen_client);
+    auto client_url =
+        advertised("advertise-client", flags.advertise_client, flags.listen_client, config.listen_client);
     if (!client_url.ok()) return client_url.error();
     config.advertise_client = *client_url;
-    auto peer_url = advertised("advertise-peer", flags.advertise_peer, flags.listen_peer);
+    auto peer_url = advertised("advertise-peer", flags.advertise_peer, flags.listen_peer, config.listen_peer);
     if (!peer_url.ok()) return peer_url.error();
     config.advertise_peer = *peer_url;
 

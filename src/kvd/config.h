@@ -14,7 +14,7 @@
 #include "base/log.h"
 #include "base/time.h"
 #include "machine/machine.h"
-#include "node/snapshot_policy.h"
+#include "node/node.h"
 #include "wire/tcp_url.h"
 
 namespace kvbus::kvd {
@@ -22,8 +22,8 @@ namespace kvbus::kvd {
 struct Config {
     std::string name;
     std::filesystem::path data_dir;
-    std::string listen_client;  // tcp://ADDRESS:PORT
-    std::string listen_peer;
+    wire::TcpUrl listen_client;
+    wire::TcpUrl listen_peer;
     std::optional<wire::TcpUrl> listen_http;
     std::string advertise_client;
     std::string advertise_peer;
@@ -47,7 +47,12 @@ struct Config {
     LogLevel log_level = LogLevel::info;
 };
 
-// What the command line asks for, before it is checked: all values as written.
+// As a flag takes them: "50ms", "5s"; "64MiB".
+[[nodiscard]] std::string duration_text(Duration duration);
+[[nodiscard]] std::string bytes_text(std::uint64_t bytes);
+
+// The settings as they were written, before they are checked. Each default is defined here, or in the struct
+// that its line names, and nowhere else.
 struct Flags {
     std::string name = "n1";
     std::string data_dir;  // default: NAME.kvbus
@@ -61,18 +66,18 @@ struct Flags {
     std::string new_addresses;    // NAME=URL[,…]; default: none
     std::string no_auto_promote = "false";
     std::string initial_cluster_token = "kvbus";
-    std::string heartbeat_interval = "50ms";
-    std::string election_timeout = "500ms";
-    std::string request_timeout = "5s";
-    std::string disk_free_min = "64MiB";
+    std::string heartbeat_interval = duration_text(raft::Config{}.heartbeat_interval);
+    std::string election_timeout = duration_text(raft::Config{}.election_timeout_min);
+    std::string request_timeout = duration_text(node::Config{}.request_timeout);
+    std::string disk_free_min = bytes_text(node::Config{}.disk_free_bytes_min);
     std::string memory_limit = "75%";
-    std::string history_bytes = "128MiB";
+    std::string history_bytes = bytes_text(machine::HistoryLimits{}.bytes_max);
     std::string history_revisions = "0";
     std::string history_age = "0s";
-    std::string snapshot_log_bytes = "64MiB";
-    std::string snapshot_log_percent = "50";
-    std::string snapshot_log_kept = "16MiB";
-    std::string max_txn_ops = "128";
+    std::string snapshot_log_bytes = bytes_text(node::SnapshotPolicy{}.log_bytes_min);
+    std::string snapshot_log_percent = std::to_string(node::SnapshotPolicy{}.log_percent);
+    std::string snapshot_log_kept = bytes_text(node::SnapshotPolicy{}.log_bytes_kept);
+    std::string max_txn_ops = std::to_string(node::Config{}.txn_operations_max);
     std::string io_threads = "1";
     std::string log_level = "info";
 };

@@ -93,6 +93,13 @@ Result<bool> join(const Config& config, const wire::Identity& identity, int stop
     }
 }
 
+machine::Level level_to_join(const Config& config) {
+    Client client = client_of(config, glance);
+    for (const auto& url : config.join)
+        if (const auto status = client.status(url)) return machine::Level{status->level};
+    return {};
+}
+
 Result<void> check_cluster(const Config& config, const wire::Identity& identity) {
     const auto members = client_of(config, glance).members();
     if (members.ok() && members->header.cluster != identity.cluster) return other_cluster(config);

@@ -17,6 +17,9 @@ namespace kvbus::kvd {
 // wrong_cluster, connection, timeout.
 [[nodiscard]] Result<bool> join(const Config& config, const wire::Identity& identity, int stop);
 
+// The level of the cluster at --join; none when no node answers at once.
+[[nodiscard]] machine::Level level_to_join(const Config& config);
+
 // Of a node that belongs to a cluster and is told to join: wrong_cluster when that is another one. Nothing is
 // wrong when nobody answers at once: whom it joined through may be long gone.
 [[nodiscard]] Result<void> check_cluster(const Config& config, const wire::Identity& identity);

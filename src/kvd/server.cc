@@ -136,8 +136,8 @@ class StopSignal {
 // The node as the bus sees it; tells systemd and the HTTP side when it starts to serve.
 class Served final : public bus::Handler {
   public:
-    Served(node::Node& node, admin::Published& published, const Config& config)
-        : node_(node), published_(published), name_(config.name), data_dir_(config.data_dir) {}
+    Served(node::Node& node, bus::Loop& bus, admin::Published& published, const Config& config)
+        : node_(node), bus_(bus), published_(published), name_(config.name), data_dir_(config.data_dir) {}
 
     void client_frame(Instant now, const node::Route& route, std::string_view body) override {
         end_after_standstill(now);
@@ -157,6 +157,7 @@ class Served final : public bus::Handler {
         end_after_standstill(now);  // what piled up may come only after this turn
         node_.turn(now);
         if (node_.is_removed()) end_as_removed();
+        if (node_.machine().level() >= machine::level_dealer_router) bus_.change_over();
         if (const auto health = node_.health(); health != published_.health.load(std::memory_order_relaxed))
             published_.health.store(health, std::memory_order_relaxed);
         if (!ready_ && node_.serving()) {
@@ -188,6 +189,7 @@ class Served final : public bus::Handler {
     }
 
     node::Node& node_;
+    bus::Loop& bus_;
     admin::Published& published_;
     std::string name_;
     std::filesystem::path data_dir_;
@@ -262,6 +264,13 @@ Error nothing_moved(const Config& config) {
                 "with --join"};
 }
 
+bus::PeerSockets first_peer_sockets(const Config& config, const storage::LogStore::Opened& opened) {
+    if (opened.is_new && config.join.empty()) return bus::PeerSockets::tentative;
+    const machine::Level level = opened.is_new ? level_to_join(config) : opened.recovered.machine.level();
+    return level < machine::level_dealer_router ? bus::PeerSockets::push_pull
+                                                : bus::PeerSockets::dealer_router;
+}
+
 // None when nobody asked for it.
 Result<std::unique_ptr<admin::HttpServer>> open_http(const Config& config,
                                                      const admin::Published& published) {
@@ -291,7 +300,8 @@ Result<void> serve(const Config& config) {
     tell_memory_limit(config);
     auto loop = bus::Loop::open({.listen_client = config.listen_client,
                                  .listen_peer = config.listen_peer,
-                                 .io_threads = config.io_threads});
+                                 .io_threads = config.io_threads,
+                                 .peer_sockets = first_peer_sockets(config, *recovered)});
     if (!loop.ok()) return given_up(*recovered, loop.error());
     const auto joined = join_if_told(config, *recovered, stop_signal.fd());
     if (!joined.ok() && joined.error().code == Code::member_exists)
@@ -306,11 +316,11 @@ Result<void> serve(const Config& config) {
     boot.corrupt = std::move(*corrupt);
     node::Node node(node_config(config, recovered->identity, bus), std::move(boot),
                     {bus.transport(), disk, bus.replies()}, monotonic_now());
-    Served served(node, published, config);
+    Served served(node, bus, published, config);
     bus.add_source(disk.completions_fd(), [&] { complete(disk, node); });
     bus.add_source(stop_signal.fd(), [&] { bus.stop(); });
-    log_info("node " + config.name + " listens to clients on " + config.listen_client + " and to nodes on " +
-             config.listen_peer);
+    log_info("node " + config.name + " listens to clients on " + text_of(config.listen_client) +
+             " and to nodes on " + text_of(config.listen_peer));
     bus.run(served);
     published.health = node::Health::stopping;
     sd_notify(0, "STOPPING=1");

@@ -13,6 +13,7 @@ using Level = Strong<struct LevelTag>;
 constexpr Level level_first{1};          // of releases whose greeting names none
 constexpr Level level_many_sessions{2};  // Limits::sessions_max_later
 constexpr Level level_of_trials{3};      // Put::is_level_trial
-constexpr Level level_newest = level_of_trials;
+constexpr Level level_dealer_router{4};  // between nodes, in place of PUSH and PULL: bus/peer_sockets.h
+constexpr Level level_newest = level_dealer_router;
 
 }  // namespace kvbus::machine

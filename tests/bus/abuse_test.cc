@@ -1,10 +1,13 @@
 // Whoever can reach a port can say anything to it. None of that may end the process or keep others from being
 // served.
+#include <algorithm>
 #include <cstdlib>
 #include <memory>
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "base/log.h"
 #include "base/random.h"
 #include "bus/support/child_process.h"
 #include "bus/support/client_socket.h"
@@ -46,7 +49,7 @@ std::vector<std::string> garbage() {
 void expect_served(TestNode& node) {
     ClientSocket client(Kind::req, node.client_url());
     EXPECT_EQ(client.ask("hello"), "hello");
-    ClientSocket sender(Kind::push, node.peer_url());
+    ClientSocket sender(Kind::dealer, node.peer_url());
     const std::size_t before = node.record().peer_frames.size();
     EXPECT_TRUE(sender.send("frame"));
     EXPECT_TRUE(node.await_record([&](const Record& record) { return record.peer_frames.size() > before; }));
@@ -88,9 +91,11 @@ TEST(Abuse, AConnectionThatStaysSilentOrIsCutHarmsNobody) {
 
 TEST(Abuse, TheWrongKindOfSocketIsTurnedAway) {
     TestNode node({.echo = true});
-    ClientSocket push(Kind::push, node.client_url());    // a peer's socket at the clients' port
-    ClientSocket dealer(Kind::dealer, node.peer_url());  // and the reverse
-    EXPECT_TRUE(dealer.send("hello?"));
+    ClientSocket push(Kind::push, node.client_url());
+    RawConnection older_peer(node.peer_port());
+    (void)older_peer.shake_hands("PUSH");
+    (void)older_peer.send(zmtp_frame("hello?", false));
+    EXPECT_TRUE(older_peer.closed_by_peer());
     EXPECT_TRUE(node.await_stats([](const LoopStats& stats) { return stats.peer_connections > 0; }));
     expect_served(node);
     EXPECT_EQ(node.stats().peer_frames_in, 1U) << "that of expect_served()";
@@ -106,7 +111,7 @@ TEST(Abuse, MultipartBodiesAreDroppedAndCounted) {
     EXPECT_EQ(dealer.ask("fine"), "fine");
     EXPECT_EQ(node.record().bad_client_frames, 4U);
 
-    ClientSocket peer(Kind::push, node.peer_url());
+    ClientSocket peer(Kind::dealer, node.peer_url());
     ASSERT_TRUE(peer.send_parts({"a", "b"}));
     ASSERT_TRUE(peer.send_parts(std::vector<std::string>(10'000, "part")));
     ASSERT_TRUE(peer.send("fine"));
@@ -115,11 +120,39 @@ TEST(Abuse, MultipartBodiesAreDroppedAndCounted) {
     EXPECT_EQ(node.record().bad_peer_frames, 2U);
 }
 
+TEST(Abuse, RefusalsAreLoggedAtDebugAtABoundedRate) {
+    set_log_level(LogLevel::debug);
+    testing::internal::CaptureStderr();
+    {
+        TestNode node;
+        for (const std::uint16_t port : {node.client_port(), node.peer_port()}) {
+            RawConnection dealer(port);
+            EXPECT_TRUE(dealer.shake_hands("DEALER"));
+            for (int i = 0; i < 100; ++i) {
+                RawConnection wrong_type(port);
+                (void)wrong_type.shake_hands("PUB");
+                EXPECT_TRUE(wrong_type.closed_by_peer());
+                dealer.send(zmtp_frame("two", true) + zmtp_frame("parts", false));
+            }
+        }
+        EXPECT_TRUE(node.await_record(
+            [](const Record& record) { return record.bad_client_frames + record.bad_peer_frames == 200; }));
+    }
+    const std::string log = testing::internal::GetCapturedStderr();
+    set_log_level(LogLevel::info);
+    for (const char* line : {"debug: the client port refused a frame: its parts are not",
+                             "debug: the peer port refused a frame: it has more than one part",
+                             "debug: the client port refused a connection: no ZMTP 3",
+                             "debug: the peer port refused a connection: no ZMTP 3"})
+        EXPECT_THAT(log, testing::HasSubstr(line));
+    EXPECT_LT(std::ranges::count(log, '\n'), 50) << "of 400 refusals";
+}
+
 TEST(Abuse, AMessageThatNeverEndsIsNeverSeen) {
     TestNode node({.echo = true});
-    for (const auto& [port, type] : {std::pair{node.client_port(), "DEALER"}, {node.peer_port(), "PUSH"}}) {
+    for (const std::uint16_t port : {node.client_port(), node.peer_port()}) {
         RawConnection endless(port);
-        ASSERT_TRUE(endless.shake_hands(type));
+        ASSERT_TRUE(endless.shake_hands("DEALER"));
         for (int i = 0; i < 1000; ++i)
             ASSERT_TRUE(endless.send(zmtp_frame("more", true)));
     }
@@ -138,7 +171,7 @@ TEST(Abuse, AnOversizedFrameEndsItsConnectionOnly) {
     EXPECT_TRUE(client.closed_by_peer());
 
     RawConnection peer(node.peer_port());
-    ASSERT_TRUE(peer.shake_hands("PUSH"));
+    ASSERT_TRUE(peer.shake_hands("DEALER"));
     (void)peer.send(zmtp_frame(std::string(wire::limits::peer_frame_bytes_max + 1, 'x'), false));
     EXPECT_TRUE(peer.closed_by_peer());
 
@@ -192,12 +225,15 @@ TEST(Abuse, NobodyCanForeseeTheNextRoutingId) {
     // starts with any byte but zero when libzmq's API sets it; the wire takes any.
     std::vector<RawConnection> claims;
     for (const std::string& id : foreseeable_routing_ids()) {
-        claims.emplace_back(client_port.number());
-        ASSERT_TRUE(claims.back().shake_hands("DEALER", id));
-        ASSERT_TRUE(claims.back().send(zmtp_frame("x", false)));
+        for (const std::uint16_t port : {client_port.number(), peer_port.number()}) {
+            claims.emplace_back(port);
+            ASSERT_TRUE(claims.back().shake_hands("DEALER", id));
+            ASSERT_TRUE(claims.back().send(zmtp_frame("x", false)));
+        }
     }
     std::vector<std::unique_ptr<ClientSocket>> anonymous;
     for (int i = 0; i < 20 && victim.running(); ++i) {
+        EXPECT_TRUE(claims.emplace_back(peer_port.number()).shake_hands("DEALER"));
         anonymous.push_back(std::make_unique<ClientSocket>(Kind::dealer, client_port.url()));
         EXPECT_EQ(anonymous.back()->ask("alive?"), "alive?");
     }

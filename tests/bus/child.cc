@@ -34,7 +34,8 @@ class Echo final : public kvbus::bus::Handler {
 int main(int argc, char** argv) {
     if (argc != 3) return 128;
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    auto loop = kvbus::bus::Loop::open({.listen_client = argv[1], .listen_peer = argv[2]});
+    auto loop = kvbus::bus::Loop::open({.listen_client = kvbus::wire::tcp_url_of(argv[1]).value(),
+                                        .listen_peer = kvbus::wire::tcp_url_of(argv[2]).value()});
     if (!loop) {
         std::fprintf(stderr, "%s\n", loop.error().message.c_str());
         return 1;

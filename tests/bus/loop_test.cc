@@ -15,7 +15,7 @@ namespace {
 using namespace std::chrono_literals;
 
 Error error_of(const std::string& client_url, const std::string& peer_url) {
-    const auto loop = Loop::open({.listen_client = client_url, .listen_peer = peer_url});
+    const auto loop = Loop::open({.listen_client = parsed(client_url), .listen_peer = parsed(peer_url)});
     return loop.ok() ? Error{Code::ok, "no error"} : loop.error();
 }
 
@@ -31,17 +31,6 @@ TEST(Loop, NamesTheAddressThatIsInUse) {
         EXPECT_EQ(error.message.find('\n'), std::string::npos);
     }
     EXPECT_EQ(error_of(free.url(), ReservedPort().url()).code, Code::ok);
-}
-
-TEST(Loop, RefusesAddressesThatMakeNoSense) {
-    const ReservedPort free;
-    for (const std::string bad : {"", "ipc:///tmp/x", "tcp://127.0.0.1"}) {
-        for (const auto& [client, peer] : {std::pair{bad, free.url()}, {free.url(), bad}}) {
-            const Error error = error_of(client, peer);
-            EXPECT_EQ(error.code, Code::invalid_argument) << bad << ": " << error.message;
-            EXPECT_NE(error.message.find(bad), std::string::npos) << error.message;
-        }
-    }
 }
 
 // Its network may come up after the process did, so this is not for good.
@@ -66,7 +55,7 @@ TEST(Loop, ListensOnIpv6) {
 TEST(Loop, CallsASourceWhileItIsReadable) {
     const ReservedPort client;
     const ReservedPort peer;
-    auto loop = Loop::open({.listen_client = client.url(), .listen_peer = peer.url()});
+    auto loop = Loop::open({.listen_client = parsed(client.url()), .listen_peer = parsed(peer.url())});
     ASSERT_TRUE(loop.ok());
 
     struct Idle final : Handler {

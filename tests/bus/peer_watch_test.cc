@@ -1,8 +1,7 @@
-#include "bus/peer_watch.h"
-
 #include <gtest/gtest.h>
 
 #include "base/clock.h"
+#include "bus/connect_probe.h"
 #include "bus/support/child_process.h"
 #include "bus/support/raw_connection.h"
 #include "bus/support/test_node.h"
@@ -90,7 +89,7 @@ TEST(PeerWatch, APeerThatWasNeverThereIsNotLost) {
 class Probe : public testing::Test {
   protected:
     ConnectProbe::Outcome outcome_of_start() {
-        auto outcome = probe.start(*socket_address(*parse_tcp_url(port.url())));
+        auto outcome = probe.start(*socket_address(parsed(port.url())));
         EXPECT_TRUE(await([&] {
             if (outcome == ConnectProbe::Outcome::pending) outcome = probe.check();
             return outcome != ConnectProbe::Outcome::pending;
@@ -117,7 +116,7 @@ TEST_F(Probe, NoAnswerStaysPendingUntilCancelled) {
     std::vector<RawConnection> queued;
     queued.emplace_back(port.number());
     std::vector<std::unique_ptr<ConnectProbe>> probes;
-    const auto address = *socket_address(*parse_tcp_url(port.url()));
+    const auto address = *socket_address(parsed(port.url()));
     EXPECT_TRUE(await([&] {
         probes.push_back(std::make_unique<ConnectProbe>());
         return probes.back()->start(address) == ConnectProbe::Outcome::pending &&

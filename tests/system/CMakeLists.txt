@@ -98,7 +98,9 @@ add_test(NAME endurance_test COMMAND endurance_test --seconds 4 --interval-us 50
 set_tests_properties(endurance_test PROPERTIES LABELS system TIMEOUT 300)
 
 # Two releases side by side. The older one is built from the repository's own history.
-add_executable(releases_test endurance/load.cc releases/main.cc ../bus/support/client_socket.cc)
+add_executable(releases_test endurance/load.cc releases/main.cc ../bus/support/client_socket.cc
+               ../bus/support/raw_connection.cc)
+add_dependencies(releases_test kvbus)
 target_link_libraries(releases_test PRIVATE system_harness CLI11::CLI11)
 add_dependencies(tests_system releases_test)
 add_test(NAME releases_test

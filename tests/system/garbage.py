@@ -39,8 +39,8 @@ def nearly_a_message(dice):
     return body[: dice.randrange(len(body) + 1)] if dice.random() < 0.3 else body
 
 
-def not_ours(dice, url, context, kind):
-    with context.socket(kind) as out:
+def not_ours(dice, url, context):
+    with context.socket(zmq.DEALER) as out:
         out.linger = 10_000
         out.connect(url)
         for _ in range(MESSAGES):
@@ -73,8 +73,8 @@ def main():
     with zmq.Context() as context:
         for url in client_url, peer_url:
             not_zeromq(dice, url)
-        not_ours(dice, client_url, context, zmq.DEALER)
-        not_ours(dice, peer_url, context, zmq.PUSH)
+        not_ours(dice, client_url, context)
+        not_ours(dice, peer_url, context)
         wrong_kind(peer_url, context)
 
 

@@ -15,6 +15,7 @@ TEST_F(GarbageTest, ChangesACounterAndNothingElse) {
     harness::Cluster cluster(dir_);
     cluster.start_all();
     const int node = cluster.wait_for_leader().node;
+    cluster.wait_for_newest_level(node);
     Client client({.endpoints = cluster.endpoints()});
     put_numbered(client, 20);
     const auto before = cluster.status(node);

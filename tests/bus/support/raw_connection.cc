@@ -85,6 +85,12 @@ bool RawConnection::shake_hands(std::string_view socket_type, std::string_view i
     return header.size() == 2 && receive(static_cast<unsigned char>(header[1])).starts_with("\5READY");
 }
 
+std::string RawConnection::read_ready() {
+    send(zmtp_greeting());
+    const std::string head = receive(greeting_bytes + 2);
+    return head.size() < greeting_bytes + 2 ? "" : receive(static_cast<unsigned char>(head.back()));
+}
+
 bool RawConnection::send(std::string_view bytes) {
     while (!bytes.empty()) {
         const auto sent = ::send(fd_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
@@ -158,15 +164,19 @@ RawConnection RawListener::accept() {
     return {RawConnection::Accepted{}, fd};
 }
 
-RawConnection RawListener::accept_push() {
-    const std::size_t ready_bytes = zmtp_ready("PUSH").size();
+RawConnection RawListener::accept_dealer() {
     while (true) {
         RawConnection connection = accept();
-        connection.send(zmtp_greeting());
-        if (connection.receive(greeting_bytes).size() < greeting_bytes) continue;
-        connection.send(zmtp_ready("PULL"));
-        if (connection.receive(ready_bytes).size() == ready_bytes) return connection;
+        if (connection.read_ready().find("DEALER") == std::string::npos) continue;
+        if (connection.send(zmtp_ready("ROUTER"))) return connection;
     }
+}
+
+std::string socket_type_at(std::uint16_t port) {
+    const std::string ready = RawConnection(port).read_ready();
+    for (const char* type : {"ROUTER", "PULL"})
+        if (ready.find(type) != std::string::npos) return type;
+    return "another type";
 }
 
 }  // namespace kvbus::bus::test

@@ -23,6 +23,8 @@ class RawConnection {
 
     // To a listening socket, as a connecting one of this type. Until it is done libzmq takes no messages.
     [[nodiscard]] bool shake_hands(std::string_view socket_type, std::string_view identity = {});
+    // Exchanges greetings and returns the READY command of the other side; empty when there is none.
+    [[nodiscard]] std::string read_ready();
     bool send(std::string_view bytes);                    // false when the other side has closed
     [[nodiscard]] std::string receive(std::size_t size);  // less at the end of the stream
     std::size_t send_some(std::string_view bytes) const;  // as many as the other side takes at once
@@ -37,6 +39,9 @@ class RawConnection {
     int fd_;
 };
 
+// "ROUTER" or "PULL", as the socket at this port says in its handshake.
+[[nodiscard]] std::string socket_type_at(std::uint16_t port);
+
 class RawListener {
   public:
     explicit RawListener(std::uint16_t port, int backlog = 4096);
@@ -45,11 +50,10 @@ class RawListener {
     RawListener& operator=(const RawListener&) = delete;
 
     [[nodiscard]] RawConnection accept();
-    // The next connection that shakes hands as a PUSH does with a PULL; connections that just close are
-    // passed over.
-    [[nodiscard]] RawConnection accept_push();
+    // The next connection that shakes hands as a DEALER does with a ROUTER; others are passed over.
+    [[nodiscard]] RawConnection accept_dealer();
     // Both connections of a peer, one for each lane, in no particular order.
-    [[nodiscard]] std::array<RawConnection, 2> accept_peer() { return {accept_push(), accept_push()}; }
+    [[nodiscard]] std::array<RawConnection, 2> accept_peer() { return {accept_dealer(), accept_dealer()}; }
 
   private:
     int fd_;

@@ -84,8 +84,10 @@ class TestNode::Recorder final : public Handler {
 
 TestNode::TestNode(Options options)
     : peer_port_(options.peer_port ? options.peer_port : std::make_shared<ReservedPort>()) {
-    BusOptions bus{
-        .listen_client = client_url(), .listen_peer = peer_url(), .io_threads = options.io_threads};
+    BusOptions bus{.listen_client = parsed(client_url()),
+                   .listen_peer = parsed(peer_url()),
+                   .io_threads = options.io_threads,
+                   .peer_sockets = options.sockets};
     auto opened = Loop::open(bus);
     KV_CHECK(opened.ok(), opened.error().message);
     loop_ = std::move(*opened);

@@ -46,6 +46,7 @@ class TestNode {
         std::function<Instant(Instant)> deadline;  // after a turn at the given time; default: never
         int io_threads = 1;
         std::shared_ptr<ReservedPort> peer_port;  // one of its own when empty
+        PeerSockets sockets = PeerSockets::dealer_router;
     };
     TestNode() : TestNode(Options{}) {}
     explicit TestNode(Options options);
@@ -78,6 +79,10 @@ class TestNode {
     std::unique_ptr<Recorder> recorder_;
     std::thread thread_;
 };
+
+[[nodiscard]] inline wire::TcpUrl parsed(const std::string& url) {
+    return wire::tcp_url_of(url).value();
+}
 
 // A member of which the bus needs no more than this.
 [[nodiscard]] Member peer(NodeId id, std::string url);

@@ -7,6 +7,7 @@
 #include <signal.h>
 
 #include "base/check.h"
+#include "machine/level.h"
 
 namespace kvbus::harness {
 namespace {
@@ -196,6 +197,15 @@ void Cluster::wait_until_voting(int node, const std::function<void()>& meanwhile
         for (const Member& member : list->members)
             if (member.name == name(node)) return member.learner ? "it is a learner" : "";
         return "it is no member";
+    });
+}
+
+void Cluster::wait_for_newest_level(int node) {
+    wait_for(name(node) + " to reach the newest level", patience, [&]() -> std::string {
+        must_run(node);
+        const auto now = status(node);
+        if (!now.ok()) return now.error().message;
+        return now->level == machine::level_newest.value ? "" : "it is at " + std::to_string(now->level);
     });
 }
 

@@ -51,6 +51,7 @@ class Cluster {
     [[nodiscard]] static std::string name(int node) { return "n" + std::to_string(node + 1); }
     [[nodiscard]] std::string client_url(int node) const { return at(node).client.url(); }
     [[nodiscard]] std::string peer_url(int node) const { return at(node).peer.url(); }
+    [[nodiscard]] std::uint16_t peer_port(int node) const { return at(node).peer.number(); }
     [[nodiscard]] std::filesystem::path data_dir(int node) const { return at(node).data_dir; }
     void set_data_dir(int node, std::filesystem::path data_dir) { at(node).data_dir = std::move(data_dir); }
     void set_program(int node, std::string kvd) { at(node).program = std::move(kvd); }  // from its next start
@@ -90,6 +91,7 @@ class Cluster {
     // Until a joiner is a member that votes. `meanwhile` is called again and again.
     void wait_until_voting(
         int node, const std::function<void()>& meanwhile = [] {});
+    void wait_for_newest_level(int node);
     void wait_for_agreement();  // all that run: same applied index, same state hash
 
   private:

@@ -1,5 +1,6 @@
 // releases_test: a cluster changes its release under writes, node by node, back and forth, until all have the
-// new one; and what the older release wrote and runs goes on beside the newer one.
+// new one and change over to DEALER and ROUTER. Data, backups, kvctl and C++ programs of either release work
+// with the other.
 #include <algorithm>
 #include <cstdio>
 #include <string>
@@ -8,6 +9,8 @@
 #include <CLI/CLI.hpp>
 
 #include "bus/support/client_socket.h"
+#include "bus/support/raw_connection.h"
+#include "machine/level.h"
 #include "system/endurance/load.h"
 #include "system/harness/cluster.h"
 #include "system/harness/program.h"
@@ -23,6 +26,7 @@ constexpr int members = 3;  // and one that joins
 
 struct Options {
     std::string older;
+    std::vector<std::string> programs;
     int rounds = 1;
     int wait_max_ms = 300;
 };
@@ -30,9 +34,19 @@ struct Options {
 void add_options(CLI::App& app, Options& options) {
     app.add_option("--older", options.older, "The directory with kvd and kvctl of the older release")
         ->required();
+    app.add_option("--program", options.programs,
+                   "A build of examples/put_get.cc, to run against both releases");
     app.add_option("--rounds", options.rounds, "Clusters that change their release")->capture_default_str();
     app.add_option("--wait-max-ms", options.wait_max_ms, "Fail when a write waits longer for its answer")
         ->capture_default_str();
+}
+
+void expect_router(harness::Cluster& cluster, int node) {
+    cluster.wait_for_newest_level(node);
+    harness::wait_for("a ROUTER at " + harness::Cluster::name(node), harness::patience, [&] {
+        const std::string type = bus::test::socket_type_at(cluster.peer_port(node));
+        return type == "ROUTER" ? "" : "it listens with " + type;
+    });
 }
 
 class Upgrade {
@@ -51,40 +65,43 @@ class Upgrade {
         const std::string backup = dir_ / "older.kvb";
         (void)ask(older_kvctl_, {"put", "from the older release", "v"});
         (void)ask(older_kvctl_, {"snapshot", "save", backup});
+        run_clients();
 
         endurance::Load load(cluster_.endpoints(), 1ms);
-        load.go_on_for(500ms);
+        load.go_on_for(1500ms);  // an older release that has levels raises its own meanwhile
+        older_level_ = std::max(machine::level_first, machine::Level{level(0)});
         change(load, 0, harness::kvd_path());
         change(load, 1, harness::kvd_path());
         expect_refusal(0);
+        const std::string newer_backup = dir_ / "newer.kvb";
+        (void)ask(harness::kvctl_path(), {"snapshot", "save", newer_backup});
         change(load, 0, older_kvd());
-        expect_level(1);
+        expect_level(older_level_.value);
         expect_refusal(1);
         change(load, 0, harness::kvd_path());
         expect_refusal(0);
-        change(load, 2, harness::kvd_path());
-        harness::wait_for("a higher level of all nodes", harness::patience, [&]() -> std::string {
-            for (int node = 0; node < members; ++node)
-                if (level(node) < 2) return harness::Cluster::name(node) + " is at the first";
-            return "";
-        });
+        const std::uint64_t elections = upgrade_the_last();
         if (const Error refusal = write_what_is_new(2); refusal.code != Code::ok)
             throw harness::Failure("a write that all nodes read by now: " + refusal.message);
         load.go_on_for(500ms);
-        (void)ask(older_kvctl_, {"put", "by the older kvctl", "v"});
-        (void)ask(harness::kvctl_path(), {"get", "from the older release"});
+        run_clients();
         const endurance::Tally tally = load.take();
         load.stop();
         const std::uint64_t lost = load.lost(cluster_.endpoints());
         refuse_the_way_back();
         take_no_older_newcomer();
-        restore(backup);
+        for (int node = 0; node < cluster_.size(); ++node)
+            (void)cluster_.stop(node);
+        restore(backup, harness::kvctl_path(), harness::kvd_path());
+        restore(newer_backup, older_kvctl_, older_kvd());
 
-        const bool good =
-            lost == 0 && tally.others == 0 && to_milliseconds(tally.longest) <= options_.wait_max_ms;
-        std::printf("%9llu %7llu %5llu %s  %s\n", static_cast<unsigned long long>(tally.acknowledged),
+        const bool good = lost == 0 && elections == 0 && tally.others == 0 &&
+                          to_milliseconds(tally.longest) <= options_.wait_max_ms;
+        std::printf("%9llu %7llu %5llu %s %9llu  DEALER/ROUTER  %s\n",
+                    static_cast<unsigned long long>(tally.acknowledged),
                     static_cast<unsigned long long>(tally.others), static_cast<unsigned long long>(lost),
-                    harness::milliseconds_text(tally.longest).c_str(), good ? "good" : "FAILED");
+                    harness::milliseconds_text(tally.longest).c_str(),
+                    static_cast<unsigned long long>(elections), good ? "good" : "FAILED");
         if (!tally.first_failure.empty())
             std::printf("    a write failed: %s\n", tally.first_failure.c_str());
         return good;
@@ -93,18 +110,51 @@ class Upgrade {
   private:
     [[nodiscard]] std::string older_kvd() const { return options_.older + "/kvd"; }
 
-    void change(int node, const std::string& program) {
+    void stop_for(int node, const std::string& program) {
         if (const auto ending = cluster_.stop(node); ending != harness::Ending{.status = 0})
             throw harness::Failure(harness::Cluster::name(node) + " " + describe(ending) + " when stopped");
         cluster_.set_program(node, program);
-        cluster_.start(node);
     }
     void change(endurance::Load& load, int node, const std::string& program) {
-        change(node, program);
+        stop_for(node, program);
+        cluster_.start(node);
         cluster_.wait_until_caught_up(node);
         load.go_on_for(500ms);
         for (int each = 0; each < members; ++each)
             cluster_.must_run(each);
+    }
+
+    // Returns the number of elections from the start of the last node to the end of the change-over.
+    std::uint64_t upgrade_the_last() {
+        constexpr int last = members - 1;
+        stop_for(last, harness::kvd_path());
+        const std::uint64_t term = cluster_.wait_for_leader().term;
+        cluster_.start(last);
+        for (int node = 0; node < members; ++node) {
+            harness::wait_for("the change-over", harness::patience, [&]() -> std::string {
+                const std::string log = harness::read_file(cluster_.log(node));
+                if (log.find("no PUSH connection is left") != std::string::npos) return "";
+                return harness::Cluster::name(node) + " still has PUSH connections";
+            });
+            expect_router(cluster_, node);
+        }
+        return cluster_.wait_for_leader().term - term;
+    }
+
+    void run_clients() {
+        for (const std::string& kvctl : {older_kvctl_, harness::kvctl_path()}) {
+            (void)ask(kvctl, {"put", "by", kvctl});
+            if (ask(kvctl, {"get", "by"}) != "by\n" + kvctl + "\n" ||
+                ask(kvctl, {"get", "from the older release"}).empty())
+                throw harness::Failure(kvctl + " does not read what was written");
+            (void)ask(kvctl, {"endpoint", "status", "-w", "json"});
+            (void)ask(kvctl, {"member", "list"});
+        }
+        for (const std::string& program : options_.programs) {
+            const auto finished = harness::run({{program, cluster_.client_url(0)}});
+            if (finished.status() != 0 || finished.out != "hello\ncondition_failed\n")
+                throw harness::Failure(program + " printed: " + finished.out + finished.err);
+        }
     }
 
     [[nodiscard]] std::uint64_t level(int node) {
@@ -131,6 +181,7 @@ class Upgrade {
         return error == nullptr ? Error{Code::ok, {}} : *error;
     }
     void expect_refusal(int node) {
+        if (older_level_ >= machine::level_of_trials) return;
         const Error refusal = write_what_is_new(node);
         if (refusal.code != Code::unsupported || refusal.message.find("n3") == std::string::npos) {
             throw harness::Failure("n3 runs the older release, and a write that it does not read came to: " +
@@ -166,38 +217,60 @@ class Upgrade {
     void take_no_older_newcomer() {
         constexpr int node = members;
         cluster_.start(node);
-        const std::string warning = harness::Cluster::name(node) + " runs kvbus";
-        harness::wait_for("a warning", harness::patience, [&]() -> std::string {
-            for (int each = 0; each < members; ++each)
-                if (harness::read_file(cluster_.log(each)).find(warning) != std::string::npos) return "";
-            return "nobody says that the newcomer is too old";
-        });
-        change(node, harness::kvd_path());
+        if (older_level_ > machine::level_first) {  // it names its level, and the cluster refuses it
+            if (cluster_.wait_for_ending(node).status <= 0)
+                throw harness::Failure("the older newcomer did not fail");
+            cluster_.set_program(node, harness::kvd_path());
+        } else {
+            const std::string warning = harness::Cluster::name(node) + " runs kvbus";
+            harness::wait_for("a warning", harness::patience, [&]() -> std::string {
+                for (int each = 0; each < members; ++each)
+                    if (harness::read_file(cluster_.log(each)).find(warning) != std::string::npos) return "";
+                return "nobody says that the newcomer is too old";
+            });
+            stop_for(node, harness::kvd_path());
+        }
+        cluster_.start(node);  // below the cluster's level, as a node that missed the change-over
         cluster_.wait_until_voting(node);
+        expect_router(cluster_, node);
     }
 
-    void restore(const std::string& backup) {
-        const std::string restored = dir_ / "restored";
-        (void)ask(harness::kvctl_path(), {"snapshot", "restore", backup, "--data-dir", restored});
-        for (int node = 0; node < cluster_.size(); ++node)
-            (void)cluster_.stop(node);
-        harness::Cluster single(dir_, {.nodes = 1});
-        single.set_data_dir(0, restored);
-        single.start_all();
-        Client client({.endpoints = single.endpoints()});
-        const auto found = client.get("from the older release");
+    void restore(const std::string& backup, const std::string& kvctl, const std::string& kvd) {
+        harness::Cluster restored(dir_, {.nodes = members});
+        for (int node = 0; node < members; ++node) {
+            const std::string data_dir = backup + "." + harness::Cluster::name(node);
+            (void)ask(kvctl, {"snapshot", "restore", backup, "--data-dir", data_dir});
+            restored.set_data_dir(node, data_dir);
+            restored.set_program(node, kvd);
+        }
+        restored.start_all();
+        for (int node = 0; node < members && kvd != older_kvd(); ++node)
+            expect_router(restored, node);
+        const auto found = Client({.endpoints = restored.endpoints()}).get("from the older release");
         if (!found.ok() || found->kvs.size() != 1)
-            throw harness::Failure("a backup of the older release lacks what was written before it");
+            throw harness::Failure(backup + " lacks a key that was written before it");
     }
 
     const harness::TestDir& dir_;
     const Options& options_;
     harness::Cluster cluster_;
     std::string older_kvctl_;
+    machine::Level older_level_;
 };
 
+// Two founders, so that neither serves without the other, and a joiner of the newer release.
+void found_mixed_cluster(const Options& options, const harness::TestDir& dir) {
+    harness::Cluster cluster(dir, {.nodes = 2, .joiners = 1});
+    cluster.set_program(1, options.older + "/kvd");
+    cluster.start_all();
+    cluster.start(2);
+    cluster.wait_until_voting(2);
+    std::puts("a new cluster of both releases serves, and takes a joiner");
+}
+
 bool run(const Options& options, const harness::TestDir& dir) {
-    std::printf("%9s %7s %5s %10s\n", "writes", "failed", "lost", "longest");
+    std::printf("%9s %7s %5s %10s %9s  %s\n", "writes", "failed", "lost", "longest", "elections",
+                "after the change-over");
     bool good = true;
     for (int round = 0; round < options.rounds; ++round) {
         harness::TestDir own("round" + std::to_string(round + 1), dir.path());
@@ -206,6 +279,7 @@ bool run(const Options& options, const harness::TestDir& dir) {
         good = good && was_good;
         std::fflush(stdout);
     }
+    found_mixed_cluster(options, dir);
     return good;
 }
 

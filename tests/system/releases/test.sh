@@ -22,4 +22,14 @@ if [ ! -x "$older/build/bin/kvd" ] || [ ! -x "$older/build/bin/kvctl" ]; then
     }
     sync # what the build wrote would hold up the nodes' own syncs, for seconds
 fi
-exec "$build/bin/releases_test" --older "$older/build/bin" "$@"
+[ -f "$older/build/src/client/libkvbus.a" ] || cmake --build "$older/build" --target kvbus >>"$build/older.log"
+
+# program NAME SOURCE BUILD: an example of the older release, with the headers and the library of either release.
+program() {
+    "${CXX:-c++}" -std=c++20 -I "$2/include" -I "$older/tests" "$older/tests/examples/put_get.cc" \
+        "$3/src/client/libkvbus.a" -lzmq -pthread -o "$build/bin/$1"
+}
+program put_get_older "$older" "$older/build"
+program put_get_newer "$source" "$build"
+exec "$build/bin/releases_test" --older "$older/build/bin" \
+    --program "$build/bin/put_get_older" --program "$build/bin/put_get_newer" "$@"

@@ -139,6 +139,28 @@ TEST(Config, ListensOnAddressesAndInterfacesButOnNoNames) {
     EXPECT_NE(check(flags).error().message.find("--listen-client"), std::string::npos);
 }
 
+TEST(Config, RefusesListenAddressesThatMakeNoSense) {
+    for (const std::string bad : {"", "ipc:///tmp/x", "tcp://127.0.0.1", "tcp://::1:4370"}) {
+        for (const auto flag : {&Flags::listen_client, &Flags::listen_peer}) {
+            Flags flags;
+            flags.*flag = bad;
+            const Error error = check(flags).error();
+            EXPECT_EQ(error.code, Code::invalid_argument);
+            EXPECT_TRUE(error.message.ends_with(bad + "' is not a URL of the form tcp://HOST:PORT"))
+                << error.message;
+        }
+    }
+}
+
+TEST(Config, TakesIpv6InBracketsForEachListenAddress) {
+    const auto config =
+        check({.listen_client = "tcp://[::1]:1", .listen_peer = "tcp://[::1]:2", .listen_http = "[::1]:3"});
+    ASSERT_TRUE(config.ok()) << config.error().message;
+    EXPECT_EQ(config->listen_client, (wire::TcpUrl{"::1", 1, true}));
+    EXPECT_EQ(config->listen_peer, (wire::TcpUrl{"::1", 2, true}));
+    EXPECT_EQ(config->listen_http, (wire::TcpUrl{"::1", 3, true}));
+}
+
 TEST(Config, ListensForHttpOnWhateverIsAnAddress) {
     Flags flags;
     EXPECT_FALSE(check(flags)->listen_http);

@@ -1,0 +1,148 @@
+#include "bus/peer_link.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/random.h"
+
+namespace kvbus::bus {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration reconnect_pause = 20ms;
+constexpr Duration failure_pause = 200ms;
+constexpr Duration change_over_pause = 500ms;  // for the peer to reach the level, too
+constexpr int dealers_refused_to_warn = 5;
+constexpr Duration replaced_stays = 1s;
+
+// A process that is killed takes up to tens of milliseconds to free its memory, and its sockets outlive that:
+// the first probes come quickly, and leave off once the peer must be alive after all.
+constexpr Duration quick_probe_interval = 200us;
+constexpr Duration quick_probes_end = 200ms;
+constexpr Duration probe_interval_max = 1s;
+constexpr Duration probe_timeout = 1s;
+
+Duration probe_interval(Duration since_end) {
+    return since_end < quick_probes_end ? quick_probe_interval : std::min(since_end, probe_interval_max);
+}
+
+}  // namespace
+
+PeerLink::PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane lane, const TcpUrl& address)
+    : context_(std::move(context)),
+      options_{.frame_bytes_max = 1 << 10,  // the peer sends nothing back
+               .received_max = 1,
+               // Frames. The bytes are bounded by Raft's window, or by the chunks that the peer asked for.
+               .sent_max = lane == node::Lane::bulk ? 4 : 64,
+               .io_thread = io_thread},
+      peer_(std::move(peer)),
+      url_(text_of(address)),
+      probed_(lane == node::Lane::control ? socket_address(address) : std::nullopt) {}
+
+bool PeerLink::send(std::string frame) {
+    auto& socket = connected_ ? connected_ : connecting_;  // which may have connected since the last turn
+    return socket && socket->send(std::move(frame));
+}
+
+void PeerLink::poll_for(PollSet& polled) const {
+    if (connecting_) polled.add(connecting_->events_fd());
+    if (connected_) polled.add(connected_->events_fd());
+    if (probe_.pending()) polled.add(probe_.fd(), POLLOUT);
+}
+
+Instant PeerLink::deadline() const {
+    return std::min({next_connect_, next_probe_, replaced_until_});
+}
+
+void PeerLink::turn(Instant now, const PollSet& polled, PeerSockets own, Handler& handler) {
+    if (connected_ && polled.is_ready(connected_->events_fd())) read_connected(now);
+    if (connecting_ && polled.is_ready(connecting_->events_fd())) read_connecting(now);
+    if (next_probe_ != never) probe(now, handler);
+    if (own == PeerSockets::dealer_router && is_connected_by_push() && !connecting_)
+        next_connect_ = std::min(next_connect_, now + change_over_pause);
+    if (now >= next_connect_) connect(now, own);
+    if (now >= replaced_until_) {
+        replaced_.reset();
+        replaced_until_ = never;
+    }
+}
+
+void PeerLink::connect(Instant now, PeerSockets own) {
+    const bool pushes = (own == PeerSockets::push_pull) != tries_other_type_;
+    options_.type = pushes ? zmq::Type::push : zmq::Type::dealer;
+    options_.routing_id = pushes ? "" : std::to_string(random_seed());
+    auto socket = zmq::Socket::connect(context_, url_, options_);
+    next_connect_ = socket ? never : now + failure_pause;
+    if (socket) {
+        connecting_ = std::move(*socket);
+    } else if (gate_.pass(now)) {
+        log_warn(socket.error().message);
+    }
+}
+
+void PeerLink::read_connecting(Instant now) {
+    using Kind = zmq::Event::Kind;
+    while (const auto event = connecting_ ? connecting_->next_event() : std::nullopt) {
+        // A port that has closed may come back with either type, so the tries begin anew.
+        if (event->kind == Kind::ended || (event->kind == Kind::connect_failed && tries_other_type_))
+            return retry(now);
+        if (event->kind != Kind::established) continue;
+        if (connected_) replaced_until_ = now + replaced_stays;
+        replaced_ = std::exchange(connected_, std::exchange(connecting_, std::nullopt));
+        connected_type_ = options_.type;
+        tries_other_type_ = false;
+        dealers_refused_ = 0;
+        probe_.cancel();
+        next_probe_ = never;
+        return read_connected(now);
+    }
+}
+
+void PeerLink::read_connected(Instant now) {
+    while (const auto event = connected_ ? connected_->next_event() : std::nullopt) {
+        if (event->kind != zmq::Event::Kind::ended) continue;
+        connected_.reset();
+        connecting_.reset();
+        next_connect_ = now + reconnect_pause;
+        if (probed_) next_probe_ = ended_at_ = now;
+    }
+}
+
+void PeerLink::retry(Instant now) {
+    connecting_.reset();
+    if (!connected_) {
+        tries_other_type_ = !tries_other_type_;
+        next_connect_ = tries_other_type_ ? now : now + failure_pause;
+    } else if (probed_ && ++dealers_refused_ >= dealers_refused_to_warn && gate_.pass(now)) {
+        // The greeting of an older release, which would name it, cannot reach this node's ROUTER.
+        log_warn(peer_.name +
+                 " runs kvbus with a PULL socket, below the cluster's level. Unless it is still catching up, "
+                 "its release cannot follow; install a newer release there");
+    }
+}
+
+void PeerLink::probe(Instant now, Handler& handler) {
+    using Outcome = ConnectProbe::Outcome;
+    const bool due = now >= next_probe_;
+    Outcome outcome = Outcome::pending;
+    if (probe_.pending()) {
+        outcome = probe_.check();
+        if (outcome == Outcome::pending && due) {
+            probe_.cancel();
+            outcome = Outcome::failed;
+        }
+    } else if (due && probed_) {
+        next_probe_ = now + probe_timeout;
+        outcome = probe_.start(*probed_);
+    }
+
+    if (outcome == Outcome::refused) {
+        next_probe_ = never;
+        handler.peer_lost(now, peer_.id);
+    } else if (outcome != Outcome::pending) {
+        next_probe_ = now + probe_interval(now - ended_at_);
+    }
+}
+
+}  // namespace kvbus::bus

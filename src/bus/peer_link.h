@@ -1,0 +1,77 @@
+// The connection over which this node sends one lane's frames to one peer. Loop thread.
+//
+// The peer listens with a ROUTER or with a PULL socket (peer_port.h). The link tries the type that matches
+// this node's own port, and the other one after a failed handshake. At the change-over, PUSH carries the
+// frames until a DEALER is connected, so that none is lost.
+//
+// Each connection has a new socket with a new, random routing id. A ROUTER silently ignores a connection
+// whose id is taken, by a stranger or by a connection that it still believes alive.
+//
+// The control lane notices within milliseconds that the peer's process died: the connection ended, and the
+// port refuses a new one. Either alone says little, since connections break, and a dying process may still
+// accept a connection or two. Safety does not rest on it.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+
+#include <kvbus/types.h>
+
+#include "base/log.h"
+#include "base/time.h"
+#include "bus/connect_probe.h"
+#include "bus/handler.h"
+#include "bus/peer_sockets.h"
+#include "bus/poll_set.h"
+#include "bus/url.h"
+#include "node/ports.h"
+#include "zmq/socket.h"
+
+namespace kvbus::bus {
+
+class PeerLink {
+  public:
+    // The host of `address` is no name. The first turn() connects.
+    PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane lane, const TcpUrl& address);
+
+    [[nodiscard]] bool send(std::string frame);  // false: dropped
+
+    void poll_for(PollSet& polled) const;
+    [[nodiscard]] Instant deadline() const;
+    void turn(Instant now, const PollSet& polled, PeerSockets own, Handler& handler);
+
+    [[nodiscard]] bool is_connected() const { return connected_.has_value(); }
+    [[nodiscard]] bool is_connected_by_push() const {
+        return connected_ && connected_type_ == zmq::Type::push;
+    }
+
+  private:
+    void connect(Instant now, PeerSockets own);
+    void read_connecting(Instant now);
+    void read_connected(Instant now);
+    void retry(Instant now);
+    void probe(Instant now, Handler& handler);
+
+    zmq::Context context_;
+    zmq::Options options_;  // of connecting_
+    Member peer_;
+    std::string url_;
+    LogGate gate_{std::chrono::minutes{1}};
+
+    std::optional<zmq::Socket> connecting_;
+    std::optional<zmq::Socket> connected_;
+    std::optional<zmq::Socket> replaced_;  // sends the rest of its queue
+    zmq::Type connected_type_{};
+    bool tries_other_type_ = false;
+    int dealers_refused_ = 0;  // while connected by PUSH
+    Instant next_connect_ = at_once;
+    Instant replaced_until_ = never;
+
+    std::optional<SocketAddress> probed_;  // none on the bulk lane
+    ConnectProbe probe_;
+    Instant ended_at_;
+    Instant next_probe_ = never;  // while one is pending: when it counts as failed
+};
+
+}  // namespace kvbus::bus
