@@ -4,8 +4,8 @@
 // this node's own port, and the other one after a failed handshake. At the change-over, PUSH carries the
 // frames until a DEALER is connected, so that none is lost.
 //
-// Each connection has a new socket with a new, random routing id. A ROUTER silently ignores a connection
-// whose id is taken, by a stranger or by a connection that it still believes alive.
+// Each connection has a new socket, since libzmq gives up for good after a protocol error, and a random
+// routing id, so that it shares none with a connection that the peer still believes alive.
 //
 // The control lane notices within milliseconds that the peer's process died: the connection ended, and the
 // port refuses a new one. Either alone says little, since connections break, and a dying process may still

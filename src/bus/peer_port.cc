@@ -17,7 +17,8 @@ Result<void> PeerPort::use(PeerSockets sockets) {
         const Listener::Options options{.name = "peer",
                                         .socket = {.type = type,
                                                    .frame_bytes_max = wire::limits::peer_frame_bytes_max,
-                                                   .io_thread = io_thread_},
+                                                   .io_thread = io_thread_,
+                                                   .ignores_routing_ids = true},
                                         .descriptors_kept = 128,
                                         .counts = {stats_.peer_connections, stats_.peer_handshakes}};
         const Listener* beside = receivers_.empty() ? nullptr : receivers_.front().listener.get();

@@ -1,8 +1,8 @@
 // From PUSH and PULL to DEALER and ROUTER, and the troubles with routing ids that libzmq's users have
 // reported.
-#include <memory>
 #include <set>
 #include <string>
+#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -133,24 +133,17 @@ TEST(RoutingIds, NoTwoConnectionsOfANodeHaveTheSame) {
     }));
 }
 
-// libzmq issue 4503.
-TEST(RoutingIds, ClaimingAPeersLastIdDoesNotLockItOut) {
-    const auto port = std::make_shared<ReservedPort>();
-    auto listener = std::make_unique<RawListener>(port->number());
-    TestNode node({.peers = {peer(other_node, port->url())}});
-    std::array lanes{listener->accept(), listener->accept()};
-    listener.reset();
-    TestNode receiver({.peer_port = port});
+// A plain ROUTER neither delivers nor frees the frames of the later ones (libzmq issue 4503).
+TEST(RoutingIds, ConnectionsThatClaimOneIdAreAllRead) {
+    TestNode node;
     std::vector<RawConnection> claims;
-    for (RawConnection& lane : lanes) {
-        const std::string ready = lane.read_ready();
-        const std::string id = ready.substr(ready.find("Identity") + 12);  // behind the name and a length
-        ASSERT_FALSE(id.empty());
-        ASSERT_TRUE(claims.emplace_back(port->number()).shake_hands("DEALER", id));
-        lane.reset();
+    while (claims.size() < 10) {
+        ASSERT_TRUE(claims.emplace_back(node.peer_port()).shake_hands("DEALER", "mine"));
+        ASSERT_TRUE(claims.back().send(zmtp_frame("frame", false)));
+        ASSERT_TRUE(node.await_record(
+            [&](const Record& record) { return record.peer_frames.size() == claims.size(); }));
     }
-    EXPECT_TRUE(reaches(node, receiver));
-    EXPECT_TRUE(reaches(node, receiver, node::Lane::bulk));
+    EXPECT_EQ(node.record().peer_frames, std::vector<std::string>(10, "frame"));
 }
 
 }  // namespace

@@ -20,7 +20,6 @@ if [ ! -x "$older/build/bin/kvd" ] || [ ! -x "$older/build/bin/kvctl" ]; then
         tail -n 30 "$build/older.log"
         exit 1
     }
-    sync # what the build wrote would hold up the nodes' own syncs, for seconds
 fi
 [ -f "$older/build/src/client/libkvbus.a" ] || cmake --build "$older/build" --target kvbus >>"$build/older.log"
 
@@ -31,5 +30,6 @@ program() {
 }
 program put_get_older "$older" "$older/build"
 program put_get_newer "$source" "$build"
+sync # what the build wrote would hold up the nodes' own syncs, for seconds
 exec "$build/bin/releases_test" --older "$older/build/bin" \
     --program "$build/bin/put_get_older" --program "$build/bin/put_get_newer" "$@"
