@@ -37,7 +37,9 @@ void History::compact(Revision revision) {
 // value went before, and with it whatever that one had replaced.
 void History::release_some(std::size_t events_max, const std::function<void(Key*)>& forget) {
     for (; events_max > 0 && !changes_.empty() && changes_.front().revision <= compacted_; --events_max) {
-        if (telling_.running() && !mutated(Mutant::image_without_what_went_meanwhile)) [[unlikely]]
+        bool image_runs = telling_.running();
+        if (mutated(Mutant::image_without_what_went_meanwhile)) image_runs = false;
+        if (image_runs) [[unlikely]]
             tell_before_release();
         const Change change = changes_.front();
         changes_.pop_front();

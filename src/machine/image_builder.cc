@@ -136,7 +136,8 @@ Result<void> ImageBuilder::deadline(std::string_view key, ClusterTime deadline) 
     if (deadline < ClusterTime::zero() || deadlines.contains(key))
         return damaged("deadline of a key of " + std::to_string(key.size()) + " bytes: " +
                        (deadline < ClusterTime::zero() ? "it makes no sense" : "it is there already"));
-    if (!mutated(Mutant::deadlines_missing_from_snapshot)) deadlines.set(key, deadline);
+    if (mutated(Mutant::deadlines_missing_from_snapshot)) return {};
+    deadlines.set(key, deadline);
     return {};
 }
 

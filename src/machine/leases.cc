@@ -49,9 +49,10 @@ const Lease* Leases::find(LeaseId id) const {
 void Leases::keep_alive(LeaseId id, ClusterTime now) {
     Lease& lease = at(id);
     if (!mutated(Mutant::image_tells_what_came_later)) tell_once(id, lease);
+    if (mutated(Mutant::keep_alive_without_effect)) return;
     hash_ -= hash_of(id, lease);
     by_deadline_.erase({lease.deadline, id});
-    if (!mutated(Mutant::keep_alive_without_effect)) lease.deadline = deadline_after(now, lease.ttl);
+    lease.deadline = deadline_after(now, lease.ttl);
     by_deadline_.emplace(lease.deadline, id);
     hash_ += hash_of(id, lease);
 }

@@ -117,8 +117,9 @@ Outcome Machine::State::write_once(Session& session, const Command& command) {
         return refuse(Code::overloaded);
     auto kept = session.find(command.sequence);
     if (kept) sometimes(Sometimes::retry_answered_from_kept_outcome);
-    if (kept && mutated(Mutant::retry_without_its_answer)) kept->answer.reset();
-    if (kept && !mutated(Mutant::session_forgets_outcome)) return *kept;
+    if (mutated(Mutant::retry_without_its_answer) && kept) kept->answer.reset();
+    if (mutated(Mutant::session_forgets_outcome)) kept.reset();
+    if (kept) return *kept;
     if (session.answer_bytes() > limits.unanswered_bytes_max) return refuse(Code::overloaded);
     const Outcome outcome = write(command);
     session.keep(command.sequence, outcome);

@@ -124,7 +124,8 @@ void Sessions::begin_image(ImageSink& sink) {
     telling_.begin(sink);
     next_to_tell_ = by_use_.begin();
     untold_ = by_use_.size();
-    if (untold_ == 0 || mutated(Mutant::sessions_missing_from_snapshot)) telling_.end();
+    if (mutated(Mutant::sessions_missing_from_snapshot)) return telling_.end();
+    if (untold_ == 0) telling_.end();
 }
 
 void Sessions::continue_image(std::size_t& parts) {

@@ -71,7 +71,9 @@ void request_votes(State& state, Term term, Campaign campaign) {
     for (const NodeId voter : voters_of(state.membership())) {
         if (voter == state.config.self) continue;
         const VoteRequest request{pre, state.log.last(), campaign == Campaign::vote_by_handover};
-        if (pre || mutated(Mutant::vote_request_before_own_vote_is_durable)) {
+        bool leaves_at_once = pre;
+        if (mutated(Mutant::vote_request_before_own_vote_is_durable)) leaves_at_once = true;
+        if (leaves_at_once) {
             state.send.push_back({voter, {term, request}});
         } else {
             state.promise_to(voter, request);  // not before the own vote is durable
@@ -119,7 +121,9 @@ void handle_pre_vote_request(State& state, NodeId from, Term term, const VoteReq
 // Figure 2, RequestVote RPC: one vote a term, first come first served, and only for a log that is at least as
 // up to date as the own one (5.4.1).
 bool grant_vote(State& state, NodeId candidate, EntryId candidate_last) {
-    if (state.vote && state.vote != candidate && !mutated(Mutant::double_vote)) {
+    bool voted_for_another = state.vote && state.vote != candidate;
+    if (mutated(Mutant::double_vote)) voted_for_another = false;
+    if (voted_for_another) {
         sometimes(Sometimes::vote_denied_already_voted);
         return false;
     }
@@ -243,9 +247,9 @@ void handle_vote_reply(State& state, NodeId from, Term term, const VoteReply& re
         return become_follower(state, term);
     }
     const bool campaigns = state.kind == (reply.pre ? RoleKind::pre_candidate : RoleKind::candidate);
-    const bool of_this_campaign = term == (answers_pre_vote ? state.term + 1 : state.term);
-    if (!campaigns || !(of_this_campaign || mutated(Mutant::stale_term_votes)))
-        return sometimes(Sometimes::vote_reply_too_late);
+    bool of_this_campaign = term == (answers_pre_vote ? state.term + 1 : state.term);
+    if (mutated(Mutant::stale_term_votes)) of_this_campaign = true;
+    if (!campaigns || !of_this_campaign) return sometimes(Sometimes::vote_reply_too_late);
 
     state.election.tally.record(from, reply.granted);
     switch (state.election.tally.outcome(state.membership(), state.election.lost_leader)) {

@@ -50,7 +50,9 @@ EntryId hint_for(const State& state, EntryId previous) {
 void store(State& state, std::span<const Entry> entries) {
     for (const Entry& entry : entries) {
         if (entry.id.index <= state.log.last().index) {
-            if (holds(state, entry.id) && !mutated(Mutant::unconditional_truncation)) continue;
+            bool conflicts = !holds(state, entry.id);
+            if (mutated(Mutant::unconditional_truncation)) conflicts = true;
+            if (!conflicts) continue;
             sometimes(Sometimes::conflicting_entries_truncated);
             state.log.truncate_from(entry.id.index);
             members_truncated(state, entry.id.index);
@@ -63,7 +65,8 @@ void store(State& state, std::span<const Entry> entries) {
 // Those that this node takes up. Without room on its disk only those that it has already: the rest is passed
 // over, as if it had been lost on the way, and sent again.
 std::span<const Entry> taken_of(const State& state, const std::vector<Entry>& entries) {
-    if (state.room != Room::none || mutated(Mutant::full_follower_takes_all)) return entries;
+    if (mutated(Mutant::full_follower_takes_all)) return entries;
+    if (state.room != Room::none) return entries;
     const auto is_held = [&](const Entry& entry) {
         return entry.id.index <= state.log.last().index && holds(state, entry.id);
     };
@@ -89,7 +92,8 @@ void handle_append(State& state, NodeId from, const Append& append) {
     }
     hear_leader(state, from);
     const bool is_gap = append.previous.index > state.log.last().index;
-    const bool matches = mutated(Mutant::no_previous_term_check) ? !is_gap : holds(state, append.previous);
+    bool matches = holds(state, append.previous);
+    if (mutated(Mutant::no_previous_term_check)) matches = !is_gap;
     if (!matches) {
         sometimes(is_gap ? Sometimes::append_rejected_gap : Sometimes::append_rejected_conflict);
         const AppendReply refusal{false, append.previous.index, hint_for(state, append.previous)};
@@ -102,12 +106,14 @@ void handle_append(State& state, NodeId from, const Append& append) {
     const Index verified = append.previous.index + taken.size();
     const Index last = state.log.last().index;
     if (verified < last) sometimes(Sometimes::delayed_shorter_append);
-    const Index commit_max = mutated(Mutant::commit_beyond_verified_prefix) ? last : verified;
-    state.commit = std::max(state.commit, std::min(append.commit, commit_max));
-    const Index to_sync = mutated(Mutant::append_ack_before_sync) ? Index{} : verified;
-    const bool pretends = mutated(Mutant::full_follower_acknowledges_all);
-    const Index match = pretends ? append.previous.index + append.entries.size() : verified;
-    send_when_durable(state, from, to_sync, AppendReply{true, match, {}});
+    Index commit = std::min(append.commit, verified);
+    if (mutated(Mutant::commit_beyond_verified_prefix)) commit = std::min(append.commit, last);
+    state.commit = std::max(state.commit, commit);
+    AppendReply reply{true, verified, {}};
+    if (mutated(Mutant::full_follower_acknowledges_all))
+        reply.match = append.previous.index + append.entries.size();
+    if (mutated(Mutant::append_ack_before_sync)) return send_when_durable(state, from, Index{}, reply);
+    send_when_durable(state, from, verified, reply);
 }
 
 void handle_heartbeat(State& state, NodeId from, const Heartbeat& heartbeat) {

@@ -89,7 +89,8 @@ void Log::truncate_from(Index index) {
     durable_ = std::min(durable_, index - 1);
     if (std::ranges::any_of(in_flight_, [&](const InFlight& write) { return index <= write.last; }))
         sometimes(Sometimes::truncation_of_in_flight_writes);
-    if (!mutated(Mutant::truncation_does_not_clip_in_flight)) clip_in_flight(index - 1);
+    if (mutated(Mutant::truncation_does_not_clip_in_flight)) return;
+    clip_in_flight(index - 1);
 }
 
 bool Log::install(EntryId last, Index committed) {

@@ -9,8 +9,9 @@ bool VoteTally::has_answered(NodeId voter) const {
 }
 
 void VoteTally::record(NodeId voter, bool granted) {
-    if (!has_answered(voter) || mutated(Mutant::duplicate_votes))
-        (granted ? granted_ : denied_).push_back(voter);
+    auto& votes = granted ? granted_ : denied_;
+    if (mutated(Mutant::duplicate_votes)) return votes.push_back(voter);
+    if (!has_answered(voter)) votes.push_back(voter);
 }
 
 VoteTally::Outcome VoteTally::outcome(const Membership& membership, NodeId presumed_dead) const {

@@ -23,7 +23,8 @@ inline std::size_t majority_of(std::size_t voters) {
 
 // Whether the old voters have a say, too.
 inline bool is_joint(const Membership& membership) {
-    return !membership.outgoing.empty() && !mutated(Mutant::joint_consensus_with_one_majority);
+    if (mutated(Mutant::joint_consensus_with_one_majority)) return false;
+    return !membership.outgoing.empty();
 }
 
 // `voters` are not empty.

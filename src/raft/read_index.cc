@@ -49,9 +49,10 @@ bool start_read_round(State& state) {
     }
     // "the leader must have the latest information on which entries are committed": it does once it has
     // committed an entry of its own term (6.4).
-    const bool knows_commit = state.log.term_of(state.commit) == state.term;
+    bool knows_commit = state.log.term_of(state.commit) == state.term;
     if (!knows_commit) sometimes(Sometimes::read_waits_for_own_term_commit);
-    if (!knows_commit && !mutated(Mutant::read_index_without_own_term_commit)) return false;
+    if (mutated(Mutant::read_index_without_own_term_commit)) knows_commit = true;
+    if (!knows_commit) return false;
     leadership.read_round = {++leadership.round, state.commit, std::exchange(leadership.waiting_reads, {})};
     confirm_reads(state);
     return true;
@@ -63,10 +64,9 @@ void confirm_reads(State& state) {
     const std::uint64_t acknowledged = reached_by_quorum(state.membership(), [&](NodeId voter) {
         if (voter == state.config.self) return leadership.round;
         const auto& all = leadership.followers;
-        const auto answered = mutated(Mutant::duplicate_read_acks)
-                                  ? std::ranges::max_element(all, {}, &Progress::acknowledged_round)
-                                  : std::ranges::find(all, voter, &Progress::id);
-        return answered->acknowledged_round;
+        if (mutated(Mutant::duplicate_read_acks))
+            return std::ranges::max_element(all, {}, &Progress::acknowledged_round)->acknowledged_round;
+        return std::ranges::find(all, voter, &Progress::id)->acknowledged_round;
     });
     if (acknowledged < leadership.read_round->round) return;
     const ReadRound round = *std::exchange(leadership.read_round, std::nullopt);

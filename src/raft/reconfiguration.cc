@@ -45,8 +45,8 @@ void members_truncated(State& state, Index from) {
 }
 
 void members_installed(State& state, const SnapshotMeta& snapshot) {
-    const bool forgets = mutated(Mutant::configuration_missing_from_snapshot);
-    const Membership membership = forgets ? state.memberships.applied() : snapshot.membership;
+    Membership membership = snapshot.membership;
+    if (mutated(Mutant::configuration_missing_from_snapshot)) membership = state.memberships.applied();
     if (membership != state.membership()) sometimes(Sometimes::membership_installed);
     state.memberships.installed(snapshot.last.index, membership, state.log.last().index);
     members_changed(state);

@@ -30,7 +30,7 @@ Index first_to_fetch(const State& state, Index previous) {
     return std::max(previous, state.log_start.index + 1);
 }
 
-// The entry before the next one has left the window: disk has it, or knows it, and all up to the window.
+// The entry before `next` is no longer in memory: reads from there up to the memory window.
 void fetch(State& state, Progress& follower) {
     const auto is_outstanding = [&](const LogFetch& fetch) { return fetch.follower == follower.id(); };
     if (std::ranges::any_of(state.fetching, is_outstanding))
@@ -96,8 +96,9 @@ void handle_append_reply(State& state, NodeId from, const AppendReply& reply) {
         return;
     }
     if (reply.accepted) {
-        const bool one_more = mutated(Mutant::match_off_by_one) && reply.match < state.log.last().index;
-        progress->accepted(reply.match + (one_more ? 1 : 0));
+        Index match = reply.match;
+        if (mutated(Mutant::match_off_by_one) && match < state.log.last().index) match = match + 1;
+        progress->accepted(match);
         return advance_commit(state);
     }
     progress->rejected(reply.match, state.log.last_at_most(reply.hint).index);
@@ -125,14 +126,14 @@ void send_appends(State& state, Progress& follower) {
 // its own disk has.
 void advance_commit(State& state) {
     const Index reached = reached_by_quorum(state.membership(), [&](NodeId voter) {
-        const bool counts_unsynced = mutated(Mutant::leader_counts_itself_before_sync);
-        const Index own = counts_unsynced ? state.log.last().index : state.log.durable();
-        return voter == state.config.self ? own : follower(state, voter)->match();
+        if (voter != state.config.self) return follower(state, voter)->match();
+        if (mutated(Mutant::leader_counts_itself_before_sync)) return state.log.last().index;
+        return state.log.durable();
     });
     if (reached <= state.commit) return;
-    const bool of_own_term = state.log.term_of(reached) == state.term;
-    if (!of_own_term) sometimes(Sometimes::commit_waits_for_own_term);
-    if (of_own_term || mutated(Mutant::commit_old_term_by_counting)) state.commit = reached;
+    if (mutated(Mutant::commit_old_term_by_counting)) state.commit = reached;
+    if (state.log.term_of(reached) != state.term) return sometimes(Sometimes::commit_waits_for_own_term);
+    state.commit = reached;
 }
 
 bool most_have_room(const State& state) {

@@ -36,7 +36,8 @@ void compact(State& state, const SnapshotMeta& snapshot, EntryId log_start) {
 // "If existing log entry has same index and term as snapshot's last included entry, retain log entries
 // following it and reply. Discard the entire log. Reset state machine using snapshot contents" (Figure 13).
 bool install_snapshot(State& state, const SnapshotMeta& snapshot) {
-    const bool goes_on = snapshot.last.index > state.commit || mutated(Mutant::install_goes_back);
+    bool goes_on = snapshot.last.index > state.commit;
+    if (mutated(Mutant::install_goes_back)) goes_on = true;
     if (state.leadership || !goes_on) {
         sometimes(Sometimes::install_superseded);
         return false;
@@ -52,9 +53,9 @@ bool install_snapshot(State& state, const SnapshotMeta& snapshot) {
     const AppendReply reply{true, snapshot.last.index, {}};
     if (mutated(Mutant::snapshot_acknowledged_before_install_is_durable)) {
         state.send_to(state.leader, reply);
-    } else {
-        state.promise_to(state.leader, reply);
+        return true;
     }
+    state.promise_to(state.leader, reply);
     return true;
 }
 
