@@ -130,7 +130,7 @@ void lead(State& state) {
         send_appends(state, progress);
         // Followers answer reads too, so they learn of a new commit index at once: with the entries, if any
         // go out.
-        const bool has_news = std::min(state.commit, progress.match()) > progress.told_commit;
+        const bool has_news = std::min(state.commit, progress.match()) > progress.sent_commit;
         if (round_started || has_news) send_heartbeat(state, progress);
     }
 }
@@ -143,8 +143,8 @@ std::vector<Entry> take_committed(State& state) {
 }
 
 std::optional<Role> take_role(State& state) {
-    if (state.role() == state.told_role) return std::nullopt;
-    return state.told_role = state.role();
+    if (state.role() == state.reported_role) return std::nullopt;
+    return state.reported_role = state.role();
 }
 
 }  // namespace
@@ -166,8 +166,8 @@ Core::State::State(const Config& config, Boot boot, Instant now)
     if (commit < log.last().index) sometimes(Sometimes::started_with_uncommitted_entries);
     for (Index index = log.base().index + 1; index <= log.last().index; index = index + 1)
         memberships.appended(log.at(index));
-    persistence.told = boot.hard_state;
-    told_role = role();
+    persistence.submitted = boot.hard_state;
+    reported_role = role();
 }
 
 Core::Core(const Config& config, Boot boot, Instant now) {
@@ -281,7 +281,7 @@ Ready Core::take() {
     ready.write = take_write(state);
     ready.apply = take_committed(state);
     ready.reads = std::exchange(state.grants, {});
-    ready.fetch = std::exchange(state.fetches, {});
+    ready.fetch = std::exchange(state.fetches_to_send, {});
     ready.offer = take_offer(state);
     ready.role = take_role(state);
     ready.has_new_members = std::exchange(state.has_new_members, false);
@@ -307,7 +307,7 @@ Status Core::status() const {
                                     .match = progress.match(),
                                     .next = progress.next(),
                                     .heard_lately = heard_lately,
-                                    .needs_snapshot = progress.pace() == Pace::snapshot,
+                                    .needs_snapshot = progress.mode() == Mode::snapshot,
                                     .room = progress.room()});
     }
     return status;

@@ -140,7 +140,7 @@ bool grant_vote(State& state, NodeId candidate, EntryId candidate_last) {
     return true;
 }
 
-bool has_reads(const Leadership& leadership) {
+bool has_reads(const LeaderState& leadership) {
     return leadership.read_round || !leadership.waiting_reads.empty();
 }
 

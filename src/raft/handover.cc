@@ -54,9 +54,9 @@ void go_on_with_handover(State& state) {
         handover.reset();
         return;
     }
-    if (handover->is_told || successor->match() < state.log.last().index) return;
+    if (handover->is_sent || successor->match() < state.log.last().index) return;
     sometimes(Sometimes::handover_told);
-    handover->is_told = true;
+    handover->is_sent = true;
     state.send_to(handover->to, TimeoutNow{});
     // Nobody may tell it that another one leads, and until then it holds what clients ask. The others still
     // have the time to acknowledge what they were sent.

@@ -75,26 +75,27 @@ void check_disk(const State& state, Report& report) {
     const Persistence& disk = state.persistence;
     report.expect(log.base().index <= log.durable() || base_will_be_durable(state),
                   "what has left the window is durable, or will be with an install that is under way");
-    report.expect(log.base().index <= log.told(), "the disk was told of what has left the window");
-    report.expect(log.durable() <= log.told(), "only what the disk was told can be durable");
-    report.expect(log.told() <= log.last().index, "the disk was not told of entries that are not in the log");
+    report.expect(log.base().index <= log.submitted(), "entries that left the window were submitted");
+    report.expect(log.durable() <= log.submitted(), "only submitted entries can be durable");
+    report.expect(log.submitted() <= log.last().index, "submitted entries are in the log");
 
     const auto& writes = log.in_flight();
     report.expect(std::ranges::is_sorted(writes, std::less_equal<>{}, &Log::InFlight::id),
                   "the ids of the writes in flight ascend");
-    report.expect(std::ranges::all_of(writes, [&](const auto& write) { return write.last <= log.told(); }),
-                  "no write in flight counts for more than the disk was told");
+    report.expect(
+        std::ranges::all_of(writes, [&](const auto& write) { return write.last <= log.submitted(); }),
+        "no write in flight counts for more than was submitted");
     report.expect(writes.size() == disk.issued.value - disk.done.value,
                   "each write that was handed out and is not durable is in flight");
-    report.expect(disk.told.term <= state.term, "the disk was not told of a term that is not reached");
-    report.expect(disk.told.commit <= state.commit,
-                  "the disk was not told of a commit index that is not reached");
+    report.expect(disk.submitted.term <= state.term, "the submitted term is reached");
+    report.expect(disk.submitted.commit <= state.commit, "the submitted commit index is reached");
     report.expect(
         std::ranges::all_of(state.promises,
                             [&](const Envelope& promise) { return promise.message.term == state.term; }),
         "what is promised is promised in the current term");
-    report.expect(disk.told.term != state.term || !disk.told.vote || disk.told.vote == state.vote,
-                  "a vote is never taken back");
+    report.expect(
+        disk.submitted.term != state.term || !disk.submitted.vote || disk.submitted.vote == state.vote,
+        "a vote is never taken back");
 }
 
 void check_role(const State& state, Report& report) {
@@ -116,15 +117,15 @@ void check_progress(const State& state, const Progress& progress, Report& report
                   "no follower was sent what is not in the log");
     report.expect(progress.acknowledged_round <= state.leadership->round,
                   "no follower answers a round not sent");
-    report.expect(progress.told_commit <= state.commit,
-                  "no follower was told of a commit index that is not reached");
-    report.expect(progress.pace() == Pace::replicate || progress.is_idle(),
+    report.expect(progress.sent_commit <= state.commit,
+                  "no follower was sent a commit index that is not reached");
+    report.expect(progress.mode() == Mode::replicate || progress.is_idle(),
                   "only a replicating follower has entries in flight");
     report.expect(!progress.is_idle() || progress.bytes_in_flight() == 0, "an empty window holds no bytes");
 }
 
 void check_leader(const State& state, Report& report) {
-    const Leadership& leadership = *state.leadership;
+    const LeaderState& leadership = *state.leadership;
     const Log& log = state.log;
     report.expect(hard_state_is_durable(state), "a leader's own vote is durable");
     report.expect(log.last().term == state.term, "a leader's log ends with an entry of its own term");

@@ -25,7 +25,7 @@ void become_leader(State& state) {
     state.election.lost_leader = NodeId{};
     state.election.hurry_until = Instant{};
 
-    Leadership& leadership = state.leadership.emplace();
+    LeaderState& leadership = state.leadership.emplace();
     leadership.heartbeat_due = state.now + state.config.heartbeat_interval;
     track_members(state);
     // "it can have each leader commit a blank no-op entry into the log at the start of its term" (8).
@@ -53,15 +53,15 @@ void lead_by_clock(State& state) {
         sometimes(Sometimes::leader_steps_down_without_quorum);
         return become_follower(state, state.term);
     }
-    Leadership& leadership = *state.leadership;
+    LeaderState& leadership = *state.leadership;
     if (state.now < leadership.heartbeat_due) return;
     leadership.heartbeat_due = state.now + state.config.heartbeat_interval;
     ++leadership.round;
-    if (leadership.handover) leadership.handover->is_told = false;  // what was said may be lost
+    if (leadership.handover) leadership.handover->is_sent = false;  // what was said may be lost
     for (Progress& progress : leadership.followers) {
         progress.heartbeat_sent(leadership.round);
         send_heartbeat(state, progress);
-        if (progress.pace() == Pace::snapshot) offer_snapshot(state, progress);
+        if (progress.mode() == Mode::snapshot) offer_snapshot(state, progress);
     }
 }
 
@@ -85,7 +85,7 @@ void follower_lost(State& state, NodeId id) {
 
 void send_heartbeat(State& state, Progress& follower) {
     const Index commit = std::min(state.commit, follower.match());
-    follower.told_commit = std::max(follower.told_commit, commit);
+    follower.sent_commit = std::max(follower.sent_commit, commit);
     state.send_to(follower.id(), Heartbeat{commit, state.leadership->round});
 }
 

@@ -9,10 +9,11 @@
 
 namespace kvbus::raft {
 
-Log::Log(EntryId base, std::vector<Entry> entries) : base_(base), durable_(base.index), told_(base.index) {
+Log::Log(EntryId base, std::vector<Entry> entries)
+    : base_(base), durable_(base.index), submitted_(base.index) {
     for (Entry& entry : entries)
         append(std::move(entry));
-    durable_ = told_ = last().index;
+    durable_ = submitted_ = last().index;
 }
 
 std::optional<Term> Log::term_of(Index index) const {
@@ -80,9 +81,9 @@ void Log::truncate_from(Index index) {
         entries_.pop_back();
         bytes_through_.pop_back();
     }
-    if (index <= told_) {
-        truncated_from_ = index;  // below any earlier one, for told_ was lowered with it
-        told_ = index - 1;
+    if (index <= submitted_) {
+        truncated_from_ = index;  // below any earlier one, for submitted_ was lowered with it
+        submitted_ = index - 1;
     }
     // A write that was overtaken must not count for other entries that come to stand at the same indexes.
     if (index <= durable_) sometimes(Sometimes::truncation_of_durable_entries);
@@ -98,9 +99,9 @@ bool Log::install(EntryId last, Index committed) {
     while (!entries_.empty() && (!holds_last || base_.index < last.index))
         drop_front();
     base_ = last;
-    if (holds_last && last.index <= told_) return true;
+    if (holds_last && last.index <= submitted_) return true;
 
-    told_ = last.index;
+    submitted_ = last.index;
     truncated_from_.reset();
     durable_ = std::min(durable_, committed);
     if (!in_flight_.empty()) sometimes(Sometimes::install_overtakes_writes);
@@ -122,9 +123,9 @@ void Log::clip_in_flight(Index last) {
 
 Log::Change Log::begin_write(WriteId id) {
     KV_CHECK(in_flight_.empty() || in_flight_.back().id < id);
-    Change change{std::exchange(truncated_from_, std::nullopt), range(told_ + 1, last().index)};
-    told_ = last().index;
-    in_flight_.push_back({id, told_});
+    Change change{std::exchange(truncated_from_, std::nullopt), range(submitted_ + 1, last().index)};
+    submitted_ = last().index;
+    in_flight_.push_back({id, submitted_});
     return change;
 }
 

@@ -1,10 +1,10 @@
-// The log as the core sees it: a window of entries in memory, and how much of it the disk has been told and
-// has stored. Entries up to `base` are on disk only, or covered by a snapshot. Owned by the core; a plain
-// value.
+// The log as the core sees it: a window of entries in memory, how much of it was submitted to the disk, and
+// how much is durable. Entries up to `base` are on disk only, or covered by a snapshot. Owned by the core; a
+// plain value.
 //
-// Always true: indexes are contiguous and terms never decrease; base <= told <= last; durable <= told; the
-// last entry of each write in flight, as far as it is still wanted, never exceeds what the disk has been
-// told. base <= durable as well, but for the time until the write of an install is durable.
+// Always true: indexes are contiguous and terms never decrease; base <= submitted <= last; durable <=
+// submitted; the last entry of each write in flight, as far as it is still wanted, never exceeds submitted.
+// base <= durable as well, except until the write of an install is durable.
 #pragma once
 
 #include <cstddef>
@@ -51,12 +51,12 @@ class Log {
     // durable nothing after `committed` counts as durable: what is on disk may be another log.
     bool install(EntryId last, Index committed);
 
-    // What the disk must be told to hold this log, given everything it was told before.
+    // The change that makes the disk hold this log, after all changes submitted before.
     struct Change {
         std::optional<Index> truncate_from;
         std::vector<Entry> append;
     };
-    [[nodiscard]] bool has_unwritten() const { return truncated_from_ || told_ < last().index; }
+    [[nodiscard]] bool has_unwritten() const { return truncated_from_ || submitted_ < last().index; }
     [[nodiscard]] Change begin_write(WriteId id);
     void finish_writes(WriteId through);
 
@@ -69,7 +69,7 @@ class Log {
         Index last;  // durable once the write is; lowered when a truncation overtakes it
     };
     [[nodiscard]] const std::deque<InFlight>& in_flight() const { return in_flight_; }
-    [[nodiscard]] Index told() const { return told_; }
+    [[nodiscard]] Index submitted() const { return submitted_; }
 
   private:
     [[nodiscard]] std::size_t position(Index index) const { return index - base_.index - 1; }
@@ -84,8 +84,8 @@ class Log {
     std::deque<std::uint64_t> bytes_through_;  // each of them, since the log was made
     std::uint64_t bytes_let_go_ = 0;           // through the base
     Index durable_;
-    Index told_;  // the last entry that the disk holds once all writes in flight are done
-    std::optional<Index> truncated_from_;  // not told yet
+    Index submitted_;  // the last entry that the disk holds once all writes in flight are done
+    std::optional<Index> truncated_from_;  // not submitted yet
     std::deque<InFlight> in_flight_;
 };
 

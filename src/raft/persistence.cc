@@ -6,33 +6,33 @@
 namespace kvbus::raft {
 namespace {
 
-bool hard_state_is_told(const State& state) {
-    return state.persistence.told.term == state.term && state.persistence.told.vote == state.vote;
+bool hard_state_is_submitted(const State& state) {
+    return state.persistence.submitted.term == state.term && state.persistence.submitted.vote == state.vote;
 }
 
 }  // namespace
 
 bool hard_state_is_durable(const State& state) {
-    return hard_state_is_told(state) && state.persistence.hard_state_written <= state.persistence.done;
+    return hard_state_is_submitted(state) && state.persistence.hard_state_written <= state.persistence.done;
 }
 
 std::optional<Write> take_write(State& state) {
     Persistence& disk = state.persistence;
-    const bool must_store = !hard_state_is_told(state) || state.install || state.log.has_unwritten();
+    const bool must_store = !hard_state_is_submitted(state) || state.install || state.log.has_unwritten();
     if (!must_store && state.promises.empty()) return std::nullopt;
 
     if (!must_store) sometimes(Sometimes::promises_with_nothing_to_store);
     if (disk.issued > disk.done) sometimes(Sometimes::several_writes_in_flight);
     Write write;
     write.id = disk.issued = WriteId{disk.issued.value + 1};
-    if (!hard_state_is_told(state)) disk.hard_state_written = write.id;
+    if (!hard_state_is_submitted(state)) disk.hard_state_written = write.id;
     write.install = std::exchange(state.install, std::nullopt);
     Log::Change change = state.log.begin_write(write.id);
     write.truncate_from = change.truncate_from;
     write.append = std::move(change.append);
     // The commit index is stored to shorten a restart, and never causes a write of its own.
     const HardState hard_state{state.term, state.vote, state.commit};
-    if (must_store && hard_state != disk.told) write.hard_state = disk.told = hard_state;
+    if (must_store && hard_state != disk.submitted) write.hard_state = disk.submitted = hard_state;
     write.then_send = std::exchange(state.promises, {});
     return write;
 }

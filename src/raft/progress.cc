@@ -8,15 +8,15 @@
 namespace kvbus::raft {
 
 bool Progress::may_send(std::uint64_t bytes, std::uint64_t window_bytes) const {
-    if (pace_ == Pace::fetch || pace_ == Pace::snapshot) return false;
-    if (pace_ == Pace::probe) return !probe_sent_;
+    if (mode_ == Mode::fetch || mode_ == Mode::snapshot) return false;
+    if (mode_ == Mode::probe) return !probe_sent_;
     if (in_flight_.empty() || bytes_in_flight_ + bytes <= window_bytes) return true;
     sometimes(Sometimes::follower_window_full);
     return false;
 }
 
 void Progress::sent(Index last, std::uint64_t bytes) {
-    if (pace_ == Pace::probe) {
+    if (mode_ == Mode::probe) {
         probe_sent_ = true;
         return;
     }
@@ -27,15 +27,15 @@ void Progress::sent(Index last, std::uint64_t bytes) {
 }
 
 void Progress::accepted(Index match) {
-    const bool is_awaited = pace_ == Pace::probe || pace_ == Pace::snapshot;
-    const bool is_news = match > match_ || (pace_ == Pace::probe && match + 1 == next_);
+    const bool is_awaited = mode_ == Mode::probe || mode_ == Mode::snapshot;
+    const bool is_news = match > match_ || (mode_ == Mode::probe && match + 1 == next_);
     if (is_awaited && !is_news) return sometimes(Sometimes::old_acknowledgement_ignored);
     silent_ = false;
     suspect_round_ = 0;
     match_ = std::max(match_, match);
     if (is_awaited) {
         probe_from(match_ + 1);
-        pace_ = Pace::replicate;
+        mode_ = Mode::replicate;
     }
     next_ = std::max(next_, match_ + 1);
     while (!in_flight_.empty() && in_flight_.front().last <= match_) {
@@ -44,25 +44,21 @@ void Progress::accepted(Index match) {
     }
 }
 
-bool Progress::rejected(Index refused, Index candidate) {
-    const bool is_old = pace_ == Pace::fetch || pace_ == Pace::snapshot || refused <= match_ ||
-                        (pace_ == Pace::probe && refused != next_ - 1);
-    if (is_old) {
-        sometimes(Sometimes::old_refusal_ignored);
-        return false;
-    }
+void Progress::rejected(Index refused, Index candidate) {
+    const bool is_old = mode_ == Mode::fetch || mode_ == Mode::snapshot || refused <= match_ ||
+                        (mode_ == Mode::probe && refused != next_ - 1);
+    if (is_old) return sometimes(Sometimes::old_refusal_ignored);
     silent_ = false;
     suspect_round_ = 0;
-    if (pace_ == Pace::replicate) sometimes(Sometimes::lost_append_shown_by_refusal);
+    if (mode_ == Mode::replicate) sometimes(Sometimes::lost_append_shown_by_refusal);
     // While replicating the logs are known to match up to match_: a refusal means that a message was lost.
-    probe_from(pace_ == Pace::replicate ? match_ + 1
+    probe_from(mode_ == Mode::replicate ? match_ + 1
                                         : std::max(match_, std::min(candidate, refused - 1)) + 1);
-    return true;
 }
 
 void Progress::wait_for_fetch() {
     probe_from(next_);
-    pace_ = Pace::fetch;
+    mode_ = Mode::fetch;
 }
 
 void Progress::fetched(bool is_needed) {
@@ -72,7 +68,7 @@ void Progress::fetched(bool is_needed) {
 
 void Progress::wait_for_snapshot() {
     probe_from(next_);
-    pace_ = Pace::snapshot;
+    mode_ = Mode::snapshot;
     silent_ = false;
     suspect_round_ = 0;
 }
@@ -86,7 +82,7 @@ void Progress::heartbeat_sent(std::uint64_t round) {
 bool Progress::heartbeat_answered(std::uint64_t round, Index last) {
     if (suspect_round_ == 0 || round < suspect_round_) return false;
     suspect_round_ = 0;
-    if (pace_ == Pace::probe) {
+    if (mode_ == Mode::probe) {
         sometimes(Sometimes::lost_probe_resent);
         probe_sent_ = false;
         return false;
@@ -101,14 +97,14 @@ void Progress::send_again() {
     probe_from(match_ + 1);
 }
 
-void Progress::tell_room(Room room, Index last) {
+void Progress::room_reported(Room room, Index last) {
     room_ = room;
     last_ = last;
 }
 
 void Progress::lost() {
     lost_ = true;
-    if (pace_ == Pace::fetch) return;  // the fetch will be answered, and sent in vain
+    if (mode_ == Mode::fetch) return;  // the fetch will be answered, and sent in vain
     probe_from(match_ + 1);
     probe_sent_ = true;  // until it is heard again
 }
@@ -122,7 +118,7 @@ void Progress::hear(Instant now) {
 }
 
 void Progress::probe_from(Index next) {
-    pace_ = Pace::probe;
+    mode_ = Mode::probe;
     probe_sent_ = false;
     next_ = next;
     in_flight_.clear();
@@ -130,8 +126,8 @@ void Progress::probe_from(Index next) {
 }
 
 bool Progress::awaits_answer() const {
-    if (pace_ == Pace::probe) return probe_sent_;
-    return pace_ == Pace::replicate && match_ + 1 < next_;
+    if (mode_ == Mode::probe) return probe_sent_;
+    return mode_ == Mode::replicate && match_ + 1 < next_;
 }
 
 }  // namespace kvbus::raft

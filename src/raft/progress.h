@@ -13,7 +13,7 @@
 
 namespace kvbus::raft {
 
-enum class Pace : std::uint8_t {
+enum class Mode : std::uint8_t {
     probe,      // where the logs part is not known, or a message was lost: one Append at a time
     replicate,  // sends ahead, as far as the byte window allows
     fetch,      // what comes next is on disk only and has been asked for
@@ -27,7 +27,7 @@ class Progress {
     [[nodiscard]] NodeId id() const { return id_; }
     [[nodiscard]] Index match() const { return match_; }
     [[nodiscard]] Index next() const { return next_; }
-    [[nodiscard]] Pace pace() const { return pace_; }
+    [[nodiscard]] Mode mode() const { return mode_; }
     [[nodiscard]] bool is_idle() const { return in_flight_.empty(); }
     [[nodiscard]] std::uint64_t bytes_in_flight() const { return bytes_in_flight_; }
 
@@ -36,10 +36,9 @@ class Progress {
     void sent(Index last, std::uint64_t bytes);
 
     // An Append was accepted up to `match`, or refused because of the entry before it at `refused`;
-    // `candidate` is the last place below it where the logs can match. False: the answer is an old one and
-    // changes nothing.
+    // `candidate` is the last place below it where the logs can match. An outdated answer changes nothing.
     void accepted(Index match);
-    bool rejected(Index refused, Index candidate);
+    void rejected(Index refused, Index candidate);
 
     void wait_for_fetch();
     void fetched(bool is_needed);  // false: not what is needed any more
@@ -54,7 +53,7 @@ class Progress {
 
     // What its heartbeat replies say of its disk. Without room it takes up nothing new, and is sent only what
     // it has already: that it may still acknowledge.
-    void tell_room(Room room, Index last);
+    void room_reported(Room room, Index last);
     [[nodiscard]] Room room() const { return room_; }
     [[nodiscard]] bool takes(Index index) const { return room_ != Room::none || index <= last_; }
 
@@ -65,7 +64,7 @@ class Progress {
     [[nodiscard]] bool is_lost() const { return lost_; }
 
     std::uint64_t acknowledged_round = 0;  // of heartbeats
-    Index told_commit;                     // the highest commit index that a message to it carried
+    Index sent_commit;                     // the highest commit index that a message to it carried
 
   private:
     void probe_from(Index next);
@@ -74,7 +73,7 @@ class Progress {
     NodeId id_;
     Index match_;
     Index next_;
-    Pace pace_ = Pace::probe;
+    Mode mode_ = Mode::probe;
     bool probe_sent_ = false;
 
     struct Sent {

@@ -41,7 +41,7 @@ void handle_read_reply(State& state, NodeId from, const ReadReply& reply) {
 }
 
 bool start_read_round(State& state) {
-    Leadership& leadership = *state.leadership;
+    LeaderState& leadership = *state.leadership;
     if (leadership.waiting_reads.empty()) return false;
     if (leadership.read_round) {
         sometimes(Sometimes::reads_wait_for_round_under_way);
@@ -59,7 +59,7 @@ bool start_read_round(State& state) {
 }
 
 void confirm_reads(State& state) {
-    Leadership& leadership = *state.leadership;
+    LeaderState& leadership = *state.leadership;
     if (!leadership.read_round) return;
     const std::uint64_t acknowledged = reached_by_quorum(state.membership(), [&](NodeId voter) {
         if (voter == state.config.self) return leadership.round;

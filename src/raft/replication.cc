@@ -20,7 +20,7 @@ std::uint64_t bytes_of(const std::vector<Entry>& entries) {
 
 void send_append(State& state, Progress& follower, EntryId previous, std::vector<Entry> entries) {
     const Index last = previous.index + entries.size();
-    follower.told_commit = std::max(follower.told_commit, std::min(state.commit, last));
+    follower.sent_commit = std::max(follower.sent_commit, std::min(state.commit, last));
     state.send_to(follower.id(), Append{previous, state.commit, std::move(entries)});
 }
 
@@ -33,21 +33,21 @@ Index first_to_fetch(const State& state, Index previous) {
 // The entry before `next` is no longer in memory: reads from there up to the memory window.
 void fetch(State& state, Progress& follower) {
     const auto is_outstanding = [&](const LogFetch& fetch) { return fetch.follower == follower.id(); };
-    if (std::ranges::any_of(state.fetching, is_outstanding))
+    if (std::ranges::any_of(state.fetches_outstanding, is_outstanding))
         return sometimes(Sometimes::fetch_across_leaders);
     sometimes(Sometimes::fetch_started);
     const Index first = first_to_fetch(state, follower.next() - 1);
     const LogFetch fetch{follower.id(), first, state.log.base().index, state.config.append_bytes_max};
     follower.wait_for_fetch();
-    state.fetching.push_back(fetch);
-    state.fetches.push_back(fetch);
+    state.fetches_outstanding.push_back(fetch);
+    state.fetches_to_send.push_back(fetch);
 }
 
 // Sends the next Append, if one may go out. False: that was all for now.
 bool send_next(State& state, Progress& follower) {
     const Index first = follower.next();
     const bool has_news = first <= state.log.last().index && follower.takes(first);
-    if (!has_news && follower.pace() != Pace::probe) return false;
+    if (!has_news && follower.mode() != Mode::probe) return false;
     const std::uint64_t window_bytes = state.config.follower_window_bytes;
     const bool is_in_memory = first > state.log.base().index;
     // What has to be fetched is of unknown size, and waits until nothing is under way.
@@ -110,7 +110,7 @@ void handle_heartbeat_reply(State& state, NodeId from, const HeartbeatReply& rep
         ++state.ignored;
         return;
     }
-    progress->tell_room(reply.room, reply.last);
+    progress->room_reported(reply.room, reply.last);
     progress->acknowledged_round = std::max(progress->acknowledged_round, reply.round);
     if (progress->heartbeat_answered(reply.round, reply.last)) ask_again(state, *progress);
     confirm_reads(state);
@@ -171,13 +171,13 @@ Result<EntryId> append_batches(State& state, std::span<const Blob> batches) {
 }
 
 void handle_fetched(State& state, const LogFetch& fetch, std::vector<Entry> entries) {
-    const auto outstanding = std::ranges::find_if(state.fetching, [&](const LogFetch& other) {
+    const auto outstanding = std::ranges::find_if(state.fetches_outstanding, [&](const LogFetch& other) {
         return other.follower == fetch.follower && other.first == fetch.first && other.last == fetch.last;
     });
-    if (outstanding == state.fetching.end()) return;
-    state.fetching.erase(outstanding);
+    if (outstanding == state.fetches_outstanding.end()) return;
+    state.fetches_outstanding.erase(outstanding);
     Progress* progress = follower(state, fetch.follower);
-    if (progress == nullptr || progress->pace() != Pace::fetch)
+    if (progress == nullptr || progress->mode() != Mode::fetch)
         return sometimes(Sometimes::fetch_answer_too_late);
 
     const Index previous = progress->next() - 1;

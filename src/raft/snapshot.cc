@@ -28,7 +28,7 @@ void compact(State& state, const SnapshotMeta& snapshot, EntryId log_start) {
     state.snapshot = snapshot;
     if (log_start.index > state.log_start.index) state.log_start = log_start;
     if (!state.leadership) return;
-    const auto waits = [](const Progress& follower) { return follower.pace() == Pace::snapshot; };
+    const auto waits = [](const Progress& follower) { return follower.mode() == Mode::snapshot; };
     if (std::ranges::any_of(state.leadership->followers, waits))
         sometimes(Sometimes::newer_snapshot_offered);  // with the next heartbeat
 }

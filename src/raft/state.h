@@ -45,12 +45,12 @@ struct ReadRound {
 // handover.cc
 struct Handover {
     NodeId to;
-    Instant until;  // then this node leads on, if it may
-    bool is_told = false;
+    Instant until;         // then this node leads on, if it may
+    bool is_sent = false;  // the request to take over
 };
 
 // leadership.cc, replication.cc
-struct Leadership {
+struct LeaderState {
     std::vector<Progress> followers;  // all members but this node, in the order of their ids
     Instant heartbeat_due;
     std::uint64_t round = 0;  // the last one that was sent
@@ -61,7 +61,7 @@ struct Leadership {
 
 // persistence.cc
 struct Persistence {
-    HardState told;              // what the disk holds once all writes in flight are done
+    HardState submitted;         // what the disk holds once all writes in flight are done
     WriteId issued;              // the last write that was handed out
     WriteId done;                // the last one that is durable
     WriteId hard_state_written;  // the write that holds the current term and vote
@@ -86,25 +86,25 @@ struct Core::State {
     NodeId leader;
 
     Election election;
-    std::optional<Leadership> leadership;
+    std::optional<LeaderState> leadership;
     Persistence persistence;
 
-    Room room = Room::unknown;             // on this node's disk
-    std::uint64_t answered_round = 0;      // of the leader's heartbeats; follower.cc
-    ReadId last_read;                      // read_index.cc
-    std::deque<ReadId> forwarded_reads;    // to the leader, unanswered
-    std::vector<LogFetch> fetching;        // outstanding, whoever leads meanwhile; replication.cc
-    std::optional<SnapshotMeta> snapshot;  // the one that counts; snapshot.cc
+    Room room = Room::unknown;                  // on this node's disk
+    std::uint64_t answered_round = 0;           // of the leader's heartbeats; follower.cc
+    ReadId last_read;                           // read_index.cc
+    std::deque<ReadId> forwarded_reads;         // to the leader, unanswered
+    std::vector<LogFetch> fetches_outstanding;  // across changes of leader; replication.cc
+    std::optional<SnapshotMeta> snapshot;       // the current one; snapshot.cc
 
     // For the next Ready.
     std::vector<Envelope> send;
     std::vector<Envelope> promises;  // sent once what was stored before them is durable
     std::vector<ReadGrant> grants;
-    std::vector<LogFetch> fetches;
+    std::vector<LogFetch> fetches_to_send;
     std::optional<Write::Install> install;
     std::optional<SnapshotMeta> offer;
     bool has_new_members = false;
-    Role told_role;
+    Role reported_role;
     std::uint64_t ignored = 0;
 
     void advance(Instant time) { now = std::max(now, time); }

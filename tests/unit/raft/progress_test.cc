@@ -34,7 +34,7 @@ TEST(Progress, SendsAheadOnceTheLogsAreKnownToMatch) {
     Progress progress = fresh(5);
     progress.sent(Index{7}, 30);
     progress.accepted(Index{7});
-    EXPECT_EQ(progress.pace(), Pace::replicate);
+    EXPECT_EQ(progress.mode(), Mode::replicate);
     EXPECT_EQ(progress.match(), Index{7});
     EXPECT_EQ(progress.next(), Index{8});
     progress.sent(Index{8}, 10);
@@ -80,7 +80,7 @@ TEST(Progress, ARefusalMovesTheProbeToTheHintButNeverBelowTheMatch) {
     for (const Case& c : cases) {
         Progress progress = fresh(c.next);
         progress.sent(Index{c.next - 1}, 0);
-        EXPECT_EQ(progress.rejected(Index{c.refused}, Index{c.candidate}), c.believed);
+        progress.rejected(Index{c.refused}, Index{c.candidate});
         EXPECT_EQ(progress.next(), Index{c.next_after});
         EXPECT_EQ(progress.may_send(0, window), c.believed);
     }
@@ -88,21 +88,26 @@ TEST(Progress, ARefusalMovesTheProbeToTheHintButNeverBelowTheMatch) {
 
 TEST(Progress, ARefusalWhileReplicatingMeansALostMessage) {
     Progress progress = replicating(3, 9);
-    EXPECT_TRUE(progress.rejected(Index{7}, Index{4}));
-    EXPECT_EQ(progress.pace(), Pace::probe);
+    progress.rejected(Index{7}, Index{4});
+    EXPECT_EQ(progress.mode(), Mode::probe);
     EXPECT_EQ(progress.next(), Index{4});
     EXPECT_TRUE(progress.is_idle());
-    EXPECT_FALSE(progress.rejected(Index{8}, Index{4}))
-        << "the next message in the pipeline, refused as well";
-    EXPECT_FALSE(replicating(3, 9).rejected(Index{2}, Index{1})) << "it has that entry";
+    progress.sent(Index{9}, 60);
+    progress.rejected(Index{8}, Index{4});
+    EXPECT_EQ(progress.next(), Index{4}) << "the next message in the pipeline, refused as well";
+    EXPECT_FALSE(progress.may_send(0, window)) << "the probe is still under way";
+
+    Progress further = replicating(3, 9);
+    further.rejected(Index{2}, Index{1});
+    EXPECT_EQ(further.mode(), Mode::replicate) << "it has that entry";
 }
 
 TEST(Progress, AnOldAcknowledgementDoesNotEndAProbe) {
     Progress progress = replicating(3, 9);
-    (void)progress.rejected(Index{7}, Index{4});
+    progress.rejected(Index{7}, Index{4});
     progress.sent(Index{9}, 60);
     progress.accepted(Index{2});
-    EXPECT_EQ(progress.pace(), Pace::probe);
+    EXPECT_EQ(progress.mode(), Mode::probe);
     EXPECT_FALSE(progress.may_send(1, window));
 }
 
@@ -110,12 +115,12 @@ TEST(Progress, WhatWasLostShowsAfterASilentHeartbeatInterval) {
     Progress progress = replicating(3, 9);
     progress.heartbeat_sent(1);
     EXPECT_FALSE(progress.heartbeat_answered(1, Index{5}));
-    EXPECT_EQ(progress.pace(), Pace::replicate) << "what was sent may still be under way";
+    EXPECT_EQ(progress.mode(), Mode::replicate) << "what was sent may still be under way";
     progress.heartbeat_sent(2);
     EXPECT_FALSE(progress.heartbeat_answered(1, Index{5}));
-    EXPECT_EQ(progress.pace(), Pace::replicate) << "an answer from before";
+    EXPECT_EQ(progress.mode(), Mode::replicate) << "an answer from before";
     EXPECT_FALSE(progress.heartbeat_answered(2, Index{5}));
-    EXPECT_EQ(progress.pace(), Pace::probe);
+    EXPECT_EQ(progress.mode(), Mode::probe);
     EXPECT_EQ(progress.next(), Index{4});
 }
 
@@ -125,7 +130,7 @@ TEST(Progress, AnAcknowledgementMeanwhileAllaysTheSuspicion) {
     progress.accepted(Index{4});
     progress.heartbeat_sent(2);
     EXPECT_FALSE(progress.heartbeat_answered(2, Index{5}));
-    EXPECT_EQ(progress.pace(), Pace::replicate);
+    EXPECT_EQ(progress.mode(), Mode::replicate);
 }
 
 TEST(Progress, AFollowerThatHasEverythingIsAskedToAcknowledgeAgain) {
@@ -134,7 +139,7 @@ TEST(Progress, AFollowerThatHasEverythingIsAskedToAcknowledgeAgain) {
     progress.heartbeat_sent(2);
     progress.sent(Index{10}, 10);  // after the heartbeat: not missed yet
     EXPECT_TRUE(progress.heartbeat_answered(2, Index{9}));
-    EXPECT_EQ(progress.pace(), Pace::replicate);
+    EXPECT_EQ(progress.mode(), Mode::replicate);
     EXPECT_FALSE(progress.heartbeat_answered(2, Index{9})) << "once is enough";
 }
 
@@ -152,7 +157,7 @@ TEST(Progress, AnIdleFollowerIsNeverSuspected) {
     progress.heartbeat_sent(1);
     progress.heartbeat_sent(2);
     EXPECT_FALSE(progress.heartbeat_answered(2, Index{3}));
-    EXPECT_EQ(progress.pace(), Pace::replicate);
+    EXPECT_EQ(progress.mode(), Mode::replicate);
 }
 
 TEST(Progress, ADeadFollowerIsLeftAloneUntilItIsHeard) {
@@ -171,18 +176,19 @@ TEST(Progress, OnlyNewsEndsTheWaitForASnapshot) {
     progress.heartbeat_sent(1);
     progress.heartbeat_sent(2);
     progress.wait_for_snapshot();
-    EXPECT_EQ(progress.pace(), Pace::snapshot);
+    EXPECT_EQ(progress.mode(), Mode::snapshot);
     EXPECT_TRUE(progress.is_idle());
     EXPECT_FALSE(progress.may_send(0, window));
     progress.accepted(Index{3});
-    EXPECT_FALSE(progress.rejected(Index{6}, Index{2}));
+    progress.rejected(Index{6}, Index{2});
+    EXPECT_EQ(progress.mode(), Mode::snapshot);
     EXPECT_FALSE(progress.heartbeat_answered(2, Index{6})) << "nothing is under way that could be lost";
     progress.heartbeat_sent(3);
     progress.heartbeat_sent(4);
     EXPECT_FALSE(progress.heartbeat_answered(4, Index{6}));
-    EXPECT_EQ(progress.pace(), Pace::snapshot);
+    EXPECT_EQ(progress.mode(), Mode::snapshot);
     progress.accepted(Index{9});
-    EXPECT_EQ(progress.pace(), Pace::replicate);
+    EXPECT_EQ(progress.mode(), Mode::replicate);
     EXPECT_EQ(progress.match(), Index{9});
     EXPECT_EQ(progress.next(), Index{10});
 }
@@ -191,7 +197,7 @@ TEST(Progress, ADeadFollowerWaitsForNoSnapshot) {
     Progress progress = replicating(3, 6);
     progress.wait_for_snapshot();
     progress.lost();
-    EXPECT_NE(progress.pace(), Pace::snapshot);
+    EXPECT_NE(progress.mode(), Mode::snapshot);
     EXPECT_FALSE(progress.may_send(0, window));
     progress.hear(Instant{});
     EXPECT_TRUE(progress.may_send(0, window));
@@ -201,11 +207,12 @@ TEST(Progress, NothingIsSentWhileTheDiskIsRead) {
     Progress progress = replicating(3, 5);
     progress.wait_for_fetch();
     EXPECT_FALSE(progress.may_send(0, window));
-    EXPECT_FALSE(progress.rejected(Index{5}, Index{1}));
+    progress.rejected(Index{5}, Index{1});
+    EXPECT_EQ(progress.mode(), Mode::fetch);
     progress.accepted(Index{5});
-    EXPECT_EQ(progress.pace(), Pace::fetch);
+    EXPECT_EQ(progress.mode(), Mode::fetch);
     progress.fetched(true);
-    EXPECT_EQ(progress.pace(), Pace::probe);
+    EXPECT_EQ(progress.mode(), Mode::probe);
     EXPECT_FALSE(progress.may_send(0, window)) << "what was fetched is under way";
 }
 
