@@ -31,16 +31,16 @@
 namespace kvbus::kvd {
 namespace {
 
-node::ProcessUsage process_usage(const bus::LoopStats& bus) {
+void add_process_figures(wire::NodeStatus& status, const bus::LoopStats& bus) {
     rusage usage{};
     getrusage(RUSAGE_SELF, &usage);
-    return {.cpu_us = static_cast<std::uint64_t>(to_microseconds(process_cpu_time())),
-            .rss_peak_bytes = static_cast<std::uint64_t>(usage.ru_maxrss) << 10,
-            .wake_ups = static_cast<std::uint64_t>(usage.ru_nvcsw),
-            .bad_client_connections = bus.client_connections - bus.client_handshakes,
-            .bad_peer_connections = bus.peer_connections - bus.peer_handshakes,
-            .frames_dropped = bus.client_frames_dropped + bus.peer_frames_dropped,
-            .loop_busy_permille = static_cast<std::uint64_t>(bus.busy_share * 1000)};
+    status.cpu_us = static_cast<std::uint64_t>(to_microseconds(process_cpu_time()));
+    status.rss_peak_bytes = static_cast<std::uint64_t>(usage.ru_maxrss) << 10;
+    status.wake_ups = static_cast<std::uint64_t>(usage.ru_nvcsw);
+    status.bad_client_connections = bus.client_connections - bus.client_handshakes;
+    status.bad_peer_connections = bus.peer_connections - bus.peer_handshakes;
+    status.frames_dropped = bus.client_frames_dropped + bus.peer_frames_dropped;
+    status.loop_busy_permille = static_cast<std::uint64_t>(bus.busy_share * 1000);
 }
 
 // Other machines may take this one for a member of their cluster only if they can reach it.
@@ -66,7 +66,7 @@ node::Config node_config(const Config& config, const wire::Identity& identity, c
     node.machine.history = config.history;
     node.snapshots = config.snapshots;
     node.txn_operations_max = config.txn_operations_max;
-    node.process_usage = [&bus] { return process_usage(bus.stats()); };
+    node.add_process_figures = [&bus](wire::NodeStatus& status) { add_process_figures(status, bus.stats()); };
     node.raft.self = identity.node;
     node.raft.heartbeat_interval = config.heartbeat_interval;
     node.raft.election_timeout_min = config.election_timeout;

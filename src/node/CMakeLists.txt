@@ -1,6 +1,10 @@
 kvbus_library(node SIMULATED
-  SOURCES alarms.cc answers.cc apply.cc campaigns.cc catch_up.cc forwarding.cc lead.cc member_changes.cc
-          member_plan.cc members.cc membership.cc newcomer.cc node.cc outage.cc promises.cc proposals.cc reads.cc
-          repeats.cc reply_batch.cc requests.cc room.cc snapshot_askers.cc snapshot_holder.cc snapshot_receiver.cc
-          snapshot_taker.cc snapshots.cc status.cc strangers.cc succession.cc twins.cc verification.cc verifier.cc watches.cc
+  SOURCES answers.cc apply.cc frames.cc node.cc promises.cc reply_batch.cc status.cc
+          writes/writes.cc writes/forwarding.cc writes/proposals.cc writes/repeats.cc
+          reads/reads.cc reads/lock_queues.cc reads/watches.cc
+          health/alarms.cc health/full_disk.cc health/monitor.cc health/outage.cc health/strangers.cc
+          health/succession.cc health/verifier.cc
+          membership/membership.cc membership/catch_up.cc membership/member_changes.cc membership/member_plan.cc
+          membership/members.cc membership/newcomer.cc membership/twins.cc
+          snapshots/snapshots.cc snapshots/holder.cc snapshots/receiver.cc snapshots/taker.cc
   DEPENDS kvbus_base kvbus_raft kvbus_machine kvbus_wire)

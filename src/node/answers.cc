@@ -43,7 +43,7 @@ std::string_view explain(Code code) {
     }
 }
 
-std::string explain(Code code, const machine::Machine& machine, Revision revision) {
+std::string explain_revision(Code code, const machine::Machine& machine, Revision revision) {
     if (code == Code::compacted) {
         return "revision: " + std::to_string(revision.value) + " is compacted; the first that is held is " +
                std::to_string(machine.compacted().value);
@@ -52,32 +52,43 @@ std::string explain(Code code, const machine::Machine& machine, Revision revisio
            std::to_string(machine.revision().value);
 }
 
-std::string explain(Code code, const machine::Machine& machine, const machine::RangeQuery& query) {
-    if (code != Code::too_large) return explain(code, machine, query.revision);
+// Of answers that are kept until the end of the turn.
+constexpr std::size_t gathered_bytes_max = 1 << 20;
+
+}  // namespace
+
+std::string explain_write(Code code, const machine::Machine& machine, const machine::Command& command) {
+    if (code == Code::overloaded && machine.session_count() >= machine.sessions_max())
+        return "session: the cluster remembers " + std::to_string(machine.sessions_max()) +
+               " clients that wrote within ten minutes, and takes up no further one before some of them were "
+               "idle for so long; write more with each client";
+    if (code != Code::future_revision && code != Code::compacted) return {};
+    const auto* compaction = std::get_if<machine::Compact>(&command.operation);
+    return compaction == nullptr ? std::string{} : explain_revision(code, machine, compaction->revision);
+}
+
+std::string explain_range(Code code, const machine::Machine& machine, const machine::RangeQuery& query) {
+    if (code != Code::too_large) return explain_revision(code, machine, query.revision);
     return "range: the answer would take more than " +
            std::to_string(machine::Limits{}.range_bytes_max >> 20) +
            " MiB; narrow the range, or give a limit and go on from the last key";
 }
 
-constexpr std::uint64_t number_bytes_max = 9;  // of any integer in msgpack
-
-// Of answers that are kept until the end of the turn.
-constexpr std::size_t gathered_bytes_max = 1 << 20;
-
-std::size_t bytes_of(const machine::RangeResult& result, bool keys_only) {
-    std::size_t bytes = 0;
-    for (const machine::Record& record : result.records)
-        bytes += record.key.size() + (keys_only ? 0 : record.value.size());
-    return bytes;
+bool Answers::admit_request(const Asker& asker, std::size_t bytes) {
+    if (requests_left_ == 0 || bytes > request_bytes_left_) {
+        overloaded(asker, "the node has too many requests under way; try again later");
+        return false;
+    }
+    --requests_left_;
+    request_bytes_left_ -= bytes;
+    return true;
 }
 
-}  // namespace
-
-bool Answers::admit(const Asker& asker, std::size_t bytes) {
+bool Answers::admit_reply(const Asker& asker, std::size_t bytes) {
     if (asker.forwarded_by || port_.has_room(asker.route, bytes)) return true;
-    sometimes(Sometimes::request_refused_as_overload);
-    error(asker, Code::overloaded,
-          "too many answers wait for clients that have not read them yet; read those, and try again later");
+    overloaded(
+        asker,
+        "too many answers wait for clients that have not read them yet; read those, and try again later");
     return false;
 }
 
@@ -91,16 +102,6 @@ void Answers::appended(std::size_t bytes) {
 std::size_t Answers::flush() {
     bytes_ = 0;
     return std::exchange(frames_, 0) + replies_.flush(port_);
-}
-
-std::string explain(Code code, const machine::Machine& machine, const machine::Command& command) {
-    if (code == Code::overloaded && machine.session_count() >= machine.sessions_max())
-        return "session: the cluster remembers " + std::to_string(machine.sessions_max()) +
-               " clients that wrote within ten minutes, and takes up no further one before some of them were "
-               "idle for so long; write more with each client";
-    if (code != Code::future_revision && code != Code::compacted) return {};
-    const auto* compaction = std::get_if<machine::Compact>(&command.operation);
-    return compaction == nullptr ? std::string{} : explain(code, machine, compaction->revision);
 }
 
 void Answers::outcome(const Asker& asker, const machine::Outcome& outcome, std::string_view explanation) {
@@ -125,64 +126,16 @@ void Answers::error(const Asker& asker, Code code, std::string_view message, Rev
     }
 }
 
-void Answers::query(const Asker& asker, const machine::Machine& machine, const wire::RangeRequest& request) {
-    if (!admit(asker)) return;
-    const auto result = machine.range(request.query);
-    if (result.code != Code::ok)
-        return error(asker, result.code, explain(result.code, machine, request.query),
-                     result.code == Code::compacted ? machine.compacted() : Revision{});
-    const std::size_t bytes = bytes_of(result, request.query.keys_only);
-    if (!admit(asker, bytes)) return;
-    wire::append_range_reply(replies_.open(asker.route), head(asker), result, request.query.keys_only);
-    appended(bytes);
-}
-
-void Answers::query(const Asker& asker, const machine::Machine& machine,
-                    const wire::LeaseStatusRequest& request) {
-    const auto status = machine.lease(request.lease, request.with_keys);
-    if (!status) return error(asker, Code::lease_not_found, explain(Code::lease_not_found));
-    std::size_t bytes = 0;
-    for (const std::string_view key : status->keys)
-        bytes += key.size() + number_bytes_max;
-    if (bytes > wire::limits::reply_bytes_max)
-        return error(asker, Code::too_large, "lease: its keys do not fit one answer; ask without them");
-    if (!admit(asker, bytes)) return;
-    wire::append_lease_status_reply(replies_.open(asker.route), head(asker), *status);
-    appended(bytes);
-}
-
-void Answers::query(const Asker& asker, const machine::Machine& machine, const wire::LeasesRequest&) {
-    const std::size_t bytes = machine.lease_count() * number_bytes_max;
-    if (bytes > wire::limits::reply_bytes_max)
-        return error(asker, Code::too_large, "leases: there are too many for one answer");
-    if (!admit(asker, bytes)) return;
-    wire::append_leases_reply(replies_.open(asker.route), head(asker), machine.leases());
-    appended(bytes);
+void Answers::overloaded(const Asker& asker, std::string_view message) {
+    sometimes(Sometimes::request_refused_as_overload);
+    error(asker, Code::overloaded, message);
 }
 
 void Answers::watch(const Asker& asker, const wire::WatchReplyBuilder& reply, Revision next,
                     std::uint64_t next_offset) {
-    if (!admit(asker, reply.bytes())) return;
+    if (!admit_reply(asker, reply.bytes())) return;
     reply.append_to(replies_.open(asker.route), head(asker), next, next_offset);
     appended(reply.bytes());
-}
-
-void Answers::snapshot(const Asker& asker, Index at_least, std::string_view manifest) {
-    wire::append_snapshot_reply(replies_.open(asker.route), head(asker), at_least, manifest);
-}
-
-void Answers::snapshot_chunk(const Asker& asker, const wire::ChunkReply& chunk) {
-    if (!admit(asker, chunk.bytes.size())) return;
-    wire::append_snapshot_chunk_reply(replies_.open(asker.route), head(asker), chunk);
-    appended(chunk.bytes.size());
-}
-
-void Answers::status(const Asker& asker, const wire::NodeStatus& status) {
-    wire::append_status_reply(replies_.open(asker.route), head(asker), status);
-}
-
-void Answers::members(const Asker& asker, const std::vector<Member>& members, Index as_of) {
-    wire::append_members_reply(replies_.open(asker.route), head(asker), members, as_of);
 }
 
 void Answers::add_forwarded(const Asker& asker, wire::ForwardedOutcome outcome) {

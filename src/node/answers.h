@@ -1,8 +1,8 @@
-// Everything that a turn has to say to those who asked: clients of this node, and nodes that forwarded a
-// write. Owned by the loop thread; sent at the end of the turn, or as soon as it is much.
+// The answers that a node owes to its clients, and to nodes that forwarded a write. They are sent at the end
+// of the turn, or as soon as they are large. Owned by the loop thread.
 //
-// Always: a read whose client does not take the answers that it has is refused, rather than answered into
-// memory.
+// Always true: the requests in flight are bounded. A read whose client leaves earlier answers unread is
+// refused, rather than answered into memory.
 #pragma once
 
 #include <string>
@@ -19,13 +19,27 @@
 
 namespace kvbus::node {
 
-// What more there is to say of a command that came to this; mostly nothing.
-[[nodiscard]] std::string explain(Code code, const machine::Machine& machine,
-                                  const machine::Command& command);
+// The message for a request that ended with `code`. That of a write is empty when the code says it all.
+[[nodiscard]] std::string explain_write(Code code, const machine::Machine& machine,
+                                        const machine::Command& command);
+[[nodiscard]] std::string explain_range(Code code, const machine::Machine& machine,
+                                        const machine::RangeQuery& query);
 
 class Answers {
   public:
-    explicit Answers(Replies& replies) : port_(replies) {}
+    Answers(Replies& replies, std::uint64_t in_flight_requests_max, std::uint64_t in_flight_bytes_max)
+        : port_(replies), requests_left_(in_flight_requests_max), request_bytes_left_(in_flight_bytes_max) {}
+
+    // Counts a request as in flight until release() or fail(). False: there are too many, and it was refused.
+    [[nodiscard]] bool admit_request(const Asker& asker, std::size_t bytes);
+    void release(std::size_t bytes) {
+        ++requests_left_;
+        request_bytes_left_ += bytes;
+    }
+    void fail(const auto& pending, Code code, std::string_view message) {
+        error(pending.asker, code, message);
+        release(pending.bytes);
+    }
 
     // What the replies say about this node from now on.
     void set_header(const Header& header) { header_ = header; }
@@ -34,18 +48,22 @@ class Answers {
     void outcome(const Asker& asker, const machine::Outcome& outcome, std::string_view explanation = {});
     // `first_revision` belongs to compacted.
     void error(const Asker& asker, Code code, std::string_view message, Revision first_revision = {});
-    void query(const Asker& asker, const machine::Machine& machine, const wire::RangeRequest& request);
-    void query(const Asker& asker, const machine::Machine& machine, const wire::LeaseStatusRequest& request);
-    void query(const Asker& asker, const machine::Machine& machine, const wire::LeasesRequest& request);
+    void error(const Asker& asker, const Error& why) { error(asker, why.code, why.message); }
+    void overloaded(const Asker& asker, std::string_view message);
     void watch(const Asker& asker, const wire::WatchReplyBuilder& reply, Revision next,
                std::uint64_t next_offset = 0);
-    void snapshot(const Asker& asker, Index at_least, std::string_view manifest);
-    void snapshot_chunk(const Asker& asker, const wire::ChunkReply& chunk);
-    void status(const Asker& asker, const wire::NodeStatus& status);
-    void members(const Asker& asker, const std::vector<Member>& members, Index as_of);
 
-    // False, and it has been refused, when the client leaves so much unread that it is to get nothing large.
-    [[nodiscard]] bool admit(const Asker& asker, std::size_t bytes = 0);
+    // Answers a client by one of wire's append_*_reply functions. A large reply has to be admitted.
+    void reply(const Asker& asker, const auto& append, const auto&... fields) {
+        append(replies_.open(asker.route), head(asker), fields...);
+    }
+    void large_reply(const Asker& asker, std::size_t bytes, const auto& append, const auto&... fields) {
+        if (!admit_reply(asker, bytes)) return;
+        reply(asker, append, fields...);
+        appended(bytes);
+    }
+    // False: the client leaves too much unread for a reply of this size, and the request was refused.
+    [[nodiscard]] bool admit_reply(const Asker& asker, std::size_t bytes = 0);
 
     std::size_t flush();  // the number of frames that were sent since the last time
     struct ForwardedReply {
@@ -62,6 +80,8 @@ class Answers {
     void appended(std::size_t bytes);
 
     Replies& port_;
+    std::uint64_t requests_left_;  // that may still be admitted
+    std::uint64_t request_bytes_left_;
     Header header_;
     ReplyBatch replies_;
     std::size_t bytes_ = 0;   // in it, about

@@ -5,8 +5,11 @@
 // A turn: any number of inputs (frames, disk completions, lost peers), then one call of turn(), which
 // proposes the open batch, takes the core's Ready once, and hands out what came of it. Batching falls out of
 // that; there are no timers for it.
+//
+// The work is done by five parts, a folder each: membership, snapshots, health, reads and writes (state.h).
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -28,17 +31,6 @@
 
 namespace kvbus::node {
 
-// What the process around the node counts, since its start.
-struct ProcessUsage {
-    std::uint64_t cpu_us = 0;  // user and system time
-    std::uint64_t rss_peak_bytes = 0;
-    std::uint64_t wake_ups = 0;                // of all its threads, from waiting
-    std::uint64_t bad_client_connections = 0;  // accepted, but they do not speak ZeroMQ, or not yet
-    std::uint64_t bad_peer_connections = 0;
-    std::uint64_t frames_dropped = 0;      // to clients and peers that are gone or do not keep up
-    std::uint64_t loop_busy_permille = 0;  // of the last second or more; 1000: saturated
-};
-
 struct Config {
     ClusterId cluster;
     NodeId self;
@@ -54,7 +46,7 @@ struct Config {
         wire::limits::txn_operations_max;           // and comparisons, in one list of a transaction
     std::uint64_t in_flight_requests_max = 65'536;  // above them requests are refused as overloaded
     std::uint64_t in_flight_bytes_max = 64 << 20;
-    // Those that wait for a change do not count as under way.
+    // Watches and requests for a lock wait for a change, and do not count as in flight.
     std::uint64_t watches_max = 100'000;
     std::uint64_t watches_bytes_max = 64 << 20;  // of their keys
     std::uint64_t campaigns_max = 100'000;
@@ -68,14 +60,19 @@ struct Config {
     SnapshotPolicy snapshots;
     std::uint64_t disk_free_bytes_min = 64 << 20;  // below it writes are refused that may grow
     std::uint64_t memory_limit_bytes = 0;          // above it the same; 0: none
-    std::function<ProcessUsage()> process_usage;   // for status(); optional
+    // Fills in the figures of the status that only the process around the node knows; optional.
+    std::function<void(wire::NodeStatus&)> add_process_figures;
+
+    [[nodiscard]] Instant deadline(Instant now, Duration timeout) const {
+        return now + std::min(timeout, request_timeout_max);
+    }
 };
 
-// What the disk held when the process started: see storage/recovery.h.
+// What the disk held when the process started: see storage/log_loader.h.
 struct Boot {
     raft::Boot raft;
     machine::Machine machine{};                        // everything up to raft.base applied
-    std::optional<wire::SnapshotManifest> snapshot{};  // the one that counts; raft.snapshot is its meta
+    std::optional<wire::SnapshotManifest> snapshot{};  // the current one; raft.snapshot is its meta
     std::uint64_t log_bytes = 0;                       // of the entries after it, up to raft.base
     std::optional<std::string> corrupt{};  // how this node's state differed from the others', before
 };
@@ -94,7 +91,7 @@ class Node {
     Node& operator=(const Node&) = delete;
 
     // Inputs. Bytes from outside may be anything; what makes no sense is counted and dropped, or answered
-    // with an error.
+    // with an error. The reason is logged at level debug.
     void client_frame(Instant now, const Route& route, std::string_view body);
     // Refuses all that is asked for in a frame that there is no time for.
     void surplus_client_frame(const Route& route, std::string_view body);

@@ -40,25 +40,25 @@ class Transport {
 // Node::persisted() as they become durable. A write that fails ends the process: what is on disk is no longer
 // known.
 //
-// A snapshot is a number of chunks. At most one counts: the last one that was published, or that a write
-// installed; the chunks of the one before go then. A restart keeps only the one that counts.
+// A snapshot is a number of chunks. At most one is current: the last one that was published, or that a write
+// installed; the chunks of the one before go then. A restart keeps only the current one.
 class Disk {
   public:
     virtual ~Disk() = default;
     virtual void submit(raft::Write write) = 0;    // then_send is empty: promises stay with the node
     virtual void fetch(raft::LogFetch fetch) = 0;  // reported to Node::fetched()
 
-    // Of a snapshot that does not count yet. Durable at the latest when it is published or loaded.
+    // Of a snapshot that is not current yet. Durable at the latest when it is published or loaded.
     virtual void store(wire::SnapshotChunk chunk) = 0;
-    // It counts, and the log up to `drop_through`, which it covers, is gone: at once or not at all. Reported
-    // to Node::published(). Or the disk had no room for all its chunks: it never counts, its chunks are gone,
-    // and Node::unpublished() is told.
+    // It becomes current, and the log up to `drop_through`, which it covers, is gone: at once or not at all.
+    // Reported to Node::published(). Or the disk had no room for all its chunks: it never becomes current,
+    // its chunks are gone, and Node::unpublished() is called.
     virtual void publish(wire::SnapshotManifest manifest, Index drop_through) = 0;
     // Makes received chunks durable, checks them all and builds the machine: for Node::loaded(). A write may
     // then install the snapshot. An error when the disk had no room for it.
     virtual void load(wire::SnapshotManifest manifest) = 0;
-    virtual void discard(std::uint64_t snapshot) = 0;  // the chunks of one that does not count
-    virtual void read(wire::ChunkName chunk) = 0;      // of the one that counts; for Node::chunk_read()
+    virtual void discard(std::uint64_t snapshot) = 0;  // the chunks of one that is not current
+    virtual void read(wire::ChunkName chunk) = 0;      // of the current one; for Node::chunk_read()
 
     // That this node's state was found to differ from the others', and how; or no longer. What the process
     // starts with next time: Boot::corrupt.

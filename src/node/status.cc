@@ -1,76 +1,80 @@
+// A node's report of itself. Each figure of the status has one place: a counter where it is counted, a figure
+// of the process in Config::add_process_figures, and any other figure here.
 #include "node/state.h"
 
 namespace kvbus::node {
-namespace {
-
-std::string_view name_of(raft::RoleKind kind) {
-    switch (kind) {
-        case raft::RoleKind::follower:
-            return "follower";
-        case raft::RoleKind::pre_candidate:
-        case raft::RoleKind::candidate:
-            return "candidate";
-        case raft::RoleKind::leader:
-            return "leader";
-    }
-    return "unknown";
-}
-
-}  // namespace
 
 wire::NodeStatus Node::State::status(Instant now) const {
-    const auto raft = core.status();
-    const auto disk = ports.disk.usage();
-    const auto process = config.process_usage ? config.process_usage() : ProcessUsage{};
-    return {
-        .name = config.name,
-        .version = KVBUS_VERSION,
-        .role = std::string(name_of(role.kind)),
-        .commit = raft.commit.value,
-        .applied = applied.index.value,
-        .last = raft.last.value,
-        .durable = raft.durable.value,
-        .state_hash = machine.state_hash(),
-        .keys = machine.key_count(),
-        .bytes = machine.bytes(),
-        .sessions = machine.session_count(),
-        .disk_bytes = disk.bytes,
-        .disk_free_bytes = disk.free_bytes,
-        .cpu_us = process.cpu_us,
-        .rss_peak_bytes = process.rss_peak_bytes,
-        .uptime_ms = static_cast<std::uint64_t>(to_milliseconds(now - started)),
-        .writes_applied = counters.writes_applied,
-        .reads_served = counters.reads_served,
-        .bad_client_frames = counters.bad_client_frames,
-        .bad_peer_frames = counters.bad_peer_frames,
-        .elections = counters.elections,
-        .disk_syncs = disk.syncs,
-        .log_entries = counters.log_entries,
-        .loop_turns = counters.turns,
-        .client_frames_in = counters.client_frames_in,
-        .client_frames_out = counters.client_frames_out,
-        .peer_frames_in = counters.peer_frames_in,
-        .peer_frames_out = counters.peer_frames_out,
-        .bad_client_connections = process.bad_client_connections,
-        .bad_peer_connections = process.bad_peer_connections,
-        .frames_dropped = process.frames_dropped,
-        .wake_ups = process.wake_ups,
-        .loop_busy_permille = process.loop_busy_permille,
-        .history_bytes = machine.history_bytes(),
-        .compacted = machine.compacted(),
-        .leases = machine.lease_count(),
-        .watches = watches.size(),
-        .campaigns = campaigns.size(),
-        .log_start = raft.log_start.value,
-        .snapshot_index = raft.snapshot.value,
-        .snapshot_bytes = taker.last_bytes(),
-        .snapshots_installed = counters.snapshots_installed,
-        .memory_bytes = machine.memory_bytes(),
-        .memory_limit_bytes = config.memory_limit_bytes,
-        .alarms = alarms.list(now),
-        .level = machine.level().value,
-        .reads_level = config.reads.value,
-    };
+    wire::NodeStatus status = counters;
+    if (config.add_process_figures) config.add_process_figures(status);
+    status.name = config.name;
+    status.version = KVBUS_VERSION;
+    status.uptime_ms = static_cast<std::uint64_t>(to_milliseconds(now - started));
+    status.reads_level = config.reads.value;
+    status.memory_limit_bytes = config.memory_limit_bytes;
+    status.alarms = alarms.list(now);
+    status.watches = reads.watches().size();
+    status.campaigns = reads.lock_queues().size();
+
+    const raft::Status raft = replica.core.status();
+    const bool follows = replica.role.kind == raft::RoleKind::follower;
+    status.role = replica.leads() ? "leader" : follows ? "follower" : "candidate";
+    status.commit = raft.commit.value;
+    status.applied = replica.applied.index.value;
+    status.last = raft.last.value;
+    status.durable = raft.durable.value;
+    status.log_start = raft.log_start.value;
+    status.snapshot_index = raft.snapshot.value;
+    status.snapshot_bytes = snapshots.current_bytes();
+
+    const machine::Machine& machine = replica.machine;
+    status.state_hash = machine.state_hash();
+    status.keys = machine.key_count();
+    status.bytes = machine.bytes();
+    status.sessions = machine.session_count();
+    status.history_bytes = machine.history_bytes();
+    status.compacted = machine.compacted();
+    status.leases = machine.lease_count();
+    status.memory_bytes = machine.memory_bytes();
+    status.level = machine.level().value;
+
+    const Disk::Usage disk = ports.disk.usage();
+    status.disk_bytes = disk.bytes;
+    status.disk_free_bytes = disk.free_bytes;
+    status.disk_syncs = disk.syncs;
+    return status;
+}
+
+Health Node::health() const {
+    const Alarms& alarms = state_->alarms;
+    if (alarms.is_raised(AlarmType::corrupt)) return Health::corrupt;
+    if (alarms.is_raised(AlarmType::split)) return Health::split;
+    if (!state_->replica.role.leader) return Health::no_leader;
+    if (!serving()) return Health::behind;
+    if (alarms.is_raised(AlarmType::no_space)) return Health::no_space;
+    if (alarms.is_raised(AlarmType::memory)) return Health::memory;
+    return Health::good;
+}
+
+bool Node::serving() const {
+    const State& node = *state_;
+    return node.reads.has_caught_up() && node.replica.role.leader && node.alarms.is_trusted() &&
+           !is_removed();
+}
+bool Node::is_removed() const {
+    return state_->membership.is_removed();
+}
+wire::NodeStatus Node::status(Instant now) const {
+    return state_->status(now);
+}
+std::vector<Alarm> Node::alarms(Instant now) const {
+    return state_->alarms.list(now);
+}
+const machine::Machine& Node::machine() const {
+    return state_->replica.machine;
+}
+const raft::Core& Node::core() const {
+    return state_->replica.core;
 }
 
 }  // namespace kvbus::node

@@ -25,7 +25,7 @@ std::optional<raft::Membership> last_membership(const scenario::MemoryDisk::Stor
     return std::nullopt;
 }
 
-// Who has nothing may not vote for those who have a log (node/newcomer.h).
+// Who has nothing may not vote for those who have a log (node/membership/newcomer.h).
 bool has_nothing(const std::unique_ptr<Replica>& replica) {
     const scenario::MemoryDisk::Stored& stored = replica->disk().image().durable();
     return stored.log.empty() && !stored.snapshot;

@@ -43,8 +43,9 @@ class Lives {
     harness::Cluster cluster_;
     Promises promises_;
     std::optional<Load> load_;
-    std::optional<int> late_;    // a node that is not started with the others
-    bool all_have_log_ = false;  // else a start without one of them may wait for it (node/newcomer.h)
+    std::optional<int> late_;  // a node that is not started with the others
+    bool all_have_log_ =
+        false;  // else a start without one of them may wait for it (node/membership/newcomer.h)
     bool has_joiner_ = false;
     bool is_leaving_ = false;  // the joiner was asked to, and may end by itself
     int lives_left_ = 0;       // of this cluster

@@ -1,5 +1,5 @@
 // What a node does without room: on its disk, or in its memory.
-#include "node/alarms.h"
+#include "node/health/alarms.h"
 
 #include <string>
 

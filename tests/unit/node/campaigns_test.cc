@@ -1,8 +1,7 @@
 // Candidates in line: who is answered, when, and with what.
-#include "node/campaigns.h"
-
 #include <gmock/gmock.h>
 
+#include "node/reads/lock_queues.h"
 #include "unit/node/fake_ports.h"
 
 namespace kvbus::node::testing {
@@ -178,9 +177,9 @@ TEST_F(Line, GoesOnThroughAChangeOfLeaders) {
 TEST(Campaigns, AnOutcomeWaitsForTheMapThatItIsOf) {
     machine::Machine machine;
     (void)machine.apply(machine::without_session(machine::LeaseGrant{LeaseId{1}, seconds{9}}));
-    Campaigns campaigns(1);
+    LockQueues campaigns(1);
     FakeReplies replies;
-    Answers answers(replies);
+    Answers answers(replies, 0, 0);
     const Instant now{seconds{1}};
     const auto answer = [&] {
         campaigns.answer(now, machine, answers);

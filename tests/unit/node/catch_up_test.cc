@@ -1,5 +1,5 @@
 // Who gets a vote has the data: nothing waits for it afterwards.
-#include "node/catch_up.h"
+#include "node/membership/catch_up.h"
 
 #include <algorithm>
 #include <string>

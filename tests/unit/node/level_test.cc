@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "node/members.h"
+#include "node/membership/members.h"
 #include "unit/node/fake_ports.h"
 
 namespace kvbus::node::testing {

@@ -1,5 +1,5 @@
 // What each change of members makes of a membership, and when it is refused.
-#include "node/member_plan.h"
+#include "node/membership/member_plan.h"
 
 #include <set>
 

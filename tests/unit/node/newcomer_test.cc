@@ -1,4 +1,4 @@
-#include "node/newcomer.h"
+#include "node/membership/newcomer.h"
 
 #include <chrono>
 #include <utility>

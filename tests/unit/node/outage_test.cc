@@ -1,4 +1,4 @@
-#include "node/outage.h"
+#include "node/health/outage.h"
 
 #include <chrono>
 
@@ -17,26 +17,26 @@ const std::vector<Member> members{{.id = NodeId{1}, .name = "n1", .peer_url = "t
 TEST(Outage, IsToldAfterAWhileAndThenNowAndThen) {
     Outage outage;
     EXPECT_EQ(outage.deadline(), never);
-    EXPECT_FALSE(outage.is_to_be_told(start, false));
-    EXPECT_FALSE(outage.is_to_be_told(start + 4s, false));
+    EXPECT_FALSE(outage.is_report_due(start, false));
+    EXPECT_FALSE(outage.is_report_due(start + 4s, false));
     EXPECT_EQ(outage.deadline(), start + 5s);
-    EXPECT_TRUE(outage.is_to_be_told(start + 5s, false));
-    EXPECT_FALSE(outage.is_to_be_told(start + 6s, false));
-    EXPECT_TRUE(outage.is_to_be_told(start + 35s, false));
+    EXPECT_TRUE(outage.is_report_due(start + 5s, false));
+    EXPECT_FALSE(outage.is_report_due(start + 6s, false));
+    EXPECT_TRUE(outage.is_report_due(start + 35s, false));
 }
 
 TEST(Outage, BeginsAnewWhenItServedMeanwhile) {
     Outage outage;
-    EXPECT_FALSE(outage.is_to_be_told(start, false));
-    EXPECT_FALSE(outage.is_to_be_told(start + 4s, true));
+    EXPECT_FALSE(outage.is_report_due(start, false));
+    EXPECT_FALSE(outage.is_report_due(start + 4s, true));
     EXPECT_EQ(outage.deadline(), never);
-    EXPECT_FALSE(outage.is_to_be_told(start + 6s, false));
-    EXPECT_TRUE(outage.is_to_be_told(start + 11s, false));
+    EXPECT_FALSE(outage.is_report_due(start + 6s, false));
+    EXPECT_TRUE(outage.is_report_due(start + 11s, false));
 }
 
 TEST(Outage, SaysWhoIsHeardAndWhoIsNot) {
     Outage outage;
-    (void)outage.is_to_be_told(start, false);
+    (void)outage.is_report_due(start, false);
     EXPECT_EQ(outage.describe(start + 7s, NodeId{1}, members),
               "for 7 s; it hears nothing from n2 (tcp://b:1), n3 (tcp://c:1)");
     outage.heard(start + 3s, NodeId{2});

@@ -1,4 +1,4 @@
-#include "node/proposals.h"
+#include "node/writes/proposals.h"
 
 #include <optional>
 #include <string>

@@ -4,8 +4,8 @@
 
 #include <gmock/gmock.h>
 
-#include "node/repeats.h"
-#include "node/succession.h"
+#include "node/health/succession.h"
+#include "node/writes/repeats.h"
 #include "unit/node/fake_ports.h"
 
 namespace kvbus::node::testing {
@@ -244,6 +244,22 @@ TEST(FullDisksUnderLoad, EndWhatTheLeaderDidNotPropose) {
     cluster.advance(milliseconds{100});
     EXPECT_EQ(end_of(cluster, 1, "proposed")->code, Code::ok);
     EXPECT_EQ(version_of(cluster, 1, "b"), 0U);
+}
+
+TEST(FullDisksUnderLoad, LeaveNoBytesOfRefusedTransactionsInFlight) {
+    Cluster cluster(3, Config{.in_flight_bytes_max = 4096});
+    cluster.elect(1);
+    cluster.disk(3).free_bytes = 0;
+    cluster.advance(milliseconds{100});
+    cluster.request(1, "writer", put(1, "k", "v"));
+    cluster.settle();
+    const std::string key(1000, 'k');
+    const machine::Txn only_reads{.success = {machine::Operation{machine::RangeQuery{.key = key}}}};
+    for (std::uint64_t id = 1; id <= 10; ++id) {
+        cluster.request(3, "reader", {.id = id, .body = machine::without_session(only_reads)});
+        cluster.settle();
+        ASSERT_EQ(std::get<Error>(cluster.replies(3, "reader").at(0).body).code, Code::unavailable) << id;
+    }
 }
 
 TEST(NoFloor, MeansThatNothingIsRefused) {

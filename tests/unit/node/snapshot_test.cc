@@ -188,5 +188,27 @@ TEST_F(Snapshots, CanBeTurnedOff) {
     EXPECT_EQ(status(1).log_start, 0U);
 }
 
+TEST_F(Snapshots, OneThatIsInstalledInTheTurnOfAVerdictDoesNotHideTheAlarm) {
+    cluster.advance(std::chrono::milliseconds{100});
+    cluster.cut(3);
+    for (int i = 0; i < 3; ++i)
+        write_much();
+    cluster.heal();
+    cluster.disk(3).held = true;
+    for (int i = 0; i < 5000 && cluster.disk(3).loads.empty(); ++i)
+        cluster.step();
+
+    const wire::StateCheck verdict{Index{status(3).applied}, machine::Machine::replica_hash_form, 1};
+    cluster.deliver(3, cluster.frame(1, 3, verdict));
+    cluster.disk(3).finish_snapshots(cluster.now(), cluster.node(3));
+    cluster.node(3).turn(cluster.now());
+    ASSERT_EQ(status(3).snapshots_installed, 1U);
+    EXPECT_EQ(cluster.node(3).health(), Health::corrupt);
+
+    cluster.disk(3).held = false;
+    cluster.advance(std::chrono::seconds{3});
+    EXPECT_EQ(cluster.node(3).health(), Health::good) << "the new state has compared equal";
+}
+
 }  // namespace
 }  // namespace kvbus::node::testing

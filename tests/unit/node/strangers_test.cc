@@ -1,5 +1,5 @@
 // A node that began a cluster of its own, beside others that take it for a member of theirs.
-#include "node/strangers.h"
+#include "node/health/strangers.h"
 
 #include <string>
 

@@ -1,5 +1,5 @@
 // A member that runs twice, told from one that was started again.
-#include "node/twins.h"
+#include "node/membership/twins.h"
 
 #include <string>
 

@@ -1,4 +1,4 @@
-#include "node/verifier.h"
+#include "node/health/verifier.h"
 
 #include <optional>
 #include <variant>

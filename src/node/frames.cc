@@ -1,0 +1,167 @@
+// Frames from clients and from other nodes: decodes them, refuses bad ones, and hands each request or message
+// to the part of the node that it is for.
+#include <string>
+#include <utility>
+#include <variant>
+
+#include "base/overloaded.h"
+#include "base/sometimes.h"
+#include "node/state.h"
+
+namespace kvbus::node {
+namespace {
+
+bool is_about_the_node(const wire::Request& request) {
+    return std::holds_alternative<wire::StatusRequest>(request.body) ||
+           std::holds_alternative<wire::MembersRequest>(request.body);
+}
+
+// Empty when the frame is for this node.
+std::string_view flaw_of(const wire::PeerHeader& header, const Config& config) {
+    if (header.cluster != config.cluster) return "it is from another cluster";
+    if (header.group) return "it is for an unknown Raft group";
+    if (header.to != config.self) return "it is for another node";
+    if (header.from == config.self) return "its sender has this node's id";
+    return header.from ? "" : "it names no sender";
+}
+
+}  // namespace
+
+void Node::client_frame(Instant now, const Route& route, std::string_view body) {
+    State& node = *state_;
+    ++node.counters.client_frames_in;
+    const auto refuse = [&](std::uint64_t id, wire::RequestType type, const Error& why) {
+        sometimes(Sometimes::malformed_client_frame);
+        ++node.counters.bad_client_frames;
+        node.refuse(now, {.route = route, .id = id, .type = type}, why);
+    };
+    wire::RequestReader reader(body);
+    if (reader.done()) return refuse(0, {}, {Code::malformed, "the message has no request in it"});
+    bool is_ours = true;  // whether the following requests are for this cluster
+    for (std::size_t count = 0; !reader.done(); ++count) {
+        if (count == wire::limits::requests_per_frame_max)
+            return refuse(0, {},
+                          {Code::too_large, "more than " + std::to_string(count) +
+                                                " requests in one message; the rest was dropped"});
+        auto decoded = reader.next();
+        if (const auto* bad = std::get_if<wire::BadRequest>(&decoded)) {
+            refuse(bad->id.value_or(0), bad->type.value_or(wire::unknown_type), bad->error);
+            continue;
+        }
+        auto& request = std::get<wire::Request>(decoded);
+        Asker asker{.route = route, .id = request.id, .type = type_of(request)};
+        const auto* addressee = std::get_if<wire::Addressee>(&request.body);
+        if (addressee != nullptr && !reader.done()) {
+            is_ours = addressee->cluster == node.config.cluster;
+            const Index known = addressee->members_as_of;
+            if (is_ours && !route.single && known && known < node.membership.as_of())
+                node.membership.serve({.route = route, .id = request.id, .type = wire::RequestType::members});
+        } else if (route.single && !reader.done()) {
+            return refuse(
+                asker.id, asker.type,
+                {Code::malformed, "a REQ socket sends one request per message; several go through a DEALER"});
+        } else if (is_ours || is_about_the_node(request)) {
+            node.serve(now, std::move(asker), request);
+        } else {
+            node.refuse(
+                now, asker,
+                {Code::wrong_cluster,
+                 "the request is for another cluster than the one that node " + node.config.name +
+                     " belongs to: that may have been restored from a backup, or come to this address later; "
+                     "start the client anew if you mean this one"});
+        }
+    }
+}
+
+void Node::State::serve(Instant now, Asker asker, wire::Request& request) {
+    if (!alarms.is_trusted() && !is_about_the_node(request))
+        return answers.error(asker, Code::unavailable, alarms.message(AlarmType::corrupt));
+    if (const auto refusal = health.refusal_alone(now); refusal && asker.type != wire::RequestType::status)
+        return answers.error(asker, *refusal);
+    if (replica.core.membership().voters.empty() && !is_about_the_node(request))
+        return answers.error(asker, Code::unavailable, "this node is in no cluster yet; ask another");
+
+    const Duration timeout = std::chrono::milliseconds{request.timeout_ms};
+    const Instant deadline = config.deadline(now, request.timeout_ms > 0 ? timeout : config.request_timeout);
+    const Overloaded to_its_part{
+        [&](machine::Command& command) { writes.serve(now, std::move(asker), deadline, command); },
+        [&](wire::RangeRequest& range) { reads.serve_read(std::move(asker), deadline, range); },
+        [&](wire::LeaseStatusRequest& lease) { reads.serve_read(std::move(asker), deadline, lease); },
+        [&](wire::LeasesRequest& leases) { reads.serve_read(std::move(asker), deadline, leases); },
+        [&](wire::WatchRequest& watch) { reads.serve_watch(std::move(asker), deadline, watch); },
+        [&](wire::SnapshotRequest& snapshot) { reads.serve_snapshot(std::move(asker), deadline, snapshot); },
+        [&](wire::SnapshotChunkRequest& wanted) { snapshots.serve_chunk(now, asker, wanted.chunk); },
+        [&](MemberChange& change) { member_changes.serve(asker, deadline, change); },
+        [&](wire::MembersRequest&) { membership.serve(asker); },
+        [&](wire::StatusRequest&) { answers.reply(asker, wire::append_status_reply, status(now)); },
+        [&](wire::Addressee&) {
+            refuse(now, asker, {Code::malformed, "no request follows the addressee"});
+        }};
+    std::visit(to_its_part, request.body);
+}
+
+void Node::State::refuse(Instant now, const Asker& asker, const Error& why) {
+    client_refusals.add(now, why.message);
+    answers.error(asker, why);
+}
+
+void Node::surplus_client_frame(const Route& route, std::string_view body) {
+    auto& node = *state_;
+    ++node.counters.client_frames_in;
+    wire::RequestReader reader(body);
+    for (std::size_t count = 0; !reader.done() && count < wire::limits::requests_per_frame_max; ++count) {
+        const auto decoded = reader.next();
+        const auto* request = std::get_if<wire::Request>(&decoded);
+        if (request == nullptr || std::holds_alternative<wire::Addressee>(request->body)) continue;
+        node.answers.error({.route = route, .id = request->id, .type = type_of(*request)}, Code::overloaded,
+                           "the node gets more requests than it has time for; try again later");
+    }
+}
+
+void Node::peer_frame(Instant now, std::string_view bytes) {
+    State& node = *state_;
+    ++node.counters.peer_frames_in;
+    auto frame = wire::decode_peer_frame(bytes);
+    const std::string_view flaw = frame.ok() ? flaw_of(frame->header, node.config) : frame.error().message;
+    if (frame.ok() && flaw.empty()) return node.deliver(now, frame->header.from, frame->body);
+
+    sometimes(Sometimes::bad_peer_frame);
+    ++node.counters.bad_peer_frames;
+    node.peer_refusals.add(now, flaw);
+    const auto* greeting = frame.ok() ? std::get_if<wire::Greeting>(&frame->body) : nullptr;
+    if (greeting != nullptr && frame->header.cluster != node.config.cluster)
+        node.health.on_foreign_greeting(now, frame->header.from, *greeting);
+}
+
+void Node::State::deliver(Instant now, NodeId from, wire::PeerBody& body) {
+    health.heard(now, from);
+    if (membership.dismiss(now, from, body)) return;
+    const Overloaded to_its_part{
+        [&](raft::Message& message) {
+            if (!newcomer.passes_over(now, from, message, replica.core.membership()))
+                replica.core.step(now, from, message);
+        },
+        [&](wire::Greeting& greeting) { membership.on_greeting(now, from, greeting); },
+        [&](wire::Dismissal&) { membership.on_dismissal(); },
+        [&](wire::ForwardedChange& change) { member_changes.on_forwarded_change(now, from, change); },
+        [&](wire::ChangeReply& reply) { member_changes.on_change_reply(now, reply); },
+        [&](wire::Forward& forward) { writes.on_forward(now, from, forward); },
+        [&](wire::ForwardReply& reply) { writes.on_forward_reply(now, reply); },
+        [&](wire::ChunkRequest& chunk) { snapshots.on_chunk_request(now, from, chunk, alarms.is_trusted()); },
+        [&](wire::ChunkReply& reply) { snapshots.on_chunk_reply(now, reply); },
+        [&](wire::StateCheck& check) { health.verifier().checked(from, check); },
+        [&](wire::StateReport& report) { health.verifier().reported(now, from, report); }};
+    std::visit(to_its_part, body);
+}
+
+void Node::count_bad_client_frame() {
+    ++state_->counters.bad_client_frames;
+    state_->client_refusals.add(state_->last_turn, "its message parts are not an envelope and one body");
+}
+
+void Node::count_bad_peer_frame() {
+    ++state_->counters.bad_peer_frames;
+    state_->peer_refusals.add(state_->last_turn, "its message has more than one part");
+}
+
+}  // namespace kvbus::node

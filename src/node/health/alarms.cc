@@ -1,0 +1,120 @@
+#include "node/health/alarms.h"
+
+#include <algorithm>
+#include <limits>
+#include <utility>
+
+#include "base/log.h"
+#include "base/sometimes.h"
+#include "machine/machine.h"
+
+namespace kvbus::node {
+namespace {
+
+constexpr std::uint64_t slack = 20;        // a twentieth: between raising and clearing
+constexpr std::uint64_t last_reserve = 4;  // a quarter of the floor, for what does not grow
+constexpr std::uint64_t last_entries = 8;  // an eighth of it: no more entries, until there is a quarter again
+
+constexpr std::array<std::string_view, 4> names{"NOSPACE", "MEMORY", "CORRUPT", "SPLIT"};
+
+std::string mebibytes(std::uint64_t bytes) {
+    return std::to_string(bytes >> 20) + " MiB";
+}
+
+}  // namespace
+
+void Alarms::measure(Instant now, const Disk::Usage& disk, std::uint64_t memory) {
+    const std::uint64_t disk_free = std::min(disk.free_bytes, as_bytes(disk.free_files));
+    disk_free_ = disk_free;
+    free_files_ = disk.free_files;
+    memory_ = memory;
+    if (disk_free < limits_.disk_free_min) {
+        if (!is_raised(AlarmType::no_space)) raise(now, AlarmType::no_space, lack_of_space());
+    } else if (disk_free >= limits_.disk_free_min + limits_.disk_free_min / slack) {
+        clear(AlarmType::no_space);
+    }
+    if (disk_free < limits_.disk_free_min / last_entries) {
+        takes_entries_ = false;
+    } else if (disk_free >= limits_.disk_free_min / last_reserve) {
+        takes_entries_ = true;
+    }
+    if (limits_.memory_max > 0 && memory > limits_.memory_max) {
+        if (!is_raised(AlarmType::memory)) raise(now, AlarmType::memory, lack_of_memory());
+    } else if (memory <= limits_.memory_max - limits_.memory_max / slack) {
+        clear(AlarmType::memory);
+    }
+}
+
+// What the bytes would be if there were as few of them: half the files that are wanted are half the floor.
+std::uint64_t Alarms::as_bytes(std::uint64_t files) const {
+    constexpr std::uint64_t plenty = 2 * Disk::free_files_min;
+    if (files >= plenty) return std::numeric_limits<std::uint64_t>::max();
+    return limits_.disk_free_min / Disk::free_files_min * files;
+}
+
+void Alarms::raise(Instant now, AlarmType type, std::string message) {
+    auto& raised = at(type);
+    if (raised && raised->message == message) return;
+    log_warn("alarm " + std::string(names[static_cast<std::size_t>(type)]) + ": " + message);
+    raised = Raised{raised ? raised->since : now, std::move(message)};
+}
+
+void Alarms::clear(AlarmType type) {
+    auto& raised = at(type);
+    if (!raised) return;
+    raised.reset();
+    log_info("node " + name_ + ": alarm " + std::string(names[static_cast<std::size_t>(type)]) + " is over");
+}
+
+std::string Alarms::lack_of_space() const {
+    if (disk_free_ == as_bytes(free_files_)) {
+        return "the filesystem of node " + name_ + " takes only " + std::to_string(free_files_) +
+               " more files, and the node keeps " + std::to_string(Disk::free_files_min) +
+               " free; remove files there (df -i counts them): until then only removals and compactions are "
+               "taken";
+    }
+    return "node " + name_ + " has " + mebibytes(disk_free_) + " of disk left and keeps " +
+           mebibytes(limits_.disk_free_min) +
+           " free (--disk-free-min); make room on it: until then only removals and compactions are taken";
+}
+
+std::string Alarms::lack_of_memory() const {
+    return "node " + name_ + " holds " + mebibytes(memory_) + " and may hold " +
+           mebibytes(limits_.memory_max) +
+           " (--memory-limit); remove keys and compact, or give it more: until then only removals and "
+           "compactions are taken";
+}
+
+std::optional<Error> Alarms::refusal_by_disk(const machine::Change& change) const {
+    const bool is_last_reserve = disk_free_ < limits_.disk_free_min / last_reserve;
+    if (!is_raised(AlarmType::no_space) || !(machine::may_grow(change) || is_last_reserve))
+        return std::nullopt;
+    sometimes(Sometimes::write_refused_for_lack_of_space);
+    return Error{Code::no_space, lack_of_space()};
+}
+
+std::optional<Error> Alarms::refusal_by_memory(const machine::Change& change) const {
+    if (!is_raised(AlarmType::memory) || !machine::may_grow(change)) return std::nullopt;
+    return Error{Code::no_space, lack_of_memory()};
+}
+
+raft::Room Alarms::room() const {
+    if (!takes_entries_) return raft::Room::none;
+    return is_raised(AlarmType::no_space) ? raft::Room::scarce : raft::Room::enough;
+}
+
+std::vector<Alarm> Alarms::list(Instant now) const {
+    std::vector<Alarm> alarms;
+    for (std::size_t i = 0; i < raised_.size(); ++i) {
+        if (!raised_[i]) continue;
+        const auto type = static_cast<AlarmType>(i);
+        alarms.push_back({std::string(names[i]),
+                          std::chrono::duration_cast<std::chrono::milliseconds>(now - raised_[i]->since),
+                          type == AlarmType::no_space ? lack_of_space()
+                          : type == AlarmType::memory ? lack_of_memory()
+                                                      : raised_[i]->message});
+    }
+    return alarms;
+}
+
+}  // namespace kvbus::node

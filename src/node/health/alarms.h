@@ -1,0 +1,78 @@
+// The reasons for which a node refuses work: its disk or its memory is at its limit (NOSPACE, MEMORY), its
+// state differs from the other nodes' (CORRUPT), or another cluster takes it for a member (SPLIT). An alarm
+// is logged, and listed in the status while it lasts. Owned by the loop thread.
+//
+// At a limit only what cannot grow is taken: removals, compactions, and what is about leases that are there.
+// Each of these takes room in the log, so at a quarter of the floor of free disk space they are refused too,
+// and at an eighth the node takes up no more entries: what is left is for itself. A filesystem that takes few
+// more files is as full as one that takes few more bytes.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <kvbus/error.h>
+#include <kvbus/types.h>
+
+#include "base/time.h"
+#include "machine/command.h"
+#include "node/ports.h"
+#include "raft/types.h"
+
+namespace kvbus::node {
+
+enum class AlarmType : std::uint8_t { no_space, memory, corrupt, split };
+
+class Alarms {
+  public:
+    struct Limits {
+        std::uint64_t disk_free_min = 0;
+        std::uint64_t memory_max = 0;  // 0: none
+    };
+    Alarms(std::string name, const Limits& limits) : name_(std::move(name)), limits_(limits) {}
+
+    // An alarm goes when there is a twentieth more room than raises it, so that it does not flap.
+    void measure(Instant now, const Disk::Usage& disk, std::uint64_t memory);
+    void raise(Instant now, AlarmType type, std::string message);
+    void clear(AlarmType type);
+
+    // Why a change must not be proposed, if so: the first is for a leader, the second for any node.
+    [[nodiscard]] std::optional<Error> refusal_by_disk(const machine::Change& change) const;
+    [[nodiscard]] std::optional<Error> refusal_by_memory(const machine::Change& change) const;
+
+    [[nodiscard]] raft::Room room() const;  // on the disk
+    [[nodiscard]] Error refusal_of_entries() const { return {Code::no_space, lack_of_space()}; }  // at none
+
+    [[nodiscard]] bool is_raised(AlarmType type) const { return at(type).has_value(); }
+    [[nodiscard]] bool is_trusted() const { return !is_raised(AlarmType::corrupt); }  // the node's state
+    [[nodiscard]] const std::string& message(AlarmType type) const { return at(type)->message; }
+    [[nodiscard]] std::vector<Alarm> list(Instant now) const;
+
+  private:
+    struct Raised {
+        Instant since;
+        std::string message;
+    };
+    [[nodiscard]] const std::optional<Raised>& at(AlarmType type) const {
+        return raised_[static_cast<std::size_t>(type)];
+    }
+    [[nodiscard]] std::optional<Raised>& at(AlarmType type) {
+        return raised_[static_cast<std::size_t>(type)];
+    }
+    [[nodiscard]] std::uint64_t as_bytes(std::uint64_t files) const;
+    [[nodiscard]] std::string lack_of_space() const;
+    [[nodiscard]] std::string lack_of_memory() const;
+
+    std::string name_;
+    Limits limits_;
+    std::uint64_t disk_free_ = 0;  // when last measured, as the next two
+    std::uint64_t free_files_ = 0;
+    std::uint64_t memory_ = 0;
+    bool takes_entries_ = true;
+    std::array<std::optional<Raised>, 4> raised_;
+};
+
+}  // namespace kvbus::node

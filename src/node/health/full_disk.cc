@@ -1,0 +1,75 @@
+#include "node/health/full_disk.h"
+
+#include "base/log.h"
+#include "base/mutant.h"
+#include "base/sometimes.h"
+
+namespace kvbus::node {
+
+void FullDisk::turn(Instant now) {
+    measure(now);
+    most_have_room_ = replica_.core.most_have_room();
+    if (replica_.leads()) hand_over_if_full(now);
+}
+
+void FullDisk::measure(Instant now) {
+    alarms_.measure(now, disk_.usage(), replica_.machine.memory_bytes());
+    replica_.core.set_room(alarms_.room());
+}
+
+void FullDisk::hand_over_if_full(Instant now) {
+    if (!alarms_.is_raised(AlarmType::no_space)) return;
+    if (mutated(Mutant::full_leader_stays)) return;
+    const auto successor = succession_.next(now, replica_.core.status(), replica_.core.membership());
+    if (!successor || !replica_.core.hand_over(now, *successor).ok()) return;
+    sometimes(Sometimes::leader_without_room_hands_over);
+    log_info("node " + config_.name + " lacks room on its disk, and hands over its leadership to " +
+             members_.name_of(*successor));
+}
+
+// Only a leader's disk matters, since other nodes forward their writes. Memory is equally full on all nodes.
+std::optional<Error> FullDisk::refusal_of_write(Instant now, const machine::Change& change) {
+    measure(now);
+    if (auto refusal = replica_.leads() ? refusal_by_disks(now, change) : std::nullopt) return refusal;
+    return alarms_.refusal_by_memory(change);
+}
+
+std::optional<Error> FullDisk::refusal_by_disks(Instant now, const machine::Change& change) {
+    if (auto refusal = alarms_.refusal_by_disk(change)) {
+        hand_over_if_full(now);
+        if (!succession_.is_under_way(now)) return refusal;
+        return Error{Code::unavailable,
+                     "node " + config_.name +
+                         " lacks room on its disk, and hands over its leadership to one that "
+                         "has some; try again in a moment"};
+    }
+    if (most_have_room_ || !machine::may_grow(change) || replica_.core.most_have_room()) return std::nullopt;
+    sometimes(Sometimes::write_refused_since_most_lack_room);
+    return Error{Code::no_space, "most nodes lack room on their disks: " + names_without_room() +
+                                     "; make room there: until then only removals and compactions are taken"};
+}
+
+std::string FullDisk::names_without_room() const {
+    std::string names = alarms_.room() == raft::Room::enough ? "" : config_.name;
+    for (const auto& follower : replica_.core.status().followers) {
+        if (follower.room == raft::Room::scarce || follower.room == raft::Room::none)
+            names += (names.empty() ? "" : ", ") + members_.name_of(follower.id);
+    }
+    return names;
+}
+
+// During a handover the writes wait: its end answers them.
+std::optional<Error> FullDisk::refusal_of_unproposed_writes(Instant now) const {
+    if (alarms_.room() != raft::Room::none || succession_.is_under_way(now)) return std::nullopt;
+    return alarms_.refusal_of_entries();
+}
+
+// New entries arrive only when there is room again, so another node can answer sooner.
+std::optional<Error> FullDisk::refusal_of_waiting_reads() const {
+    if (alarms_.room() != raft::Room::none || replica_.leads()) return std::nullopt;
+    return Error{Code::unavailable,
+                 "node " + config_.name +
+                     " has no room on its disk, and does not learn what is written now; ask another one"};
+}
+
+}  // namespace kvbus::node

@@ -1,0 +1,128 @@
+#include "node/health/monitor.h"
+
+#include <algorithm>
+#include <cstdio>
+
+#include "base/log.h"
+
+namespace kvbus::node {
+namespace {
+
+// Members greet a node within a second. A later greeting is no reason to stop a cluster that is in use.
+constexpr Duration just_begun = std::chrono::minutes{1};
+
+constexpr std::string_view way_out =
+    "it serves nothing. Start it again: it builds its state anew from its disk, and serves once that "
+    "compares equal. If the alarm stays, its disk holds the difference: rebuild it from the others, with an "
+    "empty data directory, as the runbook says under 'A state that differs'";
+
+std::string hex(std::uint64_t number) {
+    char text[17];
+    std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(number));
+    return text;
+}
+
+std::string describe(const std::string& name, const Verifier::Difference& difference) {
+    return "the state of node " + name + " differs from the cluster's at log index " +
+           std::to_string(difference.index.value) + " (hash " + hex(difference.own) + ", not " +
+           hex(difference.agreed) + "); " + std::string(way_out);
+}
+
+}  // namespace
+
+HealthMonitor::HealthMonitor(const Config& config, Replica& replica, Disk& disk, Peers& peers,
+                             const Members& members, Alarms& alarms,
+                             const std::optional<std::string>& corrupt, Instant now)
+    : config_(config),
+      replica_(replica),
+      disk_(disk),
+      peers_(peers),
+      members_(members),
+      alarms_(alarms),
+      verifier_(config.self, corrupt ? Verifier::Standing::unproven : Verifier::Standing::good),
+      started_(now) {
+    verifier_.applied(replica.applied.index, replica.machine.replica_hash());
+    if (!corrupt) return;
+    replica.core.abstain(now, true);
+    alarms.raise(now, AlarmType::corrupt, *corrupt);
+}
+
+Instant HealthMonitor::deadline() const {
+    return std::min({verifier_.deadline(), outage_.deadline(), strangers_.deadline()});
+}
+
+// A node whose state is not good still votes and acknowledges, since its log is good. It neither serves nor
+// stores that state.
+bool HealthMonitor::verify(Instant now) {
+    const std::span<const NodeId> voters = replica_.core.membership().voters;
+    verifier_.turn(now, replica_.leads() ? voters : std::span<const NodeId>{});
+    for (const auto& [to, body] : verifier_.take_messages())
+        peers_.send(to, body);
+    if (verifier_.standing() == standing_) return false;
+
+    standing_ = verifier_.standing();
+    if (verifier_.is_good()) {
+        disk_.mark_corrupt(std::nullopt);
+        alarms_.clear(AlarmType::corrupt);
+    } else if (standing_ == Verifier::Standing::differs || alarms_.is_trusted()) {
+        // Also when a snapshot replaced the state in the very turn in which it was found to differ.
+        const std::string why = describe(config_.name, *verifier_.difference());
+        alarms_.raise(now, AlarmType::corrupt, why);
+        disk_.mark_corrupt(why);
+    } else {
+        log_info("node " + config_.name +
+                 " has a new state, and serves once that was compared with the others'");
+    }
+    replica_.core.abstain(now, !verifier_.is_good());
+    return true;
+}
+
+// A node that is alone in its cluster began it. Its settings may lack the members that wait for it in theirs.
+void HealthMonitor::look_for_strangers(Instant now) {
+    if (!strangers_.has_news(now) && !alarms_.is_raised(AlarmType::split)) return;
+    const std::string others = strangers_.names();
+    if (others.empty() || members_.list().size() != 1) return alarms_.clear(AlarmType::split);
+    if (!alarms_.is_raised(AlarmType::split))
+        began_by_mistake_ =
+            !had_data_ && (now - started_ < just_begun || replica_.machine.revision() <= Revision{1});
+    alarms_.raise(now, AlarmType::split,
+                  "node " + config_.name +
+                      " began a cluster of its own, and is taken for a member of another one by " + others +
+                      ". If it is: stop it, empty its data directory, and start it with the same "
+                      "--initial-cluster as they have. If not: have them remove who was at " +
+                      config_.peer_url);
+}
+
+// A cluster that began by mistake holds no data that a client needs.
+std::optional<Error> HealthMonitor::refusal_alone(Instant now) const {
+    if (began_by_mistake_ && alarms_.is_raised(AlarmType::split))
+        return Error{Code::wrong_cluster, alarms_.message(AlarmType::split)};
+    if (had_data_ || now - started_ >= config_.lone_wait || members_.list().size() != 1) return std::nullopt;
+    return Error{
+        Code::unavailable,
+        "the node began a cluster just now, and waits for a moment whether another one takes it for a "
+        "member; try again"};
+}
+
+void HealthMonitor::log_outage(Instant now, bool disk_is_empty, bool fetches_snapshot) {
+    const bool gets_nothing = replica_.role.leader && !replica_.leads() && disk_is_empty;
+    if (!outage_.is_report_due(now, replica_.role.leader && !gets_nothing)) return;
+    if (gets_nothing && fetches_snapshot) return;
+    const std::string advice =
+        disk_is_empty
+            ? "Its disk is empty: it votes for nobody who has a log until a leader has sent it one, or until "
+              "it hears all members. If it was a member before, remove it and let it join anew "
+              "(deploy/README.md, A lost disk)"
+            : "A majority of the members must run and hear each other. If several have new addresses, start "
+              "each with --new-addresses (deploy/README.md, Members come and go)";
+    const std::string others = strangers_.names();
+    const std::string calls = others.empty() ? ""
+                                             : "; it is greeted by " + others +
+                                                   " of another cluster: initial-cluster must be the same "
+                                                   "text on all nodes";
+    log_warn("node " + config_.name +
+             (replica_.role.leader ? " gets nothing from its leader " : " has no leader ") +
+             outage_.describe(now, config_.self, members_.list()) + calls + ". " + advice);
+}
+
+}  // namespace kvbus::node

@@ -1,0 +1,69 @@
+#include "node/health/outage.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "wire/limits.h"
+
+namespace kvbus::node {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration report_after = 5s;  // elections take less
+constexpr Duration report_again_after = 30s;
+constexpr Duration lately = 5s;  // members greet each other every second
+
+void add(std::string& list, const std::string& item) {
+    if (!list.empty()) list += ", ";
+    list += item;
+}
+
+}  // namespace
+
+void Outage::heard(Instant now, NodeId from) {
+    const auto known = std::ranges::find(heard_, from, &std::pair<NodeId, Instant>::first);
+    if (known != heard_.end()) {
+        known->second = now;
+    } else if (heard_.size() < 2 * wire::limits::members_max) {
+        heard_.emplace_back(from, now);
+    }
+}
+
+bool Outage::hears(Instant now, NodeId node) const {
+    const auto known = std::ranges::find(heard_, node, &std::pair<NodeId, Instant>::first);
+    return known != heard_.end() && now - known->second < lately;
+}
+
+bool Outage::is_report_due(Instant now, bool serves) {
+    if (serves) {
+        next_ = never;
+    } else if (next_ == never) {
+        since_ = now;
+        next_ = now + report_after;
+    } else if (now >= next_) {
+        next_ = now + report_again_after;
+        return true;
+    }
+    return false;
+}
+
+std::string Outage::describe(Instant now, NodeId self, const std::vector<Member>& members) const {
+    std::string heard, silent;
+    for (const Member& member : members) {
+        if (member.id == self) continue;
+        if (hears(now, member.id)) {
+            add(heard, member.name);
+        } else {
+            add(silent, member.name + " (" + member.peer_url + ")");
+        }
+    }
+    std::string text =
+        "for " + std::to_string(std::chrono::floor<std::chrono::seconds>(now - since_).count()) + " s";
+    if (!heard.empty()) text += "; it hears " + heard;
+    if (!silent.empty())
+        text += (heard.empty() ? "; it hears nothing from " : ", and nothing from ") + silent;
+    return text;
+}
+
+}  // namespace kvbus::node

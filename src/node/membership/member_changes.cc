@@ -1,0 +1,197 @@
+#include "node/membership/member_changes.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/mutant.h"
+#include "base/sometimes.h"
+#include "node/membership/member_plan.h"
+
+namespace kvbus::node {
+namespace {
+
+constexpr std::size_t pending_max = 64;
+constexpr Duration try_again_after = std::chrono::milliseconds{100};  // while something is in the way
+constexpr Duration ask_leader_again_after = std::chrono::seconds{1};  // the frame may be lost
+
+StandingOf standing_by(const raft::Status& status, const CatchUp& catch_up, NodeId self) {
+    return [&status, &catch_up, self](NodeId node) -> Standing {
+        if (node == self) return {true, true, !status.durable};
+        const auto follower = std::ranges::find(status.followers, node, &raft::FollowerStatus::id);
+        if (follower == status.followers.end()) return {};
+        bool keeps_up = catch_up.keeps_up(node);
+        if (mutated(Mutant::vote_without_the_data)) keeps_up = true;
+        return {follower->heard_lately, follower->heard_lately && keeps_up, !follower->match};
+    };
+}
+
+}  // namespace
+
+void MemberChanges::serve(const Asker& asker, Instant deadline, const MemberChange& change) {
+    if (pending_.size() >= pending_max)
+        return answers_.error(asker, Code::overloaded, "too many changes of members wait; try again later");
+    pending_.push_back({asker, deadline, change, next_id_++});
+}
+
+// The sender repeats the change until it has a reply, so one that finds no room needs none.
+void MemberChanges::on_forwarded_change(Instant now, NodeId from, const wire::ForwardedChange& forwarded) {
+    const auto is_known = [&](const Pending& pending) {
+        return pending.asker.forwarded_by == from && pending.asker.id == forwarded.id;
+    };
+    if (pending_.size() >= pending_max || std::ranges::any_of(pending_, is_known)) return;
+    serve({.forwarded_by = from, .id = forwarded.id, .type = wire::RequestType::member_change},
+          config_.deadline(now, std::chrono::milliseconds{forwarded.timeout_ms}), forwarded.change);
+}
+
+void MemberChanges::on_change_reply(Instant now, const wire::ChangeReply& reply) {
+    const auto pending = std::ranges::find(pending_, reply.id, &Pending::id);
+    if (pending == pending_.end()) return;
+    if (reply.code == Code::ok) {
+        pending->stage = Stage::in_log;
+        pending->index = reply.index;
+        return;
+    }
+    pending->obstacle = {reply.code, reply.message};
+    pending->stage = Stage::here;
+    pending->next_try = reply.code == Code::unavailable ? now + try_again_after : never;
+}
+
+void MemberChanges::leader_changed() {
+    catch_up_.leads_anew();
+    for (Pending& pending : pending_) {
+        pending.stage = Stage::here;
+        pending.next_try = {};
+    }
+}
+
+void MemberChanges::submit(Instant now) {
+    if (replica_.leads()) {
+        promote_learners(now);
+        record_moves(now);
+    }
+    for (Pending& pending : pending_) {
+        if (now < pending.next_try) continue;
+        if (pending.stage == Stage::at_leader) pending.stage = Stage::here;
+        if (pending.stage == Stage::here) try_change(now, pending);
+    }
+}
+
+void MemberChanges::try_change(Instant now, Pending& pending) {
+    if (replica_.leads()) {
+        const auto tried = pending.change.kind == MemberChangeKind::lead ? hand_over(now, pending)
+                                                                         : reconfigure(now, pending);
+        if (tried.ok()) return;
+        pending.obstacle = tried.error();
+        pending.next_try = tried.error().code == Code::unavailable ? now + try_again_after : never;
+        return;
+    }
+    pending.next_try = now + (replica_.role.leader ? ask_leader_again_after : try_again_after);
+    if (!replica_.role.leader || pending.asker.forwarded_by) return;
+    const auto left = std::max<std::int64_t>(1, to_milliseconds(pending.deadline - now));
+    pending.stage = Stage::at_leader;
+    pending.obstacle = {Code::timeout,
+                        "the change of members is not complete yet, and goes on if the leader took it up; "
+                        "'kvctl member list' shows how far it is"};
+    peers_.send(replica_.role.leader,
+                wire::ForwardedChange{pending.id, static_cast<std::uint32_t>(left), pending.change});
+}
+
+Result<void> MemberChanges::hand_over(Instant now, Pending& pending) {
+    if (pending.change.member == config_.self) return {};
+    pending.next_try = now + ask_leader_again_after;
+    pending.obstacle = {Code::timeout,
+                        "that member was told to lead, and has not taken over yet; 'kvctl endpoint status "
+                        "--cluster' shows who leads"};
+    return replica_.core.hand_over(now, pending.change.member);
+}
+
+Result<void> MemberChanges::reconfigure(Instant now, Pending& pending) {
+    if (auto possible = replica_.core.may_reconfigure(); !possible.ok()) return possible;
+    const MemberChange& change = pending.change;
+    const bool is_older = change.reads_level != 0 && change.reads_level < replica_.machine.level().value;
+    if (change.kind == MemberChangeKind::add && is_older) {
+        return Error{Code::unsupported,
+                     "the cluster is at level " + std::to_string(replica_.machine.level().value) +
+                         ", and the release of " + change.name + " reads up to level " +
+                         std::to_string(change.reads_level) + "; install a newer kvbus there"};
+    }
+    const raft::Status status = replica_.core.status();
+    auto wanted =
+        plan(replica_.core.membership(), pending.change, standing_by(status, catch_up_, config_.self));
+    if (!wanted.ok()) return wanted.error();
+    pending.index = status.commit;
+    if (*wanted) {
+        const auto entry = replica_.core.reconfigure(now, std::move(**wanted));
+        if (!entry.ok()) return entry.error();
+        pending.index = entry->index;
+    }
+    pending.stage = Stage::in_log;
+    pending.obstacle = {Code::timeout,
+                        "the change of members is under way, and not complete yet: too few of the old or of "
+                        "the new voters answer; 'kvctl member list' shows how far it is"};
+    return {};
+}
+
+void MemberChanges::promote_learners(Instant now) {
+    if (replica_.core.membership().learners.empty()) return;
+    const raft::Status status = replica_.core.status();
+    catch_up_.look(now, replica_.core, status);
+    if (!replica_.core.may_reconfigure().ok()) return;
+    auto wanted =
+        with_ready_learners(replica_.core.membership(), standing_by(status, catch_up_, config_.self));
+    if (!wanted) return;
+    sometimes(Sometimes::learner_promoted_by_itself);
+    (void)replica_.core.reconfigure(now, std::move(*wanted));
+}
+
+// A member that starts at a new address greets the members that it knows. The others learn it from the log.
+void MemberChanges::record_moves(Instant now) {
+    const std::vector<Member> moved = membership_.members().moved();
+    if (moved.empty() || !replica_.core.may_reconfigure().ok()) return;
+    auto wanted = with_new_addresses(replica_.core.membership(), moved);
+    if (!wanted) return;  // until the member that had one of the addresses has named its new one
+    for (const Member& member : moved)
+        log_info("node " + config_.name + ": " + member.name + " is at " + member.peer_url + " now");
+    (void)replica_.core.reconfigure(now, std::move(*wanted));
+}
+
+void MemberChanges::answer(Instant now) {
+    std::erase_if(pending_, [&](const Pending& pending) {
+        const auto result = result_of(now, pending);
+        if (!result) return false;
+        const Asker& asker = pending.asker;
+        if (asker.forwarded_by) {
+            peers_.send(asker.forwarded_by,
+                        wire::ChangeReply{asker.id, result->code, result->message, replica_.applied.index});
+        } else if (result->code == Code::ok) {
+            membership_.serve(asker);
+        } else {
+            answers_.error(asker, *result);
+        }
+        return true;
+    });
+}
+
+// Nothing while the change goes on.
+std::optional<Error> MemberChanges::result_of(Instant now, const Pending& pending) const {
+    const bool leads_now =
+        pending.change.kind == MemberChangeKind::lead && replica_.role.leader == pending.change.member;
+    const bool is_done = pending.stage == Stage::in_log && replica_.applied.index >= pending.index &&
+                         replica_.core.applied_membership().outgoing.empty();
+    if (is_done || leads_now) return Error{Code::ok, {}};
+    const bool is_final = pending.next_try == never && pending.stage == Stage::here;
+    if (is_final || now >= pending.deadline) return pending.obstacle;
+    return std::nullopt;
+}
+
+Instant MemberChanges::deadline() const {
+    Instant earliest = never;
+    for (const Pending& pending : pending_) {
+        earliest = std::min(earliest, pending.deadline);
+        if (pending.stage != Stage::in_log) earliest = std::min(earliest, pending.next_try);
+    }
+    return earliest;
+}
+
+}  // namespace kvbus::node

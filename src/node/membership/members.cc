@@ -1,0 +1,218 @@
+#include "node/membership/members.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/mutant.h"
+#include "raft/membership.h"
+#include "wire/limits.h"
+#include "wire/tcp_url.h"
+
+namespace kvbus::node {
+namespace {
+
+constexpr Duration greeting_interval_max = std::chrono::milliseconds{500};
+constexpr Duration guest_stays = std::chrono::seconds{30};    // without another greeting
+constexpr Duration greeted_lately = std::chrono::seconds{3};  // all greet each other every second
+constexpr std::size_t guests_max = wire::limits::members_max;
+
+std::vector<Member> members_in(const raft::Membership& membership) {
+    const auto directory = wire::decode_directory(membership.directory.view());
+    KV_CHECK(directory.ok(), "the directory was checked before it came into the log");
+    std::vector<Member> members;
+    for (const NodeId id : raft::members_of(membership)) {
+        const auto record = std::ranges::find(*directory, id, &wire::MemberRecord::id);
+        Member member{.id = id, .learner = !raft::is_voter(membership, id)};
+        if (record != directory->end()) {
+            member.name = record->name;
+            member.peer_url = record->peer_url;
+        }
+        members.push_back(std::move(member));
+    }
+    std::ranges::sort(members, {}, [](const Member& member) { return std::pair(member.name, member.id); });
+    return members;
+}
+
+const Member* find_in(const std::vector<Member>& members, NodeId node) {
+    const auto found = std::ranges::find(members, node, &Member::id);
+    return found == members.end() ? nullptr : &*found;
+}
+
+bool is_reachable(std::string_view url) {
+    const auto parsed = wire::tcp_url_of(url);
+    return parsed && wire::is_reachable(*parsed);
+}
+
+}  // namespace
+
+Members::Members(const Member& self, machine::Level self_reads, const raft::Membership& membership,
+                 Duration election_timeout_min)
+    : self_(self),
+      self_reads_(self_reads),
+      greeting_interval_(std::min(greeting_interval_max, election_timeout_min)) {
+    if (mutated(Mutant::forgetful_greeted_late)) greeting_interval_ = 5 * greeting_interval_max;
+    changed({}, membership);
+}
+
+void Members::changed(Instant now, const raft::Membership& membership) {
+    std::vector<Member> before = std::exchange(members_, members_in(membership));
+    const std::vector<Member> recorded = std::exchange(recorded_, members_);
+    for (Member& member : members_) {
+        const Member* known = member.id == self_.id ? &self_ : find_in(before, member.id);
+        const auto guest =
+            std::ranges::find(guests_, member.id, [](const Guest& each) { return each.node.id; });
+        if (known == nullptr && guest != guests_.end()) known = &guest->node;
+        if (known == nullptr) continue;
+        member.client_url = known->client_url;
+        // What it said of itself counts until the log says something new.
+        const Member* record = find_in(recorded, member.id);
+        const bool is_news = known != &self_ && (record == nullptr || record->peer_url != member.peer_url);
+        if (member.peer_url.empty() || !is_news) member.peer_url = known->peer_url;
+    }
+    std::erase_if(guests_, [&](const Guest& guest) { return find(guest.node.id) != nullptr; });
+    std::erase_if(readers_, [&](const Reader& reader) { return find(reader.member) == nullptr; });
+    for (Member& member : before) {
+        if (member.id != self_.id && find(member.id) == nullptr) welcome(now, std::move(member));
+    }
+    links_changed_ = true;
+    next_ = {};
+}
+
+void Members::greeted(Instant now, NodeId from, const wire::Greeting& greeting) {
+    const auto member = std::ranges::find(members_, from, &Member::id);
+    if (member != members_.end()) {
+        member->client_url = greeting.client_url;
+        lost(from);
+        readers_.push_back({from, greeting.reads, now});
+        if (member->peer_url == greeting.peer_url || !is_reachable(greeting.peer_url)) return;
+        member->peer_url = greeting.peer_url;
+        links_changed_ = true;
+    } else {
+        welcome(now, {.id = from,
+                      .name = greeting.name,
+                      .peer_url = greeting.peer_url,
+                      .client_url = greeting.client_url});
+    }
+}
+
+std::vector<std::string> Members::expect_at(const std::vector<Member>& moved) {
+    std::vector<std::string> strangers;
+    for (const Member& told : moved) {
+        const auto member = std::ranges::find(members_, told.name, &Member::name);
+        if (member == members_.end()) strangers.push_back(told.name);
+        if (member == members_.end() || member->id == self_.id) continue;
+        member->peer_url = told.peer_url;
+        links_changed_ = true;
+    }
+    return strangers;
+}
+
+void Members::lost(NodeId node) {
+    std::erase_if(readers_, [&](const Reader& reader) { return reader.member == node; });
+}
+
+machine::Level Members::read_by(Instant now, const Member& member) const {
+    if (member.id == self_.id) return self_reads_;
+    const auto reader = std::ranges::find(readers_, member.id, &Reader::member);
+    const bool is_known = reader != readers_.end() && now - reader->greeted < greeted_lately;
+    return is_known ? reader->reads : machine::Level{};
+}
+
+machine::Level Members::read_by_all(Instant now) const {
+    machine::Level common = self_reads_;
+    for (const Member& member : members_)
+        common = std::min(common, read_by(now, member));
+    return common;
+}
+
+std::string Members::names_below(Instant now, machine::Level level) const {
+    std::string names;
+    for (const Member& member : members_) {
+        if (read_by(now, member) < level) names.append(names.empty() ? "" : ", ").append(member.name);
+    }
+    return names;
+}
+
+bool Members::may_read(NodeId node, machine::Level level) const {
+    if (level <= machine::level_first) return true;
+    const auto reader = std::ranges::find(readers_, node, &Reader::member);
+    if (reader != readers_.end()) return reader->reads >= level;
+    const Member* member = find(node);
+    return member == nullptr || !member->learner;
+}
+
+void Members::welcome(Instant now, Member node) {
+    if (node.peer_url.empty()) return;
+    const auto known = std::ranges::find(guests_, node.id, [](const Guest& guest) { return guest.node.id; });
+    if (known != guests_.end()) {
+        known->until = now + guest_stays;
+        links_changed_ = links_changed_ || known->node.peer_url != node.peer_url;
+        known->node = std::move(node);
+    } else if (guests_.size() < guests_max) {
+        guests_.push_back({std::move(node), now + guest_stays});
+        links_changed_ = true;
+    }
+    next_ = std::min(next_, now + guest_stays);
+}
+
+void Members::let_go(Instant now) {
+    const auto left = std::erase_if(guests_, [&](const Guest& guest) { return guest.until <= now; });
+    links_changed_ = links_changed_ || left > 0;
+}
+
+std::vector<NodeId> Members::due(Instant now) {
+    if (now < next_) return {};
+    let_go(now);
+    const bool all = now >= all_again_;
+    if (all) all_again_ = now + 2 * greeting_interval_;
+    next_ = all_again_;
+    std::vector<NodeId> nodes;
+    for (const Member& member : members_) {
+        if (member.id == self_.id || (!all && !member.client_url.empty())) continue;
+        nodes.push_back(member.id);
+        if (member.client_url.empty()) next_ = std::min(all_again_, now + greeting_interval_);
+    }
+    if (members_.size() <= 1 && guests_.empty()) next_ = never;  // alone; whoever comes changes that
+    return nodes;
+}
+
+const Member* Members::find(NodeId node) const {
+    return find_in(members_, node);
+}
+
+std::vector<Member> Members::moved() const {
+    std::vector<Member> moved;
+    for (std::size_t i = 0; i < members_.size(); ++i) {
+        const std::string& recorded = recorded_[i].peer_url;
+        const bool has_spoken = !members_[i].client_url.empty();
+        if (has_spoken && !recorded.empty() && members_[i].peer_url != recorded) moved.push_back(members_[i]);
+    }
+    return moved;
+}
+
+std::string Members::name_of(NodeId node) const {
+    const Member* member = find(node);
+    return member == nullptr ? "" : member->name;
+}
+
+std::optional<std::vector<Member>> Members::take_links() {
+    if (!std::exchange(links_changed_, false)) return std::nullopt;
+    std::vector<Member> links;
+    for (const Member& member : members_) {
+        if (member.id == self_.id) continue;
+        if (mutated(Mutant::learners_not_connected) && member.learner) continue;
+        links.push_back(member);
+    }
+    for (const Guest& guest : guests_)
+        links.push_back(guest.node);
+    return links;
+}
+
+bool Members::can_reach(NodeId node) const {
+    return node != self_.id &&
+           (find(node) != nullptr ||
+            std::ranges::any_of(guests_, [&](const Guest& guest) { return guest.node.id == node; }));
+}
+
+}  // namespace kvbus::node

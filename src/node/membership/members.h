@@ -1,0 +1,90 @@
+// The nodes that this node knows: the members by the membership in effect, with the contents of their
+// greetings, and guests. A guest is no member but speaks to this node: the log here does not name it yet, or
+// it was removed. Owned by the loop thread.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include <kvbus/types.h>
+
+#include "base/time.h"
+#include "raft/types.h"
+#include "wire/members.h"
+#include "wire/peer_frames.h"
+
+namespace kvbus::node {
+
+class Members {
+  public:
+    // A restarted node whose log names no members can reply only after a greeting, and its vote may be
+    // needed. So greetings are as frequent as elections.
+    Members(const Member& self, machine::Level self_reads, const raft::Membership& membership,
+            Duration election_timeout_min);
+
+    // Another membership is in effect. A member that it leaves out stays a guest for a while.
+    void changed(Instant now, const raft::Membership& membership);
+
+    void greeted(Instant now, NodeId from, const wire::Greeting& greeting);
+    // The operator says that these members are at these peer URLs. That holds until they greet, or the log
+    // names a new address.
+    // Returns the names that are no member's.
+    std::vector<std::string> expect_at(const std::vector<Member>& moved);
+    void lost(NodeId node);  // it may come back as another release
+
+    // The highest level that all members say they read; none while somebody has not said so lately.
+    [[nodiscard]] machine::Level read_by_all(Instant now) const;
+
+    // Those that have not said lately that they read this level: "n1, n3".
+    [[nodiscard]] std::string names_below(Instant now, machine::Level level) const;
+
+    // Whether a node may be sent the log of a cluster at this level: an older one would end at it. A learner
+    // has to say first what it reads; a voter has done so, since the level was raised.
+    [[nodiscard]] bool may_read(NodeId node, machine::Level level) const;
+
+    // The members that by their own word, which counts, are reached elsewhere than the log says.
+    [[nodiscard]] std::vector<Member> moved() const;
+
+    // The nodes to greet now: at each interval those that have not greeted yet, at each second one all, since
+    // somebody may have forgotten where this node is, or never known.
+    [[nodiscard]] std::vector<NodeId> due(Instant now);
+    [[nodiscard]] Instant deadline() const { return next_; }
+
+    [[nodiscard]] const std::vector<Member>& list() const { return members_; }  // this node included
+    [[nodiscard]] const Member* find(NodeId node) const;                        // a member; none for others
+
+    [[nodiscard]] std::string name_of(NodeId node) const;  // empty for others
+
+    // Those that must be reachable from now on, when they are others than at the last call.
+    [[nodiscard]] std::optional<std::vector<Member>> take_links();
+    [[nodiscard]] bool can_reach(NodeId node) const;
+
+  private:
+    struct Guest {
+        Member node;
+        Instant until;
+    };
+    [[nodiscard]] machine::Level read_by(Instant now, const Member& member) const;  // by its own word
+    void welcome(Instant now, Member node);
+    void let_go(Instant now);
+
+    struct Reader {
+        NodeId member;
+        machine::Level reads;
+        Instant greeted;
+    };
+
+    Member self_;
+    machine::Level self_reads_;
+    std::vector<Reader> readers_;  // others, who have greeted
+    Duration greeting_interval_;
+    std::vector<Member> members_;
+    std::vector<Member> recorded_;  // the same ones, as the log describes them
+    std::vector<Guest> guests_;
+    bool links_changed_ = true;
+    Instant next_{};
+    Instant all_again_{};
+};
+
+}  // namespace kvbus::node

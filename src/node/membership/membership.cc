@@ -1,0 +1,103 @@
+#include "node/membership/membership.h"
+
+#include <algorithm>
+#include <string>
+
+#include "base/sometimes.h"
+#include "node/membership/member_plan.h"
+
+namespace kvbus::node {
+
+Membership::Membership(const Config& config, const Replica& replica, Peers& peers, Transport& transport,
+                       Answers& answers)
+    : config_(config),
+      replica_(replica),
+      peers_(peers),
+      transport_(transport),
+      answers_(answers),
+      members_({config.self, config.name, config.peer_url, config.client_url}, config.reads,
+               replica.core.membership(), config.raft.election_timeout_min),
+      as_of_(std::max(replica.applied.index, Index{1})) {
+    check_own_removal();
+    for (const std::string& name : members_.expect_at(config.moved))
+        log_warn("node " + config.name + ": --new-addresses names " + name + ", which is no member");
+    connect();
+}
+
+void Membership::serve(const Asker& asker) const {
+    answers_.reply(asker, wire::append_members_reply, members_.list(), as_of_);
+}
+
+void Membership::turn(Instant now) {
+    for (const NodeId member : members_.due(now))
+        greet(member, true);
+    connect();
+}
+
+void Membership::connect() {
+    if (const auto links = members_.take_links()) transport_.connect(*links);
+}
+
+void Membership::greet(NodeId to, bool reply_wanted) {
+    peers_.send(
+        to, wire::Greeting{config_.name, config_.client_url, KVBUS_VERSION, reply_wanted, config_.peer_url,
+                           config_.reads, config_.session.value, config_.machine_name});
+}
+
+void Membership::on_greeting(Instant now, NodeId from, const wire::Greeting& greeting) {
+    twins_.greeted(now, from, greeting);
+    warn_of(now, from, greeting);
+    if (!twins_.runs_twice(now, from)) members_.greeted(now, from, greeting);
+    connect();
+    if (!greeting.reply_wanted) return;
+    sometimes(Sometimes::greeting_answered);
+    greet(from, false);
+}
+
+void Membership::warn_of(Instant now, NodeId from, const wire::Greeting& greeting) {
+    if (const auto warning = twins_.warning(now, from)) log_warn("node " + config_.name + ": " + *warning);
+    if (greeting.reads >= replica_.machine.level() || !older_release_gate_.pass(now)) return;
+    log_warn("node " + config_.name + ": " + greeting.name + " runs kvbus " + greeting.version +
+             ", which cannot follow: the cluster is at level " +
+             std::to_string(replica_.machine.level().value) + "; install a newer release there");
+}
+
+void Membership::on_new_members(Instant now) {
+    members_.changed(now, replica_.core.membership());
+    std::string names;
+    for (const Member& member : members_.list())
+        names += (names.empty() ? "" : ", ") + member.name + (member.learner ? " (learner)" : "");
+    log_info("node " + config_.name + ": the members are " + names);
+    connect();
+}
+
+void Membership::on_members_applied() {
+    as_of_ = replica_.applied.index;
+    check_own_removal();
+}
+
+// By the applied membership, which no leader can take back.
+void Membership::check_own_removal() {
+    if (was_removed(replica_.core.applied_membership(), config_.self)) on_dismissal();
+}
+
+// A leader first hands over, or steps down since it hears too few voters.
+void Membership::on_dismissal() {
+    if (!replica_.leads()) is_removed_ = true;
+}
+
+// A removed leader is followed until it has handed over.
+bool Membership::dismiss(Instant now, NodeId from, const wire::PeerBody& body) {
+    if (from == replica_.role.leader) return false;
+    if (members_.find(from) != nullptr || !was_removed(replica_.core.applied_membership(), from))
+        return false;
+    sometimes(Sometimes::removed_member_dismissed);
+    if (const auto* greeting = std::get_if<wire::Greeting>(&body)) {
+        members_.greeted(now, from, *greeting);
+        connect();
+    }
+    peers_.send(from, wire::Dismissal{});
+    return true;
+}
+
+}  // namespace kvbus::node

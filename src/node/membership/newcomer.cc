@@ -1,0 +1,45 @@
+#include "node/membership/newcomer.h"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "raft/membership.h"
+
+namespace kvbus::node {
+namespace {
+
+bool is_no_later(raft::EntryId last, raft::EntryId than) {
+    return std::pair(last.term, last.index) <= std::pair(than.term, than.index);
+}
+
+}  // namespace
+
+Newcomer::Newcomer(const raft::Config& config, const raft::Boot& boot)
+    : self_(config.self),
+      is_new_(!boot.base.index && boot.entries.empty() && !boot.hard_state.vote),
+      lately_(10 * config.election_timeout_max) {}
+
+bool Newcomer::passes_over(Instant now, NodeId from, const raft::Message& message,
+                           const raft::Membership& membership) {
+    const auto* request = std::get_if<raft::VoteRequest>(&message.body);
+    if (!is_new_ || request == nullptr) return false;
+    const std::vector<NodeId> voters = raft::voters_of(membership);
+    if (std::ranges::find(voters, from) != voters.end()) requests_[from] = {request->last, now};
+    if (!request->last.index) return false;
+    const bool has_the_last_log = std::ranges::all_of(voters, [&](NodeId voter) {
+        if (voter == self_) return true;
+        const auto known = requests_.find(voter);
+        return known != requests_.end() && now - known->second.at < lately_ &&
+               is_no_later(known->second.last, request->last);
+    });
+    return !has_the_last_log;
+}
+
+void Newcomer::will_store(const raft::Write& write) {
+    const bool votes = write.hard_state && write.hard_state->vote;
+    if (votes || write.install || !write.append.empty()) is_new_ = false;
+}
+
+}  // namespace kvbus::node

@@ -1,0 +1,177 @@
+#include "node/reads/lock_queues.h"
+
+#include <utility>
+
+#include "base/mutant.h"
+#include "base/sometimes.h"
+
+namespace kvbus::node {
+namespace {
+
+// What stands before the last slash; the rest is the lease's.
+std::string_view queue_of(std::string_view key) {
+    const auto slash = key.rfind('/');
+    return key.substr(0, slash == std::string_view::npos ? 0 : slash);
+}
+
+bool holds_place(const machine::Machine& machine, const machine::CampaignAnswer& place) {
+    const auto found = machine.range({.key = place.key});
+    return !found.records.empty() && found.records[0].create_revision == place.token;
+}
+
+}  // namespace
+
+void LockQueues::add(Asker asker, Instant deadline, machine::Outcome outcome) {
+    const auto waiter = waiters_.insert(waiters_.end(), Waiter{std::move(asker), std::move(outcome)});
+    waiter->by_deadline = by_deadline_.emplace(deadline, waiter);
+    arrived_.push_back(waiter);
+}
+
+void LockQueues::on_change(const machine::Event& event) {
+    if (event.is_put) return;
+    const std::string_view key = event.record.key;
+    if (const auto queue = queues_.find(queue_of(key)); queue != queues_.end()) {
+        const auto [first, last] = queue->second.waiting.equal_range(key);
+        for (auto waiting = first; waiting != last; ++waiting) {
+            waiting->second->queue = nullptr;
+            lost_.push_back(waiting->second);
+        }
+        queue->second.waiting.erase(first, last);
+        drop_if_empty(queue->second);
+    }
+    const auto [first, last] = by_first_.equal_range(key);
+    for (auto blocked = first; blocked != last; ++blocked) {
+        sometimes(Sometimes::place_in_line_came_first);
+        blocked->second->first.clear();
+        moved_.push_back(blocked->second->name);
+    }
+    by_first_.erase(first, last);
+}
+
+void LockQueues::lost_changes() {
+    for (auto& [name, queue] : queues_) {
+        queue.first.clear();
+        for (auto& [key, waiter] : queue.waiting) {
+            waiter->queue = nullptr;
+            arrived_.push_back(waiter);
+        }
+    }
+    queues_.clear();
+    by_first_.clear();
+    moved_.clear();
+}
+
+void LockQueues::answer(Instant now, const machine::Machine& machine, Answers& answers) {
+    for (const auto waiter : std::exchange(lost_, {}))
+        lose(waiter, answers);
+    for (const auto& name : std::exchange(moved_, {})) {
+        const auto queue = queues_.find(name);
+        if (queue == queues_.end() || !queue->second.first.empty()) continue;
+        look_up(queue->second, machine);
+        win_first(queue->second, answers);
+    }
+    for (auto next = arrived_.begin(); next != arrived_.end();) {
+        const auto arrived = next++;
+        const auto waiter = *arrived;
+        if (waiter->outcome.revision > machine.revision()) continue;
+        arrived_.erase(arrived);
+        enter(waiter, machine, answers);
+    }
+    while (!by_deadline_.empty() && by_deadline_.begin()->first <= now) {
+        const auto waiter = by_deadline_.begin()->second;
+        if (waiter->queue == nullptr) {
+            answers.error(waiter->asker, Code::outcome_unknown,
+                          "name: this node is behind the leader, and cannot tell who is first in the line; "
+                          "campaign again");
+        } else {
+            sometimes(Sometimes::place_in_line_timed_out);
+            answers.error(waiter->asker, Code::not_first,
+                          "name: others are before " + waiter->place().key +
+                              " in the line, which keeps its place; campaign again to go on waiting");
+        }
+        forget(waiter);
+    }
+}
+
+void LockQueues::enter(Waiters::iterator waiter, const machine::Machine& machine, Answers& answers) {
+    const machine::CampaignAnswer& place = waiter->place();
+    if (!holds_place(machine, place)) return lose(waiter, answers);
+    const std::string name(queue_of(place.key));
+    Queue& queue = queues_[name];
+    queue.name = name;
+    waiter->queue = &queue;
+    queue.waiting.emplace(place.key, waiter);
+    if (queue.first.empty()) look_up(queue, machine);
+    win_first(queue, answers);
+}
+
+void LockQueues::look_up(Queue& queue, const machine::Machine& machine) {
+    const auto first = machine.first_of_line(queue.name);
+    queue.first = first ? std::string(first->key) : queue.waiting.begin()->first;
+    by_first_.emplace(queue.first, &queue);
+}
+
+// All requests of the waiter whose key is first.
+void LockQueues::win_first(Queue& queue, Answers& answers) {
+    auto winning = queue.waiting.equal_range(queue.first);
+    if (mutated(Mutant::campaign_ignores_the_line)) winning = {queue.waiting.begin(), queue.waiting.end()};
+    std::vector<Waiters::iterator> winners;
+    for (auto waiting = winning.first; waiting != winning.second; ++waiting)
+        winners.push_back(waiting->second);
+    for (const auto winner : winners) {
+        answers.outcome(winner->asker, winner->outcome);
+        forget(winner);  // the queue with the last of it
+    }
+}
+
+void LockQueues::lose(Waiters::iterator waiter, Answers& answers) {
+    sometimes(Sometimes::place_in_line_lost);
+    answers.error(waiter->asker, Code::place_lost,
+                  "name: the key " + waiter->place().key +
+                      " is gone: its lease ended, or it was removed; campaign anew, with a lease that lives");
+    forget(waiter);
+}
+
+void LockQueues::forget(Waiters::iterator waiter) {
+    by_deadline_.erase(waiter->by_deadline);
+    if (Queue* queue = waiter->queue) {
+        auto waiting = queue->waiting.lower_bound(waiter->place().key);
+        while (waiting->second != waiter)
+            ++waiting;
+        queue->waiting.erase(waiting);
+        drop_if_empty(*queue);
+    } else {
+        arrived_.remove(waiter);
+    }
+    waiters_.erase(waiter);
+}
+
+void LockQueues::drop_if_empty(Queue& queue) {
+    if (!queue.waiting.empty()) return;
+    clear_first(queue);
+    queues_.erase(queues_.find(queue.name));
+}
+
+void LockQueues::clear_first(Queue& queue) {
+    const auto [begin, end] = by_first_.equal_range(queue.first);
+    for (auto blocked = begin; blocked != end; ++blocked) {
+        if (blocked->second != &queue) continue;
+        by_first_.erase(blocked);
+        break;
+    }
+    queue.first.clear();
+}
+
+void LockQueues::refuse_all(const Error& error, Answers& answers) {
+    for (const Waiter& waiter : waiters_)
+        answers.error(waiter.asker, error.code, error.message);
+    moved_.clear();
+    lost_.clear();
+    arrived_.clear();
+    by_deadline_.clear();
+    by_first_.clear();
+    queues_.clear();
+    waiters_.clear();
+}
+
+}  // namespace kvbus::node

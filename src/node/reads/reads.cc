@@ -1,0 +1,290 @@
+#include "node/reads/reads.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/mutant.h"
+#include "base/overloaded.h"
+#include "base/sometimes.h"
+
+namespace kvbus::node {
+namespace {
+
+constexpr Duration ask_again_after = std::chrono::milliseconds{200};
+constexpr std::uint64_t number_bytes_max = 9;  // of any integer in msgpack
+
+// The key and the range end of a query; null when it has none.
+std::pair<std::string_view*, std::string_view*> views_of(Reads::Query& query) {
+    if (auto* range = std::get_if<wire::RangeRequest>(&query))
+        return {&range->query.key, &range->query.range_end};
+    if (auto* watch = std::get_if<wire::WatchRequest>(&query)) return {&watch->key, &watch->range_end};
+    return {};
+}
+
+}  // namespace
+
+Reads::Reads(const Config& config, Replica& replica, const Alarms& alarms, Snapshots& snapshots,
+             Answers& answers, wire::NodeStatus& counters)
+    : replica_(replica),
+      alarms_(alarms),
+      snapshots_(snapshots),
+      answers_(answers),
+      counters_(counters),
+      watches_({config.watches_max, config.watches_bytes_max}),
+      lock_queues_(config.campaigns_max) {}
+
+void Reads::serve_read(Asker asker, Instant deadline, const Query& query) {
+    if (mutated(Mutant::local_read)) return answer_read(asker, deadline, query);
+    const auto* range = std::get_if<wire::RangeRequest>(&query);
+    if (range != nullptr && range->serializable) return answer_read(asker, deadline, query);
+    if (answers_.admit_request(asker, 0)) gathering_.add({std::move(asker), deadline, query});
+}
+
+void Reads::serve_txn(Asker asker, Instant deadline, const machine::Command& txn) {
+    const std::size_t bytes = wire::command_bytes_max(txn);
+    if (!answers_.admit_request(asker, bytes)) return;
+    gathering_.add({std::move(asker), deadline, std::make_shared<const wire::OwnedCommand>(txn), bytes});
+}
+
+// A node that is ahead may have served a revision that this map lacks, so such a watch waits for a ReadIndex.
+void Reads::serve_watch(Asker asker, Instant deadline, const wire::WatchRequest& request) {
+    if (!Watches::is_ahead(request, replica_.machine.revision()))
+        return begin_watch(asker, deadline, request);
+    serve_read(std::move(asker), deadline, request);
+}
+
+// A client's first request names no index: the ReadIndex says how recent the snapshot must be.
+void Reads::serve_snapshot(Asker asker, Instant deadline, const wire::SnapshotRequest& request) {
+    if (request.at_least) return snapshots_.serve_manifest(asker, deadline, request.at_least);
+    serve_read(std::move(asker), deadline, request);
+}
+
+// --- waiting for a ReadIndex -------------------------------------------------------------------------------
+
+void Reads::Group::add(Pending&& read) {
+    if (const auto [key, range_end] = views_of(read.query); key != nullptr) {
+        keys.append(*key).append(*range_end);
+        read.key_bytes = static_cast<std::uint32_t>(key->size());
+        read.range_end_bytes = static_cast<std::uint32_t>(range_end->size());
+    }
+    reads.push_back(std::move(read));
+}
+
+void Reads::Group::restore_views() {
+    std::string_view rest = keys;
+    for (Pending& read : reads) {
+        if (const auto [key, range_end] = views_of(read.query); key != nullptr) {
+            *key = rest.substr(0, read.key_bytes);
+            *range_end = rest.substr(read.key_bytes, read.range_end_bytes);
+        }
+        rest.remove_prefix(read.key_bytes + read.range_end_bytes);
+    }
+}
+
+void Reads::submit(Instant now) {
+    if (!has_probed_ && replica_.role.leader) has_probed_ = gathering_.is_probe = true;
+    if (!gathering_.empty()) groups_.push_back(std::exchange(gathering_, {}));
+    for (Group& group : groups_) {
+        if (group.id != raft::ReadId{}) continue;
+        const auto id = replica_.core.read(now);
+        if (!id.ok()) return;
+        group.id = *id;
+        group.asked = now;
+    }
+}
+
+void Reads::granted(const raft::ReadGrant& grant) {
+    const auto group = std::ranges::find(groups_, grant.id, &Group::id);
+    if (group == groups_.end()) return sometimes(Sometimes::grant_no_longer_wanted);
+    group->index = grant.index;
+}
+
+void Reads::leader_changed() {
+    for (auto& group : groups_) {
+        if (group.index) continue;
+        sometimes(Sometimes::reads_asked_again_after_leader_change);
+        group.id = {};
+    }
+}
+
+bool Reads::is_ready(const Group& group) const {
+    if (!group.index) return false;
+    if (mutated(Mutant::read_granted_before_applied)) return true;
+    if (*group.index <= replica_.applied.index) return true;
+    sometimes(Sometimes::read_waits_for_the_map);
+    return false;
+}
+
+void Reads::expire(Instant now) {
+    const auto is_late = [&](const Pending& read) { return read.deadline <= now; };
+    for (Group& group : groups_) {
+        if (!group.index && group.id != raft::ReadId{} && now - group.asked >= ask_again_after) {
+            sometimes(Sometimes::reads_asked_again_after_silence);
+            group.id = {};
+        }
+        if (std::ranges::none_of(group.reads, is_late)) continue;
+        sometimes(Sometimes::read_expired);
+        const Error why = replica_.role.leader
+                              ? Error{Code::timeout, "no quorum confirmed the read in time"}
+                              : Error{Code::unavailable, "there is no leader to confirm the read"};
+        Group before{.keys = std::exchange(group.keys, {}), .reads = std::exchange(group.reads, {})};
+        before.restore_views();
+        for (Pending& read : before.reads) {
+            if (is_late(read)) {
+                answers_.fail(read, why.code, why.message);
+            } else {
+                group.add(std::move(read));
+            }
+        }
+    }
+    std::erase_if(groups_, std::mem_fn(&Group::empty));
+}
+
+void Reads::refuse_waiting_for_entries(const Error& why) {
+    const Index last = replica_.core.status().last;
+    for (Group& group : groups_) {
+        if (!group.index || *group.index <= last) continue;
+        for (const Pending& read : std::exchange(group.reads, {})) {
+            sometimes(Sometimes::read_refused_for_lack_of_room);
+            answers_.fail(read, why.code, why.message);
+        }
+        group.keys.clear();
+    }
+    std::erase_if(groups_, std::mem_fn(&Group::empty));
+    watches_.refuse_all(why, answers_);
+    lock_queues_.refuse_all({Code::outcome_unknown, why.message}, answers_);  // their keys stay in the queue
+}
+
+// --- answering ---------------------------------------------------------------------------------------------
+
+void Reads::answer(Instant now) {
+    std::erase_if(groups_, [&](Group& group) {
+        if (!is_ready(group)) return false;
+        answer_group(group);
+        return true;
+    });
+    watches_.answer(now, replica_.machine, answers_);
+    lock_queues_.answer(now, replica_.machine, answers_);
+}
+
+void Reads::answer_group(Group& group) {
+    if (group.is_probe) has_caught_up_ = true;
+    group.restore_views();
+    std::vector<std::string_view> keys;
+    keys.reserve(group.reads.size());
+    for (const Pending& read : group.reads)
+        if (const auto* range = std::get_if<wire::RangeRequest>(&read.query))
+            keys.push_back(range->query.key);
+    replica_.machine.prefetch(keys);
+    for (const Pending& read : group.reads) {
+        if (alarms_.is_trusted()) {
+            answer_read(read.asker, read.deadline, read.query);
+        } else {
+            answers_.error(read.asker, Code::unavailable, alarms_.message(AlarmType::corrupt));
+        }
+        answers_.release(read.bytes);
+    }
+}
+
+void Reads::answer_read(const Asker& asker, Instant deadline, const Query& query) {
+    ++counters_.reads_served;
+    const Overloaded answer{
+        [&](const wire::RangeRequest& range) { answer_range(asker, range.query); },
+        [&](const wire::LeaseStatusRequest& request) { answer_lease_status(asker, request); },
+        [&](const wire::LeasesRequest&) { answer_leases(asker); },
+        [&](const wire::WatchRequest& watch) {
+            sometimes(Sometimes::watch_from_the_future_waited);
+            begin_watch(asker, deadline, watch);
+        },
+        [&](const wire::SnapshotRequest&) {
+            snapshots_.serve_manifest(asker, deadline, replica_.applied.index);
+        },
+        [&](const Txn& txn) {
+            answers_.outcome(asker, replica_.machine.read(std::get<machine::Txn>(txn->view().operation)));
+        }};
+    std::visit(answer, query);
+}
+
+void Reads::answer_range(const Asker& asker, const machine::RangeQuery& query) {
+    if (!answers_.admit_reply(asker)) return;
+    const machine::Machine& machine = replica_.machine;
+    const auto result = machine.range(query);
+    if (result.code != Code::ok)
+        return answers_.error(asker, result.code, explain_range(result.code, machine, query),
+                              result.code == Code::compacted ? machine.compacted() : Revision{});
+    std::size_t bytes = 0;
+    for (const machine::Record& record : result.records)
+        bytes += record.key.size() + (query.keys_only ? 0 : record.value.size());
+    answers_.large_reply(asker, bytes, wire::append_range_reply, result, query.keys_only);
+}
+
+void Reads::answer_lease_status(const Asker& asker, const wire::LeaseStatusRequest& request) {
+    const auto status = replica_.machine.lease(request.lease, request.with_keys);
+    if (!status) return answers_.outcome(asker, {.code = Code::lease_not_found});
+    std::size_t bytes = 0;
+    for (const std::string_view key : status->keys)
+        bytes += key.size() + number_bytes_max;
+    if (bytes > wire::limits::reply_bytes_max)
+        return answers_.error(asker, Code::too_large,
+                              "lease: its keys do not fit one answer; ask without them");
+    answers_.large_reply(asker, bytes, wire::append_lease_status_reply, *status);
+}
+
+void Reads::answer_leases(const Asker& asker) {
+    const std::size_t bytes = replica_.machine.lease_count() * number_bytes_max;
+    if (bytes > wire::limits::reply_bytes_max)
+        return answers_.error(asker, Code::too_large, "leases: there are too many for one answer");
+    answers_.large_reply(asker, bytes, [&](std::string& out, const wire::ReplyHead& head) {
+        wire::append_leases_reply(out, head, replica_.machine.leases());  // listed only if there is room
+    });
+}
+
+// --- waiting for changes -----------------------------------------------------------------------------------
+
+void Reads::begin_watch(const Asker& asker, Instant deadline, const wire::WatchRequest& watch) {
+    const Revision now = replica_.machine.revision();
+    if (Watches::is_ahead(watch, now)) {
+        answers_.error(asker, Code::future_revision,
+                       "from: " + std::to_string(watch.from.value) +
+                           " is not reached yet, nor can it have been told; the store is at " +
+                           std::to_string(now.value));
+    } else if (!watch.from) {
+        answers_.watch(asker, {}, Revision{now.value + 1});
+    } else if (!watches_.add(asker, deadline, watch)) {
+        answers_.overloaded(asker, "the node has too many watches waiting; try again later, or another node");
+    }
+}
+
+void Reads::notify() {
+    const Revision now = replica_.machine.revision();
+    if (now == notified_through_) return;
+    const Revision first{std::exchange(notified_through_, now).value + 1};
+    if (!watches_.anyone_waits() && !lock_queues_.anyone_waits()) return;
+    if (replica_.machine.compacted() >= first) return lose_changes(first);
+    Revision revision;
+    std::uint64_t index = 0;
+    replica_.machine.visit_events(first, [&](const machine::Event& event) {
+        index = event.record.mod_revision == revision ? index + 1 : 0;
+        revision = event.record.mod_revision;
+        watches_.on_change(event, index);
+        lock_queues_.on_change(event);
+        return true;
+    });
+}
+
+void Reads::on_map_replaced() {
+    const Revision first{std::exchange(notified_through_, replica_.machine.revision()).value + 1};
+    if (first <= notified_through_) lose_changes(first);
+}
+
+void Reads::lose_changes(Revision first) {
+    watches_.lost_changes(first);
+    lock_queues_.lost_changes();
+}
+
+void Reads::refuse_waiting_for_changes(const Error& why) {
+    watches_.refuse_all(why, answers_);
+    lock_queues_.refuse_all(why, answers_);
+}
+
+}  // namespace kvbus::node

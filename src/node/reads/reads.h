@@ -1,0 +1,104 @@
+// Requests that are answered from this node's map: reads, watches (watches.h), and the wait for a lock
+// (lock_queues.h). Owned by the loop thread.
+//
+// The linearizable reads of a turn are granted together by one ReadIndex (thesis 6.4), and answered once the
+// map has reached the granted index.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "node/health/alarms.h"
+#include "node/reads/lock_queues.h"
+#include "node/reads/watches.h"
+#include "node/replica.h"
+#include "node/snapshots/snapshots.h"
+#include "wire/owned_command.h"
+
+namespace kvbus::node {
+
+class Reads {
+  public:
+    using Txn = std::shared_ptr<const wire::OwnedCommand>;  // that changes nothing
+    using Query = std::variant<wire::RangeRequest, wire::LeaseStatusRequest, wire::LeasesRequest,
+                               wire::WatchRequest, wire::SnapshotRequest, Txn>;
+
+    Reads(const Config& config, Replica& replica, const Alarms& alarms, Snapshots& snapshots,
+          Answers& answers, wire::NodeStatus& counters);
+
+    void serve_read(Asker asker, Instant deadline, const Query& query);
+    void serve_txn(Asker asker, Instant deadline, const machine::Command& txn);
+    void serve_watch(Asker asker, Instant deadline, const wire::WatchRequest& request);
+    void serve_snapshot(Asker asker, Instant deadline, const wire::SnapshotRequest& request);
+
+    void submit(Instant now);  // asks the core for a ReadIndex, for each group that needs one
+    void granted(const raft::ReadGrant& grant);
+    void leader_changed();
+    void answer(Instant now);  // at the end of a turn
+    void expire(Instant now);  // also has an overdue ReadIndex asked for again
+
+    // Passes the map's new changes to watches and lock queues. After each command: the next may compact them.
+    void notify();
+    void on_map_replaced();
+
+    void refuse_waiting_for_changes(const Error& why);  // watches and lock requests
+    void refuse_waiting_for_entries(const Error& why);  // those, and reads granted beyond the end of the log
+
+    // Whether the map has reached the commit index as of the first contact with a leader.
+    [[nodiscard]] bool has_caught_up() const { return has_caught_up_; }
+    [[nodiscard]] bool any_pending() const { return !groups_.empty() || !gathering_.empty(); }
+    [[nodiscard]] Instant deadline() const { return std::min(watches_.deadline(), lock_queues_.deadline()); }
+    [[nodiscard]] const Watches& watches() const { return watches_; }
+    [[nodiscard]] const LockQueues& lock_queues() const { return lock_queues_; }
+    [[nodiscard]] LockQueues& lock_queues() { return lock_queues_; }
+
+  private:
+    struct Pending {
+        Asker asker;
+        Instant deadline;
+        Query query;            // its views are valid only after Group::restore_views()
+        std::size_t bytes = 0;  // with which it was admitted
+        std::uint32_t key_bytes = 0, range_end_bytes = 0;
+    };
+    struct Group {         // of reads that share one ReadIndex
+        std::string keys;  // and range ends, back to back: no read allocates
+        std::vector<Pending> reads;
+        raft::ReadId id;             // none: not asked, or to be asked again
+        std::optional<Index> index;  // once granted
+        Instant asked;
+        bool is_probe = false;  // asked by the node itself, to learn whether it has caught up
+
+        void add(Pending&& read);
+        void restore_views();
+        [[nodiscard]] bool empty() const { return reads.empty() && !is_probe; }
+    };
+    [[nodiscard]] bool is_ready(const Group& group) const;
+    void answer_group(Group& group);
+    void answer_read(const Asker& asker, Instant deadline, const Query& query);
+    void answer_range(const Asker& asker, const machine::RangeQuery& query);
+    void answer_lease_status(const Asker& asker, const wire::LeaseStatusRequest& request);
+    void answer_leases(const Asker& asker);
+    void begin_watch(const Asker& asker, Instant deadline, const wire::WatchRequest& watch);
+    void lose_changes(Revision first);
+
+    Replica& replica_;
+    const Alarms& alarms_;
+    Snapshots& snapshots_;
+    Answers& answers_;
+    wire::NodeStatus& counters_;
+
+    Group gathering_;
+    std::deque<Group> groups_;
+    bool has_probed_ = false;
+    bool has_caught_up_ = false;
+    Watches watches_;
+    LockQueues lock_queues_;
+    Revision notified_through_ = replica_.machine.revision();
+};
+
+}  // namespace kvbus::node

@@ -1,0 +1,148 @@
+#include "node/snapshots/snapshots.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/log.h"
+#include "base/overloaded.h"
+#include "base/sometimes.h"
+
+namespace kvbus::node {
+namespace {
+
+constexpr std::size_t backups_max = 64;
+
+// Longer than a killed process takes to be back.
+Duration fetch_patience(const Config& config) {
+    return 5 * config.raft.election_timeout_max;
+}
+
+std::string size_of(const wire::SnapshotManifest& manifest) {
+    return "snapshot of " + std::to_string(manifest.header.key_count) + " keys, " +
+           std::to_string(manifest.bytes >> 20) + " MiB, at log index " +
+           std::to_string(manifest.meta.last.index.value);
+}
+
+}  // namespace
+
+Snapshots::Snapshots(const Config& config, Replica& replica, Disk& disk, Peers& peers, Answers& answers,
+                     const wire::SnapshotManifest* current, std::uint64_t log_bytes)
+    : config_(config),
+      replica_(replica),
+      disk_(disk),
+      peers_(peers),
+      answers_(answers),
+      taker_(config.snapshots, config.self, config.session.value, current, replica.applied.index, log_bytes,
+             replica.machine.keys_visited()),
+      holder_(fetch_patience(config), current),
+      receiver_({.chunk = 2 * config.raft.election_timeout_max, .holder = fetch_patience(config)}) {}
+
+void Snapshots::turn(Instant now, bool is_trusted) {
+    if (is_trusted) take(now);
+    receiver_.reached(replica_.applied.index, disk_);
+    for (const auto requests = receiver_.due(now, disk_); const auto& chunk : requests.chunks)
+        peers_.send(requests.holder, wire::ChunkRequest{chunk});
+}
+
+Instant Snapshots::deadline() const {
+    Instant deadline = std::min(taker_.deadline(), receiver_.deadline());
+    for (const Backup& backup : backups_)
+        deadline = std::min(deadline, backup.is_new ? Instant{} : backup.deadline);
+    return deadline;
+}
+
+void Snapshots::take(Instant now) {
+    answer_backups(now);
+    Index wanted;
+    for (const Backup& backup : backups_)
+        wanted = std::max(wanted, backup.at_least);
+    taker_.turn(now, replica_.applied, replica_.core.applied_membership(), {wanted, holder_.is_fetched(now)},
+                replica_.machine, disk_);
+    if (taker_.lacked_bytes() == 0 || !wanted) return;
+    refuse_backups({Code::no_space, "node " + config_.name + " has no room for a snapshot: that would take " +
+                                        std::to_string(taker_.lacked_bytes() >> 20) +
+                                        " MiB of free disk space; make room on it, or ask another node"});
+}
+
+void Snapshots::published(Instant now, const wire::SnapshotManifest& manifest, raft::EntryId log_start) {
+    if (!taker_.published(manifest)) return;
+    holder_.make_current(manifest);
+    replica_.core.compacted(now, manifest.meta, log_start);
+    log_info("node " + config_.name + " has taken a " + size_of(manifest) + "; its log begins after " +
+             std::to_string(log_start.index.value));
+}
+
+void Snapshots::abandon(const Error& why) {
+    taker_.abandon(replica_.machine, disk_);
+    refuse_backups(why);
+}
+
+void Snapshots::serve_manifest(const Asker& asker, Instant deadline, Index at_least) {
+    if (backups_.size() >= backups_max)
+        return answers_.overloaded(asker, "too many wait for a snapshot of this node; try again later");
+    backups_.push_back({asker, deadline, at_least});
+}
+
+void Snapshots::answer_backups(Instant now) {
+    std::erase_if(backups_, [&](Backup& backup) {
+        backup.is_new = false;
+        const bool is_there = taker_.last_index() && backup.at_least <= taker_.last_index();
+        if (!is_there && now < backup.deadline) return false;
+        answers_.reply(backup.asker, wire::append_snapshot_reply, backup.at_least,
+                       is_there ? holder_.manifest() : std::string_view{});
+        if (is_there) holder_.promised(now);
+        return true;
+    });
+}
+
+void Snapshots::refuse_backups(const Error& why) {
+    for (const Backup& backup : std::exchange(backups_, {}))
+        answers_.error(backup.asker, why);
+}
+
+void Snapshots::serve_chunk(Instant now, const Asker& asker, const wire::ChunkName& chunk) {
+    const auto asked = holder_.asked(now, asker, chunk, disk_);
+    if (asked == SnapshotHolder::Asked::gone)
+        answers_.large_reply(asker, 0, wire::append_snapshot_chunk_reply, wire::ChunkReply{.chunk = chunk});
+    if (asked == SnapshotHolder::Asked::no_room)
+        answers_.error(asker, Code::overloaded, "too many fetch the snapshot of this node; try again later");
+}
+
+void Snapshots::on_chunk_request(Instant now, NodeId from, const wire::ChunkRequest& request,
+                                 bool is_trusted) {
+    if (!is_trusted || holder_.asked(now, from, request.chunk, disk_) == SnapshotHolder::Asked::gone)
+        peers_.send(from, wire::ChunkReply{.chunk = request.chunk}, Lane::bulk);
+}
+
+void Snapshots::chunk_read(const wire::SnapshotChunk& chunk) {
+    const auto reply = holder_.reply_with(chunk);
+    const auto to_node = [&](NodeId node) { peers_.send(node, reply, Lane::bulk); };
+    const auto to_client = [&](const Asker& asker) {
+        answers_.large_reply(asker, reply.bytes.size(), wire::append_snapshot_chunk_reply, reply);
+    };
+    for (const auto& fetcher : holder_.waiting_for(chunk.name))
+        std::visit(Overloaded{to_node, to_client}, fetcher);
+}
+
+bool Snapshots::install(Instant now, const wire::SnapshotManifest& manifest,
+                        Result<machine::Machine> machine) {
+    receiver_.loaded();
+    if (!machine.ok()) {
+        sometimes(Sometimes::received_snapshot_refused);
+        log_warn("node " + config_.name + " cannot use a received " + size_of(manifest) + ": " +
+                 machine.error().message);
+    }
+    if (!machine.ok() || !replica_.core.install(now, manifest.meta)) {
+        disk_.discard(manifest.meta.id);
+        return false;
+    }
+    taker_.superseded(manifest, replica_.machine, disk_);
+    disk_.dispose(std::exchange(replica_.machine, std::move(*machine)));
+    replica_.applied = manifest.meta.last;
+    holder_.make_current(manifest);
+    log_info("node " + config_.name + " has installed a " + size_of(manifest));
+    return true;
+}
+
+}  // namespace kvbus::node

@@ -1,0 +1,71 @@
+// A node's snapshots: it takes its own (taker.h), hands out the current one to other nodes and to clients
+// that make a backup (holder.h), and fetches one that the leader offers (receiver.h). Owned by the loop
+// thread.
+#pragma once
+
+#include <vector>
+
+#include "node/answers.h"
+#include "node/peers.h"
+#include "node/replica.h"
+#include "node/snapshots/holder.h"
+#include "node/snapshots/receiver.h"
+#include "node/snapshots/taker.h"
+
+namespace kvbus::node {
+
+class Snapshots {
+  public:
+    // `current`: the snapshot on disk, if any. `log_bytes`: of the applied entries after it.
+    Snapshots(const Config& config, Replica& replica, Disk& disk, Peers& peers, Answers& answers,
+              const wire::SnapshotManifest* current, std::uint64_t log_bytes);
+
+    // From clients. At its deadline a request for a manifest is answered without one, and the client asks
+    // again.
+    void serve_manifest(const Asker& asker, Instant deadline, Index at_least);
+    void serve_chunk(Instant now, const Asker& asker, const wire::ChunkName& chunk);
+
+    // From other nodes. A node whose state is not trusted takes and hands out no snapshot.
+    void on_offer(Instant now, const raft::SnapshotMeta& offer) { receiver_.offered(now, offer, disk_); }
+    void on_chunk_request(Instant now, NodeId from, const wire::ChunkRequest& request, bool is_trusted);
+    void on_chunk_reply(Instant now, const wire::ChunkReply& reply) { receiver_.replied(now, reply, disk_); }
+
+    // From the disk. install() is true when the received snapshot has replaced the replica's machine.
+    void published(Instant now, const wire::SnapshotManifest& manifest, raft::EntryId log_start);
+    void unpublished(std::uint64_t snapshot) { taker_.unpublished(snapshot); }
+    void chunk_read(const wire::SnapshotChunk& chunk);
+    [[nodiscard]] bool install(Instant now, const wire::SnapshotManifest& manifest,
+                               Result<machine::Machine> machine);
+
+    void applied(const raft::Entry& entry, std::uint64_t visited) { taker_.applied(entry, visited); }
+    void turn(Instant now, bool is_trusted);
+    void abandon(const Error& why);  // the snapshot that is being taken; waiting clients are refused
+
+    [[nodiscard]] Instant deadline() const;
+    [[nodiscard]] bool is_fetching() const { return receiver_.is_fetching(); }
+    [[nodiscard]] std::uint64_t current_bytes() const { return taker_.last_bytes(); }
+
+  private:
+    struct Backup {  // a client that waits for a manifest
+        Asker asker;
+        Instant deadline;
+        Index at_least;
+        bool is_new = true;  // no turn has looked at it yet
+    };
+    void take(Instant now);
+    void answer_backups(Instant now);
+    void refuse_backups(const Error& why);
+
+    const Config& config_;
+    Replica& replica_;
+    Disk& disk_;
+    Peers& peers_;
+    Answers& answers_;
+
+    SnapshotTaker taker_;
+    SnapshotHolder holder_;
+    SnapshotReceiver receiver_;
+    std::vector<Backup> backups_;
+};
+
+}  // namespace kvbus::node

@@ -1,0 +1,191 @@
+#include "node/writes/forwarding.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/check.h"
+#include "base/mutant.h"
+#include "base/sometimes.h"
+#include "wire/limits.h"
+
+namespace kvbus::node {
+namespace {
+
+// Then twice as long each time: each copy costs the leader an entry in its log.
+constexpr Duration again_after = std::chrono::seconds{1};
+constexpr std::uint32_t doublings_max = 3;
+constexpr std::size_t frame_bytes_full = wire::limits::client_frame_bytes_max;
+
+}  // namespace
+
+Forwarding::Forwarding(ClientId session, std::uint64_t session_window)
+    : session_(session), session_window_(session_window), origin_((session.value >> 1) + 1) {
+    if (mutated(Mutant::forward_ids_begin_anew)) next_id_ = origin_ = 1;
+    KV_CHECK(session, "commands that are forwarded need a session");
+}
+
+void Forwarding::hold(const machine::Command& command, PendingWrite write) {
+    Entry entry{.held = {wire::OwnedCommand(command), std::move(write)}, .since = {}};
+    bool needs_session = !command.client;
+    if (mutated(Mutant::forwarded_write_sent_twice)) needs_session = false;
+    if (needs_session) {
+        last_own_.value += 1;
+        entry.own = last_own_;
+        own_.insert(entry.own);
+    }
+    const auto id = next_id_++;
+    entries_.emplace(id, std::move(entry));
+    unsent_.push_back(id);
+}
+
+machine::Command Forwarding::command_of(const Entry& entry) const {
+    auto command = entry.held.command.view();
+    if (!entry.own) return command;
+    command.client = session_;
+    command.sequence = entry.own;
+    command.first_unanswered = *own_.begin();
+    return command;
+}
+
+bool Forwarding::is_beyond_window(const Entry& entry) const {
+    return entry.own && entry.own.value - own_.begin()->value >= session_window_;
+}
+
+void Forwarding::forget(const Entry& entry) {
+    if (entry.own) own_.erase(entry.own);
+    for (const std::uint64_t copy : entry.later_copies)
+        later_copies_.erase(copy);
+}
+
+Forwarding::Entries::iterator Forwarding::entry_of(std::uint64_t copy) {
+    const auto later = later_copies_.find(copy);
+    return entries_.find(later == later_copies_.end() ? copy : later->second);
+}
+
+std::uint64_t Forwarding::add_copy(std::uint64_t id, Entry& entry) {
+    if (!entry.was_sent()) {
+        entry.first_copy_is_out = true;
+        return entry.last_copy = id;
+    }
+    entry.last_copy = next_id_++;
+    entry.later_copies.push_back(entry.last_copy);
+    later_copies_[entry.last_copy] = id;
+    return entry.last_copy;
+}
+
+void Forwarding::drop_copy(std::uint64_t copy, Entry& entry) {
+    if (later_copies_.erase(copy) > 0) {
+        std::erase(entry.later_copies, copy);
+    } else {
+        entry.first_copy_is_out = false;
+    }
+    entry.held.write.may_be_applied = entry.may_be_applied();
+}
+
+Forwarding::Held Forwarding::take(Entries::iterator entry) {
+    Held held = std::move(entry->second.held);
+    forget(entry->second);
+    entries_.erase(entry);
+    return held;
+}
+
+// Before the new ones, which wait for the old when the session's window is full.
+void Forwarding::queue_again(std::uint64_t id, Entry& entry) {
+    entry.stage = Stage::here;
+    unsent_.push_front(id);
+}
+
+wire::Forward Forwarding::take_unsent(Instant now) {
+    wire::Forward forward;
+    forward.origin = origin_;
+    std::size_t bytes = 0;
+    while (!unsent_.empty() && forward.commands.size() < wire::limits::forward_commands_max &&
+           bytes < frame_bytes_full) {
+        const auto id = unsent_.front();
+        const auto found = entries_.find(id);
+        if (found != entries_.end() && is_beyond_window(found->second)) break;
+        unsent_.pop_front();
+        if (found == entries_.end()) continue;
+        auto& entry = found->second;
+        if (entry.was_sent()) sometimes(Sometimes::forwarded_write_repeated);
+        entry.stage = Stage::at_leader;
+        entry.since = now;
+        entry.held.write.may_be_applied = true;
+        const auto left = std::max<std::int64_t>(1, to_milliseconds(entry.held.write.deadline - now));
+        forward.commands.push_back(
+            {add_copy(id, entry), static_cast<std::uint32_t>(left), command_of(entry)});
+        bytes += entry.held.write.bytes;
+    }
+    return forward;
+}
+
+std::vector<Forwarding::Held> Forwarding::take_all() {
+    std::vector<Held> all;
+    if (!entries_.empty()) sometimes(Sometimes::held_write_taken_up_by_new_leader);
+    for (auto& [id, entry] : entries_)
+        all.push_back({wire::OwnedCommand(command_of(entry)), std::move(entry.held.write)});
+    entries_.clear();
+    later_copies_.clear();
+    unsent_.clear();
+    own_.clear();
+    return all;
+}
+
+std::optional<Forwarding::Held> Forwarding::answered(std::uint64_t copy) {
+    const auto found = entry_of(copy);
+    if (found != entries_.end()) return take(found);
+    sometimes(Sometimes::forwarded_answer_no_longer_wanted);
+    return std::nullopt;
+}
+
+std::optional<Forwarding::Held> Forwarding::refused(Instant now, std::uint64_t copy, const Refusal& refusal) {
+    const auto found = entry_of(copy);
+    if (found == entries_.end() || !found->second.was_sent()) return std::nullopt;
+    sometimes(Sometimes::forwarded_write_refused);
+    Entry& entry = found->second;
+    const bool is_last = copy == entry.last_copy;
+    if (refusal.for_good) drop_copy(copy, entry);
+    bool is_without_effect = !entry.may_be_applied();
+    if (mutated(Mutant::refusal_of_a_copy_believed)) is_without_effect = true;
+    if (refusal.by_any_leader && entry.stage != Stage::here && is_without_effect) {
+        entry.held.write.may_be_applied = false;
+        return take(found);
+    }
+    if (!is_last || entry.stage != Stage::at_leader) return std::nullopt;
+    entry.stage = Stage::waiting;
+    entry.since = now;
+    entry.reason = refusal.reason;
+    return std::nullopt;
+}
+
+void Forwarding::leader_changed() {
+    for (auto& [id, entry] : entries_) {
+        entry.reason.clear();
+        entry.repeats = 0;
+        if (entry.stage != Stage::here) queue_again(id, entry);
+    }
+}
+
+std::vector<Forwarding::Expired> Forwarding::expire(Instant now) {
+    std::vector<Expired> expired;
+    for (auto position = entries_.begin(); position != entries_.end();) {
+        auto& [id, entry] = *position;
+        if (entry.held.write.deadline <= now) {
+            sometimes(entry.held.write.may_be_applied ? Sometimes::forwarded_write_expired
+                                                      : Sometimes::write_expired_without_leader);
+            expired.push_back({std::move(entry.held.write), std::move(entry.reason)});
+            forget(entry);
+            position = entries_.erase(position);
+            continue;
+        }
+        const auto patience = again_after * (1 << std::min(entry.repeats, doublings_max));
+        if (entry.stage != Stage::here && now - entry.since >= patience) {
+            ++entry.repeats;
+            queue_again(id, entry);
+        }
+        ++position;
+    }
+    return expired;
+}
+
+}  // namespace kvbus::node

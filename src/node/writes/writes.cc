@@ -1,0 +1,266 @@
+#include "node/writes/writes.h"
+
+#include <algorithm>
+#include <string>
+
+#include "base/check.h"
+#include "base/log.h"
+#include "base/mutant.h"
+#include "base/random.h"
+#include "base/sometimes.h"
+#include "node/apply.h"
+
+namespace kvbus::node {
+namespace {
+
+constexpr Duration release_interval = std::chrono::milliseconds{1};
+constexpr Duration unrecorded_max = std::chrono::minutes{5};  // of cluster time, lost at a change of leader
+
+}  // namespace
+
+void Writes::serve(Instant now, Asker asker, Instant deadline, machine::Command& command) {
+    machine::Change& change = command.operation;
+    if (auto* grant = std::get_if<machine::LeaseGrant>(&change); grant && !grant->lease)
+        grant->lease = draw_lease(now);
+    if (machine::answers_records(change) && !answers_.admit_reply(asker)) return;
+    if (const auto* txn = std::get_if<machine::Txn>(&change)) {
+        if (const auto flaw = machine::flaw_of(*txn, config_.txn_operations_max))
+            return answers_.error(asker, flaw->code, flaw->message);
+        // In the log it would be read again by every node, and at every start.
+        if (machine::only_reads(*txn) && !asker.forwarded_by)
+            return reads_.serve_txn(std::move(asker), deadline, command);
+    }
+    if (std::holds_alternative<machine::Campaign>(change) && !reads_.lock_queues().has_room())
+        return answers_.overloaded(
+            asker, "the node has too many candidates waiting; try again later, or another node");
+    if (const auto refusal = refusal_by_level(now, asker, change)) return answers_.error(asker, *refusal);
+    if (const auto refusal = full_disk_.refusal_of_write(now, change)) return answers_.error(asker, *refusal);
+    const auto bytes = wire::command_bytes_max(command);
+    if (!answers_.admit_request(asker, bytes)) return;
+    PendingWrite write{std::move(asker), deadline, static_cast<std::uint32_t>(bytes)};
+    if (replica_.leads()) return proposals_.add(command, std::move(write), clock_.at(now));
+    forwarding_.hold(command, std::move(write));
+}
+
+// An older node would end at an entry that it cannot read. A forwarded write has passed this check at its
+// sender, by a log that this node has too.
+std::optional<Error> Writes::refusal_by_level(Instant now, const Asker& asker,
+                                              const machine::Change& change) const {
+    if (mutated(Mutant::entry_above_the_level)) return std::nullopt;
+    const machine::Level needed = machine::level_of(change), level = replica_.machine.level();
+    if (needed <= level || asker.forwarded_by) return std::nullopt;
+    const std::string older = members_.names_below(now, needed);
+    if (older.empty()) return Error{Code::unavailable, "the cluster's level is being raised; try again"};
+    return Error{Code::unsupported, "it takes level " + std::to_string(needed.value) +
+                                        " of the cluster, which is at " + std::to_string(level.value) +
+                                        " until all members run a newer release: " + older +
+                                        " do not, or were not heard lately"};
+}
+
+// Below 2^53: JavaScript and jq keep every number as a double, and would round a larger one.
+LeaseId Writes::draw_lease(Instant now) {
+    Random random{config_.session.value ^ ++leases_drawn_ * 0x9e3779b97f4a7c15 ^
+                  static_cast<std::uint64_t>(now.time_since_epoch().count())};
+    LeaseId lease;
+    while (!lease)
+        lease = LeaseId{random.next() >> 11};
+    return lease;
+}
+
+void Writes::submit(Instant now) {
+    if (replica_.leads()) return propose(now);
+    if (!replica_.role.leader) return;
+    for (;;) {
+        auto forward = forwarding_.take_unsent(now);
+        if (forward.commands.empty()) return;
+        forward.term = replica_.role.term;
+        peers_.send(replica_.role.leader, std::move(forward));
+    }
+}
+
+// --- at the leader -----------------------------------------------------------------------------------------
+
+void Writes::began_leading(Instant now) {
+    repeats_.leads_anew();
+    clock_.start(now, replica_.machine.time());
+}
+
+// A frame that names a term is for the leader of that term alone, which decides once on each copy in it.
+void Writes::on_forward(Instant now, NodeId from, wire::Forward& forward) {
+    const bool names_term = forward.term > Term{};
+    const bool is_for_this =
+        replica_.leads() && alarms_.is_trusted() && (!names_term || forward.term == replica_.role.term);
+    for (auto& [id, timeout_ms, command] : forward.commands) {
+        // A former leader of that term may have taken up this very copy, so its refusal is not for good.
+        Asker asker{.forwarded_by = from, .id = id, .asks_once = names_term && is_for_this};
+        if (!is_for_this) {
+            sometimes(Sometimes::forward_to_no_leader);
+            answers_.error(asker, Code::unavailable, "the node that it was forwarded to does not lead");
+        } else if (names_term && repeats_.has_seen(now, from, forward.origin, id)) {
+            sometimes(Sometimes::repeated_forward_passed_over);
+        } else {
+            serve(now, std::move(asker), config_.deadline(now, std::chrono::milliseconds{timeout_ms}),
+                  command);
+        }
+    }
+}
+
+void Writes::propose(Instant now) {
+    for (auto& held : forwarding_.take_all())
+        proposals_.add(held.command.view(), std::move(held.write), clock_.at(now));
+    if (deadline() <= now) {
+        history_bytes_tried_ = replica_.machine.history_bytes();
+        proposals_.add_time(clock_.at(now));
+    }
+    raise_level(now);
+    proposals_.propose(now, replica_.core, clock_.at(now));
+    if (const auto refusal = full_disk_.refusal_of_unproposed_writes(now))
+        refuse_unproposed(proposals_.take_unproposed(), *refusal);
+}
+
+// From then on no member can go back to a release that reads less.
+void Writes::raise_level(Instant now) {
+    const std::pair next{replica_.role.term, members_.read_by_all(now)};
+    const machine::Level level = next.second;
+    if (level <= replica_.machine.level() || next == level_proposed_) return;
+    level_proposed_ = next;
+    proposals_.raise_level(level, clock_.at(now));
+}
+
+// Leases and keys expire when an entry records their time. An idle leader also commits the time now and then
+// before: time that no entry records is lost at a change of leader, and many changes would keep a lease alive
+// for ever.
+Instant Writes::deadline() const {
+    if (!replica_.leads() || clock_term_ != replica_.role.term || !proposals_.empty()) return never;
+    const machine::Machine& machine = replica_.machine;
+    machine::ClusterTime end = machine.next_expiry();
+    // Without memory no client may write, yet only entries release compacted history and end idle sessions.
+    if (alarms_.is_raised(AlarmType::memory)) {
+        const bool last_entry_helped = machine.history_bytes() != history_bytes_tried_;
+        if (last_entry_helped) return clock_.when(machine.time() + release_interval);
+        end = std::min(end, machine.next_session_end());
+    }
+    if (end == machine::ClusterTime::max()) return never;
+    const machine::ClusterTime left = end - machine.time();
+    const auto unrecorded =
+        std::clamp<machine::ClusterTime>(left / 4, config_.raft.election_timeout_min, unrecorded_max);
+    return clock_.when(machine.time() + std::min(left, unrecorded));
+}
+
+void Writes::stopped_leading() {
+    const auto [unproposed, proposed] = proposals_.abandon();
+    if (!unproposed.empty()) sometimes(Sometimes::leader_change_with_unproposed_writes);
+    if (!proposed.empty()) sometimes(Sometimes::leader_change_with_proposed_writes);
+    refuse_unproposed(unproposed,
+                      {Code::unavailable, "the node stopped leading before it took up the write"});
+    Code code = Code::outcome_unknown;
+    if (mutated(Mutant::outcome_failed_though_proposed)) code = Code::unavailable;
+    for (const PendingWrite& write : proposed)
+        answers_.fail(write, code,
+                      "the leader changed while the write was under way; it may or may not be applied");
+}
+
+void Writes::refuse_unproposed(const std::vector<PendingWrite>& writes, const Error& why) {
+    for (const PendingWrite& write : writes) {
+        if (write.may_be_applied) {
+            answers_.fail(write, Code::outcome_unknown,
+                          "an earlier leader got the write; it may or may not be applied");
+        } else {
+            answers_.fail(write, why.code, why.message);
+        }
+    }
+}
+
+// --- answering ---------------------------------------------------------------------------------------------
+
+std::size_t Writes::apply(Instant now, const raft::Entry& entry) {
+    KV_CHECK(entry.id.index == replica_.applied.index + 1, "committed entries come in order, each once");
+    machine::Machine& machine = replica_.machine;
+    const auto writes = proposals_.take_applied(entry.id);
+    std::size_t commands = 0;
+    // Replies to the commands of one entry name the revision that the map has after each of them.
+    const auto on_outcome = [&](const machine::Command& command, const machine::Outcome& outcome) {
+        reads_.notify();
+        const std::size_t position = commands++;
+        if (position >= writes.size()) return;
+        const PendingWrite& write = writes[position];
+        if (write.answered) return sometimes(Sometimes::expired_write_applied_after_all);
+        answer_applied(write, outcome, explain_write(outcome.code, machine, command));
+        answers_.release(write.bytes);
+    };
+    const auto result = apply_entry(machine, entry, on_outcome);
+    KV_CHECK(result.ok(), result.error().message);
+    KV_CHECK(commands >= writes.size(), "one outcome per pending write");
+    reads_.notify();  // of keys that expired by the time in the entry, when it held no commands
+    replica_.applied = entry.id;
+
+    if (replica_.leads() && entry.type == raft::EntryType::no_op && entry.id.term == replica_.role.term) {
+        // Entries that were proposed since the election have their time from this clock already.
+        clock_.start(now, std::max(machine.time(), clock_.at(now)));
+        if (mutated(Mutant::clock_goes_back_with_the_first_commit)) clock_.start(now, machine.time());
+        clock_term_ = replica_.role.term;
+    }
+    return commands;
+}
+
+// A refusal by the machine is about this copy of the write only.
+void Writes::answer_applied(const PendingWrite& write, const machine::Outcome& outcome,
+                            std::string_view explanation) {
+    if (!alarms_.is_trusted())
+        return answers_.error(write.asker, Code::outcome_unknown, alarms_.message(AlarmType::corrupt));
+    if (machine::is_evaluated(outcome.code) || !write.may_be_applied)
+        return answer_or_wait(write, outcome, explanation);
+    answers_.error(write.asker, Code::outcome_unknown,
+                   "an earlier copy of the write may or may not be applied");
+}
+
+// A request for a lock has put its key into the queue. The client's own node answers when that key is first.
+void Writes::answer_or_wait(const PendingWrite& write, const machine::Outcome& outcome,
+                            std::string_view explanation) {
+    const bool is_queued = write.asker.type == wire::RequestType::campaign && !write.asker.forwarded_by &&
+                           outcome.answer != nullptr &&
+                           std::holds_alternative<machine::CampaignAnswer>(outcome.answer->body);
+    if (!is_queued) return answers_.outcome(write.asker, outcome, explanation);
+    if (!alarms_.is_trusted())
+        return answers_.error(write.asker, Code::outcome_unknown, alarms_.message(AlarmType::corrupt));
+    reads_.lock_queues().add(write.asker, write.deadline, outcome);
+}
+
+void Writes::on_forward_reply(Instant now, const wire::ForwardReply& reply) {
+    for (const auto& [id, outcome, message] : reply.outcomes) {
+        // The machine gives every copy of a sequence the same outcome, and a stale request is never applied
+        // again, by any leader. Every other refusal is of one copy: an earlier one may be in the log.
+        if (machine::is_evaluated(outcome.code) || outcome.code == Code::stale_request) {
+            const auto held = forwarding_.answered(id);
+            if (!held) continue;
+            answer_or_wait(held->write, outcome, message);
+            answers_.release(held->write.bytes);
+            continue;
+        }
+        const bool is_unknown = outcome.code == Code::outcome_unknown;
+        const auto given_back = forwarding_.refused(
+            now, id,
+            {.reason = message,
+             .for_good = reply.refuses_for_good && !is_unknown,
+             .by_any_leader = reply.refuses_for_good && !is_unknown && outcome.code != Code::unavailable});
+        if (given_back) answers_.fail(given_back->write, outcome.code, message);
+    }
+}
+
+void Writes::expire(Instant now) {
+    for (const PendingWrite& write : proposals_.expire(now))
+        answers_.fail(write, Code::outcome_unknown,
+                      "no quorum confirmed the write in time; it may or may not be applied");
+    for (const auto& [write, reason] : forwarding_.expire(now)) {
+        const char* silence =
+            write.may_be_applied ? "the leader did not answer in time" : "there is no leader";
+        const std::string why = reason.empty() ? silence : "the leader says: " + reason;
+        if (write.may_be_applied) {
+            answers_.fail(write, Code::outcome_unknown, why + "; the write may or may not be applied");
+        } else {
+            answers_.fail(write, Code::unavailable, why + "; nothing was applied");
+        }
+    }
+}
+
+}  // namespace kvbus::node

@@ -1,0 +1,81 @@
+// A write from its admission to its answer. A leader proposes it (proposals.h); any other node forwards it to
+// the leader (forwarding.h). A leader also proposes entries of its own, for the time and the cluster's level.
+// Commands are opaque here, but for three that need the node's help in serve(). Owned by the loop thread.
+//
+// Always true: an admitted write is answered once, and is refused only when no copy of it can be applied.
+#pragma once
+
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "node/health/full_disk.h"
+#include "node/reads/reads.h"
+#include "node/writes/cluster_clock.h"
+#include "node/writes/forwarding.h"
+#include "node/writes/proposals.h"
+#include "node/writes/repeats.h"
+
+namespace kvbus::node {
+
+class Writes {
+  public:
+    Writes(const Config& config, Replica& replica, const Members& members, const Alarms& alarms,
+           FullDisk& full_disk, Reads& reads, Peers& peers, Answers& answers)
+        : config_(config),
+          replica_(replica),
+          members_(members),
+          alarms_(alarms),
+          full_disk_(full_disk),
+          reads_(reads),
+          peers_(peers),
+          answers_(answers) {}
+
+    void serve(Instant now, Asker asker, Instant deadline, machine::Command& command);
+    void on_forward(Instant now, NodeId from, wire::Forward& forward);
+    void on_forward_reply(Instant now, const wire::ForwardReply& reply);
+
+    void submit(Instant now);  // the writes of this turn: to the core, or to the leader
+    // Applies a committed entry to the replica and answers its writes. Returns the number of its commands.
+    std::size_t apply(Instant now, const raft::Entry& entry);
+    void expire(Instant now);
+
+    void stopped_leading();
+    void leader_changed() { forwarding_.leader_changed(); }
+    void began_leading(Instant now);
+
+    [[nodiscard]] bool any_pending() const { return !proposals_.empty() || !forwarding_.empty(); }
+    [[nodiscard]] Instant deadline() const;  // when this leader must commit the time, though no client writes
+
+  private:
+    [[nodiscard]] std::optional<Error> refusal_by_level(Instant now, const Asker& asker,
+                                                        const machine::Change& change) const;
+    [[nodiscard]] LeaseId draw_lease(Instant now);
+    void propose(Instant now);
+    void raise_level(Instant now);
+    void answer_applied(const PendingWrite& write, const machine::Outcome& outcome,
+                        std::string_view explanation);
+    void answer_or_wait(const PendingWrite& write, const machine::Outcome& outcome,
+                        std::string_view explanation);
+    void refuse_unproposed(const std::vector<PendingWrite>& writes, const Error& why);
+
+    const Config& config_;
+    Replica& replica_;
+    const Members& members_;
+    const Alarms& alarms_;
+    FullDisk& full_disk_;
+    Reads& reads_;
+    Peers& peers_;
+    Answers& answers_;
+
+    Proposals proposals_{config_.machine.history};
+    Forwarding forwarding_{config_.session, config_.machine.unanswered_max};
+    Repeats repeats_{config_.machine.session_idle_max};
+    ClusterClock clock_;
+    Term clock_term_;  // in which the clock was set with all that earlier leaders committed
+    std::pair<Term, machine::Level> level_proposed_;  // by this leader, and in which term
+    std::uint64_t history_bytes_tried_ = 0;  // when the last entry was proposed to release some of them
+    std::uint64_t leases_drawn_ = 0;
+};
+
+}  // namespace kvbus::node
