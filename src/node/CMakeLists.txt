@@ -1,9 +1,9 @@
 kvbus_library(node SIMULATED
-  SOURCES answers.cc apply.cc frames.cc node.cc promises.cc reply_batch.cc status.cc
+  SOURCES answers.cc apply.cc frames.cc node.cc promises.cc status.cc
           writes/writes.cc writes/forwarding.cc writes/proposals.cc writes/repeats.cc
           reads/reads.cc reads/lock_queues.cc reads/watches.cc
           health/alarms.cc health/full_disk.cc health/monitor.cc health/outage.cc health/strangers.cc
-          health/succession.cc health/verifier.cc
+          health/verifier.cc
           membership/membership.cc membership/catch_up.cc membership/member_changes.cc membership/member_plan.cc
           membership/members.cc membership/newcomer.cc membership/twins.cc
           snapshots/snapshots.cc snapshots/holder.cc snapshots/receiver.cc snapshots/taker.cc

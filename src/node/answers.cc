@@ -54,6 +54,7 @@ std::string explain_revision(Code code, const machine::Machine& machine, Revisio
 
 // Of answers that are kept until the end of the turn.
 constexpr std::size_t gathered_bytes_max = 1 << 20;
+constexpr std::size_t body_bytes_full = 256 << 10;  // a fuller frame would only make the client wait
 
 }  // namespace
 
@@ -92,16 +93,34 @@ bool Answers::admit_reply(const Asker& asker, std::size_t bytes) {
     return false;
 }
 
+std::string& Answers::open(const Route& route) {
+    if (route.single) return bodies_.emplace_back(Body{route, {}}).bytes;
+    if (latest_ < bodies_.size()) {
+        auto& latest = bodies_[latest_];
+        if (!latest.route.single && latest.bytes.size() < body_bytes_full &&
+            latest.route.address == route.address)
+            return latest.bytes;
+    }
+    const auto [found, is_new] = open_.try_emplace(route.address.view(), bodies_.size());
+    if (!is_new && bodies_[found->second].bytes.size() >= body_bytes_full) found->second = bodies_.size();
+    if (found->second == bodies_.size()) bodies_.push_back(Body{route, {}});
+    latest_ = found->second;
+    return bodies_[latest_].bytes;
+}
+
 void Answers::appended(std::size_t bytes) {
     bytes_ += bytes;
-    if (bytes_ < gathered_bytes_max) return;
-    frames_ += replies_.flush(port_);
-    bytes_ = 0;
+    if (bytes_ >= gathered_bytes_max) frames_ = flush();
 }
 
 std::size_t Answers::flush() {
-    bytes_ = 0;
-    return std::exchange(frames_, 0) + replies_.flush(port_);
+    const std::size_t frames = std::exchange(frames_, 0) + bodies_.size();
+    open_.clear();
+    for (Body& body : bodies_)
+        port_.send(body.route, std::move(body.bytes));
+    bodies_.clear();
+    bytes_ = latest_ = 0;
+    return frames;
 }
 
 void Answers::outcome(const Asker& asker, const machine::Outcome& outcome, std::string_view explanation) {
@@ -113,7 +132,7 @@ void Answers::outcome(const Asker& asker, const machine::Outcome& outcome, std::
         // The map has the write already, or will have it once the leader's word arrives here too.
         auto about = head(asker);
         about.header.revision = std::max(about.header.revision, outcome.revision);
-        wire::append_write_reply(replies_.open(asker.route), about, outcome);
+        wire::append_write_reply(open(asker.route), about, outcome);
         appended(outcome.answer ? wire::answer_bytes_max(*outcome.answer) : 0);
     }
 }
@@ -122,7 +141,7 @@ void Answers::error(const Asker& asker, Code code, std::string_view message, Rev
     if (asker.forwarded_by) {
         add_forwarded(asker, {asker.id, {code, {}, 0, {}}, std::string(message)});
     } else {
-        wire::append_error_reply(replies_.open(asker.route), head(asker), code, message, first_revision);
+        wire::append_error_reply(open(asker.route), head(asker), code, message, first_revision);
     }
 }
 
@@ -134,7 +153,7 @@ void Answers::overloaded(const Asker& asker, std::string_view message) {
 void Answers::watch(const Asker& asker, const wire::WatchReplyBuilder& reply, Revision next,
                     std::uint64_t next_offset) {
     if (!admit_reply(asker, reply.bytes())) return;
-    reply.append_to(replies_.open(asker.route), head(asker), next, next_offset);
+    reply.append_to(open(asker.route), head(asker), next, next_offset);
     appended(reply.bytes());
 }
 
@@ -149,10 +168,6 @@ void Answers::add_forwarded(const Asker& asker, wire::ForwardedOutcome outcome) 
         reply = forwarded_.insert(reply, ForwardedReply{asker.forwarded_by, {{}, asker.asks_once}});
     reply->bytes += bytes;
     reply->body.outcomes.push_back(std::move(outcome));
-}
-
-std::vector<Answers::ForwardedReply> Answers::take_forwarded() {
-    return std::exchange(forwarded_, {});
 }
 
 }  // namespace kvbus::node

@@ -1,5 +1,5 @@
 // The answers that a node owes to its clients, and to nodes that forwarded a write. They are sent at the end
-// of the turn, or as soon as they are large. Owned by the loop thread.
+// of the turn, or as soon as they are large. Those to one client share a frame. Owned by the loop thread.
 //
 // Always true: the requests in flight are bounded. A read whose client leaves earlier answers unread is
 // refused, rather than answered into memory.
@@ -7,13 +7,14 @@
 
 #include <string>
 #include <string_view>
+#include <unordered_map>
+#include <utility>
 #include <vector>
 
 #include <kvbus/types.h>
 
 #include "machine/machine.h"
 #include "node/pending.h"
-#include "node/reply_batch.h"
 #include "wire/client_frames.h"
 #include "wire/peer_frames.h"
 
@@ -55,7 +56,7 @@ class Answers {
 
     // Answers a client by one of wire's append_*_reply functions. A large reply has to be admitted.
     void reply(const Asker& asker, const auto& append, const auto&... fields) {
-        append(replies_.open(asker.route), head(asker), fields...);
+        append(open(asker.route), head(asker), fields...);
     }
     void large_reply(const Asker& asker, std::size_t bytes, const auto& append, const auto&... fields) {
         if (!admit_reply(asker, bytes)) return;
@@ -65,15 +66,20 @@ class Answers {
     // False: the client leaves too much unread for a reply of this size, and the request was refused.
     [[nodiscard]] bool admit_reply(const Asker& asker, std::size_t bytes = 0);
 
-    std::size_t flush();  // the number of frames that were sent since the last time
-    struct ForwardedReply {
+    std::size_t flush();     // the number of frames that were sent since the last time
+    struct ForwardedReply {  // fits a frame
         NodeId to;
         wire::ForwardReply body;
         std::size_t bytes = 0;  // of the answers in it
     };
-    [[nodiscard]] std::vector<ForwardedReply> take_forwarded();  // each fits a frame
+    [[nodiscard]] std::vector<ForwardedReply> take_forwarded() { return std::exchange(forwarded_, {}); }
 
   private:
+    struct Body {  // of a frame to a client
+        Route route;
+        std::string bytes;
+    };
+    std::string& open(const Route& route);  // to append one reply; valid until the next call
     void add_forwarded(const Asker& asker, wire::ForwardedOutcome outcome);
     [[nodiscard]] wire::ReplyHead head(const Asker& asker) const { return {asker.id, asker.type, header_}; }
     // Of the answer that was appended last, about. No reply that was opened before is valid any more.
@@ -83,9 +89,11 @@ class Answers {
     std::uint64_t requests_left_;  // that may still be admitted
     std::uint64_t request_bytes_left_;
     Header header_;
-    ReplyBatch replies_;
-    std::size_t bytes_ = 0;   // in it, about
-    std::size_t frames_ = 0;  // sent before the end of the turn
+    std::vector<Body> bodies_;
+    std::unordered_map<std::string_view, std::size_t> open_;  // by address: the body that still takes replies
+    std::size_t latest_ = 0;                                  // replies to one client mostly come in a row
+    std::size_t bytes_ = 0;                                   // in the bodies, about
+    std::size_t frames_ = 0;                                  // sent before the end of the turn
     std::vector<ForwardedReply> forwarded_;
 };
 

@@ -10,7 +10,7 @@
 
 namespace kvbus::node {
 
-// Who waits for the answer: a client of this node, or a node that forwarded the request.
+// The sender of a request: a client of this node, or a node that forwarded the request.
 struct Asker {
     Route route;           // of the client
     NodeId forwarded_by;   // none: a client of this node
@@ -23,9 +23,8 @@ struct PendingWrite {
     Asker asker;
     Instant deadline;
     std::uint32_t bytes = 0;
-    bool answered = false;  // its deadline passed; the command itself may still be applied
-    bool may_be_applied =
-        false;  // a copy of the command was sent to another leader, and not refused for good
+    bool answered = false;        // its deadline passed; the command itself may still be applied
+    bool may_be_applied = false;  // a copy was sent to another leader, and not refused for good
 };
 
 }  // namespace kvbus::node

@@ -1,7 +1,7 @@
 // A node's reaction to a full disk, by the free space that alarms.h measures against --disk-free-min. Owned
 // by the loop thread.
 //
-// - Below that floor a leader hands over to a voter with room (succession.h). If there is none, or most
+// - Below that floor a leader hands over to a voter with room (Succession). If there is none, or most
 // voters are below their floors, it refuses writes that may grow.
 // - Below a quarter of it a leader refuses all writes.
 // - Below an eighth a node takes no more entries (raft::Core::set_room), and sends readers to other nodes.
@@ -14,12 +14,33 @@
 #include <string>
 
 #include "node/health/alarms.h"
-#include "node/health/succession.h"
 #include "node/membership/members.h"
 #include "node/node.h"
 #include "node/replica.h"
 
 namespace kvbus::node {
+
+// Chooses the voter that is to lead in the place of a node whose disk lacks room. Pure.
+//
+// Leadership does not flap. A successor must report enough room, and a node that fell below its floor reports
+// that only when it has clearly more (alarms.h): each change of leader takes a disk that filled up by as
+// much. A voter that is far behind is not chosen, since all writes would wait for it.
+class Succession {
+  public:
+    // `attempt`: how long one may take. After one that failed writes are let through for some time.
+    explicit Succession(Duration attempt) : attempt_(attempt) {}
+
+    // Whom to hand over to now, if anybody.
+    [[nodiscard]] std::optional<NodeId> next(Instant now, const raft::Status& status,
+                                             const raft::Membership& membership);
+
+    [[nodiscard]] bool is_under_way(Instant now) const { return now < until_; }
+
+  private:
+    Duration attempt_;
+    Instant until_{};
+    Instant next_try_{};
+};
 
 class FullDisk {
   public:

@@ -1,6 +1,5 @@
 #include "node/health/outage.h"
 
-#include <algorithm>
 #include <chrono>
 
 #include "wire/limits.h"
@@ -12,7 +11,7 @@ using namespace std::chrono_literals;
 
 constexpr Duration report_after = 5s;  // elections take less
 constexpr Duration report_again_after = 30s;
-constexpr Duration lately = 5s;  // members greet each other every second
+constexpr Duration silence_max = 5s;  // members greet each other every second
 
 void add(std::string& list, const std::string& item) {
     if (!list.empty()) list += ", ";
@@ -22,17 +21,7 @@ void add(std::string& list, const std::string& item) {
 }  // namespace
 
 void Outage::heard(Instant now, NodeId from) {
-    const auto known = std::ranges::find(heard_, from, &std::pair<NodeId, Instant>::first);
-    if (known != heard_.end()) {
-        known->second = now;
-    } else if (heard_.size() < 2 * wire::limits::members_max) {
-        heard_.emplace_back(from, now);
-    }
-}
-
-bool Outage::hears(Instant now, NodeId node) const {
-    const auto known = std::ranges::find(heard_, node, &std::pair<NodeId, Instant>::first);
-    return known != heard_.end() && now - known->second < lately;
+    if (heard_.size() < 2 * wire::limits::members_max || heard_.contains(from)) heard_[from] = now;
 }
 
 bool Outage::is_report_due(Instant now, bool serves) {
@@ -52,7 +41,8 @@ std::string Outage::describe(Instant now, NodeId self, const std::vector<Member>
     std::string heard, silent;
     for (const Member& member : members) {
         if (member.id == self) continue;
-        if (hears(now, member.id)) {
+        if (const auto last = heard_.find(member.id);
+            last != heard_.end() && now - last->second < silence_max) {
             add(heard, member.name);
         } else {
             add(silent, member.name + " (" + member.peer_url + ")");

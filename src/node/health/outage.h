@@ -2,8 +2,8 @@
 // night. Owned by the loop thread.
 #pragma once
 
+#include <map>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include <kvbus/types.h>
@@ -24,9 +24,7 @@ class Outage {
     [[nodiscard]] std::string describe(Instant now, NodeId self, const std::vector<Member>& members) const;
 
   private:
-    [[nodiscard]] bool hears(Instant now, NodeId node) const;
-
-    std::vector<std::pair<NodeId, Instant>> heard_;
+    std::map<NodeId, Instant> heard_;
     Instant since_{};
     Instant next_ = never;  // while it serves there is nothing to say
 };

@@ -10,7 +10,7 @@ void CatchUp::look(Instant now, const raft::Core& core, const raft::Status& stat
     const auto is_learner = [&](NodeId id) {
         return std::ranges::binary_search(core.membership().learners, id);
     };
-    std::erase_if(learners_, [&](const Learner& learner) { return !is_learner(learner.id); });
+    std::erase_if(learners_, [&](const auto& known) { return !is_learner(known.first); });
     for (const raft::FollowerStatus& follower : status.followers) {
         if (is_learner(follower.id)) look(now, follower, status.last, core.bytes_after(follower.match));
     }
@@ -18,9 +18,9 @@ void CatchUp::look(Instant now, const raft::Core& core, const raft::Status& stat
 
 void CatchUp::look(Instant now, const raft::FollowerStatus& learner, Index last,
                    std::optional<std::uint64_t> lag_bytes) {
-    Learner& known = find(learner.id);
+    Learner& known = learners_[learner.id];
     if (!learner.heard_lately || learner.needs_snapshot) {
-        known = {.id = learner.id};
+        known = {};
         return;
     }
     known.is_near = lag_bytes && *lag_bytes <= lag_bytes_max_;
@@ -37,14 +37,9 @@ void CatchUp::look(Instant now, const raft::FollowerStatus& learner, Index last,
     }
 }
 
-CatchUp::Learner& CatchUp::find(NodeId id) {
-    const auto known = std::ranges::find(learners_, id, &Learner::id);
-    return known != learners_.end() ? *known : learners_.emplace_back(Learner{.id = id});
-}
-
 bool CatchUp::keeps_up(NodeId learner) const {
-    const auto known = std::ranges::find(learners_, learner, &Learner::id);
-    return known != learners_.end() && known->is_quick && known->is_near;
+    const auto known = learners_.find(learner);
+    return known != learners_.end() && known->second.is_quick && known->second.is_near;
 }
 
 }  // namespace kvbus::node

@@ -1,12 +1,12 @@
 // Which learners keep up with the leader, so that nothing waits for them once they vote. By time and bytes,
 // in rounds (Raft's thesis, 4.2.1): a round ends when a learner has on its disk what the log held when the
-// round began. Who keeps up takes no longer for one than an election does, and lacks no more than may be
-// under way. Owned by the loop thread.
+// round began. A learner that keeps up takes no longer for one than an election does, and lacks no more than
+// may be under way. Owned by the loop thread.
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
-#include <vector>
 
 #include <kvbus/types.h>
 
@@ -32,17 +32,15 @@ class CatchUp {
 
   private:
     struct Learner {
-        NodeId id;
         Index round_end{};  // none: there is no round, since it lacked nothing
         Instant round_began{};
         bool is_quick = false;
         bool is_near = false;
     };
-    [[nodiscard]] Learner& find(NodeId id);
 
     Duration round_max_;
     std::uint64_t lag_bytes_max_;
-    std::vector<Learner> learners_;
+    std::map<NodeId, Learner> learners_;
 };
 
 }  // namespace kvbus::node

@@ -60,8 +60,7 @@ void Members::changed(Instant now, const raft::Membership& membership) {
     const std::vector<Member> recorded = std::exchange(recorded_, members_);
     for (Member& member : members_) {
         const Member* known = member.id == self_.id ? &self_ : find_in(before, member.id);
-        const auto guest =
-            std::ranges::find(guests_, member.id, [](const Guest& each) { return each.node.id; });
+        const auto guest = std::ranges::find(guests_, member.id, &Guest::id);
         if (known == nullptr && guest != guests_.end()) known = &guest->node;
         if (known == nullptr) continue;
         member.client_url = known->client_url;
@@ -71,7 +70,7 @@ void Members::changed(Instant now, const raft::Membership& membership) {
         if (member.peer_url.empty() || !is_news) member.peer_url = known->peer_url;
     }
     std::erase_if(guests_, [&](const Guest& guest) { return find(guest.node.id) != nullptr; });
-    std::erase_if(readers_, [&](const Reader& reader) { return find(reader.member) == nullptr; });
+    std::erase_if(readers_, [&](const auto& reader) { return find(reader.first) == nullptr; });
     for (Member& member : before) {
         if (member.id != self_.id && find(member.id) == nullptr) welcome(now, std::move(member));
     }
@@ -83,8 +82,7 @@ void Members::greeted(Instant now, NodeId from, const wire::Greeting& greeting) 
     const auto member = std::ranges::find(members_, from, &Member::id);
     if (member != members_.end()) {
         member->client_url = greeting.client_url;
-        lost(from);
-        readers_.push_back({from, greeting.reads, now});
+        readers_[from] = {greeting.reads, now};
         if (member->peer_url == greeting.peer_url || !is_reachable(greeting.peer_url)) return;
         member->peer_url = greeting.peer_url;
         links_changed_ = true;
@@ -98,25 +96,21 @@ void Members::greeted(Instant now, NodeId from, const wire::Greeting& greeting) 
 
 std::vector<std::string> Members::expect_at(const std::vector<Member>& moved) {
     std::vector<std::string> strangers;
-    for (const Member& told : moved) {
-        const auto member = std::ranges::find(members_, told.name, &Member::name);
-        if (member == members_.end()) strangers.push_back(told.name);
+    for (const Member& expected : moved) {
+        const auto member = std::ranges::find(members_, expected.name, &Member::name);
+        if (member == members_.end()) strangers.push_back(expected.name);
         if (member == members_.end() || member->id == self_.id) continue;
-        member->peer_url = told.peer_url;
+        member->peer_url = expected.peer_url;
         links_changed_ = true;
     }
     return strangers;
 }
 
-void Members::lost(NodeId node) {
-    std::erase_if(readers_, [&](const Reader& reader) { return reader.member == node; });
-}
-
 machine::Level Members::read_by(Instant now, const Member& member) const {
     if (member.id == self_.id) return self_reads_;
-    const auto reader = std::ranges::find(readers_, member.id, &Reader::member);
-    const bool is_known = reader != readers_.end() && now - reader->greeted < greeted_lately;
-    return is_known ? reader->reads : machine::Level{};
+    const auto reader = readers_.find(member.id);
+    const bool is_known = reader != readers_.end() && now - reader->second.greeted < greeted_lately;
+    return is_known ? reader->second.reads : machine::Level{};
 }
 
 machine::Level Members::read_by_all(Instant now) const {
@@ -136,15 +130,15 @@ std::string Members::names_below(Instant now, machine::Level level) const {
 
 bool Members::may_read(NodeId node, machine::Level level) const {
     if (level <= machine::level_first) return true;
-    const auto reader = std::ranges::find(readers_, node, &Reader::member);
-    if (reader != readers_.end()) return reader->reads >= level;
+    const auto reader = readers_.find(node);
+    if (reader != readers_.end()) return reader->second.reads >= level;
     const Member* member = find(node);
     return member == nullptr || !member->learner;
 }
 
 void Members::welcome(Instant now, Member node) {
     if (node.peer_url.empty()) return;
-    const auto known = std::ranges::find(guests_, node.id, [](const Guest& guest) { return guest.node.id; });
+    const auto known = std::ranges::find(guests_, node.id, &Guest::id);
     if (known != guests_.end()) {
         known->until = now + guest_stays;
         links_changed_ = links_changed_ || known->node.peer_url != node.peer_url;
@@ -156,14 +150,10 @@ void Members::welcome(Instant now, Member node) {
     next_ = std::min(next_, now + guest_stays);
 }
 
-void Members::let_go(Instant now) {
-    const auto left = std::erase_if(guests_, [&](const Guest& guest) { return guest.until <= now; });
-    links_changed_ = links_changed_ || left > 0;
-}
-
 std::vector<NodeId> Members::due(Instant now) {
     if (now < next_) return {};
-    let_go(now);
+    if (std::erase_if(guests_, [&](const Guest& guest) { return guest.until <= now; }) > 0)
+        links_changed_ = true;
     const bool all = now >= all_again_;
     if (all) all_again_ = now + 2 * greeting_interval_;
     next_ = all_again_;
@@ -210,9 +200,7 @@ std::optional<std::vector<Member>> Members::take_links() {
 }
 
 bool Members::can_reach(NodeId node) const {
-    return node != self_.id &&
-           (find(node) != nullptr ||
-            std::ranges::any_of(guests_, [&](const Guest& guest) { return guest.node.id == node; }));
+    return node != self_.id && (find(node) != nullptr || std::ranges::count(guests_, node, &Guest::id) > 0);
 }
 
 }  // namespace kvbus::node

@@ -3,6 +3,7 @@
 // it was removed. Owned by the loop thread.
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
@@ -31,7 +32,7 @@ class Members {
     // names a new address.
     // Returns the names that are no member's.
     std::vector<std::string> expect_at(const std::vector<Member>& moved);
-    void lost(NodeId node);  // it may come back as another release
+    void lost(NodeId node) { readers_.erase(node); }  // it may come back as another release
 
     // The highest level that all members say they read; none while somebody has not said so lately.
     [[nodiscard]] machine::Level read_by_all(Instant now) const;
@@ -64,20 +65,19 @@ class Members {
     struct Guest {
         Member node;
         Instant until;
+        [[nodiscard]] NodeId id() const { return node.id; }
     };
     [[nodiscard]] machine::Level read_by(Instant now, const Member& member) const;  // by its own word
     void welcome(Instant now, Member node);
-    void let_go(Instant now);
 
     struct Reader {
-        NodeId member;
         machine::Level reads;
         Instant greeted;
     };
 
     Member self_;
     machine::Level self_reads_;
-    std::vector<Reader> readers_;  // others, who have greeted
+    std::map<NodeId, Reader> readers_;  // the other members that have greeted
     Duration greeting_interval_;
     std::vector<Member> members_;
     std::vector<Member> recorded_;  // the same ones, as the log describes them

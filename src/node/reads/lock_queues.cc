@@ -1,5 +1,6 @@
 #include "node/reads/lock_queues.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/mutant.h"
@@ -148,30 +149,16 @@ void LockQueues::forget(Waiters::iterator waiter) {
 
 void LockQueues::drop_if_empty(Queue& queue) {
     if (!queue.waiting.empty()) return;
-    clear_first(queue);
-    queues_.erase(queues_.find(queue.name));
-}
-
-void LockQueues::clear_first(Queue& queue) {
     const auto [begin, end] = by_first_.equal_range(queue.first);
-    for (auto blocked = begin; blocked != end; ++blocked) {
-        if (blocked->second != &queue) continue;
-        by_first_.erase(blocked);
-        break;
-    }
-    queue.first.clear();
+    const auto own = std::find_if(begin, end, [&](const auto& blocked) { return blocked.second == &queue; });
+    if (own != end) by_first_.erase(own);
+    queues_.erase(queues_.find(queue.name));
 }
 
 void LockQueues::refuse_all(const Error& error, Answers& answers) {
     for (const Waiter& waiter : waiters_)
-        answers.error(waiter.asker, error.code, error.message);
-    moved_.clear();
-    lost_.clear();
-    arrived_.clear();
-    by_deadline_.clear();
-    by_first_.clear();
-    queues_.clear();
-    waiters_.clear();
+        answers.error(waiter.asker, error);
+    *this = LockQueues(requests_max_);
 }
 
 }  // namespace kvbus::node

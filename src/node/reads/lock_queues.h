@@ -78,7 +78,6 @@ class LockQueues {
     void lose(Waiters::iterator waiter, Answers& answers);
     void forget(Waiters::iterator waiter);
     void drop_if_empty(Queue& queue);
-    void clear_first(Queue& queue);
 
     std::uint64_t requests_max_;
     Waiters waiters_;

@@ -40,10 +40,6 @@ void SnapshotReceiver::offered(Instant now, const raft::SnapshotMeta& offer, Dis
         sometimes(Sometimes::snapshot_holder_given_up);
         give_up(disk);
     }
-    begin(now, offer);
-}
-
-void SnapshotReceiver::begin(Instant now, const raft::SnapshotMeta& offer) {
     target_.emplace(Target{.meta = offer, .manifest = {}, .heard = now});
 }
 

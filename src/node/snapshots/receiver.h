@@ -56,7 +56,6 @@ class SnapshotReceiver {
         [[nodiscard]] wire::ChunkName name_of(std::uint32_t place) const;
         [[nodiscard]] std::optional<std::uint32_t> place_of(const wire::ChunkName& name) const;
     };
-    void begin(Instant now, const raft::SnapshotMeta& offer);
     void give_up(Disk& disk);
     [[nodiscard]] bool learn(const wire::ChunkReply& reply, const Disk& disk);
 

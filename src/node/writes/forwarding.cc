@@ -51,12 +51,6 @@ bool Forwarding::is_beyond_window(const Entry& entry) const {
     return entry.own && entry.own.value - own_.begin()->value >= session_window_;
 }
 
-void Forwarding::forget(const Entry& entry) {
-    if (entry.own) own_.erase(entry.own);
-    for (const std::uint64_t copy : entry.later_copies)
-        later_copies_.erase(copy);
-}
-
 Forwarding::Entries::iterator Forwarding::entry_of(std::uint64_t copy) {
     const auto later = later_copies_.find(copy);
     return entries_.find(later == later_copies_.end() ? copy : later->second);
@@ -84,7 +78,9 @@ void Forwarding::drop_copy(std::uint64_t copy, Entry& entry) {
 
 Forwarding::Held Forwarding::take(Entries::iterator entry) {
     Held held = std::move(entry->second.held);
-    forget(entry->second);
+    own_.erase(entry->second.own);
+    for (const std::uint64_t copy : entry->second.later_copies)
+        later_copies_.erase(copy);
     entries_.erase(entry);
     return held;
 }
@@ -173,9 +169,8 @@ std::vector<Forwarding::Expired> Forwarding::expire(Instant now) {
         if (entry.held.write.deadline <= now) {
             sometimes(entry.held.write.may_be_applied ? Sometimes::forwarded_write_expired
                                                       : Sometimes::write_expired_without_leader);
-            expired.push_back({std::move(entry.held.write), std::move(entry.reason)});
-            forget(entry);
-            position = entries_.erase(position);
+            std::string reason = std::move(entry.reason);
+            expired.push_back({take(position++).write, std::move(reason)});
             continue;
         }
         const auto patience = again_after * (1 << std::min(entry.repeats, doublings_max));

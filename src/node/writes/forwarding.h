@@ -93,7 +93,6 @@ class Forwarding {
     void queue_again(std::uint64_t id, Entry& entry);
     [[nodiscard]] machine::Command command_of(const Entry& entry) const;
     [[nodiscard]] bool is_beyond_window(const Entry& entry) const;
-    void forget(const Entry& entry);
 
     Entries entries_;
     std::map<std::uint64_t, std::uint64_t> later_copies_;  // the entry of each

@@ -4,7 +4,7 @@
 
 #include <gmock/gmock.h>
 
-#include "node/health/succession.h"
+#include "node/health/full_disk.h"
 #include "node/writes/repeats.h"
 #include "unit/node/fake_ports.h"
 
