@@ -1,5 +1,7 @@
 // A node's report of itself. Each figure of the status has one place: a counter where it is counted, a figure
 // of the process in Config::add_process_figures, and any other figure here.
+#include <algorithm>
+
 #include "node/state.h"
 
 namespace kvbus::node {
@@ -19,6 +21,7 @@ wire::NodeStatus Node::State::status(Instant now) const {
     const raft::Status raft = replica.core.status();
     const bool follows = replica.role.kind == raft::RoleKind::follower;
     status.role = replica.leads() ? "leader" : follows ? "follower" : "candidate";
+    status.is_learner = std::ranges::binary_search(replica.core.membership().learners, config.self);
     status.commit = raft.commit.value;
     status.applied = replica.applied.index.value;
     status.last = raft.last.value;

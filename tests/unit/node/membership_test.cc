@@ -72,6 +72,20 @@ TEST_F(Membership, ANewNodeJoinsThroughAFollowerAndVotesOnceItHasCaughtUp) {
     EXPECT_EQ(version_of(cluster, fourth, "key"), 1U);
 }
 
+TEST_F(Membership, ALearnerSaysInItsStatusThatItIsOne) {
+    const auto status = [&](int node) { return cluster.node(node).status(cluster.now()); };
+    const int fourth = cluster.join();
+    MemberChange add = adding(fourth);
+    add.stays_learner = true;
+    ASSERT_EQ(code_of(ask(1, add, seconds{2})), Code::ok);
+    EXPECT_TRUE(status(fourth).is_learner);
+    EXPECT_EQ(status(fourth).role, "follower");
+    EXPECT_FALSE(status(2).is_learner);
+
+    ASSERT_EQ(code_of(ask(1, {.kind = MemberChangeKind::promote, .member = add.member})), Code::ok);
+    EXPECT_FALSE(status(fourth).is_learner);
+}
+
 TEST_F(Membership, AJoinedNodeFindsItsPlaceAgainAfterACrash) {
     const int fourth = cluster.join();
     ASSERT_EQ(code_of(ask(1, adding(fourth))), Code::ok);
