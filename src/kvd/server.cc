@@ -94,7 +94,7 @@ void complete(storage::DiskThread& disk, node::Node& node) {
     for (auto& [manifest, machine] : done.loaded)
         node.loaded(now, manifest, std::move(machine));
     for (auto& chunk : done.chunks_read)
-        node.chunk_read(now, std::move(chunk));
+        node.chunk_read(now, chunk);
 }
 
 // What was written is no longer known, so nothing more may be promised: the process ends, the others carry

@@ -1,7 +1,7 @@
 // What all members of a cluster have to read alike before any of them may write it: entries, images and
 // frames that an older release does not know, and larger limits. A cluster has a level, which the leader
-// raises by an entry once every member has named a higher one (node/members.h). How an entry is applied
-// depends on that level, never on the release of the node.
+// raises by an entry once every member has named a higher one (node/membership/members.h). How an entry is
+// applied depends on that level, never on the release of the node.
 #pragma once
 
 #include <kvbus/types.h>

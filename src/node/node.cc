@@ -215,7 +215,7 @@ void Node::unpublished(std::uint64_t snapshot) {
 void Node::loaded(Instant now, const wire::SnapshotManifest& manifest, Result<machine::Machine> machine) {
     if (state_->snapshots.install(now, manifest, std::move(machine))) state_->on_installed();
 }
-void Node::chunk_read(Instant, wire::SnapshotChunk chunk) {
+void Node::chunk_read(Instant, const wire::SnapshotChunk& chunk) {
     state_->snapshots.chunk_read(chunk);
 }
 

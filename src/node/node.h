@@ -103,7 +103,7 @@ class Node {
     void published(Instant now, const wire::SnapshotManifest& manifest, raft::EntryId log_start);
     void unpublished(std::uint64_t snapshot);  // the disk had no room for it
     void loaded(Instant now, const wire::SnapshotManifest& manifest, Result<machine::Machine> machine);
-    void chunk_read(Instant now, wire::SnapshotChunk chunk);  // without bytes: there is no such chunk
+    void chunk_read(Instant now, const wire::SnapshotChunk& chunk);  // without bytes: no such chunk
 
     void turn(Instant now);
 
