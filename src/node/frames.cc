@@ -156,12 +156,10 @@ void Node::State::deliver(Instant now, NodeId from, wire::PeerBody& body) {
 
 void Node::count_bad_client_frame() {
     ++state_->counters.bad_client_frames;
-    state_->client_refusals.add(state_->last_turn, "its message parts are not an envelope and one body");
 }
 
 void Node::count_bad_peer_frame() {
     ++state_->counters.bad_peer_frames;
-    state_->peer_refusals.add(state_->last_turn, "its message has more than one part");
 }
 
 }  // namespace kvbus::node

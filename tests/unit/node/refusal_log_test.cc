@@ -39,12 +39,6 @@ TEST(RefusalLog, SaysWhyAPeersFrameIsDropped) {
                 HasSubstr("peer port: " + wire::decode_peer_frame("garbage").error().message));
 }
 
-TEST(RefusalLog, CoversMessagesThatTheBusDrops) {
-    Cluster cluster(1);
-    EXPECT_THAT(logged_by([&] { cluster.node(1).count_bad_client_frame(); }), HasSubstr("envelope"));
-    EXPECT_THAT(logged_by([&] { cluster.node(1).count_bad_peer_frame(); }), HasSubstr("part"));
-}
-
 TEST(RefusalLog, IsSilentByDefault) {
     EXPECT_EQ(logged_by([] { RefusalLog("bad").add({}, "why"); }, LogLevel::info), "");
 }
