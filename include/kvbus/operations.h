@@ -36,9 +36,6 @@ struct PutOptions {
     bool ignore_lease = false;        // keep lease and ttl; the key must exist, and neither be given
 };
 
-enum class SortOrder : std::uint8_t { none, ascend, descend };
-enum class SortTarget : std::uint8_t { key, version, create_revision, mod_revision, value };
-
 struct GetOptions {
     std::string range_end{};
     std::uint64_t limit = 0;    // 0: all
@@ -92,9 +89,6 @@ struct IncrementResult {
 };
 
 // --- transactions ------------------------------------------------------------------------------------------
-
-enum class Relation : std::uint8_t { equal, greater, less, not_equal };
-enum class CompareTarget : std::uint8_t { version, create_revision, mod_revision, value, lease };
 
 // Holds for every key in the range. Of no key, everything is 0; but a comparison of its value never holds.
 struct Compare {

@@ -28,6 +28,24 @@ using ClientId = Strong<struct ClientTag>;
 using Revision = Strong<struct RevisionTag>;  // grows by one with every committed write, cluster-wide
 using LeaseId = Strong<struct LeaseTag>;
 
+// For reads and comparisons (operations.h). The numbers are etcd's, and go over the wire.
+enum class SortOrder : std::uint8_t { none = 0, ascend = 1, descend = 2 };
+enum class SortTarget : std::uint8_t {
+    key = 0,
+    version = 1,
+    create_revision = 2,
+    mod_revision = 3,
+    value = 4
+};
+enum class Relation : std::uint8_t { equal = 0, greater = 1, less = 2, not_equal = 3 };
+enum class CompareTarget : std::uint8_t {
+    version = 0,
+    create_revision = 1,
+    mod_revision = 2,
+    value = 3,
+    lease = 4
+};
+
 // One key with its value and history, as in etcd's data model.
 struct KeyValue {
     std::string key;

@@ -28,7 +28,7 @@ std::string named(std::string_view key) {
 ConditionalPut if_revision(std::string_view key, std::string_view value, Revision revision,
                            const PutOptions& options) {
     return conditional_put({.key = key,
-                            .target = machine::CompareTarget::mod,
+                            .target = machine::CompareTarget::mod_revision,
                             .relation = machine::Relation::equal,
                             .number = revision.value},
                            client::put_of(key, value, options),

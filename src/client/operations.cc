@@ -49,21 +49,11 @@ Compare value_of(std::string key, Relation relation, std::string value) {
 namespace client {
 namespace {
 
-// The enumerations of the interface have the numbers of the machine's.
-template <class To>
-To same_number(auto from) {
-    return static_cast<To>(from);
-}
-static_assert(static_cast<int>(SortOrder::descend) == static_cast<int>(machine::SortOrder::descend));
-static_assert(static_cast<int>(SortTarget::value) == static_cast<int>(machine::SortTarget::value));
-static_assert(static_cast<int>(Relation::not_equal) == static_cast<int>(machine::Relation::not_equal));
-static_assert(static_cast<int>(CompareTarget::lease) == static_cast<int>(machine::CompareTarget::lease));
-
 machine::Compare compare_of(const Compare& compare) {
     return {.key = compare.key,
             .range_end = compare.range_end,
-            .target = same_number<machine::CompareTarget>(compare.target),
-            .relation = same_number<machine::Relation>(compare.relation),
+            .target = compare.target,
+            .relation = compare.relation,
             .number = compare.number,
             .value = compare.value};
 }
@@ -155,8 +145,8 @@ machine::RangeQuery query_of(std::string_view key, const GetOptions& options) {
             .range_end = options.range_end,
             .limit = options.limit,
             .revision = options.revision,
-            .sort_order = same_number<machine::SortOrder>(options.sort_order),
-            .sort_target = same_number<machine::SortTarget>(options.sort_target),
+            .sort_order = options.sort_order,
+            .sort_target = options.sort_target,
             .keys_only = options.keys_only,
             .count_only = options.count_only,
             .mod_revision_min = options.mod_revision_min,

@@ -31,9 +31,9 @@ int order_of(const Record& a, const Record& b, SortTarget target) {
             return order_of(a.key, b.key);
         case SortTarget::version:
             return order_of(a.version, b.version);
-        case SortTarget::create:
+        case SortTarget::create_revision:
             return order_of(a.create_revision, b.create_revision);
-        case SortTarget::mod:
+        case SortTarget::mod_revision:
             return order_of(a.mod_revision, b.mod_revision);
         case SortTarget::value:
             return order_of(a.value, b.value);

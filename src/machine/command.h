@@ -1,7 +1,5 @@
 // What changes the state machine, and what each change answers. Commands are views into bytes that the caller
 // keeps alive for the call; answers own what they hold.
-//
-// The numbers of the enumerations are etcd's, and go over the wire.
 #pragma once
 
 #include <chrono>
@@ -58,8 +56,8 @@ struct Increment {
     std::int64_t delta = 1;
 };
 
-enum class SortOrder : std::uint8_t { none = 0, ascend = 1, descend = 2 };
-enum class SortTarget : std::uint8_t { key = 0, version = 1, create = 2, mod = 3, value = 4 };
+using kvbus::SortOrder;
+using kvbus::SortTarget;
 
 struct RangeQuery {
     std::string_view key;
@@ -74,8 +72,8 @@ struct RangeQuery {
     Revision create_revision_min{}, create_revision_max{};
 };
 
-enum class Relation : std::uint8_t { equal = 0, greater = 1, less = 2, not_equal = 3 };
-enum class CompareTarget : std::uint8_t { version = 0, create = 1, mod = 2, value = 3, lease = 4 };
+using kvbus::CompareTarget;
+using kvbus::Relation;
 
 // Holds for every key in the range. A range without keys compares as a record of zeros; its value equals
 // nothing: a comparison of it is false, whatever the relation.

@@ -198,7 +198,7 @@ std::optional<Record> Machine::first_of_line(std::string_view name) const {
                                      .range_end = line.range_end,
                                      .limit = 1,
                                      .sort_order = SortOrder::ascend,
-                                     .sort_target = SortTarget::create});
+                                     .sort_target = SortTarget::create_revision});
     return first.records.empty() ? std::nullopt : std::optional(first.records.front());
 }
 

@@ -30,9 +30,9 @@ bool holds(const Compare& compare, const Record& record) {
     switch (compare.target) {
         case CompareTarget::version:
             return holds(compare.relation, record.version, compare.number);
-        case CompareTarget::create:
+        case CompareTarget::create_revision:
             return holds(compare.relation, record.create_revision.value, compare.number);
-        case CompareTarget::mod:
+        case CompareTarget::mod_revision:
             return holds(compare.relation, record.mod_revision.value, compare.number);
         case CompareTarget::value:
             return holds(compare.relation, record.value, compare.value);

@@ -267,8 +267,8 @@ machine::Compare RandomCommands::compare(const Situation& situation) {
         case machine::CompareTarget::version:
             compare.number = random_.below(4);
             break;
-        case machine::CompareTarget::create:
-        case machine::CompareTarget::mod:
+        case machine::CompareTarget::create_revision:
+        case machine::CompareTarget::mod_revision:
             compare.number = random_.chance(0.3) ? 0 : past(situation).value;
             break;
         case machine::CompareTarget::value:

@@ -26,9 +26,9 @@ bool holds_for(const machine::Compare& compare, const KeyValue& record) {
     switch (compare.target) {
         case machine::CompareTarget::version:
             return related(compare.relation, record.version, compare.number);
-        case machine::CompareTarget::create:
+        case machine::CompareTarget::create_revision:
             return related(compare.relation, record.create_revision.value, compare.number);
-        case machine::CompareTarget::mod:
+        case machine::CompareTarget::mod_revision:
             return related(compare.relation, record.mod_revision.value, compare.number);
         case machine::CompareTarget::value:
             return related(compare.relation, std::string_view{record.value}, compare.value);

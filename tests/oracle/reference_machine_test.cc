@@ -187,8 +187,8 @@ TEST_F(Reference, SortsByAnyTarget) {
     using enum machine::SortOrder;
     EXPECT_THAT(sorted(key, descend), ElementsAre("c", "b", "a"));
     EXPECT_THAT(sorted(version, ascend), ElementsAre("c", "b", "a"));
-    EXPECT_THAT(sorted(create, descend), ElementsAre("c", "b", "a"));
-    EXPECT_THAT(sorted(mod, ascend), ElementsAre("c", "b", "a"));
+    EXPECT_THAT(sorted(create_revision, descend), ElementsAre("c", "b", "a"));
+    EXPECT_THAT(sorted(mod_revision, ascend), ElementsAre("c", "b", "a"));
     EXPECT_THAT(sorted(value, ascend), ElementsAre("b", "c", "a"));
     EXPECT_THAT(sorted(value, descend, 2), ElementsAre("a", "c"));
     // etcd sorts ascending when a target is named without an order.
@@ -265,10 +265,10 @@ TEST_F(Reference, ComparesOfEachTarget) {
     using enum machine::Relation;
     EXPECT_TRUE(holds(version, equal, 4));
     EXPECT_FALSE(holds(version, not_equal, 4));
-    EXPECT_TRUE(holds(create, less, 3));
-    EXPECT_FALSE(holds(create, less, 2));
-    EXPECT_TRUE(holds(mod, greater, 4));
-    EXPECT_FALSE(holds(mod, greater, 5));
+    EXPECT_TRUE(holds(create_revision, less, 3));
+    EXPECT_FALSE(holds(create_revision, less, 2));
+    EXPECT_TRUE(holds(mod_revision, greater, 4));
+    EXPECT_FALSE(holds(mod_revision, greater, 5));
     EXPECT_TRUE(holds(value, greater, 0, "uuu"));
     EXPECT_FALSE(holds(value, less, 0, "v"));
     EXPECT_TRUE(holds(value, less, 0, std::string_view{"v\0", 2}));
@@ -284,7 +284,7 @@ TEST_F(Reference, ComparesOfWhatIsNotThere) {
     using enum machine::CompareTarget;
     using enum machine::Relation;
     EXPECT_TRUE(holds({.key = "x", .target = version, .relation = equal, .number = 0}));
-    EXPECT_TRUE(holds({.key = "x", .range_end = "y", .target = mod, .relation = less, .number = 1}));
+    EXPECT_TRUE(holds({.key = "x", .range_end = "y", .target = mod_revision, .relation = less, .number = 1}));
     for (const auto relation : {equal, greater, less, not_equal})
         EXPECT_FALSE(holds({.key = "x", .target = value, .relation = relation, .value = "v"}));
 }

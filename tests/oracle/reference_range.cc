@@ -20,9 +20,9 @@ bool sorts_before(machine::SortTarget target, const KeyValue& a, const KeyValue&
             return a.key < b.key;
         case machine::SortTarget::version:
             return a.version < b.version;
-        case machine::SortTarget::create:
+        case machine::SortTarget::create_revision:
             return a.create_revision < b.create_revision;
-        case machine::SortTarget::mod:
+        case machine::SortTarget::mod_revision:
             return a.mod_revision < b.mod_revision;
         case machine::SortTarget::value:
             return a.value < b.value;

@@ -54,9 +54,9 @@ std::vector<std::string> expected_keys(const Range& range, const RangeQuery& que
                 return a.key < b.key;
             case SortTarget::version:
                 return a.version < b.version;
-            case SortTarget::create:
+            case SortTarget::create_revision:
                 return a.create_revision < b.create_revision;
-            case SortTarget::mod:
+            case SortTarget::mod_revision:
                 return a.mod_revision < b.mod_revision;
             case SortTarget::value:
                 return a.value < b.value;
@@ -77,8 +77,8 @@ std::vector<std::string> expected_keys(const Range& range, const RangeQuery& que
 
 TEST(Arrangement, KeepsTheBestOfALargeRange) {
     const Range range(2000);
-    for (const auto target :
-         {SortTarget::key, SortTarget::version, SortTarget::create, SortTarget::mod, SortTarget::value}) {
+    for (const auto target : {SortTarget::key, SortTarget::version, SortTarget::create_revision,
+                              SortTarget::mod_revision, SortTarget::value}) {
         for (const auto order : {SortOrder::ascend, SortOrder::descend}) {
             for (const std::uint64_t limit : {0, 1, 5, 100, 1999, 2000, 5000}) {
                 for (const std::uint64_t mod_min : {0, 10, 31}) {
@@ -117,7 +117,8 @@ TEST(Arrangement, StopsAsSoonAsTheAnswerIsKnown) {
     EXPECT_EQ(taken({.key = "0", .count_only = true}), 0U);
     EXPECT_EQ(taken({.key = "0", .limit = 3, .sort_order = SortOrder::descend}), 100U);
     EXPECT_EQ(taken({.key = "0"}, {.bytes_max = 560, .record_overhead = 50}), 9U) << "ten take too much";
-    const RangeQuery sorted{.key = "0", .sort_order = SortOrder::descend, .sort_target = SortTarget::mod};
+    const RangeQuery sorted{
+        .key = "0", .sort_order = SortOrder::descend, .sort_target = SortTarget::mod_revision};
     EXPECT_EQ(taken(sorted, {.bytes_max = 560, .record_overhead = 50}), 9U);
     RangeQuery limited = sorted;
     limited.limit = 20;

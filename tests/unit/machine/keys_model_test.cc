@@ -113,9 +113,9 @@ class Model {
                     return a.key.compare(b.key);
                 case SortTarget::version:
                     return compare(a.version, b.version);
-                case SortTarget::create:
+                case SortTarget::create_revision:
                     return compare(a.create_revision.value, b.create_revision.value);
-                case SortTarget::mod:
+                case SortTarget::mod_revision:
                     return compare(a.mod_revision.value, b.mod_revision.value);
                 case SortTarget::value:
                     return a.value.compare(b.value);

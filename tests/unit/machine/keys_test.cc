@@ -273,9 +273,9 @@ TEST_F(Ranges, SortUpwardsByEachTarget) {
     EXPECT_EQ(keys(), "abcd");
     query.sort_target = SortTarget::version;
     EXPECT_EQ(keys(), "acdb");
-    query.sort_target = SortTarget::create;
+    query.sort_target = SortTarget::create_revision;
     EXPECT_EQ(keys(), "dbac");
-    query.sort_target = SortTarget::mod;
+    query.sort_target = SortTarget::mod_revision;
     EXPECT_EQ(keys(), "dacb");
     query.sort_target = SortTarget::value;
     EXPECT_EQ(keys(), "bdac");
@@ -287,9 +287,9 @@ TEST_F(Ranges, SortDownwardsByEachTarget) {
     EXPECT_EQ(keys(), "dcba");
     query.sort_target = SortTarget::version;
     EXPECT_EQ(keys(), "bacd") << "equals stay in byte order";
-    query.sort_target = SortTarget::create;
+    query.sort_target = SortTarget::create_revision;
     EXPECT_EQ(keys(), "cabd");
-    query.sort_target = SortTarget::mod;
+    query.sort_target = SortTarget::mod_revision;
     EXPECT_EQ(keys(), "bcad");
     query.sort_target = SortTarget::value;
     EXPECT_EQ(keys(), "cadb");
@@ -312,7 +312,7 @@ TEST_F(Ranges, WithAnOrderAreCutAfterSorting) {
 }
 
 TEST_F(Ranges, WithATargetButNoOrderSortWhatTheLimitFetched) {
-    query.sort_target = SortTarget::create;
+    query.sort_target = SortTarget::create_revision;
     query.limit = 2;
     EXPECT_EQ(keys(), "ba") << "of a, b, c; not d, which is the oldest";
     EXPECT_TRUE(more());
@@ -370,7 +370,7 @@ TEST_F(Ranges, AtARevisionAreLimitedSortedAndFilteredAsThoseOfNow) {
     EXPECT_EQ(count(), 4);
     EXPECT_TRUE(more());
     query.sort_order = SortOrder::descend;
-    query.sort_target = SortTarget::mod;
+    query.sort_target = SortTarget::mod_revision;
     EXPECT_EQ(keys(), "ca");
     query.mod_revision_max = Revision{3};
     EXPECT_EQ(keys(), "bd") << "b as it was at 5";

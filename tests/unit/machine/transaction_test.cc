@@ -39,8 +39,9 @@ TEST(Comparison, OfEachTargetByEachRelation) {
         CompareTarget target;
         std::uint64_t number;
     };
-    for (const auto& [target, number] : {Case{CompareTarget::version, 2}, Case{CompareTarget::create, 3},
-                                         Case{CompareTarget::mod, 4}, Case{CompareTarget::lease, 7}}) {
+    for (const auto& [target, number] :
+         {Case{CompareTarget::version, 2}, Case{CompareTarget::create_revision, 3},
+          Case{CompareTarget::mod_revision, 4}, Case{CompareTarget::lease, 7}}) {
         for (const int off : {-1, 0, 1}) {
             const auto holds_by = [&, target = target, number = number](Relation relation) {
                 return holds(machine, {"a", "", target, relation, number + off});
@@ -69,8 +70,8 @@ TEST(Comparison, ComparesValuesByTheirUnsignedBytes) {
 
 TEST(Comparison, AMissingKeyIsARecordOfZeros) {
     Machine machine;
-    for (const auto target :
-         {CompareTarget::version, CompareTarget::create, CompareTarget::mod, CompareTarget::lease}) {
+    for (const auto target : {CompareTarget::version, CompareTarget::create_revision,
+                              CompareTarget::mod_revision, CompareTarget::lease}) {
         EXPECT_TRUE(holds(machine, {"a", "", target, Relation::equal, 0}));
         EXPECT_TRUE(holds(machine, {"a", "z", target, Relation::equal, 0}));
         EXPECT_TRUE(holds(machine, {"a", "", target, Relation::less, 1}));

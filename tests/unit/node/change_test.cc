@@ -59,7 +59,7 @@ TEST_P(Change, WhatTheMachineRefusesIsSaidAtOnce) {
 
 TEST_P(Change, ATransactionTakesOneBranch) {
     machine::Txn txn;
-    txn.compares = {{.key = "k", .target = machine::CompareTarget::create, .number = 0}};
+    txn.compares = {{.key = "k", .target = machine::CompareTarget::create_revision, .number = 0}};
     txn.success = {{machine::Put{"k", "mine"}}};
     txn.failure = {{machine::RangeQuery{.key = "k"}}};
     EXPECT_TRUE(answer_of<machine::TxnAnswer>(change(txn)).succeeded);

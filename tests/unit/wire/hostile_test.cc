@@ -79,7 +79,7 @@ machine::Txn some_txn() {
         .compares = {{.key = "a", .target = CompareTarget::value, .value = "v"}},
         .success = {{machine::RangeQuery{.key = "a", .range_end = "b", .revision = Revision{70'000}}}},
         .failure = {{machine::Append{"a", "tail"}}}};
-    return {.compares = {{.key = "a", .target = CompareTarget::mod, .number = 70'000}},
+    return {.compares = {{.key = "a", .target = CompareTarget::mod_revision, .number = 70'000}},
             .success = {{Put{.key = "a", .value = "v", .ttl = std::chrono::seconds{5}}},
                         {Delete{.key = "b", .prev_kv = true}},
                         {inner}},

@@ -114,7 +114,7 @@ TEST(ProtocolExamples, LeaseGrant) {
 // Take the lock when nobody has it, else tell who has.
 TEST(ProtocolExamples, Transaction) {
     const machine::Txn txn{
-        .compares = {{.key = "lock", .target = machine::CompareTarget::create, .number = 0}},
+        .compares = {{.key = "lock", .target = machine::CompareTarget::create_revision, .number = 0}},
         .success = {{Put{.key = "lock", .value = "me", .lease = LeaseId{0x1ea5e}}}},
         .failure = {{machine::RangeQuery{.key = "lock"}}}};
     EXPECT_EQ(request(8, 5000, Command{ClientId{0xc0ffee}, Sequence{5}, Sequence{5}, txn}),

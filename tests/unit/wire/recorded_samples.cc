@@ -18,8 +18,9 @@ constexpr Record record{"key", "value", Revision{200}, Revision{70'000}, 3, Leas
 constexpr ChunkName chunk{70'000, SnapshotSection::changes, 300};
 constexpr PeerHeader peers{ClusterId{~0ULL}, GroupId{12}, NodeId{13}, NodeId{14}};
 constexpr raft::EntryId entry_id{Term{22}, Index{23}};
-constexpr RangeQuery query{"a",  "b",   9,           Revision{8}, SortOrder::descend, SortTarget::mod,
-                           true, false, Revision{4}, Revision{5}, Revision{6},        Revision{7}};
+constexpr RangeQuery query{
+    "a",  "b",   9,           Revision{8}, SortOrder::descend, SortTarget::mod_revision,
+    true, false, Revision{4}, Revision{5}, Revision{6},        Revision{7}};
 
 std::string& add(RecordedSamples& all, const std::string& name) {
     return all.emplace_back(name, "").second;
