@@ -68,19 +68,18 @@ Loop::~Loop() {
 Result<void> Loop::enqueue(const Operation& operation, Callback& done, const Route& route) {
     const Duration timeout = route.timeout.value_or(timeout_);
     if (on_loop_thread()) {
-        accept(operation, route.url, std::move(done), now_ + timeout);
+        session_.submit(now_, callbacks_.add(std::move(done)), operation, now_ + timeout, route.url);
         return {};
     }
-    // Checked here as well, so that nothing oversized is copied.
-    if (Result<void> valid = validate(operation); !valid.ok()) return valid;
+    StoredOperation stored;
+    if (Result<void> valid = stored.store(operation); !valid.ok()) return valid;
     if (!route.background && waiting_.fetch_add(1, std::memory_order_relaxed) >= waiting_max_) {
         waiting_.fetch_sub(1, std::memory_order_relaxed);
         return Error{Code::overloaded, "this client has " + std::to_string(waiting_max_) +
                                            " calls waiting to be taken up; wait for some to finish"};
     }
-    Submission submission{
-        {}, std::string(route.url), std::move(done), monotonic_now() + timeout, route.background};
-    submission.operation.store(operation);
+    Submission submission{std::move(stored), std::string(route.url), std::move(done),
+                          monotonic_now() + timeout, route.background};
     KV_CHECK(mailbox_.push(std::move(submission)), "the mailbox holds all that is let in");
     return {};
 }
@@ -148,18 +147,10 @@ void Loop::take_submissions() {
     const auto background = std::ranges::count(submissions_, true, &Submission::background);
     waiting_.fetch_sub(submissions_.size() - static_cast<std::size_t>(background), std::memory_order_relaxed);
     for (Submission& submission : submissions_) {
-        accept(submission.operation.view(), submission.url, std::move(submission.done), submission.deadline);
+        const Token token = callbacks_.add(std::move(submission.done));
+        session_.submit_stored(now_, token, submission.operation, submission.deadline, submission.url);
     }
     submissions_.clear();
-}
-
-void Loop::accept(const Operation& operation, std::string_view url, Callback done, Instant deadline) {
-    const Token token = callbacks_.add(std::move(done));
-    if (url.empty()) {
-        session_.submit(now_, token, operation, deadline);
-    } else {
-        session_.submit_to(now_, token, std::string(url), operation, deadline);
-    }
 }
 
 void Loop::receive(EndpointId endpoint, Link& link) {

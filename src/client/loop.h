@@ -82,7 +82,6 @@ class Loop {
     void run();
     void wait();
     void take_submissions();
-    void accept(const Operation& operation, std::string_view url, Callback done, Instant deadline);
     void receive(EndpointId endpoint, Link& link);
     void take_events(EndpointId endpoint, Link& link);
     void deliver_completions();

@@ -11,7 +11,7 @@
 namespace kvbus::client {
 namespace {
 
-constexpr std::size_t request_overhead = 128;  // more than the fields around a request's key and value take
+constexpr std::size_t request_overhead = 128;        // more than the head and the session of a request take
 constexpr std::size_t frame_bytes_kept = 256 << 10;  // a larger buffer is given back
 constexpr std::size_t internal_calls = 1;            // the fetch of the members
 
@@ -37,7 +37,22 @@ Session::Lists& Session::lists(EndpointId endpoint) {
     return lists_[endpoint.value - 1];
 }
 
-void Session::submit(Instant now, Token token, const Operation& operation, Instant deadline) {
+void Session::submit(Instant now, Token token, const Operation& operation, Instant deadline,
+                     std::string_view url) {
+    if (Result<void> stored = spare_.store(operation); !stored.ok()) return refuse(token, stored.error());
+    submit_stored(now, token, spare_, deadline, url);
+    spare_.clear();
+}
+
+void Session::submit_stored(Instant now, Token token, StoredOperation& operation, Instant deadline,
+                            std::string_view url) {
+    if (!url.empty()) {
+        const std::string pinned(url);
+        if (const auto endpoint = endpoints_.pin(pinned))
+            return start(now, token, operation, deadline, *endpoint, false);
+        return refuse(token, {Code::invalid_argument,
+                              "too many endpoints for one client; use another client for " + pinned});
+    }
     if (endpoints_.all_foreign() && now >= foreign_until_) endpoints_.try_foreign_ones_again();
     if (endpoints_.all_foreign()) {
         return refuse(token, {Code::wrong_cluster, "no endpoint of one cluster: " + endpoints_.reasons()});
@@ -45,20 +60,9 @@ void Session::submit(Instant now, Token token, const Operation& operation, Insta
     start(now, token, operation, deadline, {}, false);
 }
 
-void Session::submit_to(Instant now, Token token, const std::string& url, const Operation& operation,
-                        Instant deadline) {
-    const std::optional<EndpointId> endpoint = endpoints_.pin(url);
-    if (!endpoint) {
-        return refuse(token, {Code::invalid_argument,
-                              "too many endpoints for one client; use another client for " + url});
-    }
-    start(now, token, operation, deadline, *endpoint, false);
-}
-
-void Session::start(Instant now, Token token, const Operation& operation, Instant deadline, EndpointId only,
+void Session::start(Instant now, Token token, StoredOperation& operation, Instant deadline, EndpointId only,
                     bool internal) {
-    if (Result<void> valid = validate(operation); !valid.ok()) return refuse(token, valid.error());
-    const bool is_watch = std::holds_alternative<wire::WatchRequest>(operation);
+    const bool is_watch = operation.is_watch();
     if (!internal) {
         if (std::optional<Error> error = too_much_under_way(is_watch)) return refuse(token, *error);
     }
@@ -66,7 +70,7 @@ void Session::start(Instant now, Token token, const Operation& operation, Instan
     const Slot slot = calls_.take();
     Call& call = calls_[slot];
     call.token = token;
-    call.operation.store(operation);
+    std::swap(call.operation, operation);
     call.deadline = deadline;
     call.only = only;
     call.internal = internal;
@@ -122,33 +126,41 @@ std::string_view Session::next_frame(Instant now, EndpointId endpoint) {
         wire::append_request(frame_, {.id = no_call, .body = wire::Addressee{cluster, members_as_of_}});
         ++frame_requests_;
     }
-    const bool room = pack(now, endpoint, lists(endpoint).pinned);
-    if (room && endpoints_.target(now) == endpoint && pack(now, endpoint, held_)) {
-        (void)pack(now, endpoint, queued_);
+    const bool room = pack_all(now, endpoint, lists(endpoint).pinned);
+    if (room && endpoints_.target(now) == endpoint && pack_held(now, endpoint)) {
+        (void)pack_all(now, endpoint, queued_);
     }
     const bool has_calls = frame_requests_ > (cluster ? 1 : 0);
     return has_calls ? std::string_view(frame_) : std::string_view();
 }
 
-// Moves calls from a list into the frame. False when the frame is full.
-bool Session::pack(Instant now, EndpointId endpoint, CallList& from) {
-    while (!from.empty()) {
-        const Slot slot = from.head;
-        Call& call = calls_[slot];
-        const std::size_t bytes = call.operation.bytes() + request_overhead;
-        if (frame_requests_ == wire::limits::requests_per_frame_max) return false;
-        if (frame_requests_ > 0 && frame_.size() + bytes > wire::limits::client_frame_bytes_max) return false;
+bool Session::pack_all(Instant now, EndpointId endpoint, CallList& from) {
+    while (!from.empty())
+        if (!pack(now, endpoint, from.head)) return false;
+    return true;
+}
 
-        const bool needs_sequence = call.operation.is_write() && !call.sequence;
-        if (needs_sequence && sequences_.full() && &from == &held_) return true;
-        calls_.remove(slot);
-        if (needs_sequence && sequences_.full()) {
-            calls_.append(held_, slot, call.deadline);
-            continue;
-        }
-        if (needs_sequence) call.sequence = sequences_.open();
-        append_request(now, endpoint, slot);
+bool Session::pack_held(Instant now, EndpointId endpoint) {
+    while (!held_.empty() && !sequences_.full())
+        if (!pack(now, endpoint, held_.head)) return false;
+    return true;
+}
+
+// Moves a call from its list into the frame; a write for which no sequence number is left is held instead.
+bool Session::pack(Instant now, EndpointId endpoint, Slot slot) {
+    Call& call = calls_[slot];
+    const std::size_t bytes = call.operation.bytes() + request_overhead;
+    if (frame_requests_ == wire::limits::requests_per_frame_max) return false;
+    if (frame_requests_ > 0 && frame_.size() + bytes > wire::limits::client_frame_bytes_max) return false;
+
+    calls_.remove(slot);
+    const bool needs_sequence = call.operation.is_write() && !call.sequence;
+    if (needs_sequence && sequences_.full()) {
+        calls_.append(held_, slot, call.deadline);
+        return true;
     }
+    if (needs_sequence) call.sequence = sequences_.open();
+    append_request(now, endpoint, slot);
     return true;
 }
 
@@ -165,9 +177,9 @@ Session::Patience Session::patience_of(Instant now, const Call& call) const {
 void Session::append_request(Instant now, EndpointId endpoint, Slot slot) {
     Call& call = calls_[slot];
     const Patience patience = patience_of(now, call);
-    const WriteSession session{options_.client, call.sequence, sequences_.first_unanswered()};
+    const wire::WriteSession session{options_.client, call.sequence, sequences_.first_unanswered()};
     const std::uint64_t id = calls_.next_id(slot);
-    wire::append_request(frame_, call.operation.request(id, node_timeout_ms(patience.hold), session));
+    call.operation.append_to(frame_, id, node_timeout_ms(patience.hold), session);
     ++frame_requests_;
     call.asked = endpoint;
     call.outstanding = true;

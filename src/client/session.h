@@ -2,9 +2,21 @@
 // sends a request again, elsewhere or later, until it is settled or out of time. The client library and the
 // simulator run it.
 //
-// Owned by one thread; time is an argument. Inputs only change the session; what it wants done is collected
+// Owned by one thread; time is an argument. Inputs only change the session; its output is collected
 // by next_frame(), one connected endpoint at a time, and take_completions(). Calls that arrive between two
 // rounds of next_frame() share frames: that is all the batching there is.
+//
+// A call is on exactly one list:
+//
+//                  +------- backoff <-- a refusal that may pass -------+
+//                  +------- no reply in time, or connection lost ------+
+//                  v                                                   |
+//     submit --> queued ---------------- next_frame ---------------> sent --> reply: completed
+//        |         | a write, and the sequence window is full        ^  ^
+//        |         +------> held ------- the window has room --------+  |
+//        +-- with a URL --> pinned ----- next_frame, one try only ------+
+//
+// Each endpoint has its own `pinned` and `sent`. The deadline and close() complete a call on any list.
 //
 // Always true: each call submitted is completed exactly once; a write goes out under the same (client,
 // sequence) in every try; a write that may have been applied never completes as one that was not.
@@ -40,7 +52,7 @@ struct SessionOptions {
     ClientId client;                 // unique among all clients of the cluster, never none
     std::uint64_t seed = 1;          // of the jitter
     std::size_t calls_max = 8192;    // under way at once; further ones fail with overloaded. At most 16,384
-    std::uint64_t bytes_max = 64 << 20;                   // of keys and values of calls under way
+    std::uint64_t bytes_max = 64 << 20;                   // of the encoded calls under way
     std::size_t watches_max = client::watches_max;        // under way at once, apart from the other calls
     Duration connect_timeout = std::chrono::minutes{1};   // how long a call waits for any connection
     Duration try_timeout = std::chrono::seconds{1};       // then another endpoint is tried
@@ -63,10 +75,12 @@ class Session {
 
     // --- calls. The deadline is the end of all tries. A node may hold a watch longer than it may take over
     // other calls, and a campaign up to the deadline; a watch waits for a connection up to its deadline.
-    void submit(Instant now, Token token, const Operation& operation, Instant deadline);
-    // Asks exactly this endpoint, once.
-    void submit_to(Instant now, Token token, const std::string& url, const Operation& operation,
-                   Instant deadline);
+    // With a URL, exactly that endpoint is asked, once.
+    void submit(Instant now, Token token, const Operation& operation, Instant deadline,
+                std::string_view url = {});
+    // The same for an operation that another thread has stored. Swaps its buffer for an unused one.
+    void submit_stored(Instant now, Token token, StoredOperation& operation, Instant deadline,
+                       std::string_view url = {});
     // Everything under way completes with Code::closed.
     void close();
 
@@ -105,9 +119,12 @@ class Session {
 
     // session.cc: the way of a call
     [[nodiscard]] Lists& lists(EndpointId endpoint);
-    void start(Instant now, Token token, const Operation& operation, Instant deadline, EndpointId only,
+    void start(Instant now, Token token, StoredOperation& operation, Instant deadline, EndpointId only,
                bool internal);
-    [[nodiscard]] bool pack(Instant now, EndpointId endpoint, CallList& from);
+    // These three return false when the frame is full.
+    [[nodiscard]] bool pack_all(Instant now, EndpointId endpoint, CallList& from);
+    [[nodiscard]] bool pack_held(Instant now, EndpointId endpoint);
+    [[nodiscard]] bool pack(Instant now, EndpointId endpoint, Slot slot);
     [[nodiscard]] Patience patience_of(Instant now, const Call& call) const;
     void append_request(Instant now, EndpointId endpoint, Slot slot);
     [[nodiscard]] std::optional<Error> too_much_under_way(bool is_watch) const;
@@ -121,7 +138,6 @@ class Session {
     void unanswered(Slot slot);
     void try_again(Slot slot);
     void try_later(Instant now, Slot slot);
-    void give_up_or_wait(Instant now, CallList& list, Slot slot);
     void expire(Slot slot);
     void tick_sent(Instant now, EndpointId endpoint);
     void drop_foreign(Instant now, EndpointId endpoint);
@@ -143,6 +159,7 @@ class Session {
     CallList backoff_;
     std::deque<Lists> lists_;  // by endpoint; a deque keeps their addresses
     std::vector<Completion> completions_;
+    StoredOperation spare_;  // the buffer for the next submit()
     std::string frame_;
     std::size_t frame_requests_ = 0;
     std::uint64_t bytes_ = 0;
@@ -150,7 +167,7 @@ class Session {
     std::uint64_t bad_replies_ = 0;
 
     Instant foreign_until_{};  // when all endpoints are of other clusters: they are asked again then
-    Index members_as_of_;      // of the log; what was told of them last
+    Index members_as_of_;      // the log index of the last members reply
     bool refreshing_ = false;  // the members are being fetched
     Instant refreshed_at_{};   // the last time that was begun
     Instant refresh_at_{};

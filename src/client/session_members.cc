@@ -19,8 +19,9 @@ void Session::refresh_members(Instant now) {
     if (!may_refresh() || now < refresh_at_) return;
     refreshing_ = true;
     refreshed_at_ = now;
-    refresh_at_ = now + options_.try_timeout;  // if it fails
-    start(now, {}, wire::MembersRequest{}, now + options_.try_timeout, {}, true);
+    refresh_at_ = now + options_.try_timeout;    // if it fails
+    (void)spare_.store(wire::MembersRequest{});  // it has no field that could be wrong
+    start(now, {}, spare_, now + options_.try_timeout, {}, true);
 }
 
 void Session::refresh_members_soon() {

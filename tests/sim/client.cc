@@ -91,17 +91,18 @@ void SimulatedClient::call(const client::Operation& operation, Duration timeout,
     const Instant now = agenda_.now();
     const Ledger::Id id = ledger_.begin(now, number_, operation);
     calls_[token] = {.id = id, .then = std::move(then)};
-    if (kind_ == ClientKind::raw) return send_raw(token, ledger_.operation(id), timeout);
+    if (kind_ == ClientKind::raw) return send_raw(token, operation, timeout);
     session_.submit(now, token, operation, now + timeout);
     pump();
 }
 
-void SimulatedClient::send_raw(std::uint64_t token, const client::StoredOperation& operation,
-                               Duration timeout) {
+void SimulatedClient::send_raw(std::uint64_t token, const client::Operation& operation, Duration timeout) {
     const NodeId node{1 + random_.below(nodes_of(plan_))};
     const auto timeout_ms = static_cast<std::uint32_t>(to_milliseconds(timeout));
     std::string frame;
-    wire::append_request(frame, operation.request(token, timeout_ms, {}));
+    wire::EncodedRequest request;
+    request.assign(operation);
+    request.append_to(frame, token, timeout_ms, {});
     connections_.send(node, std::move(frame));
     agenda_.after(timeout, [this, token] { give_up_raw(token); });
 }

@@ -43,7 +43,7 @@ class SimulatedClient {
     };
     void think();
     void call(const client::Operation& operation, Duration timeout, Candidate::Then then = {});
-    void send_raw(std::uint64_t token, const client::StoredOperation& operation, Duration timeout);
+    void send_raw(std::uint64_t token, const client::Operation& operation, Duration timeout);
     void give_up_raw(std::uint64_t token);
     void raw_received(std::string_view frame);
     void pump();

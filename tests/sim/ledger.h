@@ -18,11 +18,11 @@
 #include <kvbus/types.h>
 
 #include "base/time.h"
-#include "client/stored_operation.h"
 #include "linearizability/operation.h"
 #include "linearizability/search.h"
 #include "machine/machine.h"
 #include "sim/committed.h"
+#include "sim/recorded_operation.h"
 #include "wire/client_frames.h"
 
 namespace kvbus::sim {
@@ -34,7 +34,7 @@ class Ledger {
 
     using Id = std::size_t;
     [[nodiscard]] Id begin(Instant now, std::uint64_t client, const client::Operation& operation);
-    [[nodiscard]] const client::StoredOperation& operation(Id id) const { return records_[id].operation; }
+    [[nodiscard]] const RecordedOperation& operation(Id id) const { return records_[id].operation; }
     // The write went out under a number: by it the committed log tells it from others of the same text.
     void numbered(Id id, const machine::Command& command);
     void end(Id id, Instant now, const wire::Reply& reply);
@@ -53,7 +53,7 @@ class Ledger {
   private:
     struct Record {
         std::uint64_t client = 0;
-        client::StoredOperation operation;
+        RecordedOperation operation;
         Instant begin;
         Instant end = never;
         linearizability::Outcome outcome = linearizability::Outcome::unknown;

@@ -44,7 +44,7 @@ TEST_F(DeadlineTest, ACallWaitsForAFirstConnectionNoLongerThanItMay) {
     options.connect_timeout = 200ms;
     start();
     put("a");
-    session->submit_to(now, ++tokens, url(2), wire::StatusRequest{}, now + 5s);
+    session->submit(now, ++tokens, wire::StatusRequest{}, now + 5s, url(2));
     advance(199ms);
     EXPECT_THAT(take_done(), IsEmpty());
     advance(1ms);
@@ -147,12 +147,12 @@ TEST_F(DeadlineTest, ACallToOneEndpointNamesThatOne) {
     start();
     connect(1);
     lose(2, "connection refused");
-    session->submit_to(now, ++tokens, url(2), wire::StatusRequest{}, now + 100ms);
+    session->submit(now, ++tokens, wire::StatusRequest{}, now + 100ms, url(2));
     advance(100ms);
     EXPECT_EQ(outcome(), Code::connection);
     EXPECT_THAT(last_message, HasSubstr("tcp://node2:4370: connection refused"));
 
-    session->submit_to(now, ++tokens, url(1), wire::StatusRequest{}, now + 100ms);
+    session->submit(now, ++tokens, wire::StatusRequest{}, now + 100ms, url(1));
     one_sent_to(1);
     advance(100ms);
     EXPECT_EQ(outcome(), Code::timeout);

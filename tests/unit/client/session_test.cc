@@ -154,7 +154,7 @@ TEST_F(SessionTest, CloseEndsEveryCall) {
     put("to try later");
     refuse(1, one_sent_to(1), Code::overloaded);
     put("queued");
-    session->submit_to(now, ++tokens, url(2), wire::StatusRequest{}, now + 5s);
+    session->submit(now, ++tokens, wire::StatusRequest{}, now + 5s, url(2));
     session->close();
     EXPECT_THAT(outcomes(), testing::UnorderedElementsAre(Pair(1, Code::closed), Pair(2, Code::closed),
                                                           Pair(3, Code::closed), Pair(4, Code::closed)));
@@ -237,7 +237,7 @@ TEST_F(SessionTest, WritesWaitWhenAnOldOneKeepsTheSequenceWindowFull) {
 
 TEST_F(SessionTest, ACallToOneEndpointGoesThereAndNowhereElse) {
     start_connected();
-    session->submit_to(now, ++tokens, url(2), wire::StatusRequest{}, now + 5s);
+    session->submit(now, ++tokens, wire::StatusRequest{}, now + 5s, url(2));
     expect_silence(1);
     const auto request = one_sent_to(2);
     EXPECT_TRUE(std::holds_alternative<wire::StatusRequest>(request.body));
@@ -253,21 +253,21 @@ TEST_F(SessionTest, ACallToOneEndpointGoesThereAndNowhereElse) {
 
 TEST_F(SessionTest, ACallToOneEndpointFailsWhenThatIsUnreachableOrLost) {
     start();
-    session->submit_to(now, ++tokens, url(2), wire::StatusRequest{}, now + 5s);
+    session->submit(now, ++tokens, wire::StatusRequest{}, now + 5s, url(2));
     lose(2, "connection refused");
     EXPECT_EQ(outcome(), Code::connection);
     EXPECT_THAT(last_message, testing::AllOf(HasSubstr(url(2)), HasSubstr("connection refused")));
 
     connect(1);
     connect(2);
-    session->submit_to(now, ++tokens, url(2), wire::StatusRequest{}, now + 5s);
+    session->submit(now, ++tokens, wire::StatusRequest{}, now + 5s, url(2));
     one_sent_to(2);
     lose(2);
     EXPECT_EQ(outcome(), Code::connection);
     expect_silence(1);
 
     connect(2);
-    session->submit_to(now, ++tokens, url(2), wire::StatusRequest{}, now + 5s);
+    session->submit(now, ++tokens, wire::StatusRequest{}, now + 5s, url(2));
     one_sent_to(2);
     advance(5s);
     EXPECT_EQ(outcome(), Code::timeout);
@@ -275,7 +275,7 @@ TEST_F(SessionTest, ACallToOneEndpointFailsWhenThatIsUnreachableOrLost) {
 
 TEST_F(SessionTest, AnEndpointAskedByNameIsNotUsedForOtherCalls) {
     start();
-    session->submit_to(now, ++tokens, "tcp://elsewhere:1", wire::StatusRequest{}, now + 5s);
+    session->submit(now, ++tokens, wire::StatusRequest{}, now + 5s, "tcp://elsewhere:1");
     EXPECT_TRUE(session->endpoints().wanted(EndpointId{4}));
     connect(4);
     one_sent_to(4);
