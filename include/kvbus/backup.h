@@ -55,4 +55,24 @@ struct BackupOptions {
 [[nodiscard]] Result<BackupInfo> save_backup(Client& client, const std::string& path,
                                              BackupOptions options = {});
 
+// --- for Client::take_snapshot_async() and snapshot_chunk_async() ------------------------------------------
+
+// A snapshot that a node took. Section 14 of PROTOCOL.md describes its manifest and chunks.
+struct SnapshotTaken {
+    Header header;
+    std::uint64_t at_least = 0;  // the log index that it had to reach
+    std::string manifest;        // empty: it is not there yet; ask again, with at_least
+};
+struct ChunkPlace {
+    std::uint64_t snapshot = 0;  // its id, as the manifest has it
+    std::uint8_t section = 0;
+    std::uint32_t number = 0;
+};
+struct SnapshotChunk {
+    Header header;
+    bool found = false;  // false: the node does not keep that snapshot any more
+    std::string bytes;
+    std::uint64_t hash = 0;
+};
+
 }  // namespace kvbus

@@ -29,6 +29,7 @@
 #include <string_view>
 #include <vector>
 
+#include <kvbus/backup.h>
 #include <kvbus/error.h>
 #include <kvbus/members.h>
 #include <kvbus/operations.h>
@@ -45,7 +46,7 @@ struct ClientOptions {
     // How long a call may take in all, retries included; at most one minute.
     std::chrono::milliseconds timeout{5000};
     // Calls under way at once, at most 16,384. Further ones fail with Code::overloaded, as do calls while
-    // those under way hold more than 64 MiB of keys and values.
+    // those under way hold more than 64 MiB of encoded requests.
     std::uint32_t in_flight_max = 8192;
     // Talk to the given endpoints only: do not learn others from the cluster and do not move to the leader.
     bool stay_on_endpoints = false;
@@ -59,33 +60,14 @@ struct MemberList {
     std::vector<Member> members;
 };
 
-// A snapshot that a node took. Its manifest and chunks are what section 14 of the protocol describes, and
-// what `kvctl snapshot save` makes a file of.
-struct SnapshotTaken {
-    Header header;
-    std::uint64_t at_least = 0;  // the log index that it had to reach
-    std::string manifest;        // empty: it is not there yet; ask again, with at_least
-};
-struct ChunkPlace {
-    std::uint64_t snapshot = 0;  // its id, as the manifest has it
-    std::uint8_t section = 0;
-    std::uint32_t number = 0;
-};
-struct SnapshotChunk {
-    Header header;
-    bool found = false;  // false: the node does not keep that snapshot any more
-    std::string bytes;
-    std::uint64_t hash = 0;
-};
-
 class Client {
   public:
     // Connects in the background; an unreachable cluster shows in the calls. An impossible option (no
     // endpoint, a bad URL, a timeout out of range) makes every call fail with Code::invalid_argument.
     explicit Client(ClientOptions options);
     // Calls under way fail with Code::closed, on the client's thread, before it returns; a write among them
-    // may or may not have been applied. What was asked for last is still sent if a node is connected, for
-    // 200 ms at most. Callbacks must not start a call upon it. Not to be called in a callback.
+    // may or may not have been applied. Queued requests are still sent if a node is connected, for
+    // 200 ms at most. Those callbacks must not start another call. Not to be called in a callback.
     ~Client();
     Client(const Client&) = delete;
     Client& operator=(const Client&) = delete;
@@ -99,7 +81,7 @@ class Client {
     Result<PutResult> put(std::string_view key, std::string_view value, const PutOptions& options = {});
     // Errors: compacted, future_revision.
     Result<GetResult> get(std::string_view key, const GetOptions& options = {});
-    Result<DeleteResult> remove(std::string_view key, const DeleteOptions& options = {});
+    Result<RemoveResult> remove(std::string_view key, const RemoveOptions& options = {});
     // Adds bytes at the end of the value; a missing key counts as an empty one. Errors: overflow (the value
     // would be over 1 MiB).
     Result<AppendResult> append(std::string_view key, std::string_view bytes);
@@ -121,13 +103,13 @@ class Client {
     // The same calls with a callback instead of waiting; errors are the same.
     using OnPut = std::function<void(Result<PutResult>)>;
     using OnGet = std::function<void(Result<GetResult>)>;
-    using OnDelete = std::function<void(Result<DeleteResult>)>;
+    using OnRemove = std::function<void(Result<RemoveResult>)>;
     using OnAppend = std::function<void(Result<AppendResult>)>;
     using OnIncrement = std::function<void(Result<IncrementResult>)>;
     using OnTxn = std::function<void(Result<TxnResult>)>;
     void put_async(std::string_view key, std::string_view value, const PutOptions& options, OnPut done);
     void get_async(std::string_view key, const GetOptions& options, OnGet done);
-    void remove_async(std::string_view key, const DeleteOptions& options, OnDelete done);
+    void remove_async(std::string_view key, const RemoveOptions& options, OnRemove done);
     void append_async(std::string_view key, std::string_view bytes, OnAppend done);
     void increment_async(std::string_view key, std::int64_t delta, OnIncrement done);
     void txn_async(const Txn& txn, OnTxn done);
@@ -138,12 +120,12 @@ class Client {
     void compare_and_swap_async(std::string_view key, std::string_view expected, std::string_view value,
                                 const PutOptions& options, OnPut done);
 
-    // A lease of at least this ttl (the cluster has a least one, of 2 s). None as id: one is drawn. lock.h
-    // has a KeepAlive for it. Errors: lease_exists.
+    // A lease of at least this ttl (the cluster's minimum is 2 s). Without an id, the cluster draws one.
+    // lock.h has a KeepAlive for it. Errors: lease_exists.
     Result<LeaseResult> grant_lease(std::chrono::milliseconds ttl, LeaseId lease = {});
     // Removes its keys, in one revision. Errors: lease_not_found, as the next two.
     Result<Done> revoke_lease(LeaseId lease);
-    Result<LeaseResult> keep_alive_once(LeaseId lease);  // from now on it lasts its whole ttl again
+    Result<LeaseResult> keep_alive(LeaseId lease);  // from now on it lasts its whole ttl again
     Result<LeaseStatus> lease_status(LeaseId lease, bool with_keys = false);
     Result<LeaseList> leases();  // in the order of their ids
 
@@ -161,7 +143,7 @@ class Client {
     // of the first part, unless the options name one. `visit` gets one part after the other on the calling
     // thread until it returns false; no part is empty. Answers with the first part's header. Not with a sort
     // order or count_only; a limit counts over all parts; serializable is the first part only. Errors: those
-    // of get(); compacted also when that revision was given up meanwhile.
+    // of get(); compacted also when that revision was compacted meanwhile.
     Result<Header> scan(std::string_view key, const GetOptions& options,
                         const std::function<bool(std::vector<KeyValue>&)>& visit);
 
@@ -169,17 +151,17 @@ class Client {
     [[nodiscard]] Watch watch(std::string_view key, const WatchOptions& options, OnWatch on_batch);
 
     // Takes a place in the line for a name, and answers when it is the first; lock.h has types around it that
-    // keep the lease alive. Asked again with the same lease it keeps its place. `timeout` takes the place of
-    // the options', and has its limits. Errors: not_first (it waited as long, and keeps its place),
-    // place_lost, lease_not_found.
+    // keep the lease alive. Asked again with the same lease it keeps its place. `timeout` replaces
+    // ClientOptions::timeout, and has the same range. Errors: not_first (the timeout passed; the candidate
+    // keeps its place), place_lost, lease_not_found.
     Result<Candidacy> campaign(std::string_view name, LeaseId lease, std::string_view value,
                                std::chrono::milliseconds timeout);
     using OnCampaign = std::function<void(Result<Candidacy>)>;
     void campaign_async(std::string_view name, LeaseId lease, std::string_view value,
                         std::chrono::milliseconds timeout, OnCampaign done);
 
-    // Forgets what was overwritten or removed up to this revision, which can still be read. Errors:
-    // compacted, future_revision.
+    // Discards the values that were overwritten or removed up to this revision. The revision itself can still
+    // be read. Errors: compacted, future_revision.
     Result<Done> compact(Revision revision);
     void compact_async(Revision revision, OnDone done);
 
@@ -187,7 +169,7 @@ class Client {
     Result<EndpointStatus> status(const std::string& endpoint);
     Result<MemberList> members();
     // Asks the leader, through any node, and answers when the change is complete, with the members there are
-    // then. It may be asked for as often as one likes: what is done already is not done again. Errors:
+    // then. It is idempotent: a change that is complete is not made again. Errors:
     // member_not_found, member_exists, quorum_at_risk, not_caught_up; with timeout the change may go on.
     Result<MemberList> change_members(const MemberChange& change);
     using OnStatus = std::function<void(Result<EndpointStatus>)>;
@@ -196,21 +178,22 @@ class Client {
     void members_async(OnMembers done);
     void change_members_async(const MemberChange& change, OnMembers done);
 
-    // For backups. Each asks exactly this endpoint, once: a snapshot is one node's own. Has it take one that
-    // misses no write that was acknowledged before; `at_least` is that of the answer before, or 0. While its
-    // chunks are fetched the node keeps it, and for 15 seconds after the last request.
+    // The steps of a backup; most programs want save_backup() instead. Each asks exactly this endpoint, once,
+    // since a snapshot belongs to one node. The snapshot has every write that was acknowledged before;
+    // `at_least` is that of the previous answer, or 0. The node keeps it while its chunks are fetched, and
+    // for 15 seconds after the last request.
     using OnSnapshot = std::function<void(Result<SnapshotTaken>)>;
     using OnSnapshotChunk = std::function<void(Result<SnapshotChunk>)>;
     void take_snapshot_async(const std::string& endpoint, std::uint64_t at_least, OnSnapshot done);
     void snapshot_chunk_async(const std::string& endpoint, const ChunkPlace& place, OnSnapshotChunk done);
 
+    // Earlier names.
+    using OnDelete = OnRemove;
+    Result<LeaseResult> keep_alive_once(LeaseId lease) { return keep_alive(lease); }
+
     class Impl;
 
   private:
-    friend class KeepAlive;  // runs on the client's thread
-    friend class Watcher;
-    friend Watch observe(Client& client, std::string_view election,
-                         std::function<void(Result<KeyValue>)> changed);
     std::unique_ptr<Impl> impl_;
 };
 

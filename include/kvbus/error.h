@@ -38,29 +38,29 @@ enum class Code : std::uint8_t {
     wrong_type = 23,       // an increment of a value that is no 64-bit decimal integer; nothing was applied
     overflow = 24,  // an increment beyond 64 bits, an append beyond the largest value; nothing was applied
     duplicate_key = 25,   // a transaction writes a key twice; nothing was applied
-    not_first = 26,       // a candidate waited in line as long as it was told to, and keeps its place
+    not_first = 26,       // a candidate waited in line until its timeout, and keeps its place
     place_lost = 27,      // a candidate's key is gone: its lease ended, or somebody removed it
     compare_failed = 28,  // a conditional write's condition does not hold; nothing was applied
     // Changes of members; nothing was changed.
     member_not_found = 29,  // there is none of that id, or not any more
     member_exists = 30,     // the name, the address or the id is another member's
     quorum_at_risk = 31,    // too few of the voters that would be left can be heard
-    not_caught_up = 32,     // a learner that is to vote has not got everything yet
+    not_caught_up = 32,     // a learner that is to vote still lacks entries
 };
 
 // The name of a code as scripts see it, e.g. "outcome_unknown".
 [[nodiscard]] std::string_view name_of(Code code);
 
-// What a caller can do about an error, when the exact code does not matter.
+// Groups the codes by the way a caller should react, for when the exact code does not matter.
 enum class Category : std::uint8_t {
     none,              // ok
     not_found,         // the key, lease or revision is not there, or not any more, or not yet
-    condition_failed,  // somebody else was there first: compare_failed, lease_exists, member_exists,
+    condition_failed,  // another client was first: compare_failed, lease_exists, member_exists,
                        // not_first, place_lost; or it is not the time yet: quorum_at_risk, not_caught_up
     invalid,           // the request is wrong, and will be wrong again
-    overloaded,        // refused for want of room, nothing was applied: later, and less at once
-    unavailable,       // nobody could answer, nothing was applied: the same call may be made again
-    outcome_unknown,   // a write may or may not have been applied: read what it wrote, then decide
+    overloaded,        // refused for want of room, nothing was applied: retry later, with less at once
+    unavailable,       // no node could answer, nothing was applied: the same call may be made again
+    outcome_unknown,   // a write may or may not have been applied: read its keys, then decide
     fault,             // something is broken or set up wrongly: a person has to look
 };
 [[nodiscard]] Category category_of(Code code);

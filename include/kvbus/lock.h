@@ -1,6 +1,6 @@
 // Locks and elections: a line of candidates for a name, in the order in which they came. Each stands in it
-// with a key that lives as long as its lease, which is kept alive in the background; so who dies leaves the
-// line by itself.
+// with a key that lives as long as its lease, which is kept alive in the background; so a candidate that dies
+// leaves the line by itself.
 //
 //     auto lock = kvbus::Lock::acquire(client, "printer", {.ttl = std::chrono::seconds{10}});
 //     if (!lock.ok()) return fail(lock.error());
@@ -10,9 +10,9 @@
 //     if (!leadership.ok()) return fail(leadership.error());
 //     schedule(leadership->token());
 //
-// No lock that crosses a network is exclusive by itself: whoever holds it may be paused, and wake up after
-// its lease has ended. What it protects should check the fencing token, or be written by a transaction that
-// compares create_revision_of(lock.key()) with it.
+// No lock that crosses a network is exclusive by itself: its holder may be paused, and wake up after
+// its lease has ended. The protected resource should check the fencing token, or be written by a transaction
+// that compares create_revision_of(lock.key()) with it.
 #pragma once
 
 #include <chrono>
@@ -36,8 +36,8 @@ namespace kvbus {
 class KeepAlive {
   public:
     // Called at most once, on the client's thread, when the lease is known to be gone, or its ttl has passed
-    // since the last keep-alive that was confirmed was sent. Not once the destructor has returned, which
-    // waits for a call that is running, unless called in one.
+    // since the last keep-alive that was confirmed was sent. The destructor waits for a running call, unless
+    // that call destroys the object. No call follows it.
     using OnLost = std::function<void(Error)>;
     KeepAlive(Client& client, LeaseId lease, std::chrono::milliseconds ttl, OnLost lost = {});
     KeepAlive(KeepAlive&&) noexcept;
@@ -54,7 +54,7 @@ class KeepAlive {
 
 struct LockOptions {
     std::chrono::milliseconds ttl{60'000};  // of the lease that is granted for it, and revoked with it
-    LeaseId lease{};                        // one that its owner keeps alive, instead
+    LeaseId lease{};                        // use this one instead; the caller keeps it alive
     std::optional<std::chrono::milliseconds> timeout{};  // to wait in line; none: for ever
     // Called at most once, on the client's thread, when the lock is lost: see Lock::lost(). Not called once
     // the holder unlocks.
@@ -102,7 +102,7 @@ class Leadership {
     [[nodiscard]] Revision token() const;
     [[nodiscard]] const std::string& key() const;
     [[nodiscard]] bool lost() const;
-    // Says something else to those who look. Errors: place_lost (it leads no longer).
+    // Replaces the value that leader_of() and observe() report. Errors: place_lost (it leads no longer).
     Result<void> proclaim(std::string_view value);
     Result<void> resign();
 
@@ -111,11 +111,12 @@ class Leadership {
     Lock lock_;
 };
 
-// The key of whoever leads; nothing when nobody does. Linearizable.
+// The leader's key; nothing when there is no leader. Linearizable.
 [[nodiscard]] Result<std::optional<KeyValue>> leader_of(Client& client, std::string_view election);
 
-// Calls back with the leader's key, when it is known and whenever it or its value has changed; of changes in
-// quick succession, with the last. Not while nobody leads. An error is the last call, as with a watch.
+// Calls back with the leader's key, when it is known and whenever it or its value has changed. Of changes in
+// quick succession it reports the last. It is not called while there is no leader. An error is the last call,
+// as with a watch.
 using OnLeader = std::function<void(Result<KeyValue>)>;
 [[nodiscard]] Watch observe(Client& client, std::string_view election, OnLeader changed);
 

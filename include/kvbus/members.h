@@ -1,4 +1,4 @@
-// Changes of who belongs to a cluster: see Client::change_members(). Plain data.
+// Changes of a cluster's members: see Client::change_members(). Plain data.
 #pragma once
 
 #include <cstdint>
@@ -27,7 +27,7 @@ struct MemberChange {
     std::string peer_url{};         // tcp://HOST:PORT
     bool stays_learner = false;     // add: until it is promoted on request, not as soon as it has caught up
     bool is_forced = false;         // also when too few of the voters that are left can be heard
-    std::uint64_t reads_level = 0;  // add: up to which level of clusters the node reads; 0: it is not said
+    std::uint64_t reads_level = 0;  // add: the highest cluster level that the node reads; 0: unknown
     friend bool operator==(const MemberChange&, const MemberChange&) = default;
 };
 

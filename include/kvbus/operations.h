@@ -1,7 +1,7 @@
-// What can be asked of the keys: options and results of the client's calls, and transactions made of them.
+// Operations on keys: options and results of the client's calls, and transactions made of them.
 // Plain values: copy them, share them between threads freely.
 //
-//     // Take a name if it is free, else see who has it.
+//     // Take a name if it is free, else read its owner.
 //     kvbus::Txn txn;
 //     txn.compares = {kvbus::create_revision_of("name", kvbus::Relation::equal, 0)};
 //     txn.success = {{kvbus::TxnPut{"name", "me"}}};
@@ -31,7 +31,7 @@ namespace kvbus {
 struct PutOptions {
     LeaseId lease{};                  // the key is removed when it expires or is revoked; none: never
     std::chrono::milliseconds ttl{};  // > 0: the key is removed after that; not together with a lease
-    bool prev_kv = false;             // tell what was there before
+    bool prev_kv = false;             // return the previous record
     bool ignore_value = false;        // keep the value; the key must exist, and the value given be empty
     bool ignore_lease = false;        // keep lease and ttl; the key must exist, and neither be given
 };
@@ -49,9 +49,9 @@ struct GetOptions {
     Revision create_revision_min{}, create_revision_max{};
 };
 
-struct DeleteOptions {
+struct RemoveOptions {
     std::string range_end{};
-    bool prev_kv = false;  // tell what was removed
+    bool prev_kv = false;  // return the removed records
 };
 
 // --- results -----------------------------------------------------------------------------------------------
@@ -59,7 +59,7 @@ struct DeleteOptions {
 struct PutResult {
     Header header;
     Revision revision;                   // of this write
-    std::optional<KeyValue> previous{};  // with prev_kv: what was there before
+    std::optional<KeyValue> previous{};  // with prev_kv: the previous record
 };
 
 struct GetResult {
@@ -69,11 +69,11 @@ struct GetResult {
     bool more = false;          // the limit cut the range short
 };
 
-struct DeleteResult {
+struct RemoveResult {
     Header header;
     Revision revision;                 // of this write; of the map when nothing was deleted
     std::uint64_t deleted = 0;         // keys
-    std::vector<KeyValue> previous{};  // with prev_kv: what was removed, in byte order of the keys
+    std::vector<KeyValue> previous{};  // with prev_kv: the removed records, in byte order of the keys
 };
 
 struct AppendResult {
@@ -90,7 +90,8 @@ struct IncrementResult {
 
 // --- transactions ------------------------------------------------------------------------------------------
 
-// Holds for every key in the range. Of no key, everything is 0; but a comparison of its value never holds.
+// Holds for every key in the range. For a missing key every number is 0, and a comparison of its value never
+// holds.
 struct Compare {
     std::string key;
     std::string range_end{};
@@ -112,11 +113,11 @@ struct TxnPut {
 };
 struct TxnGet {
     std::string key;
-    GetOptions options{};  // serializable counts for nothing
+    GetOptions options{};  // serializable is ignored
 };
 struct TxnRemove {
     std::string key;
-    DeleteOptions options{};
+    RemoveOptions options{};
 };
 struct TxnAppend {
     std::string key;
@@ -130,8 +131,8 @@ struct TxnIncrement {
 struct TxnOperation;
 
 // All comparisons are made first, those of nested transactions too; then the operations of one branch, in
-// order, in one revision: all of them or none. No key may be written twice in a branch, with what is nested
-// in it.
+// order, in one revision: all of them or none. No key may be written twice in a branch, its nested
+// transactions included.
 struct Txn {
     std::vector<Compare> compares;
     std::vector<TxnOperation> success;  // when all comparisons hold
@@ -150,7 +151,7 @@ struct TxnResult {
     std::vector<TxnOperationResult> results;  // of the branch that was taken, in the order of its operations
 };
 struct TxnOperationResult {
-    std::variant<PutResult, GetResult, DeleteResult, AppendResult, IncrementResult, TxnResult> body;
+    std::variant<PutResult, GetResult, RemoveResult, AppendResult, IncrementResult, TxnResult> body;
 };
 
 // --- leases ------------------------------------------------------------------------------------------------
@@ -159,7 +160,7 @@ struct TxnOperationResult {
 struct LeaseResult {
     Header header;
     LeaseId lease;
-    std::chrono::milliseconds ttl{};  // at least what was asked for
+    std::chrono::milliseconds ttl{};  // at least the requested one
 };
 
 struct LeaseStatus {
@@ -181,9 +182,13 @@ struct Candidacy {  // the first place in a line
     Revision token;   // the key's create revision, which grows from holder to holder
 };
 
-struct Done {  // there is nothing else to tell
+struct Done {  // the result of a write that returns no data
     Header header;
     Revision revision;  // of this write; of the map when nothing was written
 };
+
+// Earlier names.
+using DeleteOptions = RemoveOptions;
+using DeleteResult = RemoveResult;
 
 }  // namespace kvbus

@@ -57,7 +57,7 @@ struct KeyValue {
     friend bool operator==(const KeyValue&, const KeyValue&) = default;
 };
 
-// What every answer says about the node that gave it.
+// Part of every answer: the state of the answering node.
 struct Header {
     ClusterId cluster;
     NodeId node;
@@ -70,8 +70,8 @@ struct Member {
     NodeId id;
     std::string name;
     std::string peer_url;    // where other nodes reach it, tcp://HOST:PORT
-    std::string client_url;  // where clients reach it; empty until the node has told the one that was asked
-    bool learner = false;    // gets everything and has no vote yet
+    std::string client_url;  // where clients reach it; empty until the answering node has learned it
+    bool learner = false;    // receives the log and has no vote yet
     friend bool operator==(const Member&, const Member&) = default;
 };
 
@@ -80,7 +80,7 @@ struct Member {
 struct Alarm {
     std::string type;
     std::chrono::milliseconds age{};  // since it was raised, or the node started with it
-    std::string message;              // what is wrong, and the way out
+    std::string message;              // the cause, and the way out
     friend bool operator==(const Alarm&, const Alarm&) = default;
 };
 

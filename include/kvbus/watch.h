@@ -1,6 +1,6 @@
 // Watching keys: all their changes, in the order in which they were made, each once, from a revision on.
 //
-//     // What there is, and then every change of it.
+//     // The current keys, and then every change of them.
 //     const std::string end = kvbus::prefix_end("jobs/");
 //     auto jobs = client.get("jobs/", {.range_end = end});
 //     if (!jobs.ok()) return fail(jobs.error());
@@ -12,9 +12,9 @@
 //         for (const kvbus::WatchEvent& event : batch->events) work_on(event.kv);
 //     });
 //
-// A watch goes on through failures of nodes and changes of leaders, without a gap and without telling
-// anything twice, for as long as its place in the history is held; it ends with Code::compacted when it is
-// not. It asks for more only once the callback has returned: a slow one delays itself alone, and memory stays
+// A watch goes on through failures of nodes and changes of leaders, without a gap and without a repeated
+// event, for as long as its place in the history is held; it ends with Code::compacted when it is not. It
+// asks for more only once the callback has returned: a slow one delays itself alone, and memory stays
 // bounded. All watches of a client share its connections; it has at most 8,192 at once, which do not count as
 // calls under way.
 #pragma once
@@ -38,25 +38,25 @@ class Client;
 struct WatchOptions {
     std::string range_end{};  // as of GetOptions
     Revision revision{};      // of the first change wanted; none: of the first after the watch has begun
-    bool prev_kv = false;     // with what was there before, unless that is compacted
+    bool prev_kv = false;     // with the previous record, unless that is compacted
     bool keys_only = false;   // values stay empty
     bool no_put = false;      // leave out changes of this kind
     bool no_delete = false;
-    bool progress = false;  // tell how far the watch is, with a batch without events, when it has begun and
+    bool progress = false;  // report the position in a batch without events, when the watch has begun and
                             // every few seconds while nothing happens
 };
 
 struct WatchEvent {
     bool is_put = true;
     KeyValue kv;                       // as it is now; of a removal only key and mod_revision count
-    std::optional<KeyValue> previous;  // with prev_kv: what it replaced
+    std::optional<KeyValue> previous;  // with prev_kv: the record that the change replaced
 };
 
 struct WatchBatch {
-    Header header;  // of the node that told
+    Header header;  // of the answering node
     std::vector<WatchEvent> events;
     Revision next;          // a watch that begins with this revision misses nothing after this batch
-    bool fragment = false;  // revision `next` was told in part; what is left of it, if anything is, comes in
+    bool fragment = false;  // revision `next` was delivered in part; its remaining events, if any, come in
                             // the next batch
 };
 
@@ -66,9 +66,8 @@ struct WatchBatch {
 // before watch() returns.
 using OnWatch = std::function<void(Result<WatchBatch>)>;
 
-// Watches until destroyed; then, but for a callback that is running on the client's thread meanwhile, for
-// which the destructor waits unless called in one, no further one runs. May outlive its client, and is over
-// then.
+// Destroying it ends the watch. The destructor waits for a running callback, unless that callback calls it.
+// No callback runs afterwards. It may outlive its client; the watch ends with the client.
 class Watch {
   public:
     Watch() = default;
@@ -83,7 +82,7 @@ class Watch {
     std::shared_ptr<Impl> impl_;
 };
 
-// The same without a callback: whoever wants the next batch waits for it. It holds at most two batches, and
+// The same without a callback: the caller waits for each batch. It holds at most two batches, and
 // asks for no more until one is taken. One thread at a time, and not in a callback of the client.
 class Watcher {
   public:

@@ -16,7 +16,7 @@ struct WatchAnswer {
     wire::WatchReply reply;
 };
 using OnWatchAnswer = std::function<void(Result<WatchAnswer>)>;
-using Callback = std::variant<Client::OnPut, Client::OnGet, Client::OnDelete, Client::OnAppend,
+using Callback = std::variant<Client::OnPut, Client::OnGet, Client::OnRemove, Client::OnAppend,
                               Client::OnIncrement, Client::OnTxn, Client::OnLease, Client::OnDone,
                               Client::OnLeaseStatus, Client::OnLeases, Client::OnStatus, Client::OnMembers,
                               Client::OnCampaign, Client::OnSnapshot, Client::OnSnapshotChunk, OnWatchAnswer>;

@@ -40,10 +40,10 @@ void Client::get_async(std::string_view key, const GetOptions& options, OnGet do
     impl_->submit(range(key, options), std::move(done));
 }
 
-Result<DeleteResult> Client::remove(std::string_view key, const DeleteOptions& options) {
-    return impl_->ask<DeleteResult>(command(client::remove_of(key, options)));
+Result<RemoveResult> Client::remove(std::string_view key, const RemoveOptions& options) {
+    return impl_->ask<RemoveResult>(command(client::remove_of(key, options)));
 }
-void Client::remove_async(std::string_view key, const DeleteOptions& options, OnDelete done) {
+void Client::remove_async(std::string_view key, const RemoveOptions& options, OnRemove done) {
     impl_->submit(command(client::remove_of(key, options)), std::move(done));
 }
 
@@ -84,7 +84,7 @@ void Client::revoke_lease_async(LeaseId lease, OnDone done) {
     impl_->submit(command(machine::LeaseRevoke{lease}), std::move(done));
 }
 
-Result<LeaseResult> Client::keep_alive_once(LeaseId lease) {
+Result<LeaseResult> Client::keep_alive(LeaseId lease) {
     return impl_->ask<LeaseResult>(command(machine::LeaseKeepAlive{lease}));
 }
 void Client::keep_alive_async(LeaseId lease, OnLease done) {

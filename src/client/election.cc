@@ -69,15 +69,15 @@ Result<std::optional<KeyValue>> leader_of(Client& client, std::string_view elect
 }
 
 Watch observe(Client& client, std::string_view election, OnLeader changed) {
-    if (client.impl_->loop() == nullptr) {
-        changed(client.impl_->reason());
+    if (Client::Impl::of(client).loop() == nullptr) {
+        changed(Client::Impl::of(client).reason());
         return {};
     }
     const auto observation =
         std::make_shared<Observation>(Observation{machine::range_of_line(election), std::move(changed)});
     const WatchOptions options{.range_end = observation->line.range_end, .keys_only = true, .progress = true};
     const auto watch = std::make_shared<Watch::Impl>(
-        client.impl_->gate(), observation->line.key, options, Watch::Impl::Pace::asked,
+        Client::Impl::of(client).gate(), observation->line.key, options, Watch::Impl::Pace::asked,
         [observation](const Result<WatchBatch>& batch) { observation->watched(batch); });
     observation->watch = watch.get();
     watch->start();

@@ -70,11 +70,11 @@ class KeepAlive::Impl : public std::enable_shared_from_this<KeepAlive::Impl> {
 };
 
 KeepAlive::KeepAlive(Client& client, LeaseId lease, std::chrono::milliseconds ttl, OnLost lost)
-    : impl_(std::make_shared<Impl>(client.impl_->gate(), lease, ttl, std::move(lost))) {
-    if (client.impl_->loop() != nullptr) {
+    : impl_(std::make_shared<Impl>(Client::Impl::of(client).gate(), lease, ttl, std::move(lost))) {
+    if (Client::Impl::of(client).loop() != nullptr) {
         impl_->send();
     } else {
-        impl_->lose(client.impl_->reason());
+        impl_->lose(Client::Impl::of(client).reason());
     }
 }
 

@@ -15,35 +15,30 @@ std::string prefix_end(std::string_view prefix) {
     return end;
 }
 
-namespace {
-
-Compare compare(std::string key, CompareTarget target, Relation relation, std::uint64_t number) {
-    Compare compare;
-    compare.key = std::move(key);
-    compare.target = target;
-    compare.relation = relation;
-    compare.number = number;
-    return compare;
-}
-
-}  // namespace
-
 Compare version_of(std::string key, Relation relation, std::uint64_t version) {
-    return compare(std::move(key), CompareTarget::version, relation, version);
+    return {.key = std::move(key), .target = CompareTarget::version, .relation = relation, .number = version};
 }
 Compare create_revision_of(std::string key, Relation relation, std::uint64_t revision) {
-    return compare(std::move(key), CompareTarget::create_revision, relation, revision);
+    return {.key = std::move(key),
+            .target = CompareTarget::create_revision,
+            .relation = relation,
+            .number = revision};
 }
 Compare mod_revision_of(std::string key, Relation relation, std::uint64_t revision) {
-    return compare(std::move(key), CompareTarget::mod_revision, relation, revision);
+    return {.key = std::move(key),
+            .target = CompareTarget::mod_revision,
+            .relation = relation,
+            .number = revision};
 }
 Compare lease_of(std::string key, Relation relation, LeaseId lease) {
-    return compare(std::move(key), CompareTarget::lease, relation, lease.value);
+    return {
+        .key = std::move(key), .target = CompareTarget::lease, .relation = relation, .number = lease.value};
 }
 Compare value_of(std::string key, Relation relation, std::string value) {
-    Compare result = compare(std::move(key), CompareTarget::value, relation, 0);
-    result.value = std::move(value);
-    return result;
+    return {.key = std::move(key),
+            .target = CompareTarget::value,
+            .relation = relation,
+            .value = std::move(value)};
 }
 
 namespace client {
@@ -60,6 +55,7 @@ machine::Compare compare_of(const Compare& compare) {
 
 std::vector<machine::Operation> operations_of(const std::vector<TxnOperation>& operations) {
     std::vector<machine::Operation> result;
+    result.reserve(operations.size());
     for (const TxnOperation& operation : operations) {
         result.push_back(std::visit(
             Overloaded{
@@ -80,50 +76,6 @@ std::vector<machine::Operation> operations_of(const std::vector<TxnOperation>& o
     return result;
 }
 
-// The part of the answer that must be there.
-template <class T>
-T part(const machine::Answer* answer) {
-    const T* found = answer == nullptr ? nullptr : std::get_if<T>(&answer->body);
-    return found == nullptr ? T{} : *found;
-}
-template <class T>
-T part(const machine::Outcome& outcome) {
-    return part<T>(outcome.answer.get());
-}
-
-// Where an operation stands: in a transaction its revision is the transaction's.
-struct Place {
-    const Header& header;
-    Revision revision;
-};
-
-PutResult result(const Place& place, machine::PutAnswer answer) {
-    PutResult result{place.header, place.revision};
-    if (!answer.previous.empty()) result.previous = std::move(answer.previous.front());
-    return result;
-}
-DeleteResult result(const Place& place, machine::DeleteAnswer answer) {
-    return {place.header, place.revision, answer.deleted, std::move(answer.previous)};
-}
-AppendResult result(const Place& place, const machine::AppendAnswer& answer) {
-    return {place.header, place.revision, answer.bytes};
-}
-IncrementResult result(const Place& place, const machine::IncrementAnswer& answer) {
-    return {place.header, place.revision, answer.value};
-}
-GetResult result(const Place& place, machine::RangeAnswer answer) {
-    return {place.header, std::move(answer.kvs), answer.count, answer.more};
-}
-TxnResult result(const Place& place, const machine::TxnAnswer& answer) {
-    TxnResult txn{place.header, place.revision, answer.succeeded, {}};
-    for (const machine::Answer& one : answer.answers) {
-        std::visit(Overloaded{[](const machine::LeaseAnswer&) {}, [](const machine::CampaignAnswer&) {},
-                              [&](const auto& body) { txn.results.push_back({result(place, body)}); }},
-                   one.body);
-    }
-    return txn;
-}
-
 }  // namespace
 
 machine::Put put_of(std::string_view key, std::string_view value, const PutOptions& options) {
@@ -136,7 +88,7 @@ machine::Put put_of(std::string_view key, std::string_view value, const PutOptio
             .ignore_lease = options.ignore_lease};
 }
 
-machine::Delete remove_of(std::string_view key, const DeleteOptions& options) {
+machine::Delete remove_of(std::string_view key, const RemoveOptions& options) {
     return {.key = key, .range_end = options.range_end, .prev_kv = options.prev_kv};
 }
 
@@ -162,35 +114,6 @@ machine::Txn txn_of(const Txn& txn) {
     result.success = operations_of(txn.success);
     result.failure = operations_of(txn.failure);
     return result;
-}
-
-PutResult put_result(const Header& header, const machine::Outcome& outcome) {
-    return result({header, outcome.revision}, part<machine::PutAnswer>(outcome));
-}
-DeleteResult remove_result(const Header& header, const machine::Outcome& outcome) {
-    auto answer = part<machine::DeleteAnswer>(outcome);
-    answer.deleted = outcome.deleted;
-    return result({header, outcome.revision}, std::move(answer));
-}
-AppendResult append_result(const Header& header, const machine::Outcome& outcome) {
-    return result({header, outcome.revision}, part<machine::AppendAnswer>(outcome));
-}
-IncrementResult increment_result(const Header& header, const machine::Outcome& outcome) {
-    return result({header, outcome.revision}, part<machine::IncrementAnswer>(outcome));
-}
-TxnResult txn_result(const Header& header, const machine::Outcome& outcome) {
-    return result({header, outcome.revision}, part<machine::TxnAnswer>(outcome));
-}
-LeaseResult lease_result(const Header& header, const machine::Outcome& outcome) {
-    const auto answer = part<machine::LeaseAnswer>(outcome);
-    return {header, answer.lease, answer.ttl};
-}
-Candidacy candidacy(const Header& header, const machine::Outcome& outcome) {
-    auto answer = part<machine::CampaignAnswer>(outcome);
-    return {header, std::move(answer.key), answer.token};
-}
-GetResult get_result(const Header& header, machine::RangeAnswer answer) {
-    return result({header, {}}, std::move(answer));
 }
 
 }  // namespace client

@@ -48,12 +48,12 @@ struct Watcher::State {
 
 Watcher::Watcher(Client& client, std::string_view key, WatchOptions options)
     : state_(std::make_unique<State>()) {
-    if (client.impl_->loop() == nullptr) {
-        state_->error = client.impl_->reason();
+    if (Client::Impl::of(client).loop() == nullptr) {
+        state_->error = Client::Impl::of(client).reason();
         return;
     }
     state_->watch = std::make_shared<Watch::Impl>(
-        client.impl_->gate(), key, options, Watch::Impl::Pace::asked,
+        Client::Impl::of(client).gate(), key, options, Watch::Impl::Pace::asked,
         [state = state_.get()](Result<WatchBatch> batch) { state->told(std::move(batch)); });
     state_->watch->start();
 }

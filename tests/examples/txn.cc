@@ -4,7 +4,7 @@
 int main(int argc, char** argv) {
     kvbus::Client client(options_from(argc, argv));
 
-    // Take a name if it is free, else see who has it.
+    // Take a name if it is free, else read its owner.
     kvbus::Txn txn;
     txn.compares = {kvbus::create_revision_of("name", kvbus::Relation::equal, 0)};
     txn.success = {{kvbus::TxnPut{"name", "me"}}};

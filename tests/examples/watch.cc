@@ -12,7 +12,7 @@ int main(int argc, char** argv) {
     };
     if (auto put = client.put("jobs/1", "sweep"); !put.ok()) return fail(put.error());
 
-    // What there is, and then every change of it.
+    // The current keys, and then every change of them.
     const std::string end = kvbus::prefix_end("jobs/");
     auto jobs = client.get("jobs/", {.range_end = end});
     if (!jobs.ok()) return fail(jobs.error());

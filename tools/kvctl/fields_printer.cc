@@ -83,7 +83,7 @@ class FieldsPrinter final : public Printer {
         return fields.text();
     }
 
-    [[nodiscard]] std::string remove(const DeleteResult& result) const override {
+    [[nodiscard]] std::string remove(const RemoveResult& result) const override {
         Fields fields(result.header, result.revision);
         fields.add("Deleted", result.deleted);
         for (const KeyValue& entry : result.previous)

@@ -60,7 +60,7 @@ JsonObject get_object(const Header& header, const GetResult& result, bool text) 
     return object.add("count", result.count);
 }
 
-JsonObject remove_object(const Header& header, const DeleteResult& result, bool text) {
+JsonObject remove_object(const Header& header, const RemoveResult& result, bool text) {
     JsonObject object = with_header(header);
     object.add("deleted", result.deleted);
     if (!result.previous.empty()) object.add_raw("prev_kvs", json_array(result.previous, entries(text)));
@@ -88,7 +88,7 @@ std::string response_text(Revision revision, const TxnOperationResult& result, b
         Overloaded{
             [&](const PutResult& put) { add("ResponsePut", put_object(header, put, text)); },
             [&](const GetResult& got) { add("ResponseRange", get_object(header, got, text)); },
-            [&](const DeleteResult& removed) {
+            [&](const RemoveResult& removed) {
                 add("ResponseDeleteRange", remove_object(header, removed, text));
             },
             [&](const AppendResult& appended) { add("ResponseAppend", append_object(header, appended)); },
@@ -103,7 +103,7 @@ std::string response_text(Revision revision, const TxnOperationResult& result, b
 bool wrote(const TxnOperationResult& result) {
     return std::visit(
         Overloaded{[](const PutResult&) { return true; }, [](const GetResult&) { return false; },
-                   [](const DeleteResult& removed) { return removed.deleted > 0; },
+                   [](const RemoveResult& removed) { return removed.deleted > 0; },
                    [](const AppendResult&) { return true; }, [](const IncrementResult&) { return true; },
                    [](const TxnResult& inner) { return std::ranges::any_of(inner.results, wrote); }},
         result.body);
@@ -227,7 +227,7 @@ class JsonPrinter : public Printer {
         return get_object(result.header, result, text_).text() + "\n";
     }
 
-    [[nodiscard]] std::string remove(const DeleteResult& result) const override {
+    [[nodiscard]] std::string remove(const RemoveResult& result) const override {
         return remove_object(header_at(result.header, result.revision), result, text_).text() + "\n";
     }
 

@@ -101,7 +101,7 @@ Finish keep_alive(const Globals& globals, const LeaseFlags& flags) {
     std::chrono::milliseconds pause{};
     const Interruption interruption;
     while (!interruption.over()) {
-        const auto result = client.keep_alive_once(flags.lease);
+        const auto result = client.keep_alive(flags.lease);
         if (result.ok()) {
             if (flags.once) return {exit_ok, printer->lease_kept_alive(*result), {}};
             if (!write_out(printer->lease_kept_alive(*result))) return fail(exit_error, cannot_write);

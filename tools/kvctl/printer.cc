@@ -60,7 +60,7 @@ std::vector<std::string> printed_results(const Printer& printer, const Txn& aske
         printed.push_back(std::visit(
             Overloaded{[&](const PutResult& put) { return printer.put(put); },
                        [&](const GetResult& got) { return printer.get(got, get && get->options.count_only); },
-                       [&](const DeleteResult& removed) { return printer.remove(removed); },
+                       [&](const RemoveResult& removed) { return printer.remove(removed); },
                        [&](const AppendResult& appended) { return printer.append(appended); },
                        [&](const IncrementResult& counted) { return printer.increment(counted); },
                        [&](const TxnResult& inner) { return printer.txn(nested ? *nested : Txn{}, inner); }},

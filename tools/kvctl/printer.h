@@ -43,7 +43,7 @@ class Printer {
     virtual ~Printer() = default;
     [[nodiscard]] virtual std::string put(const PutResult& result) const = 0;
     [[nodiscard]] virtual std::string get(const GetResult& result, bool count_only) const = 0;
-    [[nodiscard]] virtual std::string remove(const DeleteResult& result) const = 0;
+    [[nodiscard]] virtual std::string remove(const RemoveResult& result) const = 0;
     [[nodiscard]] virtual std::string append(const AppendResult& result) const = 0;
     [[nodiscard]] virtual std::string increment(const IncrementResult& result) const = 0;
     [[nodiscard]] virtual std::string txn(const Txn& asked, const TxnResult& result) const = 0;

@@ -22,7 +22,7 @@ class SimplePrinter final : public Printer {
         return out;
     }
 
-    [[nodiscard]] std::string remove(const DeleteResult& result) const override {
+    [[nodiscard]] std::string remove(const RemoveResult& result) const override {
         std::string out = std::to_string(result.deleted) + "\n";
         for (const KeyValue& removed : result.previous)
             out += entry(removed);

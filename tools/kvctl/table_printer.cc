@@ -41,7 +41,7 @@ class TablePrinter final : public Printer {
         return row({"COUNT", "REVISION"}, {std::to_string(result.count), number(result.header.revision)});
     }
 
-    [[nodiscard]] std::string remove(const DeleteResult& result) const override {
+    [[nodiscard]] std::string remove(const RemoveResult& result) const override {
         return row({"DELETED", "REVISION", "RAFT TERM"},
                    {std::to_string(result.deleted), number(result.revision), term(result.header)}) +
                (result.previous.empty() ? "" : entries(result.previous));
