@@ -15,6 +15,7 @@
 #include <kvbus/types.h>
 
 #include "base/ids.h"
+#include "machine/level.h"
 
 namespace kvbus::machine {
 
@@ -38,6 +39,7 @@ struct Put {
 };
 
 struct Delete {
+    static constexpr Level level = level_first;
     std::string_view key;
     std::string_view range_end;
     bool prev_kv = false;
@@ -45,6 +47,7 @@ struct Delete {
 
 // Adds bytes at the end of a value; a missing key counts as an empty value. Keeps lease and ttl.
 struct Append {
+    static constexpr Level level = level_first;
     std::string_view key;
     std::string_view value;
 };
@@ -52,6 +55,7 @@ struct Append {
 // The value is a decimal integer of 64 bits, as std::to_chars writes it; a missing key counts as 0. Keeps
 // lease and ttl.
 struct Increment {
+    static constexpr Level level = level_first;
     std::string_view key;
     std::int64_t delta = 1;
 };
@@ -102,13 +106,16 @@ struct Operation {
 };
 
 struct LeaseGrant {
+    static constexpr Level level = level_first;
     LeaseId lease;  // not none: whoever proposes it draws one
     std::chrono::milliseconds ttl{};
 };
 struct LeaseRevoke {
+    static constexpr Level level = level_first;
     LeaseId lease;
 };
 struct LeaseKeepAlive {
+    static constexpr Level level = level_first;
     LeaseId lease;
 };
 
@@ -117,6 +124,7 @@ struct LeaseKeepAlive {
 // revision holds the lock, or leads: the line is fair, and the create revision is a fencing token, greater
 // than those of all holders before.
 struct Campaign {
+    static constexpr Level level = level_first;
     std::string_view name;
     std::string_view value;
     LeaseId lease;
@@ -125,9 +133,12 @@ struct Campaign {
 // Forgets what was overwritten or removed up to this revision, this one included: it can still be read, what
 // was before it cannot.
 struct Compact {
+    static constexpr Level level = level_first;
     Revision revision;
 };
 
+// Each names the level that a cluster needs for it. That of a Put or a Txn depends on its content:
+// level_of().
 using Change = std::variant<Put, Delete, Append, Increment, Txn, LeaseGrant, LeaseRevoke, LeaseKeepAlive,
                             Compact, Campaign>;
 

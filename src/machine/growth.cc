@@ -48,11 +48,12 @@ bool only_reads(const Txn& txn) {
 }
 
 Level level_of(const Change& change) {
-    const bool is_trial = std::visit(Overloaded{[](const Put& put) { return put.is_level_trial; },
-                                                [](const Txn& txn) { return has_any(txn, is_level_trial); },
-                                                [](const auto&) { return false; }},
-                                     change);
-    return is_trial ? level_of_trials : level_first;
+    return std::visit(
+        Overloaded{
+            [](const Put& put) { return put.is_level_trial ? level_of_trials : level_first; },
+            [](const Txn& txn) { return has_any(txn, is_level_trial) ? level_of_trials : level_first; },
+            []<class Other>(const Other&) { return Other::level; }},
+        change);
 }
 
 bool may_grow(const Change& change) {

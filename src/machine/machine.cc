@@ -27,6 +27,17 @@ constexpr std::uint64_t overhead_per_session = 512;
 
 }  // namespace
 
+// An operation that check() and Write know, and that always has an answer. The others follow.
+template <class Operation>
+Outcome Machine::State::write(const Operation& operation) {
+    const Code code = check(contents, limits, operation);
+    if (code != Code::ok) return refuse(code);
+    Write write(contents);
+    auto answer = write.apply(operation);
+    return {Code::ok, write.finish(), 0, shared(std::move(answer))};
+}
+
+template <>
 Outcome Machine::State::write(const Put& put) {
     const Code code = check(contents, limits, put);
     if (code != Code::ok) return refuse(code);
@@ -46,6 +57,7 @@ Code Machine::State::check_removal(const Delete& remove) const {
         .code;
 }
 
+template <>
 Outcome Machine::State::write(const Delete& remove) {
     const Code code = check_removal(remove);
     if (code != Code::ok) return refuse(code);
@@ -56,15 +68,7 @@ Outcome Machine::State::write(const Delete& remove) {
     return outcome;
 }
 
-template <class Operation>
-Outcome Machine::State::write_answered(const Operation& operation) {
-    const Code code = check(contents, limits, operation);
-    if (code != Code::ok) return refuse(code);
-    Write write(contents);
-    auto answer = write.apply(operation);
-    return {Code::ok, write.finish(), 0, shared(std::move(answer))};
-}
-
+template <>
 Outcome Machine::State::write(const Txn& txn) {
     const Path path = path_of(contents, txn);
     const Code code = check(contents, limits, txn, path);
@@ -74,6 +78,7 @@ Outcome Machine::State::write(const Txn& txn) {
     return {Code::ok, write.finish(), 0, shared(std::move(answer))};
 }
 
+template <>
 Outcome Machine::State::write(const LeaseGrant& grant) {
     if (contents.leases.find(grant.lease) != nullptr) return refuse(Code::lease_exists);
     const auto ttl = std::max(grant.ttl, limits.lease_ttl_min);
@@ -81,6 +86,7 @@ Outcome Machine::State::write(const LeaseGrant& grant) {
     return {Code::ok, contents.revision, 0, shared(LeaseAnswer{grant.lease, ttl})};
 }
 
+template <>
 Outcome Machine::State::write(const LeaseRevoke& revoke) {
     if (contents.leases.find(revoke.lease) == nullptr) return refuse(Code::lease_not_found);
     Write write(contents);
@@ -88,6 +94,7 @@ Outcome Machine::State::write(const LeaseRevoke& revoke) {
     return {Code::ok, write.finish(), 0, shared(LeaseAnswer{revoke.lease, {}})};
 }
 
+template <>
 Outcome Machine::State::write(const LeaseKeepAlive& keep_alive) {
     const Lease* lease = contents.leases.find(keep_alive.lease);
     if (lease == nullptr) return refuse(Code::lease_not_found);
@@ -96,6 +103,7 @@ Outcome Machine::State::write(const LeaseKeepAlive& keep_alive) {
     return {Code::ok, contents.revision, 0, shared(answer)};
 }
 
+template <>
 Outcome Machine::State::write(const Compact& compact) {
     if (compact.revision <= contents.keys.compacted()) return refuse(Code::compacted);
     if (compact.revision > contents.revision) return refuse(Code::future_revision);

@@ -16,18 +16,9 @@ constexpr std::uint64_t hash_of_revision(Revision revision) {
 struct Machine::State {
     explicit State(const Limits& given) : limits(given), sessions(given), history_bounds(given.history) {}
 
-    Outcome write(const Put& put);
-    Outcome write(const Delete& remove);
-    Outcome write(const Append& append) { return write_answered(append); }
-    Outcome write(const Increment& increment) { return write_answered(increment); }
-    Outcome write(const Campaign& campaign) { return write_answered(campaign); }
-    Outcome write(const Txn& txn);
-    Outcome write(const LeaseGrant& grant);
-    Outcome write(const LeaseRevoke& revoke);
-    Outcome write(const LeaseKeepAlive& keep_alive);
-    Outcome write(const Compact& compact);
+    // For each alternative of Change, in machine.cc.
     template <class Operation>
-    Outcome write_answered(const Operation& operation);
+    Outcome write(const Operation& operation);
     [[nodiscard]] Code check_removal(const Delete& remove) const;
 
     Outcome write(const Command& command);
