@@ -128,7 +128,7 @@ TEST(ProtocolTables, RequestsWithTheirReplies) {
             return cell_of<T>() + " | " + cell_by([&](auto& io) { body_fields(io, body); });
         }
     });
-    expect_table("type", rows);
+    expect_table("type of request", rows);
 }
 
 TEST(ProtocolTables, PartsOfRequestsAndReplies) {
