@@ -108,9 +108,10 @@ add_test(NAME releases_test
                  --wait-max-ms 10000)
 set_tests_properties(releases_test PROPERTIES LABELS system SKIP_RETURN_CODE 77 TIMEOUT 1500 COST 1000)
 
-# The tests that the table of etcd's requests names are there.
+# The tests that the table of etcd's requests names are there, and the table of limits is true.
 add_test(NAME etcd_table
          COMMAND ${debian_python} ${PROJECT_SOURCE_DIR}/tests/etcd_table.py ${PROJECT_SOURCE_DIR}/tests/ETCD.md)
-set_tests_properties(etcd_table PROPERTIES LABELS system TIMEOUT 60)
+add_test(NAME limits_table COMMAND ${debian_python} ${PROJECT_SOURCE_DIR}/tests/limits_table.py ${PROJECT_SOURCE_DIR})
+set_tests_properties(etcd_table limits_table PROPERTIES LABELS system TIMEOUT 60)
 
 include(deploy.cmake)
