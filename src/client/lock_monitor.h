@@ -24,7 +24,8 @@ class LockMonitor : public std::enable_shared_from_this<LockMonitor> {
     LockMonitor(std::shared_ptr<LoopGate> gate, KeepAlive::OnLost on_lost)
         : gate_(std::move(gate)), on_lost_(std::move(on_lost)) {}
 
-    void start(const Candidacy& place);
+    // `granted`: the lease that was granted for the lock; none when the caller brought one.
+    void start(const Candidacy& place, LeaseId granted);
     void lose(Error reason);
     [[nodiscard]] bool lost() const { return lost_; }
     void cancel() { on_lost_.cancel(); }
@@ -33,6 +34,7 @@ class LockMonitor : public std::enable_shared_from_this<LockMonitor> {
     void read_after(Duration pause);
     void read();
     void watch(Revision from, std::uint64_t offset);
+    void key_is_gone();
     void send(const Operation& request, Callback done);
     void failed(const Error& error);
 
@@ -40,6 +42,7 @@ class LockMonitor : public std::enable_shared_from_this<LockMonitor> {
     GuardedCallback<void(Error)> on_lost_;
     std::atomic<bool> lost_ = false;
     Candidacy place_;
+    LeaseId granted_;
 };
 
 }  // namespace kvbus::client

@@ -47,11 +47,11 @@ Error out_of_time(std::string_view name) {
 Result<Candidacy> campaign_once(const Lock::State& state, std::string_view name, std::string_view value,
                                 milliseconds timeout) {
     return client::wait_for<Candidacy>([&](const Client::OnCampaign& done) {
-        state.client.campaign_async(name, state.lease, value, timeout,
-                                    [&state, done](Result<Candidacy> place) {
-                                        if (place.ok()) state.monitor->start(*place);
-                                        done(std::move(place));
-                                    });
+        state.client.campaign_async(
+            name, state.lease, value, timeout, [&state, done](Result<Candidacy> place) {
+                if (place.ok()) state.monitor->start(*place, state.granted ? state.lease : LeaseId{});
+                done(std::move(place));
+            });
     });
 }
 

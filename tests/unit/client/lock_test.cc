@@ -214,6 +214,14 @@ TEST_F(LostLockTest, ARemovalIsNoticedAndAProclamationIsNone) {
     EXPECT_TRUE(leadership->lost());
 }
 
+TEST_F(LostLockTest, ARevokedLeaseKeepsItsCodeThoughTheWatchNoticesItFirst) {
+    const auto lock = Lock::acquire(*client, "printer", counting());
+    wait_until_watched();
+    ASSERT_TRUE(client->revoke_lease(client->get(lock->key())->kvs.at(0).lease).ok());
+    EXPECT_THAT(losses.wait_for(1), testing::ElementsAre(Code::lease_not_found));
+    EXPECT_TRUE(lock->lost());
+}
+
 // etcd-io/etcd#22082
 TEST_F(LostLockTest, TheSameKeyCreatedAgainIsAnotherLock) {
     const LeaseId lease = client->grant_lease(1min)->lease;
