@@ -1,4 +1,4 @@
-// How kvd ends. deploy/kvd.service relies on these: a restart does not cure 3, 4 and 128.
+// How kvd ends. deploy/systemd/ relies on these: a restart does not cure 3, 4 and 128.
 #pragma once
 
 namespace kvbus::kvd {
