@@ -24,7 +24,8 @@ void LockMonitor::start(const Candidacy& place, LeaseId granted) {
 }
 
 void LockMonitor::lose(Error reason) {
-    if (!lost_.exchange(true)) on_lost_(std::move(reason));
+    lost_ = true;
+    if (!is_reported_.exchange(true)) on_lost_(std::move(reason));
 }
 
 void LockMonitor::read_after(Duration pause) {
@@ -62,7 +63,7 @@ void LockMonitor::key_is_gone() {
     Callback done =
         Client::OnLeaseStatus([this, kept = shared_from_this()](const Result<LeaseStatus>& lease) {
             const bool has_ended = !lease.ok() && lease.error().code == Code::lease_not_found;
-            on_lost_(has_ended ? lease.error() : place_lost(place_.key));
+            lose(has_ended ? lease.error() : place_lost(place_.key));
         });
     const auto sent = gate_->enqueue(wire::LeaseStatusRequest{granted_}, done,
                                      {.timeout = reason_timeout, .background = true});

@@ -41,6 +41,7 @@ class LockMonitor : public std::enable_shared_from_this<LockMonitor> {
     std::shared_ptr<LoopGate> gate_;
     GuardedCallback<void(Error)> on_lost_;
     std::atomic<bool> lost_ = false;
+    std::atomic<bool> is_reported_ = false;
     Candidacy place_;
     LeaseId granted_;
 };

@@ -117,8 +117,8 @@ bool Session::has_frame(Instant now, EndpointId endpoint) {
 }
 
 std::string_view Session::next_frame(Instant now, EndpointId endpoint) {
-    if (frame_.capacity() > frame_bytes_kept) frame_ = {};
     frame_.clear();
+    if (frame_.capacity() > frame_bytes_kept) frame_.shrink_to_fit();
     frame_requests_ = 0;
     if (!has_frame(now, endpoint)) return {};
     const ClusterId cluster = endpoints_.cluster_at(endpoint);

@@ -1,12 +1,16 @@
 #include "client/stored_operation.h"
 
 #include "client/watch_place.h"
+#include "wire/rules.h"
 
 namespace kvbus::client {
 
 Result<void> StoredOperation::store(const Operation& operation) {
     if (Result<void> valid = wire::check(operation); !valid.ok()) return valid;
     assign(operation);
+    // A request that fits no message would hold up all calls behind it.
+    if (bytes() > wire::limits::request_bytes_max)
+        return wire::too_large("request", bytes(), wire::limits::request_bytes_max);
     if (const auto* watch = std::get_if<wire::WatchRequest>(&operation)) {
         watch_from_ = watch->from;
         watch_offset_ = watch->offset;
