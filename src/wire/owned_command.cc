@@ -26,12 +26,6 @@ void OwnedCommand::assign(const machine::Command& command) {
                command.operation);
 }
 
-void OwnedCommand::clear() {
-    constexpr std::size_t kept_bytes_max = 4 << 10;
-    if (bytes_.capacity() > kept_bytes_max) bytes_ = {};
-    bytes_.clear();
-}
-
 machine::Command OwnedCommand::view() const {
     if (is_encoded_) {
         std::string_view bytes = bytes_;

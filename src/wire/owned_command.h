@@ -15,7 +15,6 @@ class OwnedCommand {
     explicit OwnedCommand(const machine::Command& command) { assign(command); }
 
     void assign(const machine::Command& command);
-    void clear();  // gives back a large buffer, keeps a small one
     // With views into this object; there must be a command in it.
     [[nodiscard]] machine::Command view() const;
     [[nodiscard]] std::size_t bytes() const { return bytes_.size(); }

@@ -10,6 +10,9 @@ namespace {
 
 constexpr std::uint64_t peer_version = 1;
 constexpr std::size_t kind_index = 5;
+// In a frame without operations. It keeps garbage at the peer port cheap to refuse.
+constexpr std::size_t control_values_max = 1024;
+static_assert(control_values_max >= 2 * limits::members_max);
 
 void check_indexes(const raft::Message& message) {
     const auto* append = std::get_if<raft::Append>(&message.body);
@@ -20,8 +23,8 @@ void check_indexes(const raft::Message& message) {
 }
 
 template <class Source>
-Result<PeerFrame> read_peer_frame(std::string_view bytes) {
-    Reader<Source> reader("frame", bytes);
+Result<PeerFrame> read_peer_frame(Source source) {
+    Reader<Source> reader("frame", std::move(source));
     PeerFrame frame;
     std::uint64_t version = 0;
     std::uint64_t kind = 0;
@@ -64,7 +67,8 @@ Result<PeerFrame> decode_peer_frame(std::string_view bytes) {
     const std::uint64_t kind = peek_number(bytes, kind_index);
     const bool has_operations = kind == kind_of<raft::Append>.number || kind == kind_of<Forward>.number ||
                                 kind == kind_of<ForwardReply>.number;
-    return has_operations ? read_peer_frame<Cursor>(bytes) : read_peer_frame<Unpacker>(bytes);
+    return has_operations ? read_peer_frame(Cursor(bytes))
+                          : read_peer_frame(Unpacker(bytes, control_values_max));
 }
 
 }  // namespace kvbus::wire

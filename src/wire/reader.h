@@ -26,6 +26,7 @@ class Reader : public Checker {
   public:
     // `subject` names the whole in errors: "request". Views that are read point into `bytes`.
     Reader(const char* subject, std::string_view bytes) : subject_(subject), source_(bytes) {}
+    Reader(const char* subject, Source source) : subject_(subject), source_(std::move(source)) {}
 
     [[nodiscard]] std::string_view rest() const { return source_.rest(); }
 

@@ -4,18 +4,18 @@
 #include <msgpack/unpack.hpp>
 
 #include "wire/cursor.h"
-#include "wire/limits.h"
 
 namespace kvbus::wire {
 
 // msgpack::unpack() allocates for each count that is announced; a visitor does not.
 struct Unpacker::Collector : msgpack::null_visitor {
     std::vector<Value>& values;
+    std::size_t values_max;
     std::size_t count_max;  // a value takes at least one byte
     int depth = 0;
 
     bool add(const Value& value) {
-        if (values.size() == limits::unpacked_values_max) return false;
+        if (values.size() == values_max) return false;
         values.push_back(value);
         return true;
     }
@@ -41,9 +41,9 @@ struct Unpacker::Collector : msgpack::null_visitor {
     bool end_map() { return end_array(); }
 };
 
-Unpacker::Unpacker(std::string_view bytes) {
+Unpacker::Unpacker(std::string_view bytes, std::size_t values_max) {
     values_.reserve(16);  // enough for a heartbeat, a vote or an acknowledgement
-    Collector collector{{}, values_, bytes.size()};
+    Collector collector{{}, values_, values_max, bytes.size()};
     std::size_t end = 0;
     if (msgpack::parse(bytes.data(), bytes.size(), end, collector)) rest_ = bytes.substr(end);
 }

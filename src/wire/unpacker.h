@@ -7,13 +7,15 @@
 #include <string_view>
 #include <vector>
 
+#include "wire/limits.h"
+
 namespace kvbus::wire {
 
 class Unpacker {
   public:
-    // Parsing stops at an error, at Cursor::depth_max or at limits::unpacked_values_max. The values before
+    // Parsing stops at an error, at Cursor::depth_max or at `values_max`. The values before
     // that place can be read.
-    explicit Unpacker(std::string_view bytes);
+    explicit Unpacker(std::string_view bytes, std::size_t values_max = limits::unpacked_values_max);
 
     [[nodiscard]] bool ok() const { return ok_; }
     [[nodiscard]] std::string_view rest() const { return rest_; }  // behind the whole value

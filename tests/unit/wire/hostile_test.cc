@@ -272,6 +272,11 @@ TEST(Hostile, TransactionsThatLieAtEveryLevel) {
     }
 }
 
+TEST(Hostile, AMillionValuesAtThePeerPortAreNotUnpacked) {
+    const std::string nils = std::string("\xdd\x00\x10\x00\x00", 5) + std::string(1 << 20, '\xc0');
+    EXPECT_LE(allocated_by([&] { EXPECT_FALSE(decode_peer_frame(nils).ok()); }).bytes, 64U << 10);
+}
+
 // What a request costs must not depend on the allocator.
 TEST(HotPath, DecodingRequestsAndBatchesAllocatesNothing) {
     const auto messages = valid_messages();
