@@ -48,7 +48,6 @@ struct EndpointStatus {
     // back to a release that does not read the cluster's level.
     std::uint64_t level = 1, reads_level = 1;
     bool is_learner = false;  // the node gets all entries and has no vote
-    std::uint64_t keys_visited = 0;
 };
 
 }  // namespace kvbus

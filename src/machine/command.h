@@ -105,12 +105,6 @@ struct Operation {
     std::variant<Put, Delete, Append, Increment, RangeQuery, Txn> body;
 };
 
-// Gives a key a new revision, and keeps its value and lease.
-struct Touch {
-    static constexpr Level level = level_dealer_router;
-    std::string_view key;
-};
-
 struct LeaseGrant {
     static constexpr Level level = level_first;
     LeaseId lease;  // not none: whoever proposes it draws one
@@ -146,7 +140,7 @@ struct Compact {
 // Each names the level that a cluster needs for it. That of a Put or a Txn depends on its content:
 // level_of().
 using Change = std::variant<Put, Delete, Append, Increment, Txn, LeaseGrant, LeaseRevoke, LeaseKeepAlive,
-                            Compact, Campaign, Touch>;
+                            Compact, Campaign>;
 
 struct Command {
     ClientId client;            // none: no session, a retry is applied again

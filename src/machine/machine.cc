@@ -111,11 +111,6 @@ Outcome Machine::State::write(const Compact& compact) {
     return {Code::ok, contents.revision, 0};
 }
 
-template <>
-Outcome Machine::State::write(const Touch& touch) {
-    return write(Put{.key = touch.key, .ignore_value = true, .ignore_lease = true});
-}
-
 Outcome Machine::State::write(const Command& command) {
     return std::visit([this](const auto& operation) { return write(operation); }, command.operation);
 }

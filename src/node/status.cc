@@ -39,7 +39,6 @@ wire::NodeStatus Node::State::status(Instant now) const {
     status.compacted = machine.compacted();
     status.leases = machine.lease_count();
     status.memory_bytes = machine.memory_bytes();
-    status.keys_visited = machine.keys_visited();
     status.level = machine.level().value;
 
     const Disk::Usage disk = ports.disk.usage();

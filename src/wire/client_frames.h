@@ -47,7 +47,6 @@ enum class RequestType : std::uint8_t {
     snapshot_chunk = 18,
     member_change = 19,
     addressee = 20,
-    touch = 21,
 };
 constexpr RequestType unknown_type{};  // in a reply to a request whose type could not be read
 

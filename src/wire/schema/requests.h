@@ -138,12 +138,6 @@ void fields(auto& io, Of<machine::Campaign> auto& campaign) {
     io("lease", campaign.lease, names_a_lease);
 }
 
-template <>
-inline constexpr AnsweredBy<void> kind_of<machine::Touch>{RequestType::touch, "touch"};
-void fields(auto& io, Of<machine::Touch> auto& touch) {
-    io("key", touch.key, key_size);
-}
-
 // --- reads -------------------------------------------------------------------------------------------------
 
 void query_fields(auto& io, Of<machine::RangeQuery> auto& query, decltype(&query.keys_only) serializable) {

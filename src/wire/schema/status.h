@@ -64,7 +64,6 @@ void fields(auto& io, Of<EndpointStatus> auto& status) {
     io("level", status.level);
     io("reads_level", status.reads_level);
     io("is_learner", status.is_learner);
-    io("keys_visited", status.keys_visited);
 }
 
 }  // namespace kvbus::wire
