@@ -23,11 +23,13 @@ test_install() {
 /usr/bin/kvbench
 /usr/bin/kvctl
 /usr/bin/kvd
+/usr/include/kvbus/backup.h
 /usr/include/kvbus/client.h
 /usr/include/kvbus/error.h
 /usr/include/kvbus/lock.h
 /usr/include/kvbus/members.h
 /usr/include/kvbus/operations.h
+/usr/include/kvbus/status.h
 /usr/include/kvbus/types.h
 /usr/include/kvbus/watch.h
 /usr/lib/systemd/system/kvd.service
@@ -41,6 +43,7 @@ LIBDIR/libkvbus.a
 LIBDIR/pkgconfig/kvbus.pc
 /usr/share/doc/kvbus/CONFIGURATION.md
 /usr/share/doc/kvbus/LICENSE
+/usr/share/doc/kvbus/LIMITS.md
 /usr/share/doc/kvbus/PROTOCOL.md
 /usr/share/doc/kvbus/README.md
 /usr/share/doc/kvbus/examples/kvd.toml'
