@@ -1,0 +1,246 @@
+#!/usr/bin/python3
+"""Measures large requests at a size N and at 10 N, and how long another client's put waits beside them.
+
+Each measurement starts a node of its own, with keys of 16 bytes and values of 64. It prints the elapsed time,
+the node's CPU time and the longest put. The elapsed time includes this script's own work. The row "idle" shows
+how long a put takes on this machine anyway. Needs python3-zmq and python3-msgpack.
+"""
+import argparse
+import os
+import time
+
+from growth_node import Client, Node, Refused
+
+PUT, REMOVE, RANGE, TXN, GRANT, REVOKE, WATCH = 1, 2, 3, 8, 9, 10, 15
+NO_SESSION = (0, 0, 0)
+ALL = (b"k", b"l")
+COUNT_ONLY, DESCENDING, BY_MOD_REVISION = 4, 2, 3
+VALUE = b"v" * 64
+ROWS = []
+
+
+def row(name, size, text):
+    """Registers a generator: it prepares the node, yields, and then does the work that is measured."""
+    return lambda steps: ROWS.append((name, size, text, steps))
+
+
+def key(number):
+    return b"k%015d" % number
+
+
+def puts(numbers, lease=0):
+    return ((PUT, *NO_SESSION, key(number), VALUE, 0, lease, 0) for number in numbers)
+
+
+def fill(client, keys, lease=0):
+    client.send_all(client.frames(puts(range(keys), lease)))
+
+
+def txn(client, compares, reads):
+    """The put sends the transaction through the log."""
+    client.call(TXN, *NO_SESSION, compares, [*reads, [PUT, b"txn", VALUE]], [])
+
+
+class Watches:
+    """Watches on one connection, each asked again from the position of its last reply."""
+
+    def __init__(self, client, ranges, first=None):
+        self.client = Client(client.url)
+        self.ranges = ranges
+        self.positions = [(first or client.revision() + 1, 0)] * len(ranges)
+        self.ask(range(len(ranges)))
+        if first is None:
+            self.client.revision()  # answered after the node has read the watches
+
+    def ask(self, ids):
+        for frame, _ in self.client.frames(((WATCH, *self.ranges[i], *self.positions[i]) for i in ids), ids):
+            self.client.socket.send(frame)
+
+    def receive(self):
+        """The number of events in the next frame. They are not decoded."""
+        ids, events = [], 0
+        for i, position, count in self.client.watch_replies():
+            self.positions[i] = position or self.positions[i]
+            ids.append(i)
+            events += count
+        self.ask(ids)
+        return events
+
+    def expect(self, events):
+        while events > 0:
+            events -= self.receive()
+        assert events == 0, "too many events"
+
+
+@row("idle", 100, "nothing, for N ms")
+def _(client, n):
+    yield
+    time.sleep(n / 1000)
+
+
+@row("watch-past", 1_000, "N watches come back, 100,000 revisions behind")
+def _(client, n):
+    client.send_all(client.frames(puts(i % 50_000 for i in range(100_000))))
+    yield
+    Watches(client, [(key(49_999 - i), b"") for i in range(n)], first=2).expect(2 * n)
+
+
+@row("export", 100_000, "N keys of a past revision, in pages of 1,000")
+def _(client, n):
+    fill(client, n)
+    revision = client.revision()
+    fill(client, 1)
+    yield
+    for first in range(0, n, 1000):
+        client.call(RANGE, key(first), ALL[1], 1000, 0, revision)
+
+
+@row("puts", 10_000, "N puts, nothing watched")
+def _(client, n):
+    frames = list(client.frames(puts(i * 7919 % n for i in range(n))))
+    yield
+    client.send_all(frames)
+
+
+@row("watch-ranges", 1_000, "100,000 puts between N watched ranges")
+def _(client, n):
+    watches = Watches(client, [(key(i) + b"a", key(i) + b"x") for i in range(0, 100_000, 100_000 // n)])
+    frames = list(client.frames(puts(i * 7919 % 100_000 for i in range(100_000))))
+    yield
+    client.send_all(frames)
+    assert not watches.client.socket.poll(0), "a watch has ended"
+
+
+@row("txn-reads", 100_000, "ten counts and ten sorted reads of N keys")
+def _(client, n):
+    fill(client, n)
+    yield
+    txn(client, [], [[RANGE, *ALL, 0, COUNT_ONLY], [RANGE, *ALL, 1, 0, 0, DESCENDING, BY_MOD_REVISION]] * 10)
+
+
+@row("txn-compares", 100_000, "ten comparisons of N mod revisions")
+def _(client, n):
+    fill(client, n)
+    yield
+    txn(client, [[*ALL, 2, 1, 0]] * 10, [])
+
+
+@row("txn-values", 100_000, "one comparison of N values")
+def _(client, n):
+    fill(client, n)
+    yield
+    txn(client, [[*ALL, 3, 0, VALUE]], [])
+
+
+@row("txn-large-reads", 10_000, "100 reads of N keys, too large")
+def _(client, n):
+    fill(client, n)
+    yield
+    txn(client, [], [[RANGE, *ALL]] * 100)
+
+
+@row("txn-large-read", 100_000, "one read of N keys, too large")
+def _(client, n):
+    fill(client, n)
+    yield
+    txn(client, [], [[RANGE, *ALL]])
+
+
+def delete_under(client, keys, ranges, events):
+    fill(client, keys)
+    watches = Watches(client, ranges)
+    yield
+    client.call(REMOVE, *NO_SESSION, *ALL)
+    watches.expect(events)
+
+
+@row("watch-delete", 1_000, "delete of 10,000 keys, to N watches of all")
+def _(client, n):
+    return delete_under(client, 10_000, [ALL] * n, 10_000 * n)
+
+
+@row("watch-delete-keys", 1_000, "the same, to N watches of one key each")
+def _(client, n):
+    return delete_under(client, 10_000, [(key(i), b"") for i in range(n)], n)
+
+
+@row("watch-delete-ranges", 1_000, "delete of 1,000 keys, to N different ranges")
+def _(client, n):
+    return delete_under(client, 1_000, [(b"k", b"l%d" % i) for i in range(n)], 1_000 * n)
+
+
+@row("watch-value", 1_000, "a value of 100 KiB, to N watches")
+def _(client, n):
+    watches = Watches(client, [ALL] * n)
+    yield
+    client.call(PUT, *NO_SESSION, key(0), b"v" * (100 << 10))
+    watches.expect(n)
+
+
+@row("watch-fan-out", 10, "20,000 puts, 50 at a time, to N watches")
+def _(client, n):
+    watches = Watches(client, [ALL] * n)
+    yield
+    for _ in range(400):
+        fill(client, 50)
+        watches.expect(50 * n)
+
+
+@row("delete", 100_000, "delete of a prefix of N keys")
+def _(client, n):
+    fill(client, n)
+    yield
+    client.call(REMOVE, *NO_SESSION, *ALL)
+
+
+@row("revoke", 50_000, "revoking a lease with N keys")
+def _(client, n):
+    client.call(GRANT, *NO_SESSION, 1, 600_000)
+    fill(client, n, lease=1)
+    yield
+    client.call(REVOKE, *NO_SESSION, 1)
+
+
+@row("key-past", 80_000, "100 reads of a key as it was N writes ago")
+def _(client, n):
+    client.send_all(client.frames(puts([0] * n)))
+    yield
+    client.send_all(client.frames([(RANGE, key(0), b"", 0, 0, 2)] * 100))
+
+
+def measure(kvd, steps, size):
+    with Node(kvd) as node:
+        work = steps(Client(node.url), size)
+        next(work)
+        node.wait_until_idle()
+        node.start_probe()
+        began, cpu_before, note = time.monotonic(), node.cpu_seconds(), ""
+        try:
+            next(work, None)
+        except Refused as refusal:
+            note = f" (code {refusal.args[0]})"
+        elapsed, cpu = time.monotonic() - began, node.cpu_seconds() - cpu_before
+        return f"{elapsed * 1e3:,.0f}{note}", f"{cpu * 1e3:,.0f}", f"{node.stop_probe() * 1e3:,.1f}"
+
+
+def main():
+    names = [name for name, *_ in ROWS]
+    parser = argparse.ArgumentParser(description=__doc__, epilog="rows: " + ", ".join(names))
+    parser.add_argument("kvd", help="the path of the kvd to measure")
+    parser.add_argument("words", nargs="*", help="only the rows whose name contains one of these")
+    arguments = parser.parse_args()
+    if not os.path.isfile(arguments.kvd) or not os.access(arguments.kvd, os.X_OK):
+        parser.error(f"{arguments.kvd} is no program; give the path of a kvd, such as build/bin/kvd")
+    for word in arguments.words:
+        if not any(word in name for name in names):
+            parser.error(f"no row has '{word}' in its name; the rows are {', '.join(names)}")
+    print("| row | work | N | ms at N / 10 N | node's CPU, ms | longest other put, ms |\n" + "|---" * 6 + "|")
+    for name, size, text, steps in ROWS:
+        if any(word in name for word in arguments.words or [""]):
+            print(f"| {name} | {text} | {size:,} | ", end="", flush=True)
+            figures = zip(*(measure(arguments.kvd, steps, n) for n in (size, 10 * size)))
+            print(" | ".join(" / ".join(pair) for pair in figures), "|", flush=True)
+
+
+if __name__ == "__main__":
+    main()

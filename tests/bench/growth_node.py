@@ -1,0 +1,140 @@
+"""A node for growth.py, a client that speaks src/wire/PROTOCOL.md, and a probe that times puts."""
+import itertools
+import multiprocessing
+import pathlib
+import socket
+import subprocess
+import tempfile
+import time
+
+import msgpack
+import zmq
+
+OVERLOADED = 5
+TIMEOUT_MS = 60_000
+HEAD_FIELDS = 9
+
+
+class Refused(Exception):
+    """The code and the message of an error reply."""
+
+
+class Client:
+    def __init__(self, url):
+        self.url = url
+        self.socket = zmq.Context.instance().socket(zmq.DEALER)
+        self.socket.linger = 0
+        self.socket.rcvtimeo = TIMEOUT_MS
+        self.socket.rcvhwm = 0  # the node drops replies to a client whose queue is full
+        self.socket.connect(url)
+        self.ids = itertools.count(1 << 20)  # above those of watches
+        self.unpacker = msgpack.Unpacker()
+
+    def frames(self, requests, ids=None):
+        """Packs requests, each a type and its fields. Yields each frame with its number of requests."""
+        pack = msgpack.Packer().pack
+        packed = (pack((1, kind, i, TIMEOUT_MS, *rest)) for (kind, *rest), i in zip(requests, ids or self.ids))
+        while batch := list(itertools.islice(packed, 250)):
+            yield b"".join(batch), len(batch)
+
+    def replies(self):
+        self.unpacker.feed(self.socket.recv())
+        replies = list(self.unpacker)
+        for reply in replies:
+            if reply[3] != 0:
+                raise Refused(reply[3], reply[HEAD_FIELDS])
+        return replies
+
+    def watch_replies(self):
+        """Yields the id, next position and number of events of each reply in a frame. No position: overloaded."""
+        frame = memoryview(self.socket.recv(copy=False))
+        self.unpacker.feed(frame)
+        while frame:
+            reader = msgpack.Unpacker(read_size=1024)
+            reader.feed(frame[:1024])
+            reader.read_array_header()
+            _, _, request_id, code, *_ = (reader.unpack() for _ in range(HEAD_FIELDS))
+            if code == 0:
+                yield request_id, (reader.unpack(), reader.unpack()), reader.read_array_header()
+            elif code == OVERLOADED:
+                yield request_id, None, 0
+            else:
+                raise RuntimeError(f"a watch failed: {reader.unpack()}")
+            begin = self.unpacker.tell()
+            self.unpacker.skip()
+            frame = frame[self.unpacker.tell() - begin:]
+
+    def send_all(self, frames):
+        """Keeps up to 1,000 requests in flight, and waits for all replies."""
+        in_flight = 0
+        for frame, requests in frames:
+            while in_flight + requests > 1000:
+                in_flight -= len(self.replies())
+            self.socket.send(frame)
+            in_flight += requests
+        while in_flight > 0:
+            in_flight -= len(self.replies())
+
+    def call(self, kind, *fields):
+        self.socket.send(msgpack.packb((1, kind, next(self.ids), TIMEOUT_MS, *fields)))
+        return self.replies()[0]
+
+    def revision(self):
+        return self.call(3, b"none")[7]
+
+
+def probe(url, pipe):
+    """Puts with pauses of 1 ms, in a process of its own, until the pipe says stop. Reports the longest."""
+    client = Client(url)
+    client.revision()
+    pipe.send("connected")
+    longest = 0
+    while not pipe.poll(0.001):
+        began = time.monotonic()
+        client.call(1, 0, 0, 0, b"probe", b"v")
+        longest = max(longest, time.monotonic() - began)
+    pipe.send(longest)
+
+
+def free_urls():
+    with socket.create_server(("127.0.0.1", 0)) as one, socket.create_server(("127.0.0.1", 0)) as other:
+        return [f"tcp://127.0.0.1:{each.getsockname()[1]}" for each in (one, other)]
+
+
+class Node:
+    def __init__(self, kvd):
+        self.directory = tempfile.TemporaryDirectory(prefix="kvbus-growth-")
+        self.url, peer_url = free_urls()
+        self.process = subprocess.Popen([kvd, "--data-dir", self.directory.name, "--log-level", "error",
+                                         "--listen-client", self.url, "--listen-peer", peer_url])
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        self.process.kill()
+        self.process.wait()
+        self.directory.cleanup()
+
+    def cpu_seconds(self):
+        threads = pathlib.Path(f"/proc/{self.process.pid}/task").glob("*/schedstat")
+        return sum(int(thread.read_text().split()[0]) for thread in threads) / 1e9
+
+    def wait_until_idle(self):
+        """Filling the node may have begun a snapshot."""
+        before = -1
+        while (now := self.cpu_seconds()) - before > 0.005:
+            before = now
+            time.sleep(0.1)
+
+    def start_probe(self):
+        processes = multiprocessing.get_context("spawn")
+        self.pipe, other_end = processes.Pipe()
+        processes.Process(target=probe, args=(self.url, other_end), daemon=True).start()
+        other_end.close()
+        self.pipe.recv()
+
+    def stop_probe(self):
+        time.sleep(0.1)  # work that the node does after its reply counts too
+        self.pipe.send("stop")
+        return self.pipe.recv()
