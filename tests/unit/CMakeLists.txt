@@ -2,7 +2,7 @@
 set(unit_raft_bed raft_memory_disk)  # tests/scenario
 set(unit_base_threads THREADS)
 set(unit_client_threads THREADS)
-foreach(part base raft machine wire node client kvd kvctl)
+foreach(part base raft machine wire node client kvd kvctl kvbench)
   file(GLOB sources CONFIGURE_DEPENDS ${part}/*.cc)
   if(sources)
     kvbus_test(unit_${part} SOURCES ${sources} LINKS kvbus_${part} ${unit_${part}_bed}

@@ -63,14 +63,14 @@ Result<std::vector<EndpointStatus>> Cluster::status() {
     return nodes;
 }
 
-Result<bool> Cluster::holds(std::uint64_t keys, std::uint64_t value_size) {
-    const Key first{0};
-    const Key end{keys};
-    const auto first_found = client_->get(first.view());
+Result<bool> Cluster::holds(const std::string& prefix, std::uint64_t keys, std::uint64_t value_size) {
+    const Key first{prefix};
+    const Key end{prefix, keys};
+    const auto first_found = client_->get(first.text());
     if (!first_found.ok()) return first_found.error();
     if (first_found->kvs.empty() || first_found->kvs.front().value.size() != value_size) return false;
 
-    const auto all = client_->get(first.view(), {.range_end = std::string{end.view()}, .count_only = true});
+    const auto all = client_->get(first.text(), {.range_end = end.text(), .count_only = true});
     if (!all.ok()) return all.error();
     return all->count >= keys;
 }

@@ -18,11 +18,13 @@ class Cluster {
     [[nodiscard]] const std::vector<std::string>& urls() const { return urls_; }  // never empty
     [[nodiscard]] std::size_t leader() const { return leader_; }                  // index into urls()
 
+    [[nodiscard]] Client& client() { return *client_; }  // for requests beside the load
+
     // Every node's own account, in the order of urls().
     [[nodiscard]] Result<std::vector<EndpointStatus>> status();
 
     // Whether all of the first `keys` keys are there, with values of this size as far as the first one shows.
-    [[nodiscard]] Result<bool> holds(std::uint64_t keys, std::uint64_t value_size);
+    [[nodiscard]] Result<bool> holds(const std::string& prefix, std::uint64_t keys, std::uint64_t value_size);
 
   private:
     std::unique_ptr<Client> client_;

@@ -1,24 +1,28 @@
-// The keys of the load, k000000000000000 and up: sixteen bytes each, in order of their numbers.
+// The keys of the load, k000000000000000 and up: sixteen bytes behind a prefix, in order of their numbers.
 #pragma once
 
-#include <array>
 #include <cstdint>
-#include <string_view>
+#include <string>
 
 namespace kvbus::bench {
 
 class Key {
   public:
-    explicit Key(std::uint64_t number) {
-        for (auto digit = text_.rbegin(); digit != text_.rend() - 1; ++digit, number /= 10)
-            *digit = static_cast<char>('0' + number % 10);
-        text_.front() = 'k';
+    explicit Key(const std::string& prefix, std::uint64_t number = 0) : text_(prefix + "k000000000000000") {
+        set(number);
     }
 
-    [[nodiscard]] std::string_view view() const { return {text_.data(), text_.size()}; }
+    // Allocates nothing. The number has ten digits at most.
+    void set(std::uint64_t number) {
+        char* digit = text_.data() + text_.size();
+        for (int left = 10; left > 0; --left, number /= 10)
+            *--digit = static_cast<char>('0' + number % 10);
+    }
+
+    [[nodiscard]] const std::string& text() const { return text_; }
 
   private:
-    std::array<char, 16> text_{};
+    std::string text_;
 };
 
 }  // namespace kvbus::bench

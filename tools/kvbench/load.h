@@ -1,61 +1,39 @@
-// A closed loop of operations against a cluster. Each connection is one Client; all of its operations are
-// started by the Client's own thread, from the callback of the one that ended, so no lock and no wake-up
-// stands between two.
-//
-// One thread owns a Load and calls its members. Between begin() and end() completions are measured; before
-// and after they only keep the cluster warm. Errors count at all times.
+// Operations against a cluster, as a Plan describes them, over all of its connections. One thread owns a Load
+// and calls its members.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
+#include <future>
 #include <memory>
-#include <string>
 #include <vector>
 
-#include "base/histogram.h"
-#include "base/time.h"
-#include "kvbench/options.h"
+#include "kvbench/meter.h"
+#include "kvbench/plan.h"
+#include "kvbench/worker.h"
 
 namespace kvbus::bench {
 
-struct Plan {
-    Workload workload = Workload::put;
-    std::vector<std::string> connections{};  // the endpoint of each
-    std::uint32_t clients = 1;               // operations in flight, dealt out over the connections
-    std::uint64_t keys = 1;
-    std::uint64_t value_size = 0;
-};
-
-struct Tally {
-    Histogram latency;  // nanoseconds, of the operations that ended well in the measured window
-    std::uint64_t errors = 0;
-    std::string first_error;  // empty when there was none
-};
-
 class Load {
   public:
-    explicit Load(Plan plan);
-    ~Load();
+    Load(Plan plan, Window& window);  // the window outlives it
+    ~Load();                          // waits for the operations in flight
     Load(const Load&) = delete;
     Load& operator=(const Load&) = delete;
 
     void start();
-    void begin();
-    void end();
+    void stop();
 
     // Waits until the operations have run out, which they do after stop() or, for Workload::load, by
     // themselves. False when they have not within `patience`.
-    void stop();
     [[nodiscard]] bool drained(Duration patience);
 
-    [[nodiscard]] std::uint64_t completed() const;  // operations so far; for showing progress
-    [[nodiscard]] Tally tally() const;              // once drained
+    [[nodiscard]] std::uint64_t completed() const;  // successes so far, in the window or not
+    [[nodiscard]] Tally finish();                   // stops, and waits for the operations in flight
 
   private:
-    struct Shared;
-    class Worker;
-    std::unique_ptr<Shared> shared_;
+    Source source_;
     std::vector<std::unique_ptr<Worker>> workers_;
+    std::vector<std::future<void>> drained_;  // of each started worker
 };
 
 }  // namespace kvbus::bench

@@ -9,19 +9,15 @@
 #include <variant>
 #include <vector>
 
+#include "kvbench/plan.h"
+
 namespace kvbus::bench {
 
-enum class Workload {
-    put,   // overwrite a random key
-    get,   // linearizable read of a random key
-    sget,  // serializable read of a random key
-    load,  // write every key once, then stop
-};
 enum class Target { leader, all };
+enum class Fault { kill, stop };  // SIGKILL closes the leader's connections; after SIGSTOP it is only silent
 
 [[nodiscard]] std::string_view name_of(Workload workload);
-
-constexpr std::uint32_t connection_clients_max = 16'384;  // calls that one Client carries at once
+[[nodiscard]] std::string_view name_of(Fault fault);
 
 struct Options {
     Workload workload = Workload::put;
@@ -31,12 +27,27 @@ struct Options {
     std::uint32_t connections = 0;  // 0: one to each target
     std::uint64_t keys = 100'000;
     std::uint64_t value_size = 256;
-    std::chrono::duration<double> seconds{6};
-    std::chrono::duration<double> warm_up{1.5};
+    std::string prefix;
+    std::uint64_t rate = 0;  // 0: a closed loop
+    Duration tick = Plan{}.tick;
+    Duration seconds = std::chrono::seconds{6};
+    Duration warm_up = std::chrono::milliseconds{1500};
     std::uint32_t runs = 1;
     bool preload = true;
     bool json = false;
+    std::string plot;  // a path; empty: no plot
+
+    // Each of these belongs to one workload.
+    std::uint32_t read_percent = 90;
+    std::uint64_t range_size = 100;
+    std::uint32_t watchers = 100;
+    std::uint32_t locks = 1;
+    Fault fault = Fault::kill;
+    std::string kvd;  // a path; empty: beside kvbench
+    std::uint16_t base_port = 21'370;
 };
+
+[[nodiscard]] Plan plan_of(const Options& options);  // without connections and leases
 
 constexpr int exit_failure = 1;
 constexpr int exit_bad_arguments = 128;

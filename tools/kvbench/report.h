@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "kvbench/failover.h"
 #include "kvbench/options.h"
 #include "kvbench/run.h"
 
@@ -15,5 +16,11 @@ namespace kvbus::bench {
 
 [[nodiscard]] std::string table_head();
 [[nodiscard]] std::string table_line(const Options& options, const Run& run);
+
+// The same for Workload::failover. The summary is the median and the longest of at least one trial.
+[[nodiscard]] std::string json_line(const Options& options, const Trial& trial);
+[[nodiscard]] std::string trials_head();
+[[nodiscard]] std::string table_line(const Options& options, const Trial& trial);
+[[nodiscard]] std::string trials_summary(const std::vector<Trial>& trials);
 
 }  // namespace kvbus::bench

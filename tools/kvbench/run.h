@@ -14,9 +14,10 @@ namespace kvbus::bench {
 
 struct Run {
     std::uint32_t connections = 0;
-    Duration elapsed{};     // the measured window
-    Duration client_cpu{};  // of this process, in the window
-    Tally tally{};
+    Duration elapsed{};             // the measured window
+    Duration client_cpu{};          // of this process, in the window
+    Tally tally{};                  // of Workload::watch: the events, and the errors of the puts too
+    std::vector<Sample> samples{};  // with --plot
     std::vector<EndpointStatus> before{}, after{};  // of each node, in the order of Cluster::urls()
     std::size_t leader = 0;                         // index into them
 };

@@ -1,0 +1,151 @@
+#include "kvbench/local_cluster.h"
+
+#include <cerrno>
+#include <csignal>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+#include <utility>
+
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+namespace kvbus::bench {
+namespace {
+
+std::string node_name(std::size_t node) {
+    return "n" + std::to_string(node + 1);
+}
+
+bool port_is_free(std::size_t port) {
+    const int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const int yes = 1;
+    setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
+    const sockaddr_in address{.sin_family = AF_INET,
+                              .sin_port = htons(static_cast<std::uint16_t>(port)),
+                              .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    const bool bound = bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
+    close(fd);
+    return bound;
+}
+
+// The KVD_ variables of this shell may name a real cluster.
+std::vector<char*> environment_without_settings() {
+    std::vector<char*> variables;
+    for (char** variable = environ; *variable != nullptr; ++variable)
+        if (!std::string_view{*variable}.starts_with("KVD_")) variables.push_back(*variable);
+    variables.push_back(nullptr);
+    return variables;
+}
+
+Result<pid_t> spawn(std::vector<std::string> command, const std::string& log_path) {
+    std::vector<char*> arguments(command.size() + 1);
+    for (std::size_t i = 0; i < command.size(); ++i)
+        arguments[i] = command[i].data();
+    const std::vector<char*> environment = environment_without_settings();
+    const pid_t parent = getpid();
+    const pid_t child = fork();
+    if (child < 0) return Error{Code::io, "cannot start " + command.front() + ": " + std::strerror(errno)};
+    if (child > 0) return child;
+
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    setpgid(0, 0);  // Ctrl-C reaches kvbench alone
+    const int log = open(log_path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
+    if (getppid() == parent && dup2(log, STDOUT_FILENO) >= 0 && dup2(log, STDERR_FILENO) >= 0)
+        execve(arguments.front(), arguments.data(), environment.data());
+    _exit(EXIT_FAILURE);
+}
+
+}  // namespace
+
+LocalCluster::LocalCluster(std::string kvd, std::uint16_t base_port)
+    : kvd_(std::move(kvd)), base_port_(base_port) {
+    std::error_code ignored;  // start() reports a wrong path
+    if (kvd_.empty()) kvd_ = std::filesystem::read_symlink("/proc/self/exe", ignored).replace_filename("kvd");
+}
+
+LocalCluster::~LocalCluster() {
+    for (std::size_t node = 0; node < size; ++node)
+        kill_and_reap(node);
+    std::error_code ignored;
+    if (!directory_.empty()) std::filesystem::remove_all(directory_, ignored);
+}
+
+Result<void> LocalCluster::start() {
+    if (access(kvd_.c_str(), X_OK) != 0)
+        return Error{Code::invalid_argument, "cannot run " + kvd_ + "; give the path of kvd with --kvd"};
+    for (std::size_t port = base_port_; port < base_port_ + 2 * size; ++port)
+        if (!port_is_free(port))
+            return Error{Code::in_use,
+                         "port " + std::to_string(port) + " is in use; choose another --base-port"};
+
+    std::error_code error;
+    std::string path = std::filesystem::temp_directory_path(error) / "kvbench-XXXXXX";
+    if (error || mkdtemp(path.data()) == nullptr)
+        return Error{Code::io, "cannot create a temporary directory; set TMPDIR to a writable one"};
+    directory_ = path;
+    for (std::size_t node = 0; node < size; ++node)
+        if (auto started = restart(node); !started.ok()) return started;
+    return {};
+}
+
+void LocalCluster::signal(std::size_t node, int number) const {
+    if (pids_[node] > 0) kill(pids_[node], number);
+}
+
+void LocalCluster::kill_and_reap(std::size_t node) {
+    signal(node, SIGKILL);
+    if (pids_[node] > 0) waitpid(std::exchange(pids_[node], 0), nullptr, 0);
+}
+
+Result<void> LocalCluster::restart(std::size_t node) {
+    kill_and_reap(node);
+    const auto pid = spawn(command(node), log_path(node));
+    if (!pid.ok()) return pid.error();
+    pids_[node] = *pid;
+    return {};
+}
+
+Result<void> LocalCluster::check_running() {
+    for (std::size_t node = 0; node < size; ++node) {
+        if (pids_[node] > 0 && waitpid(pids_[node], nullptr, WNOHANG) == 0) continue;
+        pids_[node] = 0;
+        std::ifstream log{log_path(node)};
+        std::string last = "its log is empty; does --kvd name a kvd?";
+        for (std::string line; std::getline(log, line);)
+            last = line;
+        return Error{Code::unavailable, "node " + node_name(node) + " has ended: " + last};
+    }
+    return {};
+}
+
+std::vector<std::string> LocalCluster::urls() const {
+    return {url(0), url(1), url(2)};
+}
+
+std::string LocalCluster::url(std::size_t port_offset) const {
+    return "tcp://127.0.0.1:" + std::to_string(base_port_ + port_offset);
+}
+
+std::string LocalCluster::log_path(std::size_t node) const {
+    return directory_ + "/" + node_name(node) + ".log";
+}
+
+std::vector<std::string> LocalCluster::command(std::size_t node) const {
+    std::string members;
+    for (std::size_t peer = 0; peer < size; ++peer)
+        members += (peer == 0 ? "" : ",") + node_name(peer) + "=" + url(size + peer);
+    return {kvd_,
+            "--name=" + node_name(node),
+            "--data-dir=" + directory_ + "/" + node_name(node),
+            "--listen-client=" + url(node),
+            "--listen-peer=" + url(size + node),
+            "--initial-cluster=" + members};
+}
+
+}  // namespace kvbus::bench
