@@ -8,9 +8,10 @@ file(GLOB sources CONFIGURE_DEPENDS *.cc)
 list(FILTER sources EXCLUDE REGEX "/main\\.cc$")
 kvbus_library(kvctl
   SOURCES ${sources}
-  DEPENDS kvbus_client kvbus_storage_files
+  DEPENDS kvbus_client kvbus_kvbench kvbus_storage_files
   PRIVATE_DEPENDS CLI11::CLI11 nlohmann_json::nlohmann_json PkgConfig::libedit)
-target_include_directories(kvbus_kvctl PUBLIC ${PROJECT_SOURCE_DIR}/tools)
+# With -I, the script tools/compare would hide the standard header <compare>.
+target_compile_options(kvbus_kvctl PUBLIC -iquote${PROJECT_SOURCE_DIR}/tools)
 target_compile_options(kvbus_kvctl PRIVATE ${quick_to_compile})
 set_target_properties(kvbus_kvctl PROPERTIES UNITY_BUILD_BATCH_SIZE 24)  # CLI11 alone takes seconds
 
