@@ -1,0 +1,134 @@
+"""Runs kvbus and etcd side by side on this machine, and prints the medians as Markdown.
+
+Both keep their data below TMPDIR, which should be on the disk that you want to measure. Run nothing else meanwhile.
+"""
+import argparse
+import json
+import os
+import signal
+import subprocess
+import sys
+import tempfile
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack
+from pathlib import Path
+
+import tables
+from clusters import KEYS, PORTS, VALUE_BYTES, Etcd, Failure, Kvbus, Run, output_of, require_free
+
+HERE = Path(__file__).resolve().parent
+BUILD = HERE.parents[1] / "build"
+IN_FLIGHT = (1, 256, 1000)
+ALL_PORTS = 3 * PORTS  # kvbus, etcd, and the nodes of `kvbench failover`
+
+
+def bounded(kind: type, least: float, most: float) -> Callable[[str], float]:
+    def number(text: str) -> float:
+        if not least <= kind(text) <= most:
+            raise argparse.ArgumentTypeError(f"{text} is not from {least} to {most}")
+        return kind(text)
+
+    return number
+
+
+def programs_directory(text: str) -> Path:
+    for program in ("kvd", "kvctl", "kvbench"):
+        if not os.access(Path(text, program), os.X_OK):
+            raise argparse.ArgumentTypeError(f"{text} has no {program}; it takes a directory like build/bin")
+    return Path(text).resolve()
+
+
+def parse_flags() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="tools/compare", description=__doc__)
+    parser.add_argument("--rounds", type=bounded(int, 1, 100), default=5, help="runs of each load (default: 5)")
+    parser.add_argument("--seconds", type=bounded(float, 0.5, 600), default=5,
+                        help="measured time with many puts in flight, which must span snapshots; "
+                             "other runs take half of it (default: 5)")
+    parser.add_argument("--base-port", type=bounded(int, 1024, 65536 - ALL_PORTS), default=21400, metavar="PORT",
+                        help=f"the first of {ALL_PORTS} ports on 127.0.0.1 (default: 21400)")
+    parser.add_argument("--programs", type=programs_directory, metavar="DIR",
+                        help="take kvd, kvctl and kvbench from here instead of building them")
+    parser.add_argument("--json", type=Path, default=Path(os.devnull), metavar="FILE",
+                        help="also write each run to this file, one line each")
+    return parser.parse_args()
+
+
+def tell(text: str) -> None:
+    print(text, file=sys.stderr, flush=True)
+
+
+def prepare(side: str) -> None:
+    if subprocess.run([HERE / "prepare", side], stdout=sys.stderr).returncode != 0:
+        raise Failure(f"cannot get the programs of {side}; the reason stands above")
+
+
+def run_round(number: int, kvbus: Kvbus, etcd: Etcd, flags: argparse.Namespace) -> Iterator[Run]:
+    """The two runs of a load follow each other, since the speed of a disk drifts. The sides take turns to be first."""
+    for workload in ("put", "get"):
+        for clients in IN_FLIGHT:
+            seconds = flags.seconds if workload == "put" and clients > 1 else flags.seconds / 2
+            for side in (kvbus, etcd) if number % 2 else (etcd, kvbus):
+                yield side.measure(workload, seconds, f"--clients={clients}")
+                side.settle()
+    if kvbus.has_watch_and_failover():
+        yield kvbus.measure("watch", flags.seconds / 2, "--watchers=100", "--rate=10000", value_bytes=64)
+        kvbus.settle()
+        yield kvbus.failover(flags.base_port + 2 * PORTS)
+
+
+def progress_line(run: Run) -> str:
+    if run["workload"] == "failover":
+        return f"kvbus failover: {tables.duration(run['next_write_us'])}"
+    load = "watch" if run["workload"] == "watch" else f"{run['workload']}, {run['c']} in flight"
+    return f"{run['peer']:5} {load}: {run['ops_per_s']:,.0f}/s, p99 {tables.duration(run['p99_us'])}"
+
+
+def heading(kvbus: Kvbus, etcd: Etcd, directory: Path, rounds: int) -> str:
+    filesystem = output_of(Path("df"), "--output=fstype", str(directory)).split()[-1]
+    if filesystem == "tmpfs":
+        tell(f"{directory.parent} is in memory, where a sync costs nothing; set TMPDIR to a directory on a disk")
+    return (f"kvbus {kvbus.version()} and etcd {etcd.version()}: three nodes and the load on "
+            f"{len(os.sched_getaffinity(0))} cores, data on {filesystem}, {KEYS:,} keys,\n{VALUE_BYTES}-byte values, "
+            f"one connection to the leader, synced writes, linearizable reads; medians of {rounds}.")
+
+
+def compare(flags: argparse.Namespace, cleanup: ExitStack) -> str:
+    lines = cleanup.enter_context(flags.json.open("w"))
+    if not flags.programs:
+        prepare("kvbus")
+    prepare("etcd")
+    kvbus = Kvbus(flags.programs or BUILD / "bin", flags.base_port)
+    etcd = Etcd(BUILD / "compare", flags.base_port + PORTS)
+    if not kvbus.has_watch_and_failover():
+        tell("this kvbench is too old for watch and failover; they are left out")
+
+    require_free(range(flags.base_port, flags.base_port + ALL_PORTS))
+    directory = Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="kvbus-compare-")))
+    setting = heading(kvbus, etcd, directory, flags.rounds)
+    for side in (kvbus, etcd):
+        tell(f"starting {side.name}, and writing {KEYS:,} keys")
+        side.start(directory, cleanup)
+        side.settle()
+
+    runs = []
+    for number in range(1, flags.rounds + 1):
+        for run in run_round(number, kvbus, etcd, flags):
+            tell(f"[{number}/{flags.rounds}] {progress_line(run)}")
+            print(json.dumps(run), file=lines, flush=True)
+            runs.append(run)
+    return f"{setting}\n\n{tables.report(runs)}"
+
+
+def main() -> None:
+    flags = parse_flags()
+    for ending in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
+        signal.signal(ending, lambda number, _: sys.exit(128 + number))  # unwinds through the cleanup
+    try:
+        with ExitStack() as cleanup:
+            print(compare(flags, cleanup))
+    except (Failure, OSError, subprocess.TimeoutExpired) as error:
+        sys.exit(f"compare: {error}")
+
+
+if __name__ == "__main__":
+    main()
