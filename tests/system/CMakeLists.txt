@@ -108,6 +108,10 @@ add_test(NAME releases_test
                  --wait-max-ms 10000)
 set_tests_properties(releases_test PROPERTIES LABELS system SKIP_RETURN_CODE 77 TIMEOUT 1500 COST 1000)
 
+add_test(NAME kvbench_test
+         COMMAND ${debian_python} -B ${CMAKE_CURRENT_SOURCE_DIR}/kvbench_test.py $<TARGET_FILE_DIR:kvbench>)
+set_tests_properties(kvbench_test PROPERTIES LABELS system TIMEOUT 300)
+
 # The tests that the table of etcd's requests names are there, and the table of limits is true.
 add_test(NAME etcd_table
          COMMAND ${debian_python} ${PROJECT_SOURCE_DIR}/tests/etcd_table.py ${PROJECT_SOURCE_DIR}/tests/ETCD.md)
