@@ -19,7 +19,7 @@ import clusters
 import tables
 
 PROGRAMS = Path(sys.argv.pop(1))
-SHORT = ["--seconds=0.5", "--warmup=0", "--keys=200"]
+SHORT = ["--seconds=0.5", "--warmup=0"]
 USERS_KEYS = ["k", "k0", "kvbench/mine", "/kvctl-check-perf/", "/kvctl-check-perf/k000000000000001"]
 
 
@@ -62,10 +62,10 @@ def kvctl(*arguments):
     return json_lines("kvctl", "-w", "json", "--text", *arguments)[0]
 
 
-def kvbench(*arguments):
+def kvbench(*arguments, keys=200):
     """A busy disk may stall a whole short run; then it is made again."""
     for _ in range(20):
-        done = run("kvbench", "--json", *SHORT, *arguments)
+        done = run("kvbench", "--json", *SHORT, f"--keys={keys}", *arguments)
         if "no operation ended" not in done.stderr:
             break
     assert done.returncode == 0, done
@@ -134,11 +134,12 @@ class Kvbench(LeavesNothingBehind):
             self.assert_fails(1, "a key is not there", "kvbench", workload, *SHORT, "--prefix=none/", "--no-preload")
 
     def test_latency_includes_the_wait_for_a_slot(self):
-        # One slot serves one get at a time. Timed from their sending, half of the gets could not take more than
-        # twice their share of the run.
-        figures = kvbench("get", "--rate=5000000", "--clients=1")
-        self.assertGreater(figures["unsent"], figures["ops"])
-        self.assertGreater(figures["p50_us"], 2 * figures["secs"] * 1e6 / figures["ops"])
+        # One slot serves one operation at a time. Timed from their sending, half of the operations could not take
+        # more than twice their share of the run. load sends all that are due; get ends with a backlog.
+        for workload in ("load", "get"):
+            figures = kvbench(workload, "--rate=5000000", "--clients=1", keys=1000)
+            self.assertEqual(figures["unsent"] > 0, workload == "get")
+            self.assertGreater(figures["p50_us"], 2 * figures["secs"] * 1e6 / figures["ops"])
 
     def test_watch_counts_events_and_is_plotted(self):
         before = revision()
