@@ -47,6 +47,7 @@ class Watches:
     def __init__(self, client, ranges, first=None):
         self.client = Client(client.url)
         self.ranges = ranges
+        self.answered = []
         self.positions = [(first or client.revision() + 1, 0)] * len(ranges)
         self.ask(range(len(ranges)))
         if first is None:
@@ -58,12 +59,14 @@ class Watches:
 
     def receive(self):
         """The number of events in the next frame. They are not decoded."""
-        ids, events = [], 0
+        events = 0
         for i, position, count in self.client.watch_replies():
             self.positions[i] = position or self.positions[i]
-            ids.append(i)
+            self.answered.append(i)
             events += count
-        self.ask(ids)
+        if not self.client.socket.poll(0):  # the node refuses a client that leaves much unread
+            self.ask(self.answered)
+            self.answered = []
         return events
 
     def expect(self, events):

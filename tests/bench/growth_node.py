@@ -25,7 +25,7 @@ class Client:
         self.socket = zmq.Context.instance().socket(zmq.DEALER)
         self.socket.linger = 0
         self.socket.rcvtimeo = TIMEOUT_MS
-        self.socket.rcvhwm = 0  # the node drops replies to a client whose queue is full
+        self.socket.rcvhwm = 64  # or gigabytes of events would wait in this process
         self.socket.connect(url)
         self.ids = itertools.count(1 << 20)  # above those of watches
         self.unpacker = msgpack.Unpacker()
