@@ -204,6 +204,14 @@ void append_snapshot_chunk_reply(std::string& out, const ReplyHead& head, const 
 class WatchReplyBuilder {
   public:
     void add(const machine::Event& event, const WatchRequest& request);
+    void add(const WatchReplyBuilder& encoded) {
+        bytes_ += encoded.bytes_;
+        count_ += encoded.count_;
+    }
+    void clear() {
+        bytes_.clear();
+        count_ = 0;
+    }
     [[nodiscard]] std::size_t events() const { return count_; }
     [[nodiscard]] std::size_t bytes() const { return bytes_.size(); }
     void append_to(std::string& out, const ReplyHead& head, Revision next, std::uint64_t next_offset) const;

@@ -1,254 +1,183 @@
 #include "node/reads/watches.h"
 
 #include <algorithm>
-#include <iterator>
+#include <string>
+#include <utility>
 
-#include "base/check.h"
 #include "base/mutant.h"
 #include "base/sometimes.h"
-#include "machine/key_span.h"
 #include "wire/limits.h"
 
 namespace kvbus::node {
 namespace {
 
-// To look at a change takes some 50 ns: a request is a tenth of a millisecond, and all of a turn together
-// one, so that watches of the past do not hold up others.
-constexpr std::uint64_t changes_per_request = 2'000;
-constexpr std::uint64_t changes_per_turn = 20'000;
-// Events are copied for each watcher. Above this they wait in the history, for the turns to come.
-constexpr std::uint64_t reply_bytes_per_turn = 32 << 20;
-
-machine::KeySpan span_of(const wire::WatchRequest& request) {
-    return {request.key, request.range_end};
+wire::WatchRequest options_of(wire::WatchRequest request) {
+    request.key = request.range_end = {};
+    request.from = {};
+    request.offset = 0;
+    if (request.bytes_max == 0) request.bytes_max = wire::limits::watch_reply_bytes;
+    return request;
 }
 
-bool is_wanted_kind(const wire::WatchRequest& request, const machine::Event& event) {
-    return event.is_put ? !request.no_put : !request.no_delete;
-}
-
-std::uint64_t bytes_max(const wire::WatchRequest& request) {
-    return request.bytes_max > 0 ? request.bytes_max : wire::limits::watch_reply_bytes;
+void refuse_as_compacted(const Asker& asker, Revision from, Revision compacted, Answers& answers) {
+    sometimes(Sometimes::watch_place_compacted);
+    const Revision first{compacted.value + 1};
+    answers.error(asker, Code::compacted,
+                  "from: " + std::to_string(from.value) + " is compacted; the first that can be watched is " +
+                      std::to_string(first.value),
+                  first);
 }
 
 }  // namespace
 
 bool Watches::is_ahead(const wire::WatchRequest& request, Revision revision) {
-    const Revision next{revision.value + 1};
-    return request.from > next || (request.from == next && request.offset > 0);
+    return WatchPosition{request.from, request.offset} > WatchPosition::after(revision);
 }
 
 bool Watches::add(Asker asker, Instant deadline, const wire::WatchRequest& request) {
     const std::uint64_t bytes = request.key.size() + request.range_end.size();
-    if (size() >= limits_.requests || bytes_ + bytes > limits_.bytes) return false;
+    if (size_ >= limits_.requests || bytes_ + bytes > limits_.bytes) return false;
+    ++size_;
     bytes_ += bytes;
-    Request& added = past_.emplace_back(Request{.asker = std::move(asker),
-                                                .deadline = deadline,
-                                                .key = std::string(request.key),
-                                                .range_end = std::string(request.range_end),
-                                                .request = request,
-                                                .position = {request.from, request.offset}});
-    added.request.key = added.key;
-    added.request.range_end = added.range_end;
+    arrivals_.push_back({.key = std::string(request.key),
+                         .range_end = std::string(request.range_end),
+                         .options = options_of(request),
+                         .position = {request.from, request.offset}});
+    arrivals_.back().askers.emplace(deadline, std::move(asker));
     return true;
 }
 
-// --- those that wait ---------------------------------------------------------------------------------------
+// --- while changes are applied -----------------------------------------------------------------------------
 
+// The lookup cannot wait for a later turn: the next command may compact the change, and that must not end the
+// watches of other keys. Beyond the budget a group still gets its first event, which is cheaper than moving
+// it.
 void Watches::on_change(const machine::Event& event, std::uint64_t index) {
-    const std::string_view key = event.record.key;
-    if (const auto found = points_.find(key); found != points_.end()) notify(found->second, event, index);
-    for (const auto& [length, groups] : prefix_lengths_) {
-        if (length > key.size()) break;
-        const auto found = prefixes_.find(key.substr(0, length));
-        if (found != prefixes_.end()) notify(found->second, event, index);
-    }
-    for (const auto& [range, group] : ranges_) {
-        if (machine::KeySpan{range.first, range.second}.contains(key)) notify(group, event, index);
-    }
-}
-
-void Watches::notify(const Group& group, const machine::Event& event, std::uint64_t index) {
+    auto& groups = caught_up_.match(event).groups;
+    if (groups.empty()) return;
     const Revision revision = event.record.mod_revision;
-    for (const auto request : group) {
-        if (!is_wanted_kind(request->request, event)) continue;
-        if (request->is_closed) {
-            request->is_split |= request->position.revision == revision;
-            continue;
-        }
-        if (request->reply.events() == 0) {
-            by_deadline_.erase(request->by_deadline);
-            woken_.splice(woken_.end(), waiting_, request);
-        }
-        if (reply_bytes_ >= reply_bytes_per_turn) {
-            request->is_closed = request->is_split = true;
-            request->position = {revision, index};
-            continue;
-        }
-        const std::size_t before = request->reply.bytes();
-        request->reply.add(event, request->request);
-        reply_bytes_ += request->reply.bytes() - before;
-        if (request->reply.bytes() < bytes_max(request->request)) continue;
-        request->is_closed = true;
-        request->position = {revision, index + 1};
-    }
-}
-
-// They ask again at this position, and learn that it is compacted.
-void Watches::lost_changes(Revision first) {
-    by_deadline_.clear();
-    woken_.splice(woken_.end(), waiting_);
-    for (Request& request : woken_) {
-        if (request.is_closed) continue;
-        request.is_closed = true;
-        request.position = {first, 0};
-    }
-}
-
-void Watches::answer_woken(const machine::Machine& machine, Answers& answers) {
-    while (!woken_.empty()) {
-        const auto request = woken_.begin();
-        leave_group(request);
-        if (!request->is_closed) {
-            request->position = {Revision{machine.revision().value + 1}};
-        } else if (request->position.offset > 0 && !request->is_split) {
-            request->position = {Revision{request->position.revision.value + 1}};
-        }
-        if (request->reply.events() > 0) {
-            reply(woken_, request, answers);
-        } else {
-            request->is_closed = request->is_split = false;
-            past_.splice(past_.end(), woken_, request);
-        }
-    }
-}
-
-void Watches::park(Requests::iterator request) {
-    waiting_.splice(waiting_.end(), past_, request);
-    request->by_deadline = by_deadline_.emplace(request->deadline, request);
-    request->group = &group_of(request->request);
-    request->index_in_group = request->group->size();
-    request->group->push_back(request);
-}
-
-void Watches::leave_group(Requests::iterator request) {
-    Group& group = *std::exchange(request->group, nullptr);
-    const auto last = group.back();
-    group[request->index_in_group] = last;
-    last->index_in_group = request->index_in_group;
-    group.pop_back();
-    if (group.empty()) drop_group(request->request);
-}
-
-Watches::Group& Watches::group_of(const wire::WatchRequest& request) {
-    const machine::KeySpan span = span_of(request);
-    if (span.is_point()) return points_[std::string(request.key)];
-    if (!span.is_prefix()) return ranges_[{std::string(request.key), std::string(request.range_end)}];
-    const auto [found, is_new] = prefixes_.try_emplace(std::string(request.key));
-    if (is_new) ++prefix_lengths_[request.key.size()];
-    return found->second;
-}
-
-void Watches::drop_group(const wire::WatchRequest& request) {
-    const machine::KeySpan span = span_of(request);
-    if (span.is_point()) {
-        points_.erase(points_.find(request.key));
-    } else if (!span.is_prefix()) {
-        ranges_.erase({std::string(request.key), std::string(request.range_end)});
-    } else {
-        prefixes_.erase(prefixes_.find(request.key));
-        const auto length = prefix_lengths_.find(request.key.size());
-        if (--length->second == 0) prefix_lengths_.erase(length);
-    }
-}
-
-// --- those in the past -------------------------------------------------------------------------------------
-
-void Watches::answer_past(const machine::Machine& machine, Answers& answers) {
-    changes_left_ = changes_per_turn;
-    while (!past_.empty() && changes_left_ > 0 && reply_bytes_ < reply_bytes_per_turn)
-        serve(past_.begin(), machine, answers);
-}
-
-void Watches::serve(Requests::iterator request, const machine::Machine& machine, Answers& answers) {
-    const Revision end{machine.revision().value + 1};
-    const Revision compacted = machine.compacted();
-    if (request->position.revision <= compacted) {
-        sometimes(Sometimes::watch_place_compacted);
-        const Revision first{compacted.value + 1};
-        answers.error(request->asker, Code::compacted,
-                      "from: " + std::to_string(request->position.revision.value) +
-                          " is compacted; the first that can be watched is " + std::to_string(first.value),
-                      first);
-        return forget(past_, request);
-    }
-    if (request->position.revision < end) sometimes(Sometimes::watch_served_from_the_past);
-
-    Position& position = request->position;
-    const machine::KeySpan span = span_of(request->request);
-    std::uint64_t looked_at = 0;
-    bool caught_up = true;
-    const auto look = [&](const machine::Event& event) {
-        if (event.record.mod_revision != position.revision) position = {event.record.mod_revision};
-        caught_up = looked_at < changes_per_request && request->reply.bytes() < bytes_max(request->request);
-        if (!caught_up) return false;
-        ++looked_at;
-        ++position.offset;
-        if (is_wanted_kind(request->request, event) && span.contains(event.record.key))
-            request->reply.add(event, request->request);
+    const bool has_memory = caught_up_.bytes() + outbox_.bytes < limits_.pace.held_bytes_max;
+    std::erase_if(groups, [&](WatchSet::Group group) {
+        const bool is_idle = group->events.empty();
+        if (has_memory && !group->is_full() && (is_idle || !on_change_budget_.is_spent())) return false;
+        // A reply names an offset only if it holds a part of that revision.
+        fall_behind(caught_up_.take(group, {revision, is_idle || group->last_event == revision ? index : 0}));
         return true;
-    };
-    std::uint64_t skipped = position.offset;
-    if (mutated(Mutant::watch_resume_off_by_one)) ++skipped;
-    machine.visit_events(position.revision, look, skipped);
-    changes_left_ -= std::min(changes_left_, looked_at);
-    reply_bytes_ += request->reply.bytes();
-    if (caught_up) position = {end};
-    if (caught_up && request->reply.events() == 0 && !request->request.no_wait) return park(request);
-    reply(past_, request, answers);
+    });
+    on_change_budget_.spend(caught_up_.deliver(event, groups));
 }
 
-// --- all ---------------------------------------------------------------------------------------------------
+void Watches::lost_changes(Revision first) {
+    while (!caught_up_.empty())
+        fall_behind(caught_up_.take_any({first}));
+}
+
+void Watches::fall_behind(WatchGroups taken) {
+    if (taken.front().events.empty()) return arrivals_.splice(arrivals_.end(), taken);
+    outbox_.add(std::move(taken));
+}
+
+// --- at the end of a turn ----------------------------------------------------------------------------------
 
 void Watches::answer(Instant now, const machine::Machine& machine, Answers& answers) {
-    answer_woken(machine, answers);
-    answer_past(machine, answers);
-    while (!by_deadline_.empty() && by_deadline_.begin()->first <= now) {
-        const auto request = by_deadline_.begin()->second;
-        by_deadline_.erase(by_deadline_.begin());
-        leave_group(request);
-        request->position = {Revision{machine.revision().value + 1}};
-        reply(waiting_, request, answers);
+    const Revision revision = machine.revision();
+    const std::uint64_t written =
+        revision.value - std::min(revision, std::exchange(last_turn_, revision)).value;
+    if (size_ == 0) return;
+    sort_arrivals(revision);
+    complete_caught_up(now, revision);
+    send(outbox_, machine.compacted(), answers);
+
+    // A scan has to be faster than the writes, so a turn that applied many gives it more.
+    const std::uint64_t stages = 1 + std::min<std::uint64_t>(written / 1'000, 2);
+    for (HistoryScan* scan : {&recent_, &distant_}) {
+        scan->advance(machine, budget(stages), caught_up_);
+        send(scan->outbox(), machine.compacted(), answers);
     }
-    reply_bytes_ = 0;
+    on_change_budget_ = budget(3);
+}
+
+void Watches::sort_arrivals(Revision revision) {
+    const WatchPosition end = WatchPosition::after(revision);
+    for (WatchBudget left = budget(); !left.is_spent() && !arrivals_.empty(); left.spend(watch_cost::move)) {
+        const auto group = arrivals_.begin();
+        WatchPosition& position = group->position;
+        if (position < end) {
+            sometimes(Sometimes::watch_served_from_the_past);
+            if (mutated(Mutant::watch_resume_off_by_one)) ++position.offset;
+        } else if (!group->options.no_wait) {
+            caught_up_.add(arrivals_, group);
+            continue;
+        }
+        const std::uint64_t distance =
+            std::max(end.revision.value - position.revision.value, position.offset);
+        (distance <= limits_.pace.recent_revisions ? recent_ : distant_).add(arrivals_, group);
+    }
+}
+
+// The three kinds take turns. A group that the budget leaves in the set goes on collecting events.
+void Watches::complete_caught_up(Instant now, Revision revision) {
+    const WatchPosition end = WatchPosition::after(revision);
+    WatchBudget left = budget();
+    const auto complete = [&](WatchGroups taken) {
+        outbox_.add(std::move(taken));
+        left.spend(watch_cost::move);
+    };
+    while (!left.is_spent() && (caught_up_.bytes() > 0 || caught_up_.deadline() <= now)) {
+        if (caught_up_.has_woken()) complete(caught_up_.take_woken(end));
+        if (caught_up_.has_full()) complete(caught_up_.take_full(end));
+        if (caught_up_.deadline() <= now) complete(caught_up_.take_expired(end));
+    }
+}
+
+// Round robin, so that a group of thousands does not hold up the others. A refusal costs no bytes: spread
+// over many turns, refusals would take a frame each and overflow the queue of a client that is slow already.
+void Watches::send(WatchOutbox& outbox, Revision compacted, Answers& answers) {
+    wire::WatchReplyBuilder scratch;
+    for (WatchBudget left = budget(); !left.is_spent() && !outbox.groups.empty();) {
+        WatchGroup& group = outbox.groups.front();
+        const auto [next, offset] = group.position;
+        const Asker& asker = group.askers.begin()->second;
+        if (group.events.empty() && next <= compacted) {
+            refuse_as_compacted(asker, next, compacted, answers);
+        } else if (answers.admit_reply(asker, group.events.bytes())) {
+            if (offset > 0) sometimes(Sometimes::watch_reply_split_a_revision);
+            answers.watch(asker, group.events.joined(scratch), next, offset);
+            left.spend(watch_cost::copy(group.events.bytes()));
+        }
+        left.spend(watch_cost::reply);
+        --size_;
+        bytes_ -= group.key.size() + group.range_end.size();
+        group.askers.erase(group.askers.begin());
+        if (group.askers.empty()) {
+            outbox.bytes -= group.events.bytes();
+            outbox.groups.pop_front();
+        } else {
+            outbox.groups.splice(outbox.groups.end(), outbox.groups, outbox.groups.begin());
+        }
+    }
 }
 
 void Watches::refuse_all(const Error& error, Answers& answers) {
-    by_deadline_.clear();
-    woken_.splice(woken_.end(), waiting_);
-    for (auto request = woken_.begin(); request != woken_.end(); ++request)
-        leave_group(request);
-    past_.splice(past_.end(), woken_);
-    while (!past_.empty()) {
-        answers.error(past_.front().asker, error.code, error.message);
-        forget(past_, past_.begin());
+    while (!caught_up_.empty())
+        outbox_.add(caught_up_.take_any({}));
+    outbox_.add(std::exchange(arrivals_, {}));
+    recent_.abandon();
+    distant_.abandon();
+    for (WatchOutbox* outbox : {&outbox_, &recent_.outbox(), &distant_.outbox()}) {
+        for (const WatchGroup& group : outbox->groups) {
+            for (const auto& [deadline, asker] : group.askers)
+                answers.error(asker, error);
+        }
+        *outbox = {};
     }
-}
-
-void Watches::reply(Requests& from, Requests::iterator request, Answers& answers) {
-    if (request->position.offset > 0) sometimes(Sometimes::watch_reply_split_a_revision);
-    answers.watch(request->asker, request->reply, request->position.revision, request->position.offset);
-    forget(from, request);
-}
-
-void Watches::forget(Requests& from, Requests::iterator request) {
-    bytes_ -= request->key.size() + request->range_end.size();
-    from.erase(request);
+    size_ = bytes_ = 0;
 }
 
 Instant Watches::deadline() const {
-    if (!past_.empty()) return Instant{};
-    return by_deadline_.empty() ? never : by_deadline_.begin()->first;
+    const bool has_work = !arrivals_.empty() || caught_up_.bytes() > 0 || !outbox_.groups.empty() ||
+                          recent_.has_work() || distant_.has_work();
+    return has_work ? Instant{} : caught_up_.deadline();
 }
 
 }  // namespace kvbus::node

@@ -1,27 +1,19 @@
-// Requests to watch: those whose position is in the past are served from the map's history, a bounded part in
-// each turn; those that are caught up wait until a change comes that they want, or their time is over. Owned
-// by the loop thread.
+// Requests to watch. Those that are caught up wait until a change comes that they want, or their time is
+// over. Those that are behind share a scan of the history. Each stage of a turn has a budget of its own, so
+// none starves another, and the rest of its work waits for the next turn. Owned by the loop thread.
 //
-// Always true: a waiting request has seen all changes that were applied before this turn; every request is
-// answered once, with the position from which to ask on.
+// Always true: a request that is caught up has seen all changes that were applied; every request is answered
+// once, with the position from which to ask on.
 #pragma once
 
-#include <compare>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
-#include <list>
-#include <map>
-#include <string>
-#include <string_view>
-#include <unordered_map>
-#include <utility>
-#include <vector>
 
-#include "base/hash.h"
 #include "machine/machine.h"
 #include "node/answers.h"
 #include "node/pending.h"
+#include "node/reads/history_scan.h"
+#include "node/reads/watch_set.h"
 #include "wire/client_frames.h"
 
 namespace kvbus::node {
@@ -31,6 +23,7 @@ class Watches {
     struct Limits {
         std::uint64_t requests = 0;
         std::uint64_t bytes = 0;  // of their keys
+        WatchPace pace{};
     };
     explicit Watches(const Limits& limits) : limits_(limits) {}
 
@@ -49,72 +42,36 @@ class Watches {
     void refuse_all(const Error& error, Answers& answers);
 
     // At the end of a turn, when on_change() has seen all changes: answers the requests that have an event or
-    // are out of time, and as many of those in the past as a turn has time for.
+    // are out of time, and serves those that are behind, as far as the budgets allow.
     void answer(Instant now, const machine::Machine& machine, Answers& answers);
 
     // When answer() has something to do, though nothing was applied.
     [[nodiscard]] Instant deadline() const;
-    [[nodiscard]] std::size_t size() const { return past_.size() + waiting_.size() + woken_.size(); }
-    [[nodiscard]] bool anyone_waits() const { return !waiting_.empty() || !woken_.empty(); }
+    [[nodiscard]] std::size_t size() const { return size_; }
+    [[nodiscard]] bool anyone_waits() const { return !caught_up_.empty(); }
 
   private:
-    struct Position {
-        Revision revision;
-        std::uint64_t offset = 0;  // changes of it that are behind
-    };
-    struct Request;
-    using Requests = std::list<Request>;
-    using Group = std::vector<Requests::iterator>;  // that ask for the same range
-    using Deadlines = std::multimap<Instant, Requests::iterator>;
-    struct Request {
-        Asker asker;
-        Instant deadline;
-        std::string key, range_end;
-        wire::WatchRequest request;  // its views point into these two
-        Position position;           // the next change to look at
-        wire::WatchReplyBuilder reply{};
-        bool is_closed = false;  // nothing more goes into this reply; `position` says how far it is
-        bool is_split = false;   // and a change of the same revision was left out
-        // While it waits:
-        Group* group = nullptr;
-        std::size_t index_in_group = 0;
-        Deadlines::iterator by_deadline{};
-    };
-    struct Hash {
-        using is_transparent = void;
-        std::size_t operator()(std::string_view key) const { return hash_bytes(key); }
-    };
-    using ByKey = std::unordered_map<std::string, Group, Hash, std::equal_to<>>;
-
-    void notify(const Group& group, const machine::Event& event, std::uint64_t index);
-    void answer_woken(const machine::Machine& machine, Answers& answers);
-    void answer_past(const machine::Machine& machine, Answers& answers);
-    void serve(Requests::iterator request, const machine::Machine& machine, Answers& answers);
-    void reply(Requests& from, Requests::iterator request, Answers& answers);
-    void forget(Requests& from, Requests::iterator request);
-
-    void park(Requests::iterator request);
-    void leave_group(Requests::iterator request);
-    [[nodiscard]] Group& group_of(const wire::WatchRequest& request);
-    void drop_group(const wire::WatchRequest& request);
+    void fall_behind(WatchGroups taken);
+    void sort_arrivals(Revision revision);
+    void complete_caught_up(Instant now, Revision revision);
+    void send(WatchOutbox& outbox, Revision compacted, Answers& answers);
+    [[nodiscard]] WatchBudget budget(std::uint64_t stages = 1) const {
+        return WatchBudget(stages * limits_.pace.work_per_stage);
+    }
 
     Limits limits_;
+    std::size_t size_ = 0;
     std::uint64_t bytes_ = 0;  // of the keys of all
 
-    Requests past_;     // first come, first served
-    Requests waiting_;  // and those of this turn that have an event, or had no room for it:
-    Requests woken_;    // still in their groups, without a deadline
-    Deadlines by_deadline_;
-
-    // Of those that wait, by their ranges: single keys; prefixes, looked up by each length that is in use;
-    // and whatever else, looked at one by one.
-    ByKey points_;
-    ByKey prefixes_;
-    std::map<std::size_t, std::size_t> prefix_lengths_;  // and how many groups have it
-    std::map<std::pair<std::string, std::string>, Group> ranges_;
-
-    std::uint64_t changes_left_ = 0;  // to look at in this turn
-    std::uint64_t reply_bytes_ = 0;   // of events in this turn
+    WatchGroups arrivals_;  // first come, first served
+    WatchSet caught_up_;
+    WatchOutbox outbox_;               // of groups that were caught up
+    WatchBudget on_change_budget_{0};  // renewed at the end of each turn
+    // Under steady writes a client is a little behind whenever it asks again. It must not wait for a long
+    // scan.
+    HistoryScan recent_{limits_.pace};
+    HistoryScan distant_{limits_.pace};
+    Revision last_turn_;  // the map's revision then
 };
 
 }  // namespace kvbus::node

@@ -308,7 +308,7 @@ TEST_F(Watching, WithoutALeaderItIsStillServedAndTold) {
 }
 
 TEST_F(Watching, LongHistoryIsLookedThroughInSteps) {
-    for (int i = 0; i < 50; ++i) {
+    for (int i = 0; i < 200; ++i) {
         std::vector<std::string> keys;
         for (int k = 0; k < 100; ++k)
             keys.push_back("k" + std::to_string(k));
@@ -318,19 +318,6 @@ TEST_F(Watching, LongHistoryIsLookedThroughInSteps) {
         write(txn);
     }
     put("rare");
-    const Told first = must_tell({.key = "rare", .from = Revision{2}});
-    EXPECT_TRUE(first.events.empty());
-    EXPECT_GT(first.next, 2U);
-    EXPECT_LT(first.next, 52U);
-    std::uint64_t from = first.next;
-    int steps = 1;
-    for (;; ++steps) {
-        const Told more = must_tell({.key = "rare", .from = Revision{from}, .offset = first.offset});
-        if (!more.events.empty()) break;
-        ASSERT_GT(more.next, from);
-        from = more.next;
-    }
-    EXPECT_LE(steps, 4);
 
     // Many at once wait for the turns to come, and are all answered.
     constexpr int many = 60;
@@ -342,8 +329,9 @@ TEST_F(Watching, LongHistoryIsLookedThroughInSteps) {
     EXPECT_FALSE(told(1, "w59"));
     for (int turns = 0; turns < 10; ++turns)
         cluster.node(1).turn(cluster.now());
-    for (int i = 1; i < many; ++i)
-        EXPECT_TRUE(told(1, "w" + std::to_string(i))) << i;
+    for (int i = 0; i < many; ++i)
+        EXPECT_THAT(told(1, "w" + std::to_string(i)).value_or(Told{}).events, ElementsAre("202 put rare=v"))
+            << i;
 }
 
 TEST(WatchLimits, AboveThemRequestsAreRefused) {
@@ -376,7 +364,7 @@ TEST(WatchLimits, ChangesThatDoNotFitATurnAreToldInTheNext) {
     cluster.settle();
     cluster.request(1, "writer", change(machine::Put{"k", value}));
     std::size_t answered = 0;
-    for (int turns = 0; turns < 20; ++turns) {
+    for (int turns = 0; turns < many + 5; ++turns) {
         std::size_t in_this_turn = 0;
         cluster.step();
         for (int i = 0; i < many; ++i) {
@@ -385,7 +373,7 @@ TEST(WatchLimits, ChangesThatDoNotFitATurnAreToldInTheNext) {
                 ++in_this_turn;
             }
         }
-        EXPECT_LE(in_this_turn, 33U);
+        EXPECT_LE(in_this_turn, 1U);
         answered += in_this_turn;
     }
     EXPECT_EQ(answered, static_cast<std::size_t>(many));

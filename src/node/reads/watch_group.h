@@ -1,0 +1,96 @@
+// Watch requests that get the same reply: they have the same range, options and position. The node collects
+// their events once. Owned by the loop thread.
+//
+// Always true: a group has at least one request; it holds all wanted changes from the position of each
+// request to its own.
+#pragma once
+
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <list>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "machine/key_span.h"
+#include "node/pending.h"
+#include "wire/client_frames.h"
+
+namespace kvbus::node {
+
+struct WatchPosition {
+    Revision revision;
+    std::uint64_t offset = 0;  // the number of the revision's changes before it
+
+    [[nodiscard]] static WatchPosition after(Revision revision) { return {Revision{revision.value + 1}}; }
+    auto operator<=>(const WatchPosition&) const = default;
+};
+
+// The encoded events of one reply. A large event may be shared with other replies.
+class WatchEvents {
+  public:
+    using Shared = std::shared_ptr<const wire::WatchReplyBuilder>;
+
+    void add(const machine::Event& event, const wire::WatchRequest& options) { tail_.add(event, options); }
+    void add(const wire::WatchReplyBuilder& encoded) { tail_.add(encoded); }
+    void share(Shared encoded) {
+        parts_bytes_ += tail_.bytes() + encoded->bytes();
+        if (tail_.events() > 0)
+            parts_.push_back(std::make_shared<wire::WatchReplyBuilder>(std::exchange(tail_, {})));
+        parts_.push_back(std::move(encoded));
+    }
+
+    // All events in one piece. `scratch` holds them if they have to be copied for that.
+    [[nodiscard]] const wire::WatchReplyBuilder& joined(wire::WatchReplyBuilder& scratch) const {
+        if (parts_.empty()) return tail_;
+        scratch.clear();
+        for (const Shared& part : parts_)
+            scratch.add(*part);
+        scratch.add(tail_);
+        return scratch;
+    }
+    [[nodiscard]] std::size_t bytes() const { return parts_bytes_ + tail_.bytes(); }
+    [[nodiscard]] bool empty() const { return bytes() == 0; }
+
+  private:
+    std::vector<Shared> parts_;
+    std::size_t parts_bytes_ = 0;
+    wire::WatchReplyBuilder tail_;  // follows the parts
+};
+
+struct WatchGroup;
+using WatchGroups = std::list<WatchGroup>;  // a group changes its owner by splice()
+
+struct WatchGroup {
+    std::string key, range_end;
+    wire::WatchRequest options;  // without range and position; bytes_max is above 0
+    WatchEvents events{};
+    Revision last_event{};
+    std::multimap<Instant, Asker> askers{};  // by deadline
+    WatchPosition position{};                // outdated while the group is in a WatchSet
+
+    // Its entries in a WatchSet.
+    std::vector<WatchGroups::iterator>* bucket = nullptr;
+    std::size_t index_in_bucket = 0;
+    std::multimap<Instant, WatchGroups::iterator>::iterator by_deadline{};  // while it has no events
+
+    [[nodiscard]] machine::KeySpan range() const { return {key, range_end}; }
+    [[nodiscard]] bool is_full() const { return events.bytes() >= options.bytes_max; }
+};
+
+// Groups whose replies are complete, and wait to be sent.
+struct WatchOutbox {
+    WatchGroups groups;
+    std::uint64_t bytes = 0;  // of their events
+
+    void add(WatchGroups complete) {
+        for (const WatchGroup& group : complete)
+            bytes += group.events.bytes();
+        groups.splice(groups.end(), complete);
+    }
+};
+
+}  // namespace kvbus::node

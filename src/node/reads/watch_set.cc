@@ -1,0 +1,146 @@
+#include "node/reads/watch_set.h"
+
+#include <algorithm>
+#include <cstddef>
+#include <memory>
+#include <span>
+
+#include "base/check.h"
+
+namespace kvbus::node {
+namespace {
+
+constexpr std::size_t shared_bytes_min = 256;  // a smaller event is cheaper to copy
+// Merging only saves work, so the search for an equal group may give up.
+constexpr std::size_t merge_candidates_max = 8;
+
+bool have_same_options(const wire::WatchRequest& a, const wire::WatchRequest& b) {
+    return a.prev_kv == b.prev_kv && a.keys_only == b.keys_only && a.no_put == b.no_put &&
+           a.no_delete == b.no_delete && a.no_wait == b.no_wait && a.bytes_max == b.bytes_max;
+}
+
+}  // namespace
+
+void WatchSet::add(WatchGroups& from, Group group) {
+    KV_CHECK(group->events.empty());
+    std::vector<Group>& bucket = by_range_[group->range()];
+    for (const Group other : std::span(bucket).last(std::min(bucket.size(), merge_candidates_max))) {
+        if (!other->events.empty() || !have_same_options(other->options, group->options)) continue;
+        if (other->askers.size() < group->askers.size()) other->askers.swap(group->askers);
+        other->askers.merge(group->askers);
+        from.erase(group);
+        return update_deadline(other);
+    }
+    idle_.splice(idle_.end(), from, group);
+    group->bucket = &bucket;
+    group->index_in_bucket = bucket.size();
+    bucket.push_back(group);
+    group->by_deadline = by_deadline_.emplace_hint(by_deadline_.end(), group->askers.begin()->first, group);
+}
+
+WatchSet::Match& WatchSet::match(const machine::Event& event) {
+    match_.groups.clear();
+    std::uint64_t candidates = 0;
+    const std::uint64_t probes = by_range_.visit(event.record.key, [&](const std::vector<Group>& bucket) {
+        candidates += bucket.size();
+        for (const auto group : bucket) {
+            if (event.is_put ? !group->options.no_put : !group->options.no_delete)
+                match_.groups.push_back(group);
+        }
+    });
+    constexpr std::uint64_t key_bytes_per_probe = 256;
+    match_.work =
+        (probes * (1 + event.record.key.size() / key_bytes_per_probe) + candidates) * watch_cost::probe;
+    return match_;
+}
+
+std::uint64_t WatchSet::deliver(const machine::Event& event, const std::vector<Group>& groups) {
+    std::uint64_t work = groups.size() * watch_cost::delivery;
+    for (const auto group : groups) {
+        KV_CHECK(!group->is_full());
+        WatchGroups& list_before = list_of(*group);
+        const std::size_t bytes_before = group->events.bytes();
+        if (bytes_before == 0) by_deadline_.erase(group->by_deadline);
+        if (groups.size() > 1) {
+            work += add_encoded(event, *group);
+        } else {
+            group->events.add(event, group->options);
+            work += watch_cost::encoding + watch_cost::copy(group->events.bytes() - bytes_before);
+        }
+        group->last_event = event.record.mod_revision;
+        bytes_ += group->events.bytes() - bytes_before;
+        if (WatchGroups& list = list_of(*group); &list != &list_before)
+            list.splice(list.end(), list_before, group);
+    }
+    if (groups.size() <= 1) return work;
+    for (Encoding& encoding : encodings_) {
+        encoding.event.clear();
+        encoding.shared.reset();
+    }
+    return work;
+}
+
+// Encodes the event only for the first group that wants it in this form.
+std::uint64_t WatchSet::add_encoded(const machine::Event& event, WatchGroup& group) {
+    Encoding& encoding = encodings_[(group.options.prev_kv ? 1U : 0U) + (group.options.keys_only ? 2U : 0U)];
+    std::uint64_t work = 0;
+    if (encoding.event.events() == 0) {
+        encoding.event.add(event, group.options);
+        work = watch_cost::encoding + watch_cost::copy(encoding.event.bytes());
+        if (encoding.event.bytes() >= shared_bytes_min)
+            encoding.shared = std::make_shared<wire::WatchReplyBuilder>(encoding.event);
+    }
+    if (encoding.shared) {
+        group.events.share(encoding.shared);
+        return work;
+    }
+    group.events.add(encoding.event);
+    return work + watch_cost::copy(encoding.event.bytes());
+}
+
+WatchGroups WatchSet::take(Group group, WatchPosition position) {
+    std::vector<Group>& bucket = *std::exchange(group->bucket, nullptr);
+    bucket.back()->index_in_bucket = group->index_in_bucket;
+    bucket[group->index_in_bucket] = bucket.back();
+    bucket.pop_back();
+    if (bucket.empty()) by_range_.erase(group->range());
+    if (group->events.empty()) by_deadline_.erase(group->by_deadline);
+    bytes_ -= group->events.bytes();
+    group->position = position;
+    WatchGroups taken;
+    taken.splice(taken.end(), list_of(*group), group);
+    return taken;
+}
+
+WatchGroups WatchSet::take_any(WatchPosition position) {
+    if (has_full()) return take_full(position);
+    return has_woken() ? take_woken(position) : take(idle_.begin(), position);
+}
+
+WatchGroups WatchSet::take_expired(WatchPosition position) {
+    const Group group = by_deadline_.begin()->second;
+    if (group->askers.size() == 1) return take(group, position);
+    WatchGroups taken;
+    taken.push_back(
+        {.key = group->key, .range_end = group->range_end, .options = group->options, .position = position});
+    taken.back().askers.insert(group->askers.extract(group->askers.begin()));
+    update_deadline(group);
+    return taken;
+}
+
+Instant WatchSet::deadline() const {
+    return by_deadline_.empty() ? never : by_deadline_.begin()->first;
+}
+
+WatchGroups& WatchSet::list_of(const WatchGroup& group) {
+    if (group.events.empty()) return idle_;
+    return group.is_full() ? full_ : woken_;
+}
+
+void WatchSet::update_deadline(Group group) {
+    auto entry = by_deadline_.extract(group->by_deadline);
+    entry.key() = group->askers.begin()->first;
+    group->by_deadline = by_deadline_.insert(std::move(entry));
+}
+
+}  // namespace kvbus::node
