@@ -21,6 +21,7 @@ using Instant = Monotonic::time_point;
 
 // Far enough in the future to mean "never", near enough that adding a timeout to it does not overflow.
 constexpr Instant never = Instant{Duration::max() / 2};
+constexpr Instant at_once{};  // as a deadline
 
 constexpr std::int64_t to_milliseconds(Duration duration) {
     return std::chrono::duration_cast<std::chrono::milliseconds>(duration).count();

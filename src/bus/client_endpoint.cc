@@ -14,6 +14,8 @@ namespace {
 // always have one more, however large.
 constexpr std::uint64_t unsent_bytes_of_one = 32 << 20;
 constexpr std::uint64_t unsent_bytes_of_all = 96 << 20;
+// The answer to a write that was applied cannot be refused any more. Above this, a client loses it.
+constexpr std::uint64_t unsent_bytes_lost_above = 128 << 20;
 // Who asks for little is answered, however much others leave waiting.
 constexpr std::size_t little_bytes = 64 << 10;
 
@@ -101,15 +103,16 @@ bool ClientEndpoint::has_room(const node::Route& route, std::size_t bytes) const
 void ClientEndpoint::send(const node::Route& route, std::string body) {
     zmq::Socket& socket = listener_->socket();
     auto address = route.address.view();
+    const auto unsent = zmq::Socket::is_copied(body.size()) ? nullptr : unsent_of(route);
+    const bool is_lost = unsent && unsent->bytes > unsent_bytes_lost_above;
     // The routing id decides whether the client is there and has room; the other parts follow it
     // unconditionally.
-    if (!socket.send_copy(take_part(address), /*more=*/true)) {
+    if (is_lost || !socket.send_copy(take_part(address), /*more=*/true)) {
         ++stats_.client_frames_dropped;
         return;
     }
     while (!address.empty())
         KV_CHECK(socket.send_copy(take_part(address), /*more=*/true));
-    const auto unsent = zmq::Socket::is_copied(body.size()) ? nullptr : unsent_of(route);
     KV_CHECK(socket.send(std::move(body), unsent));
     ++stats_.client_frames_out;
 }

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "bus/identity_filter.h"
 
 namespace kvbus::bus {
 
@@ -120,8 +121,11 @@ extern "C" int accept4(int listener, sockaddr* address, socklen_t* length, int f
         return -1;
     }
     const auto accepted = static_cast<int>(syscall(SYS_accept4, listener, address, length, flags));
-    if (accepted < 0) return accepted;
-    if (door == nullptr || accepted < kvbus::bus::first_not_for(*door)) return accepted;
+    if (accepted < 0 || door == nullptr) return accepted;
+    if (accepted < kvbus::bus::first_not_for(*door)) {
+        kvbus::bus::filter_identity_of(accepted);
+        return accepted;
+    }
     close(accepted);
     kvbus::bus::shut(*door);
     errno = ECONNABORTED;

@@ -17,8 +17,7 @@ Result<void> PeerPort::use(PeerSockets sockets) {
         const Listener::Options options{.name = "peer",
                                         .socket = {.type = type,
                                                    .frame_bytes_max = wire::limits::peer_frame_bytes_max,
-                                                   .io_thread = io_thread_,
-                                                   .ignores_routing_ids = true},
+                                                   .io_thread = io_thread_},
                                         .descriptors_kept = 128,
                                         .counts = {stats_.peer_connections, stats_.peer_handshakes}};
         const Listener* beside = receivers_.empty() ? nullptr : receivers_.front().listener.get();

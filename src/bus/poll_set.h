@@ -13,8 +13,6 @@
 
 namespace kvbus::bus {
 
-constexpr Instant at_once{};  // as a deadline
-
 class PollSet {
   public:
     void clear() { fds_.clear(); }

@@ -189,11 +189,6 @@ Result<Socket> Socket::listen(const Context& context, const std::string& url, co
         socket.set(option::use_fd, copy);
     }
     socket.bind(url);
-    // A ROUTER never reads a connection whose id is taken, and never frees its messages; ZMQ_ROUTER_HANDOVER
-    // leaks descriptors instead. A raw ROUTER assigns all ids. Set after bind(), the option leaves the port
-    // speaking ZMTP.
-    if (options.type == Type::router && options.ignores_routing_ids)
-        socket.set(option::integral_option<ZMQ_ROUTER_RAW, int>{}, 1);
     return Socket(std::move(state));
 } catch (const error_t& error) {
     return listen_error(url, error);

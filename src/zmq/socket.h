@@ -34,8 +34,7 @@ struct Options {
     int linger_ms = 0;
     int io_thread = 0;  // of the context, from 0
     int reconnect_ms_max = 200;
-    std::string routing_id{};          // empty: the ROUTER assigns one
-    bool ignores_routing_ids = false;  // for a ROUTER that never sends: it assigns all ids itself
+    std::string routing_id{};  // empty: the ROUTER assigns one
 };
 
 // One part of a received message, valid until the next receive().

@@ -181,12 +181,24 @@ TEST(Abuse, AnOversizedFrameEndsItsConnectionOnly) {
     expect_served(node);
 }
 
-TEST(Abuse, TwoClientsThatClaimOneIdentityHarmOnlyEachOther) {
+TEST(Abuse, AClientThatReadsNoLargeRepliesLosesThem) {
+    TestNode node({.echo = true});
+    RawConnection deaf(node.client_port());
+    ASSERT_TRUE(deaf.shake_hands("DEALER"));
+    const std::string large = zmtp_frame(std::string(2 << 20, 'x'), false);
+    for (int i = 0; i < 150 && node.stats().client_frames_dropped == 0; ++i)
+        ASSERT_TRUE(deaf.send(large));
+    EXPECT_GT(node.stats().client_frames_dropped, 0U);
+    expect_served(node);
+}
+
+TEST(Abuse, TwoClientsThatClaimOneIdentityEachGetTheirOwnAnswers) {
     TestNode node({.echo = true});
     ClientSocket first(Kind::dealer, node.client_url(), "mine");
     EXPECT_EQ(first.ask("one"), "one");
     ClientSocket second(Kind::dealer, node.client_url(), "mine");
-    EXPECT_TRUE(second.send("two"));
+    EXPECT_EQ(second.ask("two"), "two");
+    EXPECT_EQ(ClientSocket(Kind::req, node.client_url(), "mine").ask("\x08Identity"), "\x08Identity");
     EXPECT_EQ(first.ask("three"), "three");
     expect_served(node);
 }
