@@ -19,6 +19,10 @@ bool within(Revision revision, Revision min, Revision max) {
     return revision >= min && (!max || revision <= max);
 }
 
+bool overlaps(Interval revisions, Revision min, Revision max) {
+    return revisions.max >= min.value && (!max || revisions.min <= max.value);
+}
+
 // Less than zero: a comes first.
 template <class T>
 int order_of(const T& a, const T& b) {
@@ -69,6 +73,7 @@ bool Arrangement::before(const Record& a, const Record& b) const {
 bool Arrangement::add(const Record& record) {
     if (query_.count_only) return false;
     if (has_filter_ && !passes(record)) return true;
+    if (cut_ && !before(record, records_[limit_ - 1])) return true;
     records_.push_back(record);
     // Of what a limit may cut off again, only the overhead counts before the end.
     if (limit_ == no_limit) {
@@ -85,9 +90,32 @@ bool Arrangement::add(const Record& record) {
 
 void Arrangement::keep_best() {
     const auto end = records_.begin() + static_cast<std::ptrdiff_t>(limit_);
-    std::ranges::nth_element(records_, end, [this](const auto& a, const auto& b) { return before(a, b); });
+    std::ranges::nth_element(records_, end - 1,
+                             [this](const auto& a, const auto& b) { return before(a, b); });
     records_.erase(end, records_.end());
     cut_ = true;
+}
+
+bool Arrangement::picks_best() const {
+    return !takes_first_ && limit_ != no_limit && query_.sort_target != SortTarget::value;
+}
+
+// Groups do not overlap, so `first_key` stands to the keys of other groups as each of its own does.
+Record Arrangement::best_of(std::string_view first_key, const RecordBounds& group) const {
+    const auto best = query_.sort_order == SortOrder::descend ? &Interval::max : &Interval::min;
+    return {.key = first_key,
+            .create_revision = Revision{group.create_revision.*best},
+            .mod_revision = Revision{group.mod_revision.*best},
+            .version = group.version.*best};
+}
+
+bool Arrangement::rules_out(std::string_view first_key, const RecordBounds& group) {
+    if (!overlaps(group.mod_revision, query_.mod_revision_min, query_.mod_revision_max) ||
+        !overlaps(group.create_revision, query_.create_revision_min, query_.create_revision_max))
+        return true;
+    if (!picks_best()) return false;
+    if (records_.size() > limit_ && records_.size() - limit_ > limit_ / 2) keep_best();
+    return cut_ && !before(best_of(first_key, group), records_[limit_ - 1]);
 }
 
 void Arrangement::finish(RangeResult& result) {

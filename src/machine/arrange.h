@@ -4,9 +4,11 @@
 
 #include <cstdint>
 #include <limits>
+#include <string_view>
 #include <vector>
 
 #include "machine/machine.h"
+#include "machine/record_bounds.h"
 
 namespace kvbus::machine {
 
@@ -30,11 +32,19 @@ class Arrangement {
     // Sets the records, `more`, and the code too_large if they exceed the bounds.
     void finish(RangeResult& result);
 
+    // The rest lets the caller pass over groups of records. A group is a stretch of keys from `first_key` on,
+    // none of which was added yet.
+    [[nodiscard]] bool is_selective() const { return has_filter_ || picks_best(); }
+    [[nodiscard]] bool rules_out(std::string_view first_key, const RecordBounds& group);
+    // Whether the answer is the best few by a key or a number. Records may then be added in any order.
+    [[nodiscard]] bool picks_best() const;
+    [[nodiscard]] Record best_of(std::string_view first_key, const RecordBounds& group) const;  // possible
+    [[nodiscard]] bool before(const Record& a, const Record& b) const;
+
   private:
     [[nodiscard]] bool passes(const Record& record) const;
-    [[nodiscard]] bool before(const Record& a, const Record& b) const;
     [[nodiscard]] std::uint64_t bytes_of(const Record& record) const;
-    void keep_best();
+    void keep_best();  // and the worst of them last
 
     const RangeQuery& query_;
     const AnswerBounds& bounds_;

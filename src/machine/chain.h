@@ -6,6 +6,7 @@
 // chain may be released, and a chain of nothing but a released tombstone does not exist.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <cstdlib>
 #include <cstring>
@@ -36,6 +37,14 @@ struct Value {
     [[nodiscard]] std::string_view view() const { return {reinterpret_cast<const char*>(this + 1), size}; }
     [[nodiscard]] std::uint64_t bytes_held() const { return weights::value + size; }
 
+    // But for the beginning, which is in the cache. What is large arrives while its beginning is copied.
+    [[gnu::always_inline]] void prefetch_content() const {
+        constexpr std::size_t line = 64;
+        constexpr std::size_t bytes_max = 512;
+        for (std::size_t at = line; at < std::min<std::size_t>(size, bytes_max); at += line)
+            __builtin_prefetch(view().data() + at);
+    }
+
     static Value* make(std::string_view content);
     static void destroy(Value* value) { std::free(value); }
 };
@@ -43,18 +52,11 @@ struct Value {
 struct Key {
     Value* newest = nullptr;
     std::uint32_t size = 0;
+    std::uint32_t zone = 0;  // machine/zone_map.h
 
     [[nodiscard]] bool is_live() const { return newest != nullptr && !newest->is_tombstone(); }
     [[nodiscard]] std::string_view view() const { return {reinterpret_cast<const char*>(this + 1), size}; }
     [[nodiscard]] std::uint64_t bytes_held() const { return weights::key + size; }
-
-    // What the key was right after this revision; nullptr if it was not there.
-    [[nodiscard]] const Value* at(Revision revision) const {
-        const Value* value = newest;
-        while (value != nullptr && value->mod_revision > revision)
-            value = value->older;
-        return value == nullptr || value->is_tombstone() ? nullptr : value;
-    }
 
     static Key* make(std::string_view name);
     // With its chain.

@@ -9,6 +9,11 @@
 #include "machine/weights.h"
 
 namespace kvbus::machine {
+namespace {
+
+constexpr std::size_t prefetch_distance = 8;  // in changes; enough to hide the wait for memory
+
+}  // namespace
 
 void History::add(Key& key, Value* value) {
     KV_CHECK(value->mod_revision > compacted_ && value->mod_revision >= newest(), "a change out of order");
@@ -41,6 +46,7 @@ void History::release_some(std::size_t events_max, const std::function<void(Key*
         if (mutated(Mutant::image_without_what_went_meanwhile)) image_runs = false;
         if (image_runs) [[unlikely]]
             tell_before_release();
+        prefetch_after(0);
         const Change change = changes_.front();
         changes_.pop_front();
         bytes_ -= weights::change;
@@ -52,6 +58,16 @@ void History::release_some(std::size_t events_max, const std::function<void(Key*
             forget(change.key);
         }
     }
+}
+
+// For a walk along the changes that touches each value, and the value that it replaced. gcc drops the call of
+// a function that only prefetches, unless it is inlined first.
+[[gnu::always_inline]] inline void History::prefetch_after(std::size_t change) const {
+    if (change + 2 * prefetch_distance >= changes_.size()) return;
+    const Value* far = changes_[change + 2 * prefetch_distance].value;
+    __builtin_prefetch(far);
+    __builtin_prefetch(&far->older);
+    __builtin_prefetch(changes_[change + prefetch_distance].value->older);
 }
 
 void History::release_value(Value* value) {
@@ -88,14 +104,12 @@ void History::begin_image(ImageSink& sink) {
 }
 
 void History::continue_image(std::size_t& parts) {
-    constexpr std::size_t ahead = 8;  // enough to hide the wait for memory
     for (; telling_.running() && parts > 0; --parts) {
-        if (const std::size_t at = told_ + 2 * ahead; at < changes_.size()) {
+        prefetch_after(told_);
+        if (const std::size_t at = told_ + prefetch_distance; at < changes_.size()) {
             __builtin_prefetch(changes_[at].key);
-            __builtin_prefetch(changes_[at].value);
+            changes_[at].value->prefetch_content();
         }
-        if (const std::size_t at = told_ + ahead; at < changes_.size())
-            __builtin_prefetch(changes_[at].value->older);
         tell_next();
     }
 }
@@ -117,6 +131,25 @@ void History::tell_before_release() {
 }
 
 // --- reads ---
+
+// Two searches take turns. One goes back along the key's chain, and ends soon for a key that seldom changes.
+// The other goes forward to the key's first change after the revision, and ends soon for one that often does.
+const Value* History::value_at(const Key& key, Revision revision) const {
+    constexpr int chain_steps = 32;
+    constexpr std::ptrdiff_t history_steps = 1024;  // these take as long: changes lie side by side in memory
+    const auto if_live = [](const Value* value) {
+        return value == nullptr || value->is_tombstone() ? nullptr : value;
+    };
+    const Value* value = key.newest;
+    for (std::optional<Changes::const_iterator> change;;) {
+        for (int step = 0; step < chain_steps; ++step, value = value->older)
+            if (value == nullptr || value->mod_revision <= revision) return if_live(value);
+        if (!change) change = first_from(Revision{revision.value + 1});
+        const auto last = *change + std::min(history_steps, changes_.end() - *change);
+        change = std::ranges::find(*change, last, &key, &Change::key);
+        if (*change != last) return if_live((*change)->value->older);
+    }
+}
 
 std::optional<Revision> History::oldest() const {
     if (!changes_.empty() && changes_.front().revision > compacted_) return changes_.front().revision;

@@ -35,6 +35,9 @@ class History {
     // Without the first `skipped` changes of that revision.
     void visit(Revision first, const std::function<bool(const Event&)>& visit, std::uint64_t skipped) const;
 
+    // The value of the key right after this revision, which is not below compacted(); nullptr if it had none.
+    [[nodiscard]] const Value* value_at(const Key& key, Revision revision) const;
+
     // An image (machine/image.h) of the changes, and of the released values that they replaced. Those that no
     // change replaced are the caller's to tell: was_released() says whether a newest value is one.
     void begin_image(ImageSink& sink);
@@ -58,6 +61,7 @@ class History {
     };
     using Changes = std::deque<Change>;
     [[nodiscard]] Changes::const_iterator first_from(Revision revision) const;
+    void prefetch_after(std::size_t change) const;
     void release_value(Value* value);
     void tell_next();
     void tell_before_release();

@@ -7,11 +7,13 @@
 namespace kvbus::machine {
 
 struct KeySpan {
+    static constexpr std::string_view open_end{"\0", 1};
+
     std::string_view key;
     std::string_view range_end;
 
     [[nodiscard]] bool is_point() const { return range_end.empty(); }
-    [[nodiscard]] bool is_open_ended() const { return range_end == std::string_view{"\0", 1}; }
+    [[nodiscard]] bool is_open_ended() const { return range_end == open_end; }
     // All keys that begin with `key`, as prefix_end() says it; not those of 0xff bytes only.
     [[nodiscard]] bool is_prefix() const {
         const auto last = key.find_last_not_of('\xff');

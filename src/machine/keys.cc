@@ -4,19 +4,15 @@
 #include <array>
 #include <bit>
 #include <cstring>
-#include <limits>
 #include <utility>
 #include <vector>
 
 #include "base/hash.h"
 #include "base/sometimes.h"
-#include "machine/arrange.h"
 #include "machine/image.h"
 
 namespace kvbus::machine {
 namespace {
-
-constexpr Revision latest{std::numeric_limits<std::uint64_t>::max()};
 
 std::uint64_t mix(std::uint64_t hash, std::uint64_t word) {
     hash = (hash ^ word) * 0x9e3779b97f4a7c15;
@@ -31,15 +27,6 @@ std::uint64_t hash_of(std::uint64_t key_hash, std::string_view content, const Va
         hash = mix(hash, word);
     }
     return hash;
-}
-
-// But for the beginning, which is in the cache. What is large arrives while its beginning is copied.
-void prefetch_content(const Value& value) {
-    constexpr std::size_t line = 64;
-    constexpr std::size_t bytes_max = 512;
-    const char* content = value.view().data();
-    for (std::size_t at = line; at < std::min<std::size_t>(value.size, bytes_max); at += line)
-        __builtin_prefetch(content + at);
 }
 
 }  // namespace
@@ -145,13 +132,36 @@ const Key& Keys::put(std::string_view name, std::string_view content, LeaseId le
     value->hash = hash_of(probe.hash, content, *value);
     add_change(*key, value);
     count_in(*key);
+    if (zones_.zone_of(*key).keys > zone_keys_max_) [[unlikely]]
+        cut_into_zones(zones_.span_of(*key));
     return *key;
 }
 
 void Keys::add_change(Key& key, Value* value) {
     if (telling_.running() && key.newest != nullptr && key.view() >= next_to_tell_) [[unlikely]]
         tell_base(key);
+    if (!restoring_) zones_.zone_of(key).note(*value, key.is_live());
     history_.add(key, value);
+}
+
+// Replaces one zone by zones that are half full.
+void Keys::cut_into_zones(KeySpan zone) {
+    std::vector<Key*> keys;
+    bool is_first = true;
+    const auto finish_zone = [&] {
+        if (std::exchange(is_first, false)) {
+            zones_.refill(keys);
+        } else {
+            zones_.split_off(keys);
+        }
+        keys.clear();
+    };
+    walk(find_range(zone), Which::all, [&](Key& key) {
+        keys.push_back(&key);
+        if (keys.size() > zone_keys_max_ / 2) finish_zone();
+        return true;
+    });
+    if (!keys.empty()) finish_zone();
 }
 
 const Key* Keys::restore(const Record& record) {
@@ -179,6 +189,7 @@ void Keys::finish_restore() {
     ordered_.fill(std::exchange(unordered_, {}));
     for (Key* key : std::exchange(removed_, {}))
         set_live(key, key->is_live());
+    cut_into_zones({"", KeySpan::open_end});
 }
 
 Key* Keys::add_key(const Probe& probe) {
@@ -188,6 +199,7 @@ Key* Keys::add_key(const Probe& probe) {
         unordered_.push_back(ordered(key));
     } else {
         ordered_.insert(ordered(key));
+        zones_.add(*key);
     }
     return key;
 }
@@ -200,6 +212,7 @@ void Keys::set_live(Key* key, bool live) {
 void Keys::forget_key(Key* key) {
     points_.erase(hash_bytes(key->view()), key);
     ordered_.erase(ordered(key));
+    zones_.remove(*key);
     Key::destroy(key);
 }
 
@@ -226,100 +239,21 @@ void Keys::remove_live(Key* key, Revision revision, const OnRemoved& on_removed)
 
 std::uint64_t Keys::remove_range(std::string_view name, std::string_view range_end, Revision revision,
                                  const OnRemoved& on_removed) {
-    const Stretch stretch = find_range(name, range_end);
+    const Stretch stretch = find_range({name, range_end});
     if (stretch.live == 0) sometimes(Sometimes::remove_of_empty_range);
-    for (auto entry = stretch.first; entry != stretch.last; ++entry) {
-        if (entry.live()) remove_live((*entry).key, revision, on_removed);
-    }
+    walk(stretch, Which::live, [&](Key& key) {
+        remove_live(&key, revision, on_removed);
+        return true;
+    });
     return stretch.live;
 }
 
-// --- reads ---
-
-Keys::Stretch Keys::find_range(std::string_view key, std::string_view range_end) const {
-    const bool open_ended = range_end == std::string_view{"\0", 1};
-    if (!open_ended && range_end <= key) return {ordered_.end(), ordered_.end(), 0};
-    const auto first = ordered_.locate(Bound{prefix_of(key), key});
-    const auto last = open_ended ? OrderedIndex::Place{ordered_.end(), ordered_.live_count()}
-                                 : ordered_.locate(Bound{prefix_of(range_end), range_end});
-    return {first.at, last.at, last.live_before - first.live_before};
-}
-
-RangeResult Keys::range(const RangeQuery& query, Revision now, const AnswerBounds& bounds) const {
-    RangeResult result;
-    if (query.revision > now) {
-        result.code = Code::future_revision;
-        return result;
-    }
-    if (query.revision && query.revision < compacted()) {
-        result.code = Code::compacted;
-        return result;
-    }
-    const bool past = query.revision && query.revision < history_.newest();
-    Arrangement records(query, bounds);
-    if (query.range_end.empty()) {
-        result.count = fetch_one(query, past ? query.revision : latest, records);
-    } else if (past) {
-        result.count = fetch_past(query, records);
-    } else {
-        result.count = fetch_live(query, records);
-    }
-    records.finish(result);
-    return result;
-}
-
-std::uint64_t Keys::fetch_one(const RangeQuery& query, Revision as_of, Arrangement& records) const {
-    const Key* key = find(Probe{query.key, hash_bytes(query.key)});
-    const Value* value = key == nullptr ? nullptr : key->at(as_of);
-    if (value == nullptr) return 0;
-    records.add(record_of(*key, *value));
-    return 1;
-}
-
-std::uint64_t Keys::fetch_live(const RangeQuery& query, Arrangement& records) const {
-    const Stretch stretch = find_range(query.key, query.range_end);
-    if (!query.count_only) visit_live(stretch, [&](const Record& record) { return records.add(record); });
-    return stretch.live;
-}
-
-std::uint64_t Keys::fetch_past(const RangeQuery& query, Arrangement& records) const {
-    const Stretch stretch = find_range(query.key, query.range_end);
-    std::uint64_t count = 0;
-    bool wanted = true;
-    for (auto entry = stretch.first; entry != stretch.last; ++entry) {
-        const Key& key = *(*entry).key;
-        const Value* value = key.at(query.revision);
-        if (value == nullptr) continue;
-        ++count;
-        wanted = wanted && records.add(record_of(key, *value));
-    }
-    visited_ += count;
-    return count;
-}
-
-template <class Visit>
-void Keys::visit_live(const Stretch& stretch, Visit visit) const {
-    auto entry = stretch.first;
-    for (std::uint64_t left = stretch.live; left > 0; ++entry) {
-        if (!entry.live()) continue;
-        const Key& key = *(*entry).key;
-        ++visited_;
-        if (!visit(record_of(key, *key.newest))) return;
-        --left;
-    }
-}
-
-void Keys::visit_range(std::string_view key, std::string_view range_end,
-                       const std::function<bool(const Record&)>& visit) const {
-    visit_live(find_range(key, range_end), visit);
-}
+// --- history ---
 
 void Keys::visit_events(Revision first, const std::function<bool(const Event&)>& visit,
                         std::uint64_t skipped) const {
     history_.visit(first, visit, skipped);
 }
-
-// --- history ---
 
 void Keys::compact(Revision revision) {
     history_.compact(revision);
@@ -367,7 +301,7 @@ void Keys::tell_bases(std::size_t& parts) {
         for (std::size_t i = 0; i < count; ++i)
             __builtin_prefetch(group[i]->newest);
         for (std::size_t i = 0; i < count; ++i)
-            prefetch_content(*group[i]->newest);
+            group[i]->newest->prefetch_content();
         for (std::size_t i = 0; i < count; ++i)
             tell_base(*group[i]);
         parts -= count;

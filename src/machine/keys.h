@@ -7,6 +7,7 @@
 // hashes of the live records; bytes() is the sum of the sizes of live keys and their values.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -19,15 +20,18 @@
 #include "machine/arrange.h"
 #include "machine/chain.h"
 #include "machine/history.h"
+#include "machine/key_span.h"
 #include "machine/machine.h"
 #include "machine/ordered_index.h"
 #include "machine/point_index.h"
+#include "machine/zone_map.h"
 
 namespace kvbus::machine {
 
 class Keys {
   public:
     Keys() = default;
+    explicit Keys(std::uint32_t zone_keys_max) : zone_keys_max_(zone_keys_max) {}  // at least 4
     Keys(const Keys&) = delete;
     Keys& operator=(const Keys&) = delete;
     ~Keys();
@@ -60,9 +64,11 @@ class Keys {
     [[nodiscard]] RangeResult range(const RangeQuery& query, Revision now,
                                     const AnswerBounds& bounds = {}) const;
 
-    // The live records of a range, which is more than one key, in byte order, until `visit` returns false.
-    void visit_range(std::string_view key, std::string_view range_end,
-                     const std::function<bool(const Record&)>& visit) const;
+    // Whether a condition holds for all live records of a range, which is more than one key; nothing when the
+    // range has none. `holds_within` is optional: whether the condition holds for any record within bounds.
+    [[nodiscard]] std::optional<bool> all_of(
+        KeySpan span, const std::function<bool(const Record&)>& holds,
+        const std::function<bool(const RecordBounds&)>& holds_within) const;
 
     // Changes from revision `first` on, which is above compacted(), without the first `skipped` of that
     // revision, until `visit` returns false.
@@ -128,10 +134,19 @@ class Keys {
     static void sort(std::vector<Ordered>& entries);
     static Ordered ordered(Key* key) { return {prefix_of(key->view()), key}; }
     [[nodiscard]] Key* find(const Probe& probe) const;
-    [[nodiscard]] Stretch find_range(std::string_view key, std::string_view range_end) const;
+    [[nodiscard]] Stretch find_range(KeySpan span) const;
 
+    // Both go in byte order, and return false as soon as `visit` does.
+    enum class Which : std::uint8_t { live, all };
     template <class Visit>
-    void visit_live(const Stretch& stretch, Visit visit) const;
+    static bool walk(const Stretch& stretch, Which which, Visit visit);  // visit(Key&)
+    template <class Visit>
+    bool visit_live(const Stretch& stretch, Visit visit) const;  // visit(const Record&)
+
+    // Whether decides(bounds) spares a look at the records of the piece.
+    template <class Decides>
+    bool is_decided(const ZoneMap::Piece& piece, Decides decides) const;
+    void cut_into_zones(KeySpan zone);
 
     Key* add_key(const Probe& probe);
     void forget_key(Key* key);
@@ -146,12 +161,15 @@ class Keys {
     void count_out(const Key& key);
 
     // Each returns the number of keys in the range.
-    std::uint64_t fetch_one(const RangeQuery& query, Revision as_of, Arrangement& records) const;
+    std::uint64_t fetch_one(const RangeQuery& query, Arrangement& records) const;
     std::uint64_t fetch_live(const RangeQuery& query, Arrangement& records) const;
     std::uint64_t fetch_past(const RangeQuery& query, Arrangement& records) const;
+    std::uint64_t count_past(const ZoneMap::Piece& piece, Revision revision) const;
 
     PointIndex<Key> points_;
     OrderedIndex ordered_;
+    std::uint32_t zone_keys_max_ = 1024;
+    mutable ZoneMap zones_;  // reads leave their measurements there
     History history_;
     std::uint64_t bytes_ = 0;
     std::uint64_t content_hash_ = 0;
@@ -164,5 +182,28 @@ class Keys {
     Telling telling_;           // bases that no change has replaced
     std::string next_to_tell_;  // all keys before this have been told
 };
+
+// In groups: the waits for the memory of keys and of values are at once for all of a group.
+template <class Visit>
+bool Keys::walk(const Stretch& stretch, Which which, Visit visit) {
+    std::array<Key*, 32> group;
+    auto entry = stretch.first;
+    std::uint64_t live_left = stretch.live;
+    const auto has_more = [&] { return which == Which::live ? live_left > 0 : entry != stretch.last; };
+    while (has_more()) {
+        std::size_t count = 0;
+        for (; count < group.size() && has_more(); ++entry) {
+            if (entry.live()) --live_left;
+            if (entry.live() || which == Which::all) __builtin_prefetch(group[count++] = (*entry).key);
+        }
+        for (std::size_t i = 0; i < count; ++i) {
+            __builtin_prefetch(group[i]->newest);
+            __builtin_prefetch(group[i]->newest + 1);
+        }
+        for (std::size_t i = 0; i < count; ++i)
+            if (!visit(*group[i])) return false;
+    }
+    return true;
+}
 
 }  // namespace kvbus::machine

@@ -1,6 +1,7 @@
 #include "machine/transaction.h"
 
 #include <algorithm>
+#include <functional>
 #include <optional>
 #include <string_view>
 #include <type_traits>
@@ -42,6 +43,34 @@ bool holds(const Compare& compare, const Record& record) {
     return false;
 }
 
+// For each number of the interval.
+bool holds_within(Relation relation, Interval found, std::uint64_t wanted) {
+    if (relation == Relation::not_equal) return wanted < found.min || wanted > found.max;
+    return holds(relation, found.min, wanted) && holds(relation, found.max, wanted);
+}
+
+// None for values, which have no bounds.
+std::function<bool(const RecordBounds&)> test_of_bounds(const Compare& compare) {
+    const auto test_of = [&compare](Interval RecordBounds::*target) {
+        return [&compare, target](const RecordBounds& bounds) {
+            return holds_within(compare.relation, bounds.*target, compare.number);
+        };
+    };
+    switch (compare.target) {
+        case CompareTarget::version:
+            return test_of(&RecordBounds::version);
+        case CompareTarget::create_revision:
+            return test_of(&RecordBounds::create_revision);
+        case CompareTarget::mod_revision:
+            return test_of(&RecordBounds::mod_revision);
+        case CompareTarget::lease:
+            return test_of(&RecordBounds::lease);
+        case CompareTarget::value:
+            break;
+    }
+    return {};
+}
+
 bool holds_for_none(const Compare& compare) {
     return compare.target != CompareTarget::value && holds(compare, Record{});
 }
@@ -51,13 +80,9 @@ bool holds(const Contents& contents, const Compare& compare) {
         const auto record = contents.keys.find(compare.key);
         return record ? holds(compare, *record) : holds_for_none(compare);
     }
-    bool any = false;
-    bool all = true;
-    contents.keys.visit_range(compare.key, compare.range_end, [&](const Record& record) {
-        any = true;
-        return all = holds(compare, record);
-    });
-    return any ? all : holds_for_none(compare);
+    const auto test = [&](const Record& record) { return holds(compare, record); };
+    return contents.keys.all_of({compare.key, compare.range_end}, test, test_of_bounds(compare))
+        .value_or(holds_for_none(compare));
 }
 
 const std::vector<Operation>& branch_of(const Txn& txn, const Path& path) {
@@ -70,7 +95,10 @@ constexpr std::uint64_t looked_at_factor = 16;
 // The check of all operations on the path, in order, with what is known of those before.
 class Check {
   public:
-    Check(const Contents& contents, const Limits& limits) : contents_(contents), limits_(limits) {}
+    // A quick check reads no more records once it knows that the answer is too large.
+    enum class Mode : std::uint8_t { quick, thorough };
+    Check(const Contents& contents, const Limits& limits, Mode mode)
+        : contents_(contents), limits_(limits), mode_(mode) {}
 
     Code check(const Txn& txn, const Path& path) {
         auto nested = path.nested.begin();
@@ -82,7 +110,7 @@ class Check {
         return Code::ok;
     }
 
-    [[nodiscard]] std::uint64_t answer_bytes() const { return answer_bytes_; }
+    [[nodiscard]] bool is_too_large() const { return answer_bytes_ > limits_.answer_bytes_max; }
 
   private:
     struct Written {
@@ -103,9 +131,21 @@ class Check {
             operation.body);
     }
 
-    // Of what is looked at for one answer; some of it may have been removed before in this transaction.
-    [[nodiscard]] AnswerBounds bounds() const {
-        return {limits_.answer_bytes_max * looked_at_factor, limits_.answer_record_overhead};
+    // The records of the state before. Unless `all_count`, this transaction may have removed or replaced
+    // some.
+    RangeResult read(const RangeQuery& query, bool all_count) {
+        const auto range = [&](const RangeQuery& asked, std::uint64_t bytes_max) {
+            return contents_.keys.range(asked, contents_.revision,
+                                        {bytes_max, limits_.answer_record_overhead});
+        };
+        if (mode_ == Mode::quick && is_too_large())  // only the revision can still be wrong
+            return range({.key = query.key, .revision = query.revision, .count_only = true}, 0);
+        if (mode_ == Mode::thorough || !all_count)
+            return range(query, limits_.answer_bytes_max * looked_at_factor);
+        RangeResult result = range(query, limits_.answer_bytes_max - answer_bytes_);
+        if (result.code != Code::too_large) return result;
+        answer_bytes_ = limits_.answer_bytes_max + 1;
+        return {};
     }
     void count_record(std::uint64_t bytes) { answer_bytes_ += bytes + limits_.answer_record_overhead; }
 
@@ -121,7 +161,7 @@ class Check {
     Code check(const Delete& remove) {
         if (remove.prev_kv) {
             const RangeQuery query{.key = remove.key, .range_end = remove.range_end};
-            const RangeResult result = contents_.keys.range(query, contents_.revision, bounds());
+            const RangeResult result = read(query, removed_.empty());
             if (result.code != Code::ok) return result.code;
             for (const Record& record : result.records) {
                 if (!is_removed(record.key)) count_record(bytes_of(record));
@@ -135,7 +175,7 @@ class Check {
         const bool sees_changes = !query.revision && (!written_.empty() || !removed_.empty());
         RangeQuery before = query;
         if (sees_changes && query.limit > 0) before.limit = limit_before_changes(query.limit);
-        const RangeResult result = contents_.keys.range(before, contents_.revision, bounds());
+        const RangeResult result = read(before, !sees_changes);
         if (result.code != Code::ok || query.count_only) return result.code;
 
         std::uint64_t left = query.limit > 0 ? query.limit : result.records.size();
@@ -178,6 +218,7 @@ class Check {
 
     const Contents& contents_;
     const Limits& limits_;
+    Mode mode_;
     std::uint64_t answer_bytes_ = 0;
     std::vector<Written> written_;
     std::vector<Removed> removed_;
@@ -197,10 +238,12 @@ Path path_of(const Contents& contents, const Txn& txn) {
 }
 
 Code check(const Contents& contents, const Limits& limits, const Txn& txn, const Path& path) {
-    Check pass(contents, limits);
-    const Code code = pass.check(txn, path);
-    if (code != Code::ok) return code;
-    return pass.answer_bytes() > limits.answer_bytes_max ? Code::too_large : Code::ok;
+    Check quick(contents, limits, Check::Mode::quick);
+    const Code code = quick.check(txn, path);
+    if (!quick.is_too_large()) return code;
+    if (code == Code::ok) return Code::too_large;
+    // There are two faults. Nodes of all releases must name the same one, and the records decide which.
+    return Check(contents, limits, Check::Mode::thorough).check(txn, path);
 }
 
 TxnAnswer apply(Write& write, const Txn& txn, const Path& path) {

@@ -1,6 +1,7 @@
 // The keys against a model so simple that it is obviously right: every state of the map that ever was, in
 // full.
 #include <algorithm>
+#include <array>
 #include <map>
 
 #include <gtest/gtest.h>
@@ -142,7 +143,9 @@ class Model {
 
 class Pair {
   public:
-    explicit Pair(std::uint64_t seed) : random_(seed) {}
+    // Zones of 4 to 1024 keys: from dozens of zones to a single one.
+    explicit Pair(std::uint64_t seed)
+        : random_(seed), store_{.keys = Keys(std::array{4U, 5U, 8U, 16U, 1024U}[seed % 5])} {}
 
     void change() {
         ++store_.now.value;

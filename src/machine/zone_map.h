@@ -1,0 +1,85 @@
+// A zone map: the keys are cut into zones of neighbours, and each zone has bounds for the numbers of its
+// records. A read or a comparison over a large range passes over the zones whose bounds decide it.
+//
+// The bounds are not in the ordered index, because a put of a key that exists never visits that index. It
+// finds its zone by a number in the key. No answer depends on where zones are cut, so nodes may differ in
+// that.
+//
+// Always true: the zones cover all names without a gap; each key has the number of the zone that covers it;
+// each live record is within the bounds of its zone.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "machine/chain.h"
+#include "machine/key_span.h"
+#include "machine/record_bounds.h"
+
+namespace kvbus::machine {
+
+struct Zone {
+    RecordBounds bounds;
+    bool is_tight = true;    // no record was replaced or removed since the bounds were measured
+    std::uint32_t keys = 0;  // live or not
+    std::uint32_t live = 0;
+    Revision live_since;  // no key was created or removed after it
+    // The pages of a scan all ask for the count at one revision of the past, which never changes.
+    Revision counted_at;
+    std::uint32_t count_then = 0;
+
+    // Takes in the newest value of one of its keys.
+    void note(const Value& value, bool was_live) {
+        if (was_live) {
+            is_tight = false;
+            --live;
+        }
+        live_since = std::max(live_since, value.is_tombstone() ? value.mod_revision : value.create_revision);
+        if (value.is_tombstone()) return;
+        ++live;
+        bounds.include(value);
+    }
+};
+
+class ZoneMap {
+  public:
+    // The part of a range that lies in one zone. Valid until zones or keys are added or removed.
+    struct Piece {
+        KeySpan span;
+        Zone* zone;
+        bool is_whole;
+    };
+
+    ZoneMap() { by_first_name_.emplace("", add_zone()); }
+
+    [[nodiscard]] Zone& zone_of(const Key& key) { return zones_[key.zone]; }
+    [[nodiscard]] KeySpan span_of(const Key& key) const { return span_of(covering(key.view())); }
+    [[nodiscard]] std::vector<Piece> pieces_of(KeySpan range);  // in order; the range is not empty
+
+    void add(Key& key);           // before its first value
+    void remove(const Key& key);  // one that is not live; a zone goes with its last key
+
+    // Makes `keys` the content of the zone that covers them, or of a new zone that begins at the first of
+    // them and takes the rest of that one.
+    void refill(std::span<Key* const> keys);
+    void split_off(std::span<Key* const> keys);
+
+  private:
+    using ByName = std::map<std::string, std::uint32_t, std::less<>>;
+
+    [[nodiscard]] ByName::const_iterator covering(std::string_view name) const;
+    [[nodiscard]] KeySpan span_of(ByName::const_iterator zone) const;
+    std::uint32_t add_zone();
+
+    ByName by_first_name_;
+    std::vector<Zone> zones_;
+    std::vector<std::uint32_t> unused_;
+};
+
+}  // namespace kvbus::machine
