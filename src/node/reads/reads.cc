@@ -11,7 +11,14 @@ namespace kvbus::node {
 namespace {
 
 constexpr Duration ask_again_after = std::chrono::milliseconds{200};
-constexpr std::uint64_t number_bytes_max = 9;  // of any integer in msgpack
+constexpr std::uint64_t number_bytes_max = 9;         // of any integer in msgpack
+constexpr std::uint64_t scan_cost_per_turn = 8192;    // keys; about a millisecond
+constexpr std::uint64_t bytes_per_key_of_cost = 256;  // of an answer
+
+bool is_scan(const Reads::Query& query) {
+    const auto* range = std::get_if<wire::RangeRequest>(&query);
+    return range != nullptr ? !range->query.range_end.empty() : std::holds_alternative<Reads::Txn>(query);
+}
 
 // The key and the range end of a query; null when it has none.
 std::pair<std::string_view*, std::string_view*> views_of(Reads::Query& query) {
@@ -36,8 +43,11 @@ Reads::Reads(const Config& config, Replica& replica, const Alarms& alarms, Snaps
 void Reads::serve_read(Asker asker, Instant deadline, const Query& query) {
     if (mutated(Mutant::local_read)) return answer_read(asker, deadline, query);
     const auto* range = std::get_if<wire::RangeRequest>(&query);
-    if (range != nullptr && range->serializable) return answer_read(asker, deadline, query);
-    if (answers_.admit_request(asker, 0)) gathering_.add({std::move(asker), deadline, query});
+    const bool is_serializable = range != nullptr && range->serializable;
+    if (is_serializable && !must_wait(query)) return answer_read(asker, deadline, query);
+    if (!answers_.admit_request(asker, 0)) return;
+    Group& group = is_serializable ? backlog_.emplace_back() : gathering_;
+    group.add({std::move(asker), deadline, query});
 }
 
 void Reads::serve_txn(Asker asker, Instant deadline, const machine::Command& txn) {
@@ -138,6 +148,12 @@ void Reads::expire(Instant now) {
         }
     }
     std::erase_if(groups_, std::mem_fn(&Group::empty));
+    std::erase_if(backlog_, [&](const Group& scan) {
+        if (!is_late(scan.reads.front())) return false;
+        answers_.fail(scan.reads.front(), Code::timeout,
+                      "the read waited too long behind other large reads; try another node");
+        return true;
+    });
 }
 
 void Reads::refuse_waiting_for_entries(const Error& why) {
@@ -158,11 +174,13 @@ void Reads::refuse_waiting_for_entries(const Error& why) {
 // --- answering ---------------------------------------------------------------------------------------------
 
 void Reads::answer(Instant now) {
+    answer_backlog();
     std::erase_if(groups_, [&](Group& group) {
         if (!is_ready(group)) return false;
         answer_group(group);
         return true;
     });
+    scan_cost_ = 0;
     watches_.answer(now, replica_.machine, answers_);
     lock_queues_.answer(now, replica_.machine, answers_);
 }
@@ -176,14 +194,33 @@ void Reads::answer_group(Group& group) {
         if (const auto* range = std::get_if<wire::RangeRequest>(&read.query))
             keys.push_back(range->query.key);
     replica_.machine.prefetch(keys);
-    for (const Pending& read : group.reads) {
-        if (alarms_.is_trusted()) {
-            answer_read(read.asker, read.deadline, read.query);
+    for (Pending& read : group.reads) {
+        if (must_wait(read.query)) {
+            backlog_.emplace_back().add(std::move(read));
         } else {
-            answers_.error(read.asker, Code::unavailable, alarms_.message(AlarmType::corrupt));
+            answer_pending(read);
         }
-        answers_.release(read.bytes);
     }
+}
+
+bool Reads::must_wait(const Query& query) const {
+    return (scan_cost_ >= scan_cost_per_turn || !backlog_.empty()) && is_scan(query);
+}
+
+void Reads::answer_backlog() {
+    for (; !backlog_.empty() && scan_cost_ < scan_cost_per_turn; backlog_.pop_front()) {
+        backlog_.front().restore_views();
+        answer_pending(backlog_.front().reads.front());
+    }
+}
+
+void Reads::answer_pending(const Pending& read) {
+    if (alarms_.is_trusted()) {
+        answer_read(read.asker, read.deadline, read.query);
+    } else {
+        answers_.error(read.asker, Code::unavailable, alarms_.message(AlarmType::corrupt));
+    }
+    answers_.release(read.bytes);
 }
 
 void Reads::answer_read(const Asker& asker, Instant deadline, const Query& query) {
@@ -199,10 +236,10 @@ void Reads::answer_read(const Asker& asker, Instant deadline, const Query& query
         [&](const wire::SnapshotRequest&) {
             snapshots_.serve_manifest(asker, deadline, replica_.applied.index);
         },
-        [&](const Txn& txn) {
-            answers_.outcome(asker, replica_.machine.read(std::get<machine::Txn>(txn->view().operation)));
-        }};
+        [&](const Txn& txn) { answer_txn(asker, std::get<machine::Txn>(txn->view().operation)); }};
+    const std::uint64_t visited = replica_.machine.keys_visited();
     std::visit(answer, query);
+    scan_cost_ += replica_.machine.keys_visited() - visited;
 }
 
 void Reads::answer_range(const Asker& asker, const machine::RangeQuery& query) {
@@ -215,7 +252,16 @@ void Reads::answer_range(const Asker& asker, const machine::RangeQuery& query) {
     std::size_t bytes = 0;
     for (const machine::Record& record : result.records)
         bytes += record.key.size() + (query.keys_only ? 0 : record.value.size());
+    if (!query.range_end.empty()) scan_cost_ += bytes / bytes_per_key_of_cost;
     answers_.large_reply(asker, bytes, wire::append_range_reply, result, query.keys_only);
+}
+
+void Reads::answer_txn(const Asker& asker, const machine::Txn& txn) {
+    if (!answers_.admit_reply(asker)) return;
+    const machine::Outcome outcome = replica_.machine.read(txn);
+    const std::size_t bytes = outcome.answer ? wire::answer_bytes_max(*outcome.answer) : 0;
+    scan_cost_ += bytes / bytes_per_key_of_cost;
+    if (answers_.admit_reply(asker, bytes)) answers_.outcome(asker, outcome);
 }
 
 void Reads::answer_lease_status(const Asker& asker, const wire::LeaseStatusRequest& request) {

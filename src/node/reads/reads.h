@@ -3,6 +3,9 @@
 //
 // The linearizable reads of a turn are granted together by one ReadIndex (thesis 6.4), and answered once the
 // map has reached the granted index.
+//
+// A *scan* is a read that may visit many keys. A turn begins no further scan once it has spent its budget for
+// them. The others wait in a backlog, which writes and reads of single keys pass.
 #pragma once
 
 #include <cstdint>
@@ -51,8 +54,12 @@ class Reads {
 
     // Whether the map has reached the commit index as of the first contact with a leader.
     [[nodiscard]] bool has_caught_up() const { return has_caught_up_; }
-    [[nodiscard]] bool any_pending() const { return !groups_.empty() || !gathering_.empty(); }
-    [[nodiscard]] Instant deadline() const { return std::min(watches_.deadline(), lock_queues_.deadline()); }
+    [[nodiscard]] bool any_pending() const {
+        return !groups_.empty() || !gathering_.empty() || !backlog_.empty();
+    }
+    [[nodiscard]] Instant deadline() const {
+        return backlog_.empty() ? std::min(watches_.deadline(), lock_queues_.deadline()) : at_once;
+    }
     [[nodiscard]] const Watches& watches() const { return watches_; }
     [[nodiscard]] const LockQueues& lock_queues() const { return lock_queues_; }
     [[nodiscard]] LockQueues& lock_queues() { return lock_queues_; }
@@ -79,8 +86,12 @@ class Reads {
     };
     [[nodiscard]] bool is_ready(const Group& group) const;
     void answer_group(Group& group);
+    [[nodiscard]] bool must_wait(const Query& query) const;
+    void answer_backlog();
+    void answer_pending(const Pending& read);
     void answer_read(const Asker& asker, Instant deadline, const Query& query);
     void answer_range(const Asker& asker, const machine::RangeQuery& query);
+    void answer_txn(const Asker& asker, const machine::Txn& txn);
     void answer_lease_status(const Asker& asker, const wire::LeaseStatusRequest& request);
     void answer_leases(const Asker& asker);
     void begin_watch(const Asker& asker, Instant deadline, const wire::WatchRequest& watch);
@@ -94,6 +105,8 @@ class Reads {
 
     Group gathering_;
     std::deque<Group> groups_;
+    std::deque<Group> backlog_;    // one scan each
+    std::uint64_t scan_cost_ = 0;  // in this turn, in keys
     bool has_probed_ = false;
     bool has_caught_up_ = false;
     Watches watches_;

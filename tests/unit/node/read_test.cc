@@ -78,5 +78,56 @@ TEST_F(ReadTransactions, AndOtherReadsAreRefusedToWhomLeavesAnswersUnread) {
     EXPECT_TRUE(std::holds_alternative<machine::RangeAnswer>(cluster.replies(1, "other").at(0).body));
 }
 
+TEST_F(ReadTransactions, AreRefusedWhenTheClientStoppedReadingWhileTheyWaited) {
+    cluster.request(1, "reader", txn(1, read));
+    cluster.reply_port(1).deaf.insert("reader");
+    cluster.settle();
+    EXPECT_EQ(end_of(cluster, 1, "reader").value().code, Code::overloaded);
+}
+
+// Each scan takes the budget of a turn.
+class Scans : public ReadTransactions {
+  protected:
+    Scans() {
+        for (const auto* key : {"big/1", "big/2"})
+            cluster.request(1, "filler", put(1, key, std::string(1 << 20, 'v')));
+        cluster.settle();
+    }
+    void ask(std::uint64_t id, std::uint32_t timeout_ms = 0) {
+        const machine::RangeQuery all{.key = "big/", .range_end = "big0"};
+        wire::Request request = txn(id, {all});
+        if (id % 3 > 0) request.body = wire::RangeRequest{.query = all, .serializable = id % 3 == 1};
+        request.timeout_ms = timeout_ms;
+        cluster.request(1, "scanner", request);
+    }
+};
+
+TEST_F(Scans, GoOneATurnAndOthersPassThem) {
+    for (std::uint64_t id = 1; id <= 15; ++id)
+        ask(id);
+    cluster.request(1, "other", put(1, "k", "2"));
+    cluster.request(1, "other", get(2, "k"));
+    for (int turn = 1; turn <= 15; ++turn) {
+        cluster.step();
+        const auto replies = cluster.replies(1, "scanner");
+        ASSERT_EQ(replies.size(), 1U) << "turn " << turn;
+        EXPECT_FALSE(std::holds_alternative<Error>(replies[0].body));
+        EXPECT_EQ(cluster.node(1).deadline() <= cluster.now(), turn < 15);
+        if (turn == 8) {
+            EXPECT_EQ(cluster.replies(1, "other").size(), 2U);
+        }
+    }
+}
+
+TEST_F(Scans, ThatWaitBeyondTheirTimeoutAreNotRead) {
+    for (const std::uint64_t id : {1, 4, 7, 10})
+        ask(id, 100);
+    cluster.node(1).turn(cluster.now());
+    cluster.node(1).turn(cluster.now() + milliseconds{200});
+    const auto replies = cluster.replies(1, "scanner");
+    ASSERT_EQ(replies.size(), 4U);
+    EXPECT_EQ(std::get<Error>(replies.back().body).code, Code::timeout);
+}
+
 }  // namespace
 }  // namespace kvbus::node::testing
