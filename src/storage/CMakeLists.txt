@@ -1,12 +1,14 @@
 find_package(RocksDB REQUIRED)
 find_package(fmt REQUIRED)
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
 # What needs no database: kvctl restores backups with it.
 kvbus_library(storage_files
   SOURCES data_dir.cc durable_file.cc errors.cc restore.cc snapshot_files.cc
   DEPENDS kvbus_base kvbus_raft kvbus_machine kvbus_wire
   PRIVATE_DEPENDS fmt::fmt)
 kvbus_library(storage
-  SOURCES disk_thread.cc durable_mark.cc log_loader.cc log_store.cc mark.cc reserve.cc rocks.cc rocks_errors.cc rocks_logger.cc room_ahead.cc
+  SOURCES crc32c.cc disk_thread.cc durable_mark.cc log_loader.cc log_store.cc mark.cc reserve.cc rocks.cc rocks_errors.cc rocks_logger.cc room_ahead.cc
           snapshot_loader.cc snapshot_thread.cc torn_end.cc wal_end.cc
   DEPENDS kvbus_storage_files kvbus_base kvbus_raft kvbus_machine kvbus_wire kvbus_node
-  PRIVATE_DEPENDS RocksDB::rocksdb-shared fmt::fmt)
+  PRIVATE_DEPENDS RocksDB::rocksdb-shared PkgConfig::ISAL fmt::fmt)

@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "base/log.h"
+#include "storage/crc32c.h"
 #include "storage/errors.h"
 #include "storage/rocks_errors.h"
 #include "storage/rocks_logger.h"
@@ -68,7 +69,7 @@ rocksdb::DBOptions database_options(bool create) {
 
 rocksdb::ColumnFamilyOptions log_options() {
     rocksdb::BlockBasedTableOptions table;
-    table.checksum = rocksdb::kXXH3;  // Debian's build has no hardware CRC32C
+    table.checksum = rocksdb::kXXH3;  // fast on any processor
     table.no_block_cache = true;      // read from end to end at start, and by followers that are far behind
     table.block_size = 64 << 10;
 
@@ -112,6 +113,7 @@ Index index_of(std::string_view key) {
 
 Result<std::unique_ptr<Rocks>> Rocks::open(const std::filesystem::path& dir, bool create,
                                            std::uint64_t disk_free_min) {
+    crc32c_for_rocksdb();  // verified before the log is read
     std::error_code error;
     if (!create && !std::filesystem::exists(dir / "CURRENT", error)) {
         return damaged(dir, "the file CURRENT is missing");
