@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(kvbus VERSION 0.4.0 LANGUAGES CXX DESCRIPTION "Replicated, strongly consistent key-value store on ZeroMQ")
+project(kvbus VERSION 0.5.0 LANGUAGES CXX DESCRIPTION "Replicated, strongly consistent key-value store on ZeroMQ")
 
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release)
@@ -25,7 +25,8 @@ add_library(kvbus_options INTERFACE)
 target_compile_options(kvbus_options INTERFACE -Wall -Wextra -Werror -Wno-missing-field-initializers
                                                -fno-omit-frame-pointer)
 target_include_directories(kvbus_options INTERFACE ${PROJECT_SOURCE_DIR}/include ${PROJECT_SOURCE_DIR}/src)
-target_compile_definitions(kvbus_options INTERFACE KVBUS_VERSION="${PROJECT_VERSION}")
+configure_file(src/base/version.h.in generated/base/version.h)
+target_include_directories(kvbus_options INTERFACE ${PROJECT_BINARY_DIR}/generated)
 if(KVBUS_SANITIZE)
   # Instrumented code hides from gcc 12 what is initialized; the release build has the warning on.
   target_compile_options(kvbus_options INTERFACE -fsanitize=${KVBUS_SANITIZE} -fno-sanitize-recover=all

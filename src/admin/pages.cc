@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "base/version.h"
+
 namespace kvbus::admin {
 namespace {
 

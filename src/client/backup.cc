@@ -9,6 +9,7 @@
 
 #include <kvbus/backup.h>
 
+#include "base/version.h"
 #include "client/client_impl.h"
 #include "client/endpoint_url.h"
 #include "client/part_file.h"

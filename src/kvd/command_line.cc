@@ -13,6 +13,7 @@
 
 #include "base/flag_words.h"
 #include "base/log.h"
+#include "base/version.h"
 #include "base/write_within.h"
 #include "kvd/config_file.h"
 #include "kvd/environment.h"

@@ -2,6 +2,7 @@
 // of the process in Config::add_process_figures, and any other figure here.
 #include <algorithm>
 
+#include "base/version.h"
 #include "node/state.h"
 
 namespace kvbus::node {

@@ -12,6 +12,7 @@
 
 #include "base/log.h"
 #include "base/random.h"
+#include "base/version.h"
 #include "machine/skip_revisions.h"
 #include "storage/data_dir.h"
 #include "storage/durable_file.h"

@@ -20,6 +20,7 @@
 
 #include "admin/support/http_connection.h"
 #include "base/check.h"
+#include "base/version.h"
 #include "bus/support/await.h"
 #include "bus/support/reserved_port.h"
 

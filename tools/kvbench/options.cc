@@ -8,6 +8,7 @@
 
 #include <CLI/CLI.hpp>
 
+#include "base/version.h"
 #include "kvbench/keys.h"
 
 namespace kvbus::bench {

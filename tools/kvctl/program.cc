@@ -7,6 +7,7 @@
 #include <CLI/CLI.hpp>
 #include <unistd.h>
 
+#include "base/version.h"
 #include "kvctl/command_line.h"
 #include "kvctl/commands.h"
 #include "kvctl/exit_status.h"

@@ -1,3 +1,4 @@
+#include "base/version.h"
 #include "kvctl/add_command.h"
 #include "kvctl/exit_status.h"
 #include "wire/client_frames.h"

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "base/sometimes.h"
+#include "base/version.h"
 #include "node/membership/member_plan.h"
 
 namespace kvbus::node {
