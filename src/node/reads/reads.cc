@@ -314,7 +314,7 @@ void Reads::notify() {
         revision = event.record.mod_revision;
         watches_.on_change(event, index);
         lock_queues_.on_change(event);
-        return true;
+        return watches_.anyone_waits() || lock_queues_.anyone_waits();
     });
 }
 

@@ -177,7 +177,7 @@ void Watches::refuse_all(const Error& error, Answers& answers) {
 Instant Watches::deadline() const {
     const bool has_work = !arrivals_.empty() || caught_up_.bytes() > 0 || !outbox_.groups.empty() ||
                           recent_.has_work() || distant_.has_work();
-    return has_work ? Instant{} : caught_up_.deadline();
+    return has_work ? at_once : caught_up_.deadline();
 }
 
 }  // namespace kvbus::node
