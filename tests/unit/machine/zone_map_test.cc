@@ -6,6 +6,7 @@
 
 #include "base/random.h"
 #include "unit/machine/keys_support.h"
+#include "unit/machine/recorded_image.h"
 #include "unit/machine/support.h"
 
 namespace kvbus::machine {
@@ -118,6 +119,28 @@ TEST_F(LargeRangeTest, PagesOfThePastCountTheRangeOnce) {
         EXPECT_EQ(page.records.back().key, name(first + 999));
         EXPECT_LT(newly_visited(), first == 0 ? keys + few : few);
     }
+}
+
+TEST_F(LargeRangeTest, AMachineThatIsBuiltFromAnImageHasZonesToo) {
+    const Revision then = machine_.revision();
+    machine_.apply(command(Compact{then}));
+    for (std::uint64_t i = 0; i < keys; i += 700)
+        machine_.apply(i % 1'400 == 0 ? remove(name(i), name(i + 3)) : put(name(i) + "/new", "v"));
+    RecordedImage image;
+    const ImageHeader header = machine_.begin_image(image);
+    while (!machine_.continue_image(keys)) {
+    }
+    auto built = image.build({}, header);
+    ASSERT_TRUE(built.ok());
+    built->apply(put(name(9'000), "last"));
+    const auto newest = built->range({.key = "k",
+                                      .range_end = "l",
+                                      .limit = 1,
+                                      .sort_order = SortOrder::descend,
+                                      .sort_target = SortTarget::mod_revision});
+    EXPECT_EQ(newest.records.at(0).value, "last");
+    EXPECT_LT(built->keys_visited(), few);
+    EXPECT_EQ(built->range({.key = "k", .range_end = "l", .limit = 1, .revision = then}).count, keys);
 }
 
 TEST_F(LargeRangeTest, ATransactionStopsReadingOnceItsAnswerIsTooLarge) {
