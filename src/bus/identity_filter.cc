@@ -4,6 +4,8 @@
 #include <unordered_map>
 
 #include <sys/socket.h>
+#include <sys/syscall.h>
+#include <unistd.h>
 
 namespace kvbus::bus {
 namespace {
@@ -64,9 +66,10 @@ void filter_identity_of(int descriptor) {
 
 }  // namespace kvbus::bus
 
-// In place of the C library's, for all of this process.
+// In place of the C library's, for all of this process. ThreadSanitizer would take a call of recvfrom() for
+// ours, though it does not see libzmq open and close the descriptor.
 extern "C" ssize_t recv(int descriptor, void* buffer, std::size_t size, int flags) {
-    const ssize_t received = recvfrom(descriptor, buffer, size, flags, nullptr, nullptr);
+    const ssize_t received = syscall(SYS_recvfrom, descriptor, buffer, size, flags, nullptr, nullptr);
     if (received > 0)
         kvbus::bus::filter_received(descriptor,
                                     {static_cast<char*>(buffer), static_cast<std::size_t>(received)});
