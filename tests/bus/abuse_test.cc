@@ -230,6 +230,18 @@ std::vector<std::string> foreseeable_routing_ids() {
 }
 
 TEST(Abuse, NobodyCanForeseeTheNextRoutingId) {
+    const auto first_id = [] {
+        std::srand(1);  // as in a new process
+        TestNode node;
+        ClientSocket client(Kind::dealer, node.client_url());
+        EXPECT_TRUE(client.send("x"));
+        EXPECT_TRUE(node.await_record([](const Record& record) { return !record.requests.empty(); }));
+        return std::string(node.record().requests.at(0).route.address.view());
+    };
+    EXPECT_NE(first_id(), first_id());
+}
+
+TEST(Abuse, ClaimsOfTheNextRoutingIdEndNoNode) {
     const ReservedPort client_port;
     const ReservedPort peer_port;
     ChildProcess victim(client_port.url(), peer_port.url());

@@ -83,8 +83,7 @@ class Cluster {
                             .peer_url = member.peer_url};
         config.raft.self = member.id;
         config.raft.seed = member.id.value;
-        config.machine.history.bytes_max = 256
-                                           << 10;  // so that puts also release history, as in the long run
+        config.machine.history.bytes_max = 256 << 10;  // so that puts also release history
         node::Boot boot{.machine = machine::Machine(config.machine)};
         boot.raft.membership = membership;
         Host& host = hosts_.at(member.id.value - 1);

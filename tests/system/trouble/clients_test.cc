@@ -170,7 +170,7 @@ TEST_F(ClientsTest, ThatWriteOnceAndGoLeaveRoomForOthers) {
     EXPECT_EQ(put.status(), 0) << put.err;
 }
 
-// libzmq serves the first that has an identity, and no other while that is connected (PROTOCOL.md, 1).
+// libzmq alone would serve only the first of them (bus/identity_filter.h).
 TEST_F(ClientsTest, WithAnIdentityThatIsTakenAreAnswered) {
     start();
     const auto ask = [&] {

@@ -44,8 +44,11 @@ TEST(RangeIndex, NeedsFewProbesAmongRangesThatCameInOrder) {
     RangeIndex<int> index;
     for (int i = 10'000; i < 20'000; ++i)
         index[{std::to_string(i) + "a", std::to_string(i) + "x"}] = i;
-    for (int i = 10'000; i < 20'000; i += 7)
-        ASSERT_LE(index.visit(std::to_string(i) + "m", [&](int value) { EXPECT_EQ(value, i); }), 40U);
+    for (int i = 10'000; i < 20'000; i += 7) {
+        int found = 0;
+        ASSERT_LE(index.visit(std::to_string(i) + "m", [&](int value) { found += value; }), 40U);
+        ASSERT_EQ(found, i);
+    }
 }
 
 }  // namespace
