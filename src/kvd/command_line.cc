@@ -13,12 +13,12 @@
 
 #include "base/flag_words.h"
 #include "base/log.h"
+#include "base/nearest_name.h"
 #include "base/version.h"
 #include "base/write_within.h"
 #include "kvd/config_file.h"
 #include "kvd/environment.h"
 #include "kvd/exit_status.h"
-#include "kvd/nearest_name.h"
 
 namespace kvbus::kvd {
 namespace {

@@ -4,7 +4,7 @@
 #include <cctype>
 #include <regex>
 
-#include "kvd/nearest_name.h"
+#include "base/nearest_name.h"
 
 namespace kvbus::kvd {
 namespace {

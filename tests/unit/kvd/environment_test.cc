@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "kvd/nearest_name.h"
+#include "base/nearest_name.h"
 
 namespace kvbus::kvd {
 namespace {

@@ -1,4 +1,4 @@
-#include "kvd/nearest_name.h"
+#include "base/nearest_name.h"
 
 #include <algorithm>
 #include <cctype>
@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-namespace kvbus::kvd {
+namespace kvbus {
 namespace {
 
 constexpr std::size_t beginning_min = 3;  // of a name, to tell it by: KVD_LOG
@@ -63,4 +63,4 @@ std::string suggestion(std::string_view written, std::span<const std::string_vie
     return nearest ? "; did you mean '" + std::string(*nearest) + "'?" : "";
 }
 
-}  // namespace kvbus::kvd
+}  // namespace kvbus

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace kvbus::kvd {
+namespace kvbus {
 
 // The name that is a slip or two away, or that begins with what was written; letters count, not their case or
 // what stands between words. None when it may well mean something else.
@@ -16,4 +16,4 @@ namespace kvbus::kvd {
 // "; did you mean 'data-dir'?", or nothing.
 [[nodiscard]] std::string suggestion(std::string_view written, std::span<const std::string_view> names);
 
-}  // namespace kvbus::kvd
+}  // namespace kvbus
