@@ -47,6 +47,7 @@ struct GetOptions {
     SortTarget sort_target = SortTarget::key;
     Revision mod_revision_min{}, mod_revision_max{};  // only such keys, both bounds included; none: no bound
     Revision create_revision_min{}, create_revision_max{};
+    bool with_ttl = false;  // fill in KeyValue::ttl; nodes up to release 0.5 answer Code::unsupported
 };
 
 struct RemoveOptions {
@@ -113,7 +114,7 @@ struct TxnPut {
 };
 struct TxnGet {
     std::string key;
-    GetOptions options{};  // serializable is ignored
+    GetOptions options{};  // serializable and with_ttl are ignored
 };
 struct TxnRemove {
     std::string key;

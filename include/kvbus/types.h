@@ -54,6 +54,9 @@ struct KeyValue {
     Revision mod_revision;      // of the last write
     std::uint64_t version = 0;  // writes since creation, the creating one included
     LeaseId lease;              // with which the key expires; none: with no lease
+    // With GetOptions::with_ttl: the time that is left now of the key's PutOptions::ttl. 0: it has none.
+    // Negative: unknown, since the record is of a past revision and the key is gone.
+    std::chrono::milliseconds ttl{};
     friend bool operator==(const KeyValue&, const KeyValue&) = default;
 };
 

@@ -16,7 +16,7 @@ machine::Command command(machine::Change change) {
 }
 
 wire::RangeRequest range(std::string_view key, const GetOptions& options) {
-    return {client::query_of(key, options), options.serializable};
+    return {client::query_of(key, options), options.serializable, options.with_ttl};
 }
 
 }  // namespace

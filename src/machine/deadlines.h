@@ -29,6 +29,9 @@ class Deadlines {
     void clear(std::string_view key);                      // whether it has one or not
 
     [[nodiscard]] bool contains(std::string_view key) const { return by_key_.contains(key); }
+    [[nodiscard]] ClusterTime of(std::string_view key) const {
+        return by_key_.find(key)->second.time;
+    }  // which has one
     [[nodiscard]] bool empty() const { return by_key_.empty(); }
     [[nodiscard]] ClusterTime next() const;  // the earliest; ClusterTime::max() when there is none
     // The keys whose deadline is not after `time`, in the order of (deadline, key), `keys_max` at most.

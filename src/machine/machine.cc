@@ -216,6 +216,16 @@ void Machine::visit_events(Revision first, const std::function<bool(const Event&
     state_->contents.keys.visit_events(std::max(first, held), visit, first < held ? 0 : skipped);
 }
 
+std::chrono::milliseconds Machine::time_to_live(std::string_view key, Revision at) const {
+    using std::chrono::milliseconds;
+    const Contents& contents = state_->contents;
+    if (contents.deadlines.contains(key))
+        return std::max(std::chrono::ceil<milliseconds>(contents.deadlines.of(key) - contents.time),
+                        milliseconds{1});
+    const bool is_gone = at && at != contents.revision && range({.key = key, .count_only = true}).count == 0;
+    return milliseconds{is_gone ? -1 : 0};
+}
+
 std::optional<LeaseStatus> Machine::lease(LeaseId id, bool with_keys) const {
     const Contents& contents = state_->contents;
     const Lease* lease = contents.leases.find(id);

@@ -136,6 +136,8 @@ class Machine {
     bool continue_image(std::size_t parts);
     void abandon_image();
 
+    // KeyValue::ttl of a key that was read at revision `at`; none: now.
+    [[nodiscard]] std::chrono::milliseconds time_to_live(std::string_view key, Revision at) const;
     [[nodiscard]] std::optional<LeaseStatus> lease(LeaseId lease, bool with_keys) const;
     [[nodiscard]] std::vector<LeaseId> leases() const;  // in the order of their ids
 

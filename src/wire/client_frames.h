@@ -53,6 +53,10 @@ constexpr RequestType unknown_type{};  // in a reply to a request whose type cou
 struct RangeRequest {
     machine::RangeQuery query;
     bool serializable = false;  // answered at once from the node's own map
+    bool with_ttl = false;      // the records of the reply are RecordWithTtl
+};
+struct RecordWithTtl : machine::Record {
+    std::chrono::milliseconds ttl{};  // as in KeyValue
 };
 struct LeaseStatusRequest {  // linearizable, as LeasesRequest
     LeaseId lease;
@@ -187,6 +191,8 @@ void append_write_reply(std::string& out, const ReplyHead& head, const machine::
 // For results with Code::ok.
 void append_range_reply(std::string& out, const ReplyHead& head, const machine::RangeResult& result,
                         bool keys_only);
+void append_range_reply_with_ttl(std::string& out, const ReplyHead& head, const machine::RangeResult& result,
+                                 const std::vector<RecordWithTtl>& records);
 void append_lease_status_reply(std::string& out, const ReplyHead& head, const machine::LeaseStatus& status);
 void append_leases_reply(std::string& out, const ReplyHead& head, std::span<const LeaseId> leases);
 void append_status_reply(std::string& out, const ReplyHead& head, const NodeStatus& status);

@@ -92,6 +92,12 @@ void append_range_reply(std::string& out, const ReplyHead& head, const machine::
                        behind_head(head, Code::ok, [&](auto& io) { range_fields(io, result, records); }));
 }
 
+void append_range_reply_with_ttl(std::string& out, const ReplyHead& head, const machine::RangeResult& result,
+                                 const std::vector<RecordWithTtl>& records) {
+    append_large_array(out,
+                       behind_head(head, Code::ok, [&](auto& io) { range_fields(io, result, records); }));
+}
+
 void WatchReplyBuilder::add(const machine::Event& event, const WatchRequest& request) {
     machine::Event sent = event;
     if (!request.prev_kv) sent.previous.reset();

@@ -28,6 +28,18 @@ std::pair<std::string_view*, std::string_view*> views_of(Reads::Query& query) {
     return {};
 }
 
+std::vector<wire::RecordWithTtl> records_with_ttl(const machine::Machine& machine,
+                                                  const machine::RangeQuery& query,
+                                                  const machine::RangeResult& result) {
+    std::vector<wire::RecordWithTtl> records;
+    records.reserve(result.records.size());
+    for (machine::Record record : result.records) {
+        if (query.keys_only) record.value = {};
+        records.push_back({record, machine.time_to_live(record.key, query.revision)});
+    }
+    return records;
+}
+
 }  // namespace
 
 Reads::Reads(const Config& config, Replica& replica, const Alarms& alarms, Snapshots& snapshots,
@@ -226,7 +238,7 @@ void Reads::answer_pending(const Pending& read) {
 void Reads::answer_read(const Asker& asker, Instant deadline, const Query& query) {
     ++counters_.reads_served;
     const Overloaded answer{
-        [&](const wire::RangeRequest& range) { answer_range(asker, range.query); },
+        [&](const wire::RangeRequest& range) { answer_range(asker, range); },
         [&](const wire::LeaseStatusRequest& request) { answer_lease_status(asker, request); },
         [&](const wire::LeasesRequest&) { answer_leases(asker); },
         [&](const wire::WatchRequest& watch) {
@@ -242,7 +254,8 @@ void Reads::answer_read(const Asker& asker, Instant deadline, const Query& query
     scan_cost_ += replica_.machine.keys_visited() - visited;
 }
 
-void Reads::answer_range(const Asker& asker, const machine::RangeQuery& query) {
+void Reads::answer_range(const Asker& asker, const wire::RangeRequest& request) {
+    const machine::RangeQuery& query = request.query;
     if (!answers_.admit_reply(asker)) return;
     const machine::Machine& machine = replica_.machine;
     const auto result = machine.range(query);
@@ -253,6 +266,9 @@ void Reads::answer_range(const Asker& asker, const machine::RangeQuery& query) {
     for (const machine::Record& record : result.records)
         bytes += record.key.size() + (query.keys_only ? 0 : record.value.size());
     if (!query.range_end.empty()) scan_cost_ += bytes / bytes_per_key_of_cost;
+    if (request.with_ttl)
+        return answers_.large_reply(asker, bytes, wire::append_range_reply_with_ttl, result,
+                                    records_with_ttl(machine, query, result));
     answers_.large_reply(asker, bytes, wire::append_range_reply, result, query.keys_only);
 }
 

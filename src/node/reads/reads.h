@@ -90,7 +90,7 @@ class Reads {
     void answer_backlog();
     void answer_pending(const Pending& read);
     void answer_read(const Asker& asker, Instant deadline, const Query& query);
-    void answer_range(const Asker& asker, const machine::RangeQuery& query);
+    void answer_range(const Asker& asker, const wire::RangeRequest& request);
     void answer_txn(const Asker& asker, const machine::Txn& txn);
     void answer_lease_status(const Asker& asker, const wire::LeaseStatusRequest& request);
     void answer_leases(const Asker& asker);

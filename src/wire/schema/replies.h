@@ -28,7 +28,7 @@ void error_fields(auto& io, auto& message, auto& first_revision) {
     if (io.rare(first_revision != 0)) io("first_revision", first_revision);
 }
 
-void fields(auto& io, Of<machine::Record, KeyValue> auto& record) {
+void fields(auto& io, Of<machine::Record, RecordWithTtl, KeyValue> auto& record) {
     io("key", record.key);
     io("value", record.value);
     io("create_revision", record.create_revision);
@@ -36,6 +36,9 @@ void fields(auto& io, Of<machine::Record, KeyValue> auto& record) {
     io("version", record.version);
     io.optional();
     io("lease", record.lease);
+    if constexpr (requires { record.ttl; }) {
+        if (io.rare(record.ttl.count() != 0)) io("ttl_ms", record.ttl);
+    }
 }
 
 // --- answers: in a reply, in the answer of a transaction, and in a kept or forwarded outcome ---------------

@@ -140,11 +140,12 @@ void fields(auto& io, Of<machine::Campaign> auto& campaign) {
 
 // --- reads -------------------------------------------------------------------------------------------------
 
-void query_fields(auto& io, Of<machine::RangeQuery> auto& query, decltype(&query.keys_only) serializable) {
+void query_fields(auto& io, Of<machine::RangeQuery> auto& query, decltype(&query.keys_only) serializable,
+                  decltype(&query.keys_only) with_ttl) {
     using machine::SortOrder, machine::SortTarget;
     key_range_fields(io, query);
     io("limit", query.limit);
-    io("options", options(serializable, &query.keys_only, &query.count_only));
+    io("options", options(serializable, &query.keys_only, &query.count_only, with_ttl));
     const bool is_sorted = query.sort_order != SortOrder::none || query.sort_target != SortTarget::key;
     const bool is_filtered = query.mod_revision_min || query.mod_revision_max || query.create_revision_min ||
                              query.create_revision_max;
@@ -162,7 +163,7 @@ void query_fields(auto& io, Of<machine::RangeQuery> auto& query, decltype(&query
 template <>
 inline constexpr AnsweredBy<machine::RangeAnswer> kind_of<RangeRequest>{RequestType::range, "range"};
 void fields(auto& io, Of<RangeRequest> auto& range) {
-    query_fields(io, range.query, &range.serializable);
+    query_fields(io, range.query, &range.serializable, &range.with_ttl);
 }
 
 template <>
@@ -222,11 +223,11 @@ void fields(auto& io, Of<machine::Compare> auto& compare) {
     io.require(value_size.holds(compare.value), [&] { return value_size.error("value", compare.value); });
 }
 
-// Inside a transaction a range has no option serializable.
+// Inside a transaction a range has neither the option serializable nor with_ttl.
 template <>
 inline constexpr Kind kind_of<machine::RangeQuery> = kind_of<RangeRequest>;
 void fields(auto& io, Of<machine::RangeQuery> auto& query) {
-    query_fields(io, query, nullptr);
+    query_fields(io, query, nullptr, nullptr);
 }
 
 void fields(auto& io, Of<machine::Operation> auto& operation) {

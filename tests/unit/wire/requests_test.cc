@@ -169,7 +169,7 @@ TEST(Requests, AreRefusedWithTheFieldAndTheLimit) {
         {encoded({7, 0, RangeRequest{{.key = key}}}), Code::too_large, "key: 32769 bytes"},
         {encoded({7, 0, RangeRequest{{.key = "k", .range_end = key}}}), Code::too_large,
          "range_end: 32769 bytes"},
-        {array(1, 3, 7, 0, "k", "", 0, 8), Code::unsupported, "options: 8"},
+        {array(1, 3, 7, 0, "k", "", 0, 16), Code::unsupported, "options: 16"},
         {array(1, 4, 7, 0, extra), Code::too_large, "request: 1572"},
         {array(2, 1, 7, 0), Code::unsupported, "version: 2, this node speaks version 1"},
         {array(1, 0, 7, 0), Code::unsupported, "type: 0, this node knows"},
