@@ -41,6 +41,7 @@ struct BackupOptions {
     std::function<void(const std::string&)> notice{};
     // Polled every 100 ms or sooner while a node is waited for. True ends the call with Code::closed.
     std::function<bool()> cancelled{};
+    bool overwrite = false;  // an existing file is replaced, once the new one is complete
 };
 
 // Writes a backup while the cluster goes on serving. It has every write that was acknowledged before the

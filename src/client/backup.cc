@@ -213,7 +213,7 @@ Result<BackupInfo> save_backup(Client& client, const std::string& path, BackupOp
     if (options.endpoints.empty()) options.endpoints = impl.endpoints();
     for (const std::string& endpoint : options.endpoints)
         if (auto valid = client::validate_endpoint_url(endpoint); !valid.ok()) return valid.error();
-    auto file = client::PartFile::open(path);
+    auto file = client::PartFile::open(path, options.overwrite);
     if (!file.ok()) return file.error();
     return Download(client, std::move(*file), std::move(options)).run();
 }

@@ -19,27 +19,35 @@ Error already_there(const std::string& path) {
             path + " is there already and is not overwritten; remove it, or give another name"};
 }
 
+bool is_named(int fd, const std::string& path) {
+    struct stat opened {};
+    struct stat named {};
+    return fstat(fd, &opened) == 0 && stat(path.c_str(), &named) == 0 && opened.st_ino == named.st_ino;
+}
+
 }  // namespace
 
-Result<PartFile> PartFile::open(const std::string& path) {
+Result<PartFile> PartFile::open(const std::string& path, bool overwrite) {
     std::error_code ignored;
-    if (std::filesystem::exists(path, ignored)) return already_there(path);
+    if (path.empty()) return Error{Code::invalid_argument, "the name of the file is empty"};
+    const bool may_replace = overwrite && std::filesystem::is_regular_file(path, ignored);
+    if (!may_replace && std::filesystem::exists(path, ignored)) return already_there(path);
     PartFile part(path, -1);
+    part.overwrite_ = overwrite;
     part.fd_ = ::open(part.part_path().c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (part.fd_ < 0) return part.error("create");
-    if (flock(part.fd_, LOCK_EX | LOCK_NB) != 0) {
+    // Another writer may have finished between open() and flock(): then the descriptor is its complete file.
+    if (flock(part.fd_, LOCK_EX | LOCK_NB) != 0 || !is_named(part.fd_, part.part_path())) {
         close(std::exchange(part.fd_, -1));  // it is not ours to remove
         return Error{Code::in_use,
                      part.part_path() + " is being written by another kvctl or program; wait for it"};
     }
-    // Another writer may have finished between open() and flock(): then the descriptor is its complete file.
-    if (std::filesystem::exists(path, ignored)) return already_there(path);
     (void)fchmod(part.fd_, 0600);  // for a part that existed; some filesystems have no modes
     return part;
 }
 
 PartFile::PartFile(PartFile&& other) noexcept
-    : path_(std::move(other.path_)), fd_(std::exchange(other.fd_, -1)) {}
+    : path_(std::move(other.path_)), fd_(std::exchange(other.fd_, -1)), overwrite_(other.overwrite_) {}
 
 PartFile::~PartFile() {
     if (fd_ < 0) return;
@@ -67,7 +75,8 @@ Result<void> PartFile::append(std::string_view bytes) {
 
 Result<void> PartFile::finish() {
     if (fsync(fd_) != 0) return error("sync");
-    int renamed = renameat2(AT_FDCWD, part_path().c_str(), AT_FDCWD, path_.c_str(), RENAME_NOREPLACE);
+    int renamed =
+        renameat2(AT_FDCWD, part_path().c_str(), AT_FDCWD, path_.c_str(), overwrite_ ? 0 : RENAME_NOREPLACE);
     if (renamed != 0 && errno == EEXIST) return already_there(path_);
     if (renamed != 0 && errno == EINVAL) renamed = rename(part_path().c_str(), path_.c_str());
     if (renamed != 0) return error("rename");

@@ -12,8 +12,8 @@ namespace kvbus::client {
 
 class PartFile {
   public:
-    // Errors: invalid_argument (there is a FILE), in_use, io.
-    [[nodiscard]] static Result<PartFile> open(const std::string& path);
+    // Errors: invalid_argument (there is a FILE that may not be overwritten), in_use, io.
+    [[nodiscard]] static Result<PartFile> open(const std::string& path, bool overwrite = false);
     PartFile(PartFile&& other) noexcept;
     PartFile& operator=(PartFile&&) = delete;
     ~PartFile();  // leaves the part, if there is anything in it
@@ -30,6 +30,7 @@ class PartFile {
 
     std::string path_;
     int fd_ = -1;
+    bool overwrite_ = false;
 };
 
 }  // namespace kvbus::client
