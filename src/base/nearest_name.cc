@@ -41,10 +41,10 @@ std::size_t slips_between(std::string_view one, std::string_view other) {
 }  // namespace
 
 std::optional<std::string_view> nearest_name(std::string_view written,
-                                             std::span<const std::string_view> names) {
+                                             std::span<const std::string_view> names, std::size_t slips_min) {
     const std::string letters = letters_of(written);
     std::optional<std::string_view> nearest;
-    std::size_t fewest = letters.size() / letters_per_slip + 1;
+    std::size_t fewest = std::max(letters.size() / letters_per_slip, slips_min) + 1;
     for (const std::string_view name : names) {
         const std::size_t slips = slips_between(letters, letters_of(name));
         if (slips >= fewest) continue;

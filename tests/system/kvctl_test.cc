@@ -72,7 +72,6 @@ const Misuse misuses[] = {
     {"DiffTable", {"diff", "", "--rev", "5", "-w", "table"}, exit_arguments, {"-w", "json"}},
     {"ImportFile", {"import", "/no/such"}, exit_arguments, {"/no/such", "No such file"}},
     {"ImportDirectory", {"import", "/"}, exit_arguments, {"FILE: / ", "Is a directory"}},
-    {"ImportEmpty", {"import", "/dev/null"}, exit_arguments, {"/dev/null is empty"}},
     {"RestoreFile", {"snapshot", "restore", "/no/such", "--data-dir", "/no"}, exit_arguments, {"/no/such", "No such file"}},
     {"Shell", {"completion", "tcsh"}, exit_arguments, {"tcsh", "bash"}},
     {"TxnCutOff", {"txn"}, exit_input, {"compares", "empty line"}},

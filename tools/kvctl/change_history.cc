@@ -10,8 +10,6 @@
 namespace kvbus::kvctl {
 namespace {
 
-constexpr std::chrono::milliseconds patience{30'000};
-
 WatchOptions options_from(const HistoryRange& range, Revision first) {
     return {.range_end = range.keys.range_end, .revision = first, .progress = true};
 }
@@ -34,10 +32,9 @@ Result<bool> visit_keys(Client& client, const HistoryRange& range, Revision at, 
 }
 
 Result<Revision> now(Client& client, const HistoryRange& range) {
-    if (range.last) return range.last;
     const auto asked = client.get(range.keys.key, {.count_only = true});
     if (!asked.ok()) return asked.error();
-    return asked->header.revision;
+    return range.last ? std::min(range.last, asked->header.revision) : asked->header.revision;
 }
 
 }  // namespace
@@ -47,9 +44,9 @@ Result<void> read_history(Client& client, const HistoryRange& range, const Visit
     if (!last.ok()) return last.error();
     Revision first = range.first ? range.first : Revision{1};
     auto watcher = std::make_unique<Watcher>(client, range.keys.key, options_from(range, first));
-    const Instant until = monotonic_now() + patience;
+    const Instant until = monotonic_now() + range.patience;
     while (first <= *last) {
-        auto batch = watcher->next(patience);
+        auto batch = watcher->next(range.patience);
         if (!batch.ok() && batch.error().code == Code::compacted && !range.first) {
             // What is compacted meanwhile is met once more.
             first = Revision{batch.error().first_revision};

@@ -12,8 +12,9 @@ namespace kvbus::kvctl {
 
 struct HistoryRange {
     KeyRange keys;
-    Revision first;  // none: the first that is held
-    Revision last;   // none: the one of now
+    Revision first;                      // none: the first that is held
+    Revision last;                       // none: the one of now
+    std::chrono::milliseconds patience;  // for each part
 };
 
 // Changes in the order of their revisions, a part at a time, until it returns false.

@@ -13,11 +13,14 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "base/clock.h"
 
 namespace kvbus::kvctl {
 namespace {
 
-constexpr int signal_base = 128;  // what a shell adds to a signal
+constexpr int signal_base = 128;                      // what a shell adds to a signal
+constexpr int pause_ms = 20;                          // between looks at processes whose end wakes nobody
+constexpr Duration grace = std::chrono::seconds{10};  // between SIGTERM and SIGKILL
 
 std::vector<char*> pointers(std::vector<std::string>& texts) {
     std::vector<char*> result;
@@ -41,15 +44,24 @@ std::vector<std::string> merged(const Environment& added) {
             given = given || name_of_variable(one.c_str()) == name_of_variable(*variable);
         if (!given) all.emplace_back(*variable);
     }
+    std::erase_if(all, [](const std::string& variable) { return variable.find('=') == std::string::npos; });
     return all;
 }
 
 Error cannot_run(const std::string& command, int error) {
-    return {Code::io, "the command \"" + command + "\" cannot be executed: " + std::strerror(error)};
+    return {error == E2BIG ? Code::too_large : Code::io,
+            "the command \"" + command + "\" cannot be executed: " + std::strerror(error)};
+}
+
+Error cannot_end(pid_t pid) {
+    return {Code::io,
+            "cannot end the command: its process " + std::to_string(pid) +
+                " runs as another user, and goes on; start kvctl as that user, as in sudo kvctl lock"};
 }
 
 // Between fork and exec only what a signal handler may call too: there are other threads.
 [[noreturn]] void become(char* const* words, char* const* environment, pid_t parent, int report) {
+    ::signal(SIGTERM, SIG_DFL);
     prctl(PR_SET_PDEATHSIG, SIGTERM);
     if (getppid() != parent) _exit(signal_base + SIGTERM);
     sigset_t none;
@@ -88,31 +100,60 @@ Result<ChildProcess> ChildProcess::start(const std::vector<std::string>& words,
         return cannot_run(words[0], error);
     }
     const auto pidfd = static_cast<int>(syscall(SYS_pidfd_open, pid, 0));
-    KV_CHECK(pidfd >= 0);
     return ChildProcess(pid, pidfd);
 }
 
 ChildProcess::ChildProcess(ChildProcess&& other) noexcept
-    : pid_(std::exchange(other.pid_, 0)), pidfd_(std::exchange(other.pidfd_, -1)) {}
+    : tree_(std::move(other.tree_)),
+      pid_(std::exchange(other.pid_, 0)),
+      pidfd_(std::exchange(other.pidfd_, -1)) {}
 
 ChildProcess::~ChildProcess() {
-    if (pid_ != 0) {
-        kill(pid_, SIGKILL);
-        waitpid(pid_, nullptr, 0);
-    }
+    if (pid_ != 0 && kill(pid_, SIGKILL) == 0) waitpid(pid_, nullptr, 0);
     if (pidfd_ >= 0) close(pidfd_);
 }
 
-void ChildProcess::signal(int number) const {
-    if (pid_ != 0) kill(pid_, number);
+Result<void> ChildProcess::signal(int number) {
+    tree_.refresh(pid_);
+    if (pid_ != 0 && kill(pid_, number) != 0) return cannot_end(pid_);
+    return {};
+}
+
+// The command comes first: a shell must not go on to its next line because a child has ended.
+ChildProcess::Signalled ChildProcess::signal_all(int number) {
+    tree_.refresh(pid_);
+    std::vector<pid_t> pids = tree_.descendants();
+    if (pid_ != 0 && !wait({})) pids.insert(pids.begin(), pid_);
+    Signalled signalled;
+    for (const pid_t pid : pids) {
+        if (kill(pid, number) == 0) {
+            signalled.any = true;
+        } else if (errno == EPERM) {
+            signalled.refused = pid;
+        }
+    }
+    return signalled;
+}
+
+Result<void> ChildProcess::terminate() {
+    const Instant until = monotonic_now() + grace;
+    Signalled signalled = signal_all(SIGTERM);
+    while (signalled.any) {
+        poll(nullptr, 0, pause_ms);
+        signalled = signal_all(monotonic_now() < until ? 0 : SIGKILL);
+    }
+    if (signalled.refused != 0) return cannot_end(signalled.refused);
+    return {};
 }
 
 std::optional<int> ChildProcess::wait(Duration at_most) {
     KV_CHECK(pid_ != 0);
     pollfd ended{.fd = pidfd_, .events = POLLIN, .revents = 0};
-    if (poll(&ended, 1, static_cast<int>(to_milliseconds(at_most))) <= 0) return std::nullopt;
+    poll(&ended, 1, pidfd_ < 0 ? pause_ms : static_cast<int>(to_milliseconds(at_most)));
     int status = 0;
-    KV_CHECK(waitpid(pid_, &status, 0) == pid_);
+    const pid_t waited = waitpid(pid_, &status, WNOHANG);
+    if (waited == 0) return std::nullopt;
+    KV_CHECK(waited == pid_);
     pid_ = 0;
     return WIFEXITED(status) ? WEXITSTATUS(status) : signal_base + WTERMSIG(status);
 }

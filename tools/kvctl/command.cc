@@ -1,7 +1,10 @@
 #include "kvctl/command.h"
 
+#include <algorithm>
+#include <thread>
 #include <utility>
 
+#include "base/clock.h"
 #include "kvctl/exit_status.h"
 
 namespace kvbus::kvctl {
@@ -20,6 +23,30 @@ Finish fail_on_argument(const Error& error) {
 
 Client& connect(const Globals& globals) {
     return globals.session->client(globals);
+}
+
+Globals with_calls_within(Globals globals, Duration timeout) {
+    constexpr Duration call_min = std::chrono::seconds{2};  // outlasts an election
+    globals.timeout = std::min(globals.timeout, std::max(timeout, call_min));
+    return globals;
+}
+
+Result<void> await_connection(const Globals& globals) {
+    if (!globals.dial_chosen) return {};
+    const auto answer = connect(globals).get("health", {.serializable = true, .count_only = true});
+    if (!answer.ok() && answer.error().code == Code::connection) return answer.error();
+    return {};
+}
+
+Result<EndpointStatus> await_status(const Globals& globals, Client& client, const std::string& endpoint) {
+    const Instant until = monotonic_now() + std::min(globals.dial_timeout, globals.timeout);
+    while (true) {
+        auto status = client.status(endpoint);
+        if (status.ok() || status.error().code != Code::connection || !globals.dial_chosen ||
+            monotonic_now() >= until)
+            return status;
+        std::this_thread::sleep_for(std::chrono::milliseconds{10});
+    }
 }
 
 }  // namespace kvbus::kvctl

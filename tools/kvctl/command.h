@@ -26,6 +26,8 @@ struct Globals {
     PrintOptions print;
     std::vector<std::string> run = {};  // the command that watch or lock shall run
     Session* session = nullptr;
+    bool dial_chosen = false;     // dial_timeout is the user's
+    bool ends_literally = false;  // the last argument stands behind --
 };
 
 // How a command ended. Errors go to stderr, each as one line "Error: …".
@@ -43,5 +45,13 @@ struct Finish {
 using Command = std::function<Finish(const Globals&)>;
 
 [[nodiscard]] Client& connect(const Globals& globals);  // the session's
+// For a command with a timeout of its own: no single call takes much longer than that.
+[[nodiscard]] Globals with_calls_within(Globals globals, Duration timeout);
+
+// A watch waits for a connection for ever, and a call to one node not at all. With a --dial-timeout of the
+// user's these wait that long.
+[[nodiscard]] Result<void> await_connection(const Globals& globals);
+[[nodiscard]] Result<EndpointStatus> await_status(const Globals& globals, Client& client,
+                                                  const std::string& endpoint);
 
 }  // namespace kvbus::kvctl

@@ -73,6 +73,27 @@ CommandLine cut(std::vector<std::string> words, std::size_t own, std::size_t run
     return line;
 }
 
+// The parser takes ++ for the end of a command, except behind --. So the arguments move there.
+std::vector<std::string> with_arguments_last(const CLI::App& app, const std::vector<std::string>& words) {
+    std::vector<std::string> flags, arguments{"--"};
+    for (Walk walk{&app}; walk.at < words.size(); ++walk.at) {
+        const auto position = [&] {
+            return words.begin() + static_cast<std::ptrdiff_t>(std::min(walk.at, words.size()));
+        };
+        const auto first = position();
+        walk.to_argument(words);
+        flags.insert(flags.end(), first, position());
+        if (walk.at >= words.size()) break;
+        if (words[walk.at] == "--") {
+            arguments.insert(arguments.end(), position() + 1, words.end());
+            break;
+        }
+        arguments.push_back(words[walk.at]);
+    }
+    flags.insert(flags.end(), arguments.begin(), arguments.end());
+    return flags;
+}
+
 }  // namespace
 
 CommandLine split_command_line(const CLI::App& app, std::vector<std::string> words) {
@@ -85,9 +106,10 @@ CommandLine split_command_line(const CLI::App& app, std::vector<std::string> wor
         const std::size_t run = std::min(own + 1, words.size());
         return cut(std::move(words), own, run);
     }
-    if (trailing == TrailingCommand::after_argument && walk.at < words.size() && words[walk.at] != "--") {
-        ++walk.at;  // the argument
-        walk.to_argument(words);
+    if (trailing == TrailingCommand::after_argument && walk.at < words.size()) {
+        const bool flags_ended = words[walk.at] == "--";
+        walk.at += flags_ended ? 2 : 1;  // the argument
+        if (!flags_ended) walk.to_argument(words);
         const std::size_t own = std::min(walk.at, words.size());
         const bool separated = own < words.size() && words[own] == "--";
         return cut(std::move(words), own, separated ? own + 1 : own);
@@ -104,10 +126,31 @@ NamedCommand named_command(const CLI::App& app, const std::vector<std::string>& 
     return {walk.app, walk.open_flag};
 }
 
+std::vector<std::string> command_names(const CLI::App& app) {
+    std::vector<std::string> names;
+    for (const CLI::App* inner : app.get_subcommands([](const CLI::App*) { return true; }))
+        names.push_back(inner->get_name());
+    return names;
+}
+
+std::vector<std::string> flag_names(const CLI::App& app) {
+    std::vector<std::string> names;
+    for (const CLI::App* command = &app; command != nullptr; command = command->get_parent()) {
+        for (const CLI::Option* option : command->get_options()) {
+            if (option->get_group().empty()) continue;  // hidden
+            for (const std::string& name : option->get_lnames())
+                names.push_back("--" + name);
+        }
+    }
+    return names;
+}
+
 Result<std::vector<std::string>> words_for_parser(const CLI::App& app,
                                                   const std::vector<std::string>& words) {
     const CLI::App* const command = named_command(app, words).app;
-    return separate_values(words, [command](const std::string& flag) { return kind_of(command, flag); });
+    const bool has_plus_plus = std::ranges::find(words, "++") != words.end();
+    return separate_values(has_plus_plus ? with_arguments_last(app, words) : words,
+                           [command](const std::string& flag) { return kind_of(command, flag); });
 }
 
 }  // namespace kvbus::kvctl

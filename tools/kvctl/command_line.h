@@ -29,6 +29,10 @@ struct NamedCommand {
 };
 [[nodiscard]] NamedCommand named_command(const CLI::App& app, const std::vector<std::string>& words);
 
+// What may follow this command: its own commands, and the long flags of it and of those around it.
+[[nodiscard]] std::vector<std::string> command_names(const CLI::App& app);
+[[nodiscard]] std::vector<std::string> flag_names(const CLI::App& app);
+
 // The same words as the parser takes them for what they mean (base/flag_words.h).
 [[nodiscard]] Result<std::vector<std::string>> words_for_parser(const CLI::App& app,
                                                                 const std::vector<std::string>& words);

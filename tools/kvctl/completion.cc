@@ -1,9 +1,12 @@
 #include "kvctl/completion.h"
 
 #include <algorithm>
+#include <set>
 #include <sstream>
 
 #include <CLI/CLI.hpp>
+
+#include "kvctl/add_command.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -11,18 +14,29 @@ namespace {
 std::vector<Completed> flags_of(const CLI::App& app) {
     std::vector<Completed> flags;
     for (const CLI::Option* option : app.get_options()) {
+        if (option->get_group().empty()) continue;  // hidden
+        const bool takes_value = option->get_items_expected_min() > 0;
         for (const std::string& name : option->get_lnames())
-            flags.push_back({"--" + name, option->get_description()});
+            flags.push_back({"--" + name, option->get_description(), takes_value});
         for (const std::string& name : option->get_snames())
-            flags.push_back({"-" + name, option->get_description()});
+            flags.push_back({"-" + name, option->get_description(), takes_value});
     }
     return flags;
+}
+
+bool takes_files(const CLI::App& app) {
+    return app.get_option_no_throw("FILE") != nullptr || app.get_option_no_throw("DATA_DIR") != nullptr ||
+           trailing_command_of(app) != TrailingCommand::none;
+}
+
+bool names_a_file(std::string_view flag) {
+    return flag == "--file" || flag == "--data-dir" || flag == "--into";
 }
 
 void collect(const CLI::App& app, const std::string& path, const std::vector<Completed>& outer_flags,
              std::vector<CompletedCommand>& all) {
     const std::vector<const CLI::App*> children = app.get_subcommands([](const CLI::App*) { return true; });
-    CompletedCommand command{path, {}, flags_of(app)};
+    CompletedCommand command{path, {}, flags_of(app), takes_members(app), takes_files(app)};
     for (const CLI::App* child : children)
         command.commands.push_back({child->get_name(), child->get_description()});
     for (const Completed& flag : outer_flags) {
@@ -53,13 +67,22 @@ std::string steps(const std::vector<CompletedCommand>& commands) {
     return text;
 }
 
-// Sets `commands` and `flags` to what may follow, in the syntax that bash and zsh share.
+// Sets `commands`, `flags`, `members` and `files` to what may follow, in the syntax that bash and zsh share.
 std::string cases(const std::vector<CompletedCommand>& commands) {
+    std::set<std::string> open_flags;
     std::string text = "    case \"$named\" in\n";
     for (const CompletedCommand& command : commands) {
         text += "        \"" + command.path + "\") commands=\"" + words(command.commands) + "\" flags=\"" +
-                words(command.flags) + "\" ;;\n";
+                words(command.flags) + "\"" + (command.takes_members ? " members=1" : "") +
+                (command.takes_files ? " files=1" : "") + " ;;\n";
+        for (const Completed& flag : command.flags)
+            if (flag.takes_value) open_flags.insert(flag.word);
     }
+    text +=
+        "    esac\n    [[ $current == -* ]] && commands=$flags members= files=\n    case \"$before\" in\n";
+    for (const std::string& flag : open_flags)
+        text += "        " + flag + ") commands=\"" + values_of_flag(flag) +
+                "\" members= files=" + (names_a_file(flag) ? "1" : "") + " ;;\n";
     return text + "    esac\n";
 }
 
@@ -68,18 +91,30 @@ std::string step_loop(const std::string& words, const std::vector<CompletedComma
            steps(commands) + ") named=\"${named:+$named }$word\" ;;\n        esac\n    done\n";
 }
 
-constexpr const char* formats = "simple table json fields jsonl";
+// A pipeline that prints them. A shell expands the words that it offers, so only plain names pass.
+std::string member_names(const std::string& program, const std::string& endpoints_flag) {
+    return program + " " + endpoints_flag +
+           " --command-timeout 1s -w simple member list 2>/dev/null | cut -d, -f3 | cut -c2- | grep -x "
+           "'[[:alnum:]._-]*'";
+}
+
+// Asks the cluster that the line names. `match` is the shell's first group of a regular expression.
+std::string ask_for_members(const std::string& program, const std::string& line, const std::string& match) {
+    return "    local endpoints= pattern='--endpoints[= ]+([^ ]+)'\n    [[ " + line +
+           " =~ $pattern ]] && endpoints=--endpoints=" + match + "\n    [[ -n $members ]] && commands=$(" +
+           member_names(program, "${endpoints:+\"$endpoints\"}") + ")\n";
+}
 
 std::string bash_script(const std::string& program, const std::vector<CompletedCommand>& commands) {
     return "_" + program +
            "() {\n"
            "    local current=${COMP_WORDS[COMP_CWORD]} before=${COMP_WORDS[COMP_CWORD - 1]}\n"
-           "    local named= word commands= flags=\n" +
+           "    [[ $current == = ]] && current=\n"
+           "    [[ $before == = ]] && before=${COMP_WORDS[COMP_CWORD - 2]}\n"
+           "    local named= word commands= flags= members= files=\n" +
            step_loop("\"${COMP_WORDS[@]:1:COMP_CWORD-1}\"", commands) + cases(commands) +
-           "    [[ $current == -* ]] && commands=$flags\n"
-           "    [[ $before == -w || $before == --write-out ]] && commands=\"" +
-           formats +
-           "\"\n"
+           ask_for_members(program, "$COMP_LINE", "${BASH_REMATCH[1]}") +
+           "    [[ -n $files ]] || compopt +o default 2>/dev/null\n"
            "    COMPREPLY=($(compgen -W \"$commands\" -- \"$current\"))\n"
            "}\n"
            "complete -o default -F _" +
@@ -89,13 +124,11 @@ std::string bash_script(const std::string& program, const std::vector<CompletedC
 std::string zsh_script(const std::string& program, const std::vector<CompletedCommand>& commands) {
     return "#compdef " + program + "\n_" + program +
            "() {\n"
-           "    local named= word commands= flags=\n" +
+           "    local current=$PREFIX before=$words[CURRENT-1]\n"
+           "    local named= word commands= flags= members= files=\n" +
            step_loop("\"${(@)words[2,CURRENT-1]}\"", commands) + cases(commands) +
-           "    [[ $PREFIX == -* ]] && commands=$flags\n"
-           "    [[ $words[CURRENT-1] == (-w|--write-out) ]] && commands=\"" +
-           formats +
-           "\"\n"
-           "    if [[ -n $commands ]]; then compadd -- ${=commands}; else _files; fi\n"
+           ask_for_members(program, "$BUFFER", "$match[1]") +
+           "    if [[ -n $files ]]; then _files; else compadd -- ${=commands}; fi\n"
            "}\n"
            "if [[ $funcstack[1] == _" +
            program + " ]]; then _" + program + " \"$@\"; else compdef _" + program + " " + program + "; fi\n";
@@ -126,18 +159,41 @@ std::string fish_script(const std::string& program, const std::vector<CompletedC
     for (const CompletedCommand& command : commands) {
         const std::string start =
             "complete -c " + program + " -n " + fish_quoted(fish_condition(command)) + " ";
+        if (!command.takes_files) text += start + "-f\n";
+        if (command.takes_members) {
+            const std::string endpoints =
+                "(commandline -p | string match -r -- '--endpoints[= ]+[^ ]+' | string replace -r ' +' =)";
+            text += start + "-a " + fish_quoted("(" + member_names(program, endpoints) + ")") + "\n";
+        }
         for (const Completed& inner : command.commands)
             text += start + "-f -a " + inner.word + " -d " + fish_quoted(inner.what) + "\n";
         for (const Completed& flag : command.flags) {
             const bool is_long = flag.word.starts_with("--");
-            text += start + (is_long ? "-l " + flag.word.substr(2) : "-s " + flag.word.substr(1)) + " -d " +
-                    fish_quoted(flag.what) + "\n";
+            const std::string value = !flag.takes_value ? ""
+                                      : names_a_file(flag.word)
+                                          ? " -r -F"
+                                          : " -x -a " + fish_quoted(values_of_flag(flag.word));
+            text += start + (is_long ? "-l " + flag.word.substr(2) : "-s " + flag.word.substr(1)) + value +
+                    " -d " + fish_quoted(flag.what) + "\n";
         }
     }
     return text;
 }
 
 }  // namespace
+
+std::string values_of_flag(std::string_view flag) {
+    if (flag == "-w" || flag == "--write-out") return "simple table wide json fields jsonl";
+    if (flag == "--sort-by") return "CREATE KEY MODIFY VALUE VERSION";
+    if (flag == "--order") return "ASCEND DESCEND";
+    if (flag == "--consistency") return "l s";
+    if (flag == "--load") return "s m l xl";
+    return "";
+}
+
+bool takes_members(const CLI::App& command) {
+    return command.get_option_no_throw("MEMBER") != nullptr || command.get_name() == "replace";
+}
 
 std::vector<CompletedCommand> completed_commands(const CLI::App& app) {
     std::vector<CompletedCommand> all;

@@ -1,5 +1,3 @@
-#include <CLI/CLI.hpp>
-
 #include "kvctl/add_command.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
@@ -13,16 +11,14 @@ namespace kvbus::kvctl {
 namespace {
 
 struct DiffFlags {
-    std::vector<std::string> arguments;  // PREFIX, or B and PREFIX
+    std::string first;  // PREFIX, or B
+    std::optional<std::string> second;
     RevisionPair revisions;
 };
 
 void add_flags(CLI::App& app, DiffFlags& flags) {
-    app.add_option("PREFIX", flags.arguments,
-                   "The keys that begin with it; \"\": all keys. Before it B may stand")
-        ->required()
-        ->expected(1, 2)
-        ->type_name("");
+    add_required(app, "PREFIX", flags.first, "The keys that begin with it; \"\": all keys");
+    add_optional(app, "PREFIX2", flags.second, "The prefix in the form diff --rev A B PREFIX");
     add_parsed(app, "--rev", flags.revisions, parse_revision_pair,
                {"A[,B]", "is neither a revision nor two with a comma or .. between them, as in 7 or 7..12",
                 "From revision A to B; to now, if there is no B", true});
@@ -31,18 +27,18 @@ void add_flags(CLI::App& app, DiffFlags& flags) {
 Finish diff(const Globals& globals, const DiffFlags& flags) {
     const Format format = globals.print.format;
     const bool json = format == Format::json || format == Format::jsonl;
-    if (format != Format::simple && !json)
+    if (globals.print.demanded && format != Format::simple && !json)
         return fail(exit_arguments, "diff prints lines or JSON lines; use -w simple, json or jsonl");
     RevisionPair revisions = flags.revisions;
-    if (flags.arguments.size() == 2) {
-        const auto after = parse_revision(flags.arguments.front());
+    if (flags.second) {
+        const auto after = parse_revision(flags.first);
         if (!after || !*after || revisions.after) {
-            return fail(exit_arguments, "\"" + flags.arguments.front() +
-                                            "\" is no second revision; use diff --rev A B PREFIX");
+            return fail(exit_arguments,
+                        "\"" + flags.first + "\" is no second revision; use diff --rev A B PREFIX");
         }
         revisions.after = *after;
     }
-    const auto range = key_range({.key = flags.arguments.back(), .prefix = true});
+    const auto range = key_range({.key = flags.second.value_or(flags.first), .prefix = true});
     if (!range.ok()) return fail(exit_arguments, range.error().message);
     Client& client = connect(globals);
     const auto now = size_of(client, *range, revisions.after);

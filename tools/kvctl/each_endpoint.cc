@@ -27,8 +27,9 @@ Result<Targets> targets(const Globals& globals, bool whole_cluster) {
 
 Statuses ask_for_status(const Globals& globals, const Targets& targets) {
     Client& client = connect(globals);
-    auto answers = ask_each<Result<EndpointStatus>>(
-        targets.endpoints, [&](const std::string& endpoint) { return client.status(endpoint); });
+    auto answers = ask_each<Result<EndpointStatus>>(targets.endpoints, [&](const std::string& endpoint) {
+        return await_status(globals, client, endpoint);
+    });
     Statuses statuses;
     for (std::size_t i = 0; i < answers.size(); ++i) {
         if (answers[i].ok()) {

@@ -54,6 +54,7 @@ class Leaders {
 };
 
 Finish listen(const Globals& globals, const ElectFlags& flags) {
+    if (const auto connected = await_connection(globals); !connected.ok()) return fail(connected.error());
     const Interruption interruption;
     Client& client = connect(globals);
     const auto printer = make_printer(globals.print);

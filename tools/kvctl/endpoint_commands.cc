@@ -46,7 +46,7 @@ std::string described(const std::vector<Alarm>& alarms) {
 // once, where the read would wait for it.
 Health check_health(const Globals& globals, const std::string& endpoint) {
     Client client(client_options(globals, {endpoint}));
-    const auto status = client.status(endpoint);
+    const auto status = await_status(globals, client, endpoint);
     if (!status.ok()) return {endpoint, {}, status.error().message};
     const ClusterId cluster = status->header.cluster;
     if (!status->alarms.empty()) return {endpoint, {}, described(status->alarms), cluster};

@@ -1,7 +1,10 @@
+#include <algorithm>
+
 #include "kvctl/add_command.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
 #include "kvctl/key_lines.h"
+#include "kvctl/lease_lookup.h"
 #include "kvctl/output.h"
 #include "kvctl/parse_text.h"
 #include "kvctl/progress.h"
@@ -24,9 +27,30 @@ void add_flags(CLI::App& app, ExportFlags& flags) {
                {"N", not_a_number, "Read so many keys at a time; if not given: 1000"});
 }
 
+// The lease of a record decides how long it lives, so its own ttl is cleared.
+Result<std::string> lines_of(Client& client, std::vector<KeyValue>& page, bool text) {
+    std::vector<LeaseId> leases(page.size());
+    std::ranges::transform(page, leases.begin(), &KeyValue::lease);
+    const auto times = granted_times(client, std::move(leases));
+    if (!times.ok()) return times.error();
+    std::string lines;
+    for (KeyValue& entry : page) {
+        std::chrono::milliseconds lease_ttl{};
+        if (entry.lease) {
+            // A lease that has ended since gets the shortest time, so that its keys do not come back for
+            // good.
+            lease_ttl = times->contains(entry.lease) ? times->at(entry.lease) : std::chrono::milliseconds{1};
+            entry.ttl = {};
+        }
+        lines += key_line(entry, text, lease_ttl);
+    }
+    return lines;
+}
+
 Finish export_keys(const Globals& globals, const ExportFlags& flags) {
     const Format format = globals.print.format;
-    if (format != Format::simple && format != Format::json && format != Format::jsonl)
+    if (globals.print.demanded && format != Format::simple && format != Format::json &&
+        format != Format::jsonl)
         return fail(exit_arguments, "export writes JSON lines; leave out -w");
     if (flags.limit == 0) return fail(exit_arguments, "--limit: it takes 1 or more");
     const auto range = key_range({.key = flags.prefix, .prefix = true});
@@ -36,17 +60,26 @@ Finish export_keys(const Globals& globals, const ExportFlags& flags) {
     if (!size.ok()) return fail(size.error());
 
     Progress progress("keys exported", size->keys);
-    RangePages pages(client, *range, size->revision, flags.limit);
+    RangePages pages(client, *range, size->revision, flags.limit, true);
+    std::ptrdiff_t gone = 0;
     for (std::uint64_t keys = 0;; progress.at(keys)) {
-        const auto page = pages.next();
+        auto page = pages.next();
         if (!page.ok()) return fail(page.error());
-        if (page->empty()) return {};
-        std::string lines;
-        for (const KeyValue& entry : *page)
-            lines += key_line(entry, globals.print.text);
-        if (!write_out(lines)) return fail(exit_error, cannot_write);
+        if (page->empty()) break;
+        const auto lines = lines_of(client, *page, globals.print.text);
+        if (!lines.ok()) return fail(lines.error());
+        if (!write_out(*lines)) return fail(exit_error, cannot_write);
         keys += page->size();
+        gone += std::ranges::count_if(*page, [](const KeyValue& entry) { return entry.ttl.count() < 0; });
     }
+    if (!pages.with_ttl())
+        write_warning(
+            "the node is too old to tell the times of put --ttl, so the lines lack them; upgrade it, or use "
+            "snapshot save");
+    if (gone > 0)
+        write_warning("keys that are gone since revision " + std::to_string(size->revision.value) + ": " +
+                      std::to_string(gone) + "; if they had a time to live, their lines lack it");
+    return {};
 }
 
 }  // namespace
@@ -54,7 +87,8 @@ Finish export_keys(const Globals& globals, const ExportFlags& flags) {
 void add_export_command(CLI::App& app, Command& chosen) {
     add_command(app, chosen,
                 {"export", "Writes keys as JSON lines, for kvctl import",
-                 "All lines are of one revision, whatever is written meanwhile.\n\n"
+                 "All lines are of one revision, whatever is written meanwhile. They have the time that\n"
+                 "a key has left now, or its lease and the time that this was granted for.\n\n"
                  "Examples: kvctl export \"\" > all.jsonl\n"
                  "          kvctl export planet/ --text"},
                 add_flags, export_keys);

@@ -38,6 +38,7 @@ class Fields {
         add(before + "Version", entry.version);
         add(before + "Value", entry.value);
         add(before + "Lease", entry.lease.value);
+        if (entry.ttl.count() > 0) add_raw(before + "TTL", seconds_text(entry.ttl));
     }
     void add_event(const WatchEvent& event) {
         add_raw("Type", type_of(event));

@@ -1,7 +1,13 @@
+#include <cerrno>
+#include <cstring>
+#include <fstream>
+
 #include "kvctl/add_command.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
+#include "kvctl/range_pages.h"
 #include "kvctl/requests.h"
+#include "kvctl/text_forms.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -10,6 +16,7 @@ struct GetCommandFlags {
     GetFlags get;
     bool values_only = false;
     bool serializable = false;
+    std::optional<std::string> file = {};
 };
 
 // Whether the answer may be behind.
@@ -23,14 +30,32 @@ void add_flags(CLI::App& app, GetCommandFlags& flags) {
     add_get_flags(app, flags.get);
     add_switch(app, "--print-value-only", flags.values_only,
                "Leave out the keys, in the simple output format");
+    add_optional(app, "--file", flags.file, "Write the value of KEY to this file, byte for byte; -: stdout");
     add_parsed(
         app, "--consistency", flags.serializable, parse_consistency,
         {"l|s", "is neither l (linearizable) nor s (serializable)",
          "l: linearizable. s: serializable, from the node that is asked, possibly behind", false, "l"});
 }
 
+Finish get_into_file(const Globals& globals, const TxnGet& request, const std::string& path) {
+    const GetOptions& options = request.options;
+    if (!options.range_end.empty() || options.keys_only || options.count_only)
+        return fail(exit_arguments, "--file takes the value of one KEY; for a range use kvctl export");
+    if (path.empty()) return fail(exit_arguments, "--file: the name is empty");
+    const auto result = connect(globals).get(request.key, options);
+    if (!result.ok()) return fail(result.error());
+    if (result->kvs.empty())
+        return fail({Code::key_not_found, "there is no " + go_quoted(request.key) + "; nothing was written"});
+    if (path == "-") return {exit_ok, result->kvs.front().value, {}};
+    std::ofstream file(path, std::ios::binary);
+    file << result->kvs.front().value;
+    file.close();
+    if (!file) return fail(exit_error, "--file: " + path + " cannot be written: " + std::strerror(errno));
+    return {};
+}
+
 Finish get(const Globals& globals, const GetCommandFlags& flags) {
-    if (flags.values_only && globals.print.format != Format::simple) {
+    if (flags.values_only && globals.print.demanded && globals.print.format != Format::simple) {
         return fail(exit_arguments, "--print-value-only is for the simple output format only; leave out -w");
     }
     if (flags.get.options.keys_only && flags.values_only) {
@@ -40,12 +65,14 @@ Finish get(const Globals& globals, const GetCommandFlags& flags) {
     auto request = get_request(flags.get);
     if (!request.ok()) return fail(exit_arguments, request.error().message);
     request->options.serializable = flags.serializable;
+    if (flags.file) return get_into_file(globals, *request, *flags.file);
 
-    Client& client = connect(globals);
-    const auto result = client.get(request->key, request->options);
-    if (!result.ok()) return fail(result.error());
     PrintOptions print = globals.print;
     print.values_only = flags.values_only;
+    if (flags.values_only) print.format = Format::simple;
+    request->options.with_ttl = print.format != Format::simple;
+    const auto result = get_whole(connect(globals), request->key, request->options);
+    if (!result.ok()) return fail(result.error());
     return {exit_ok, make_printer(print)->get(*result, request->options.count_only), {}};
 }
 
@@ -55,6 +82,7 @@ void add_get_command(CLI::App& app, Command& chosen) {
     add_command(app, chosen,
                 {"get", "Shows a key or a range of keys with their values",
                  "Examples: kvctl get greeting\n"
+                 "          kvctl get picture --file picture.png\n"
                  "          kvctl get --prefix planet/ --keys-only\n"
                  "          kvctl get --prefix planet/ --rev 7\n"
                  "          kvctl get --prefix planet/ --sort-by MODIFY --order DESCEND --limit 3\n"

@@ -1,11 +1,15 @@
 #include "kvctl/global_flags.h"
 
+#include <array>
 #include <cstdlib>
 #include <sstream>
 
 #include <CLI/CLI.hpp>
+#include <unistd.h>
 
+#include "base/nearest_name.h"
 #include "kvctl/go_duration.h"
+#include "kvctl/output.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -17,9 +21,9 @@ std::vector<std::string> split_endpoints(const std::string& list) {
     std::vector<std::string> endpoints;
     std::istringstream stream(list);
     for (std::string endpoint; std::getline(stream, endpoint, ',');) {
-        const auto first = endpoint.find_first_not_of(' ');
+        const auto first = endpoint.find_first_not_of(" \t\r\n");
         if (first == std::string::npos) continue;
-        endpoint = endpoint.substr(first, endpoint.find_last_not_of(' ') - first + 1);
+        endpoint = endpoint.substr(first, endpoint.find_last_not_of(" \t\r\n") - first + 1);
         if (endpoint.find("://") == std::string::npos) endpoint.insert(0, "tcp://");
         endpoints.push_back(endpoint);
     }
@@ -70,7 +74,7 @@ void add_global_flags(CLI::App& app, GlobalFlags& flags) {
         ->take_last()
         ->group(global_group);
     app.add_option("-w,--write-out", flags.write_out,
-                   "Output format: simple, table, json, fields, or jsonl: JSON lines, for streams")
+                   "Output format: simple, table, wide (a table that is never cut), json, fields or jsonl")
         ->envname("KVCTL_WRITE_OUT")
         ->capture_default_str()
         ->take_last()
@@ -78,15 +82,41 @@ void add_global_flags(CLI::App& app, GlobalFlags& flags) {
     add_global_switch(app, "--text", "KVCTL_TEXT", flags.text,
                       "Print keys and values in JSON as text where they are UTF-8, not in base64");
     add_global_switch(app, "--hex", "KVCTL_HEX", flags.hex, "Print keys and values as \\xNN");
+    // These only tune etcdctl's gRPC. They have no effect, and help does not show them.
+    app.add_option("--keepalive-time,--keepalive-timeout,--max-request-bytes,--max-recv-bytes")
+        ->description("Of etcdctl; no effect")
+        ->take_last()
+        ->group("");
+    app.add_flag("--debug,--insecure-discovery")->description("Of etcdctl; no effect")->group("");
+}
+
+std::vector<std::string> misspelt_variables() {
+    constexpr std::string_view prefix = "KVCTL_";
+    constexpr std::array<std::string_view, 8> names{"ENDPOINTS", "DIAL_TIMEOUT",   "COMMAND_TIMEOUT",
+                                                    "WRITE_OUT", "TEXT",           "HEX",
+                                                    "WATCH_KEY", "WATCH_RANGE_END"};
+    std::vector<std::string> warnings;
+    for (char** entry = environ; *entry != nullptr; ++entry) {
+        const std::string_view variable = *entry;
+        if (!variable.starts_with(prefix) || variable.find('=') + 1 == variable.size()) continue;
+        const std::string name(variable.substr(prefix.size(), variable.find('=') - prefix.size()));
+        const auto meant = name == "TIMEOUT" ? "COMMAND_TIMEOUT" : nearest_name(name, names).value_or(name);
+        if (meant != name)
+            warnings.push_back("KVCTL_" + name + " is ignored; did you mean KVCTL_" + std::string(meant) +
+                               "?");
+    }
+    return warnings;
 }
 
 std::vector<std::string> global_words(const Globals& globals) {
     std::string endpoints;
     for (const std::string& endpoint : globals.endpoints)
         endpoints += (endpoints.empty() ? "" : ",") + endpoint;
-    std::vector<std::string> words{"--endpoints",       endpoints,
-                                   "--dial-timeout",    format_duration(globals.dial_timeout),
+    std::vector<std::string> words{"--endpoints", endpoints,
+
                                    "--command-timeout", format_duration(globals.timeout)};
+    if (globals.dial_chosen)
+        words.insert(words.end(), {"--dial-timeout", format_duration(globals.dial_timeout)});
     if (globals.print.chosen)
         words.insert(words.end(), {"--write-out", std::string(name_of(globals.print.format))});
     if (globals.print.hex) words.emplace_back("--hex");
@@ -94,7 +124,7 @@ std::vector<std::string> global_words(const Globals& globals) {
     return words;
 }
 
-Result<Globals> check(const GlobalFlags& flags, bool format_chosen) {
+Result<Globals> check(const GlobalFlags& flags, const CLI::App& parsed) {
     Globals globals;
     globals.endpoints = split_endpoints(flags.endpoints);
     const Result<Duration> dial_timeout =
@@ -104,7 +134,8 @@ Result<Globals> check(const GlobalFlags& flags, bool format_chosen) {
         timeout_of(flags.command_timeout, "--command-timeout", "KVCTL_COMMAND_TIMEOUT");
     if (!timeout.ok()) return timeout.error();
     globals.dial_timeout = *dial_timeout;
-    globals.timeout = *timeout;
+    globals.dial_chosen = parsed.count("--dial-timeout") > 0;
+    globals.timeout = parsed.count("--command-timeout") > 0 ? *timeout : std::max(*timeout, *dial_timeout);
     const std::optional<Format> format = parse_format(flags.write_out);
     if (!format) {
         return Error{Code::invalid_argument, source_of(flags.write_out, "--write-out", "KVCTL_WRITE_OUT") +
@@ -112,7 +143,8 @@ Result<Globals> check(const GlobalFlags& flags, bool format_chosen) {
                                                  std::string(format_names)};
     }
     globals.print.format = *format;
-    globals.print.chosen = format_chosen;
+    globals.print.chosen = parsed.count("--write-out") > 0;
+    globals.print.columns = terminal_columns();
     globals.print.hex = flags.hex;
     globals.print.text = flags.text;
     return globals;

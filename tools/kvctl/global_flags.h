@@ -25,6 +25,9 @@ void add_global_flags(CLI::App& app, GlobalFlags& flags);
 [[nodiscard]] std::vector<std::string> global_words(const Globals& globals);
 
 // The error names the flag, or the variable, and what it takes.
-[[nodiscard]] Result<Globals> check(const GlobalFlags& flags, bool format_chosen);
+[[nodiscard]] Result<Globals> check(const GlobalFlags& flags, const CLI::App& parsed);
+
+// A warning for each variable of the environment that is nearly one of kvctl's.
+[[nodiscard]] std::vector<std::string> misspelt_variables();
 
 }  // namespace kvbus::kvctl

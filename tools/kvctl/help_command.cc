@@ -4,6 +4,7 @@
 #include "kvctl/command_line.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/program.h"
+#include "kvctl/unknown_words.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -19,8 +20,9 @@ Finish help(const Globals& globals, const Names& names) {
     GlobalFlags flags;
     Command chosen;
     add_everything(app, flags, chosen);
-    if (!names.empty() && !named_command(app, names).app->check_name(names.back()))
-        return fail(exit_arguments, "unknown command: " + names.back() + "; see kvctl help");
+    const CLI::App& named = *named_command(app, names).app;
+    if (!names.empty() && !named.check_name(names.back()))
+        return fail(exit_arguments, unknown_command(names.back(), command_names(named)) + "; see kvctl help");
     Names words = names;
     words.emplace_back("--help");
     return run_words(std::move(words), *globals.session);

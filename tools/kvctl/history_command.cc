@@ -65,8 +65,10 @@ Finish history(const Globals& globals, const HistoryFlags& flags) {
         }
         return written && !interruption.over();
     };
-    const auto done =
-        read_history(connect(globals), {*range, flags.revisions.before, flags.revisions.after}, take);
+    constexpr std::chrono::seconds watch_wait{5};  // a node may hold a watch that finds nothing for so long
+    const auto patience = std::chrono::ceil<std::chrono::milliseconds>(globals.timeout + watch_wait);
+    const auto done = read_history(connect(globals),
+                                   {*range, flags.revisions.before, flags.revisions.after, patience}, take);
     if (!written) return fail(exit_error, cannot_write);
     if (!done.ok()) return fail(done.error());
     if (interruption.over()) return fail(exit_error, "interrupted");

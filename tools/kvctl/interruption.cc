@@ -31,13 +31,22 @@ bool output_leads_nowhere() {
 
 }  // namespace
 
+void reset_inherited_signals() {
+    ::signal(SIGCHLD, SIG_DFL);
+    sigset_t none;
+    sigemptyset(&none);
+    sigprocmask(SIG_SETMASK, &none, nullptr);
+}
+
 Interruption::Interruption() {
     forget();
     struct sigaction action {};
     action.sa_sigaction = on_signal;
     action.sa_flags = SA_SIGINFO;
-    for (std::size_t i = 0; i < ending_signals.size(); ++i)
-        sigaction(ending_signals[i], &action, &before_[i]);
+    for (std::size_t i = 0; i < ending_signals.size(); ++i) {
+        sigaction(ending_signals[i], nullptr, &before_[i]);
+        if (before_[i].sa_handler != SIG_IGN) sigaction(ending_signals[i], &action, nullptr);
+    }
 }
 
 Interruption::~Interruption() {

@@ -1,6 +1,7 @@
 // What ends a command that runs until it is told to end: SIGINT, SIGTERM or SIGHUP, and the end of whoever
 // reads its output. While one of these lives, the signals do nothing else. They may be nested: the innermost
-// gets them. One thread; but any thread may ask.
+// gets them. A signal that the parent set to be ignored, as nohup does, stays so. One thread; but any thread
+// may ask.
 #pragma once
 
 #include <array>
@@ -14,6 +15,10 @@ namespace kvbus::kvctl {
 
 // How long a command waits for anything else before it looks whether it is over.
 constexpr std::chrono::milliseconds between_looks{100};
+
+// Undoes what a parent may have left and nobody means: blocked signals, and an ignored SIGCHLD, which
+// discards the exit status of commands. Before the first thread starts.
+void reset_inherited_signals();
 
 class Interruption {
   public:

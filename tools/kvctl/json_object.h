@@ -20,6 +20,9 @@ class JsonObject {
     JsonObject& add(std::string_view name, const std::string& value) {
         return value.empty() ? *this : add_raw(name, json_string(value));
     }
+    JsonObject& add(std::string_view name, std::chrono::milliseconds time) {
+        return time.count() <= 0 ? *this : add_raw(name, std::to_string(time.count()));
+    }
     // In base64; or, if wanted and they are UTF-8, as text under NAME_text. Also what is empty.
     JsonObject& put_bytes(std::string_view name, std::string_view bytes, bool text) {
         if (text && is_utf8(bytes)) return add_raw(std::string(name) + "_text", json_string(bytes));

@@ -30,6 +30,7 @@ void add_entry(JsonObject& object, const KeyValue& entry, bool text) {
     object.add("version", entry.version);
     object.add_bytes("value", entry.value, text);
     object.add("lease", entry.lease.value);
+    object.add("ttl_ms", entry.ttl);
 }
 
 auto entries(bool text) {

@@ -4,7 +4,8 @@
 //     {"key_text":"a","create_revision":2,"mod_revision":6,"version":5,"value_text":"1"}
 //
 // Bytes are in base64 under "key" and "value", or as text, where they are UTF-8, under "key_text" and
-// "value_text". Pure.
+// "value_text". "ttl_ms" is the time that a key has left, "lease_ttl_ms" the time that its "lease" was
+// granted for. Pure.
 #pragma once
 
 #include <string>
@@ -15,11 +16,16 @@
 
 namespace kvbus::kvctl {
 
-[[nodiscard]] std::string key_line(const KeyValue& entry, bool text);  // with its newline
+// With its newline.
+[[nodiscard]] std::string key_line(const KeyValue& entry, bool text,
+                                   std::chrono::milliseconds lease_ttl = {});
 
 struct ImportedKey {
     std::string key;
     std::string value;
+    LeaseId lease{};
+    std::chrono::milliseconds ttl{}, lease_ttl{};
+    bool may_be_text = false;  // it has base64, and no sign that a program wrote it
 };
 [[nodiscard]] Result<ImportedKey> parse_key_line(std::string_view line);
 

@@ -4,6 +4,7 @@
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
 #include "kvctl/interruption.h"
+#include "kvctl/lease_lookup.h"
 #include "kvctl/output.h"
 #include "kvctl/parse_text.h"
 #include "kvctl/text_forms.h"
@@ -46,9 +47,10 @@ Finish grant(const Globals& globals, const GrantFlags& flags) {
 
 Finish revoke(const Globals& globals, const LeaseFlags& flags) {
     Client& client = connect(globals);
-    const auto done = client.revoke_lease(flags.lease);
+    const LeaseId lease = lease_meant(client, flags.lease);
+    const auto done = client.revoke_lease(lease);
     if (!done.ok()) return fail(done.error());
-    return {exit_ok, make_printer(globals.print)->lease_revoked(*done, flags.lease), {}};
+    return {exit_ok, make_printer(globals.print)->lease_revoked(*done, lease), {}};
 }
 
 Finish list_leases(const Globals& globals) {
@@ -67,7 +69,7 @@ void add_time_to_live_flags(CLI::App& app, LeaseFlags& flags) {
 
 Finish time_to_live(const Globals& globals, const LeaseFlags& flags) {
     Client& client = connect(globals);
-    const auto status = client.lease_status(flags.lease, flags.keys);
+    const auto status = client.lease_status(lease_meant(client, flags.lease), flags.keys);
     LeaseView view{.with_keys = flags.keys};
     if (status.ok()) {
         view.status = *status;
@@ -97,11 +99,12 @@ Finish gone(const Globals& globals, LeaseId lease) {
 // are told and outlasted once a first renewal has succeeded.
 Finish keep_alive(const Globals& globals, const LeaseFlags& flags) {
     Client& client = connect(globals);
+    const LeaseId lease = lease_meant(client, flags.lease);
     const auto printer = make_printer(globals.print);
     std::chrono::milliseconds pause{};
     const Interruption interruption;
     while (!interruption.over()) {
-        const auto result = client.keep_alive(flags.lease);
+        const auto result = client.keep_alive(lease);
         if (result.ok()) {
             if (flags.once) return {exit_ok, printer->lease_kept_alive(*result), {}};
             if (!write_out(printer->lease_kept_alive(*result))) return fail(exit_error, cannot_write);
@@ -109,7 +112,7 @@ Finish keep_alive(const Globals& globals, const LeaseFlags& flags) {
         } else if (flags.once) {
             return fail(result.error());
         } else if (result.error().code == Code::lease_not_found) {
-            return gone(globals, flags.lease);
+            return gone(globals, lease);
         } else if (pause == pause.zero()) {
             return fail(result.error());
         } else {

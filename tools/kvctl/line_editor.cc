@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <cerrno>
 #include <clocale>
+#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <system_error>
+#include <utility>
 
 #include <histedit.h>
 #include <sys/stat.h>
@@ -17,6 +19,29 @@ namespace kvbus::kvctl {
 namespace {
 
 constexpr int history_lines_max = 1000;
+
+// Keys as readline has them, where libedit has them otherwise or not for every terminal.
+constexpr std::pair<const char*, const char*> key_bindings[] = {
+    {"^I", "complete"},
+    {"^C", "interrupt"},
+    {"^Z", "suspend"},
+    {"^R", "em-inc-search-prev"},
+    {"^W", "ed-delete-prev-word"},
+    {"^U", "vi-kill-line-prev"},
+    {"\\e[1~", "ed-move-to-beg"},
+    {"\\e[7~", "ed-move-to-beg"},
+    {"\\e[4~", "ed-move-to-end"},
+    {"\\e[8~", "ed-move-to-end"},
+    {"\\e[3~", "ed-delete-next-char"},
+    {"\\e[2~", "em-toggle-overwrite"},
+    {"\\e[5~", "ed-search-prev-history"},
+    {"\\e[6~", "ed-search-next-history"},
+    {"\\e[1;5D", "ed-prev-word"},
+    {"\\e[1;3D", "ed-prev-word"},
+    {"\\e[1;5C", "em-next-word"},
+    {"\\e[1;3C", "em-next-word"},
+    {"\\e[3;5~", "em-delete-next-word"},
+};
 
 // What all of the words begin with.
 std::string common_start(const std::vector<std::string>& words) {
@@ -35,6 +60,16 @@ void drop_torn_character(std::string& text) {
     if (!text.empty() && (text.back() & 0x80) != 0) text.pop_back();
 }
 
+History* load_history(const std::filesystem::path& path) {
+    History* lines = history_init();
+    KV_CHECK(lines != nullptr);
+    HistEvent event{};
+    ::history(lines, &event, H_SETSIZE, history_lines_max);
+    ::history(lines, &event, H_SETUNIQUE, 1);
+    if (!path.empty()) ::history(lines, &event, H_LOAD, path.c_str());
+    return lines;
+}
+
 }  // namespace
 
 struct LineEditor::State {
@@ -45,6 +80,19 @@ struct LineEditor::State {
     History* history = nullptr;
     HistEvent event{};
     bool interrupted = false;
+    bool continued = false;
+    std::string second_prompt = "> ";
+
+    // The file is read again first, since another kvctl may have added to it.
+    void remember(const std::string& text) {
+        ::history(history, &event, H_ENTER, text.c_str());
+        if (path.empty()) return;
+        const std::unique_ptr<History, void (*)(History*)> saved(load_history(path), history_end);
+        ::history(saved.get(), &event, H_ENTER, text.c_str());
+        const mode_t before = umask(S_IRWXG | S_IRWXO);  // values may be secrets
+        ::history(saved.get(), &event, H_SAVE, path.c_str());
+        umask(before);
+    }
 
     static State& of(EditLine* line) {
         void* state = nullptr;
@@ -52,7 +100,15 @@ struct LineEditor::State {
         return *static_cast<State*>(state);
     }
 
-    static char* show_prompt(EditLine* line) { return of(line).prompt.data(); }
+    static char* show_prompt(EditLine* line) {
+        State& state = of(line);
+        return (state.continued ? state.second_prompt : state.prompt).data();
+    }
+
+    static unsigned char on_suspend(EditLine*, int) {
+        std::raise(SIGTSTP);
+        return CC_REDISPLAY;
+    }
 
     // Ctrl-C is a key while a line is written: a signal would leave what was written on the line.
     static unsigned char on_interrupt(EditLine* line, int) {
@@ -98,55 +154,55 @@ struct LineEditor::State {
 LineEditor::LineEditor(std::string prompt, const std::filesystem::path& path, Complete complete)
     : state_(std::make_unique<State>()) {
     std::setlocale(LC_CTYPE, "");
+    // In the C locale libedit drops every byte that is not ASCII.
+    if (std::string_view(std::setlocale(LC_CTYPE, nullptr)) == "C") std::setlocale(LC_CTYPE, "C.UTF-8");
     State& state = *state_;
     state.prompt = std::move(prompt);
     state.path = path;
     state.complete = std::move(complete);
     state.line = el_init("kvctl", stdin, stdout, stderr);
-    state.history = history_init();
-    KV_CHECK(state.line != nullptr && state.history != nullptr);
-    ::history(state.history, &state.event, H_SETSIZE, history_lines_max);
-    ::history(state.history, &state.event, H_SETUNIQUE, 1);
-    if (!path.empty()) ::history(state.history, &state.event, H_LOAD, path.c_str());
+    KV_CHECK(state.line != nullptr);
+    state.history = load_history(path);
     el_set(state.line, EL_CLIENTDATA, &state);
     el_set(state.line, EL_PROMPT, State::show_prompt);
     el_set(state.line, EL_SIGNAL, 1);
     el_set(state.line, EL_EDITOR, "emacs");
     el_set(state.line, EL_HIST, ::history, state.history);
     el_set(state.line, EL_ADDFN, "complete", "completes the word", State::on_tab);
-    el_set(state.line, EL_BIND, "^I", "complete", nullptr);
     el_set(state.line, EL_SETTY, "-d", "-isig", nullptr);
     el_set(state.line, EL_ADDFN, "interrupt", "drops the line", State::on_interrupt);
-    el_set(state.line, EL_BIND, "^C", "interrupt", nullptr);
-    el_set(state.line, EL_BIND, "^R", "em-inc-search-prev", nullptr);
+    el_set(state.line, EL_ADDFN, "suspend", "stops kvctl until fg", State::on_suspend);
+    for (const auto& [key, action] : key_bindings)
+        el_set(state.line, EL_BIND, key, action, nullptr);
     el_source(state.line, nullptr);  // ~/.editrc
 }
 
 LineEditor::~LineEditor() {
-    if (!state_->path.empty()) {
-        const mode_t before = umask(S_IRWXG | S_IRWXO);  // values may be secrets
-        ::history(state_->history, &state_->event, H_SAVE, state_->path.c_str());
-        umask(before);
-    }
     history_end(state_->history);
     el_end(state_->line);
 }
 
 std::optional<LineEditor::Line> LineEditor::next() {
-    int length = 0;
-    state_->interrupted = false;
-    errno = 0;
-    // By itself libedit shows the prompt first, and a Ctrl-D that answers it at once would be lost to the
-    // terminal.
-    el_set(state_->line, EL_PREP_TERM, 1);
-    const char* text = el_gets(state_->line, &length);
-    if (text == nullptr || length <= 0) {
-        if (state_->interrupted || (length < 0 && errno == EINTR)) return Line{{}, true};
-        return std::nullopt;
-    }
-    Line line{std::string(text, static_cast<std::size_t>(length)), false};
-    if (line.text.find_first_not_of(" \t\n") != std::string::npos)
-        ::history(state_->history, &state_->event, H_ENTER, line.text.c_str());
+    Line line;
+    state_->interrupted = state_->continued = false;
+    do {
+        int length = 0;
+        // By itself libedit shows the prompt first, and a Ctrl-D that answers it at once would be lost to the
+        // terminal.
+        el_set(state_->line, EL_PREP_TERM, 1);
+        errno = 0;
+        const char* text = el_gets(state_->line, &length);
+        if (text == nullptr || length <= 0) {
+            if (state_->interrupted || (length < 0 && errno == EINTR)) return Line{{}, true};
+            return std::nullopt;
+        }
+        line.text += text;
+        if (line.text.ends_with('\n')) line.text.pop_back();
+        const std::size_t backslashes = line.text.size() - (line.text.find_last_not_of('\\') + 1);
+        state_->continued = backslashes % 2 == 1;
+        if (state_->continued) line.text.pop_back();
+    } while (state_->continued);
+    if (line.text.find_first_not_of(" \t") != std::string::npos) state_->remember(line.text);
     return line;
 }
 

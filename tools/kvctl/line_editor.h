@@ -24,7 +24,7 @@ class LineEditor {
   public:
     // An empty path: no history is kept.
     LineEditor(std::string prompt, const std::filesystem::path& history, Complete complete);
-    ~LineEditor();  // keeps the history
+    ~LineEditor();
     LineEditor(const LineEditor&) = delete;
     LineEditor& operator=(const LineEditor&) = delete;
 
@@ -32,6 +32,7 @@ class LineEditor {
         std::string text;
         bool interrupted = false;  // with Ctrl-C: nothing was written
     };
+    // A line that ends with a backslash goes on in the next. The history is saved after each.
     [[nodiscard]] std::optional<Line> next();  // none: the end
 
   private:

@@ -1,44 +1,24 @@
 #include "kvctl/line_reader.h"
 
-#include <streambuf>
-
-#include "kvctl/input.h"
-
 namespace kvbus::kvctl {
-namespace {
-
-constexpr int no_byte = std::istream::traits_type::eof();
-
-// What in.get() does, in half the time.
-int next_byte(std::istream& in) {
-    try {
-        return in.rdbuf()->sbumpc();
-    } catch (const std::ios_base::failure&) {
-        in.setstate(std::ios::badbit);
-        return no_byte;
-    }
-}
-
-}  // namespace
 
 Result<std::optional<std::string>> LineReader::next() {
-    int byte = next_byte(in_);
-    if (byte == no_byte && !read_error(in_)) return std::optional<std::string>{};
+    std::optional<char> byte = in_.next();
+    if (!byte && !in_.error()) return std::optional<std::string>{};
     ++number_;
     std::string line;
-    for (; byte != no_byte && byte != '\n'; byte = next_byte(in_)) {
+    for (; byte && *byte != '\n'; byte = in_.next()) {
         if (line.size() == line_bytes_max) {
             return Error{Code::invalid_argument, place() + "it is longer than " +
                                                      std::to_string(line_bytes_max) +
                                                      " bytes, which no request needs"};
         }
-        line += static_cast<char>(byte);
+        line += *byte;
     }
     // What there is of the line may be any part of it.
-    if (byte == no_byte) {
-        if (const auto reason = read_error(in_))
-            return Error{Code::io, place() + "it cannot be read to its end: " + *reason};
-    }
+    if (!byte && in_.error()) return *in_.error();
+    if (line.starts_with(byte_order_mark)) line.erase(0, byte_order_mark.size());
+    if (line == dos_end_of_file) line.clear();
     return std::optional<std::string>(std::move(line));
 }
 

@@ -8,6 +8,8 @@
 
 #include <kvbus/error.h>
 
+#include "kvctl/text_input.h"
+
 namespace kvbus::kvctl {
 
 class LineReader {
@@ -23,7 +25,7 @@ class LineReader {
     [[nodiscard]] std::string place() const { return "line " + std::to_string(number_) + ": "; }
 
   private:
-    std::istream& in_;
+    TextInput in_;
     std::size_t number_ = 0;
 };
 

@@ -26,7 +26,9 @@ constexpr const char* lock_help =
     "protects should refuse a number lower than one that it has seen. (Also as ETCD_LOCK_KEY and\n"
     "ETCD_LOCK_REV.) Who waits longest is next.\n\n"
     "Exit status: that of the command; 1 when it cannot be executed or the lock is not to be had in time;\n"
-    "7 when the lock is lost: the command gets SIGTERM then, and SIGKILL after 10 s.\n\n"
+    "7 when the lock is lost: the command and the processes that it started get SIGTERM then, and\n"
+    "SIGKILL after 10 s. kvctl cannot end those of another user: say sudo kvctl lock NAME CMD, not\n"
+    "kvctl lock NAME sudo CMD. If kvctl itself is killed, the command alone gets SIGTERM.\n\n"
     "Examples: kvctl lock backup\n"
     "          kvctl lock --ttl 30 --timeout 1m backup tar -cf /backup/today.tar /data\n"
     "          kvctl lock deploy sh -c 'deploy --fence $KVBUS_LOCK_TOKEN'";

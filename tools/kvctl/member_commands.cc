@@ -188,7 +188,7 @@ std::string state_of(Client& client, const MemberList& members, const ReplaceFla
 }
 
 Finish replace(const Globals& globals, const ReplaceFlags& flags) {
-    Client& client = connect(globals);
+    Client& client = connect(with_calls_within(globals, flags.wait));
     const auto old_member = id_of(client, flags.old_member);
     if (!old_member.ok()) return fail(old_member.error());
     const Interruption interruption;

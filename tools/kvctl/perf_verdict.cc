@@ -87,6 +87,7 @@ std::string verdict_text(const PerfFigures& figures, Format format) {
         case Format::simple:
             return simple_verdict(figures);
         case Format::table:
+        case Format::wide:
             return table_verdict(figures);
         case Format::json:
         case Format::jsonl:

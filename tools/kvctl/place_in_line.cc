@@ -5,7 +5,6 @@
 
 #include <kvbus/lock.h>
 
-#include "base/clock.h"
 #include "kvctl/child_process.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
@@ -16,23 +15,15 @@
 namespace kvbus::kvctl {
 namespace {
 
-constexpr Duration grace = std::chrono::seconds{10};  // between SIGTERM and SIGKILL
-
 Environment lock_environment(const Leadership& held) {
     const std::string token = std::to_string(held.token().value);
     return {"KVBUS_LOCK_KEY=" + held.key(), "KVBUS_LOCK_TOKEN=" + token, "ETCD_LOCK_KEY=" + held.key(),
             "ETCD_LOCK_REV=" + token};
 }
 
-void terminate(ChildProcess& child) {
-    child.signal(SIGTERM);
-    const Instant until = monotonic_now() + grace;
-    while (monotonic_now() < until) {
-        if (child.wait(between_looks)) return;
-    }
-    child.signal(SIGKILL);
-    while (!child.wait(between_looks)) {
-    }
+Finish end_command(ChildProcess& child, int status) {
+    const auto ended = child.terminate();
+    return ended.ok() ? Finish{status, {}, {}} : fail(exit_lost, ended.error().message);
 }
 
 // kvctl has a lease of its own, because revoking it is the way to end a campaign that waits.
@@ -80,19 +71,23 @@ struct Candidate {
         return {};
     }
 
-    // Signals are passed on to the command.
+    // Signals are passed on to the command. When it ends after one, so do the processes that it had started.
     [[nodiscard]] Finish run_command(const Leadership& place) const {
         auto child = ChildProcess::start(globals.run, lock_environment(place));
         if (!child.ok()) return fail(exit_error, child.error().message);
-        while (true) {
-            if (const auto status = child->wait(between_looks)) return {*status, {}, {}};
+        for (bool signalled = false;;) {
+            if (const auto status = child->wait(between_looks))
+                return signalled ? end_command(*child, *status) : Finish{*status, {}, {}};
             if (place.lost() || keep_alive.lost()) {
                 write_error(lost_message + "; the command is terminated");
-                terminate(*child);
-                return {exit_lost, {}, {}};
+                return end_command(*child, exit_lost);
             }
             if (interruption.signal() == 0) continue;
-            if (!interruption.from_terminal()) child->signal(interruption.signal());
+            if (!interruption.from_terminal()) {
+                signalled = true;
+                if (const auto sent = child->signal(interruption.signal()); !sent.ok())
+                    write_error(sent.error().message);
+            }
             interruption.forget();
         }
     }
@@ -111,8 +106,9 @@ void add_place_flags(CLI::App& app, PlaceFlags& flags, const char* standard) {
                 "Give up when it is not to be had within this time; else exit status 1", false, "for ever"});
 }
 
-Finish hold_first_place(const Globals& globals, const PlaceFlags& flags, const std::string& value,
+Finish hold_first_place(const Globals& given, const PlaceFlags& flags, const std::string& value,
                         const PlaceMessages& messages) {
+    const Globals globals = flags.timeout ? with_calls_within(given, *flags.timeout) : given;
     Interruption interruption;
     Client& client = connect(globals);
     const auto granted = client.grant_lease(flags.ttl);

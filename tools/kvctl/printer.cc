@@ -8,11 +8,9 @@ namespace kvbus::kvctl {
 
 namespace {
 
-constexpr std::pair<std::string_view, Format> formats[] = {{"simple", Format::simple},
-                                                           {"table", Format::table},
-                                                           {"json", Format::json},
-                                                           {"fields", Format::fields},
-                                                           {"jsonl", Format::jsonl}};
+constexpr std::pair<std::string_view, Format> formats[] = {
+    {"simple", Format::simple}, {"table", Format::table},   {"wide", Format::wide},
+    {"json", Format::json},     {"fields", Format::fields}, {"jsonl", Format::jsonl}};
 
 }  // namespace
 
@@ -35,7 +33,9 @@ std::unique_ptr<Printer> make_printer(const PrintOptions& options) {
         case Format::simple:
             return make_simple_printer(options.hex, options.values_only);
         case Format::table:
-            return make_table_printer(options.hex);
+            return make_table_printer(options.hex, options.columns);
+        case Format::wide:
+            return make_table_printer(options.hex, 0);
         case Format::json:
             return make_json_printer(options.text);
         case Format::jsonl:

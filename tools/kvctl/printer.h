@@ -16,9 +16,9 @@
 
 namespace kvbus::kvctl {
 
-enum class Format { simple, table, json, fields, jsonl };
+enum class Format { simple, table, json, fields, jsonl, wide };
 
-constexpr std::string_view format_names = "simple, table, json, fields or jsonl";
+constexpr std::string_view format_names = "simple, table, wide, json, fields or jsonl";
 [[nodiscard]] std::optional<Format> parse_format(std::string_view name);
 [[nodiscard]] std::string_view name_of(Format format);
 
@@ -71,11 +71,13 @@ struct PrintOptions {
     bool hex = false;          // keys and values as \xNN, in the formats for people
     bool text = false;         // keys and values as text where they are UTF-8, in JSON
     bool values_only = false;  // leave out the keys, in the simple format
+    bool demanded = false;     // on the command line itself; a mere default yields where it does not fit
+    std::size_t columns = 0;   // that Format::table is fitted to; 0: it is left whole
 };
 [[nodiscard]] std::unique_ptr<Printer> make_printer(const PrintOptions& options);
 
 [[nodiscard]] std::unique_ptr<Printer> make_simple_printer(bool hex, bool values_only);
-[[nodiscard]] std::unique_ptr<Printer> make_table_printer(bool hex);
+[[nodiscard]] std::unique_ptr<Printer> make_table_printer(bool hex, std::size_t columns);
 [[nodiscard]] std::unique_ptr<Printer> make_json_printer(bool text);
 [[nodiscard]] std::unique_ptr<Printer> make_json_lines_printer(bool text);
 [[nodiscard]] std::unique_ptr<Printer> make_fields_printer();

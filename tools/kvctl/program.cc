@@ -11,7 +11,9 @@
 #include "kvctl/command_line.h"
 #include "kvctl/commands.h"
 #include "kvctl/exit_status.h"
+#include "kvctl/help_layout.h"
 #include "kvctl/output.h"
+#include "kvctl/unknown_words.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -27,17 +29,24 @@ std::string full_name(const CLI::App& app) {
 }
 
 // What the parser could not make sense of, in the words of a person.
-std::string explain(const CLI::App& app, const CLI::ParseError& error) {
-    const CLI::App& command = innermost(app);
+std::string explain(const CLI::App& app, const CLI::ParseError& error, const std::string& first_word) {
+    // A command may have been found behind an unknown one, as in "user get".
+    const bool is_astray = !first_word.starts_with('-') && named_command(app, {first_word}).app == &app;
+    const CLI::App& command = is_astray ? app : innermost(app);
     const std::string help = "; see " + full_name(command) + " --help";
-    const std::vector<std::string> left = app.remaining(true);
+    std::vector<std::string> left = app.remaining(true);
+    std::erase(left, "--");
     if (left.empty()) return error.what() + help;
     const std::string& first = left.front();
-    if (first.size() > 1 && first.front() == '-') {
-        return "unknown flag: " + first + "; a KEY or VALUE that begins with a dash goes after --" + help;
-    }
-    const bool has_commands = !command.get_subcommands([](const CLI::App*) { return true; }).empty();
-    return (has_commands ? "unknown command: " : "one argument too many: ") + first + help;
+    if (first.size() > 1 && first.front() == '-') return unknown_flag(first, flag_names(command)) + help;
+    const std::vector<std::string> commands = command_names(command);
+    return (commands.empty() ? "one argument too many: " + first : unknown_command(first, commands)) + help;
+}
+
+bool names_format(const std::vector<std::string>& words) {
+    return std::any_of(words.begin(), std::ranges::find(words, "--"), [](const std::string& word) {
+        return word.starts_with("-w") || word.starts_with("--write-out");
+    });
 }
 
 // The parser takes its words last one first.
@@ -58,7 +67,8 @@ void add_everything(CLI::App& app, GlobalFlags& flags, Command& chosen) {
     for (AddCommands* add : all_commands)
         add(app, chosen);
     app.footer(
-        "The global options may stand before or after the command. Without a command, on a terminal: repl.\n"
+        "The global options may stand before or after the command. Without a command, on a terminal: "
+        "repl.\n\n"
         "Exit status: 0 ok, 1 error, 2 no connection, 3 bad input, 4 refused by the cluster, 5 unhealthy, "
         "or\n"
         "a watch that the cluster ended, 6 a condition does not hold, 7 a lock or leadership was lost, 128 "
@@ -67,12 +77,16 @@ void add_everything(CLI::App& app, GlobalFlags& flags, Command& chosen) {
         "Example: kvctl --endpoints tcp://127.0.0.1:4370 put greeting hello");
 }
 
-Finish run_words(std::vector<std::string> words, Session& session) {
+Finish run_words(std::vector<std::string> words, Session& session, const std::vector<std::string>& defaults) {
     CLI::App app{"", "kvctl"};
     GlobalFlags flags;
     Command chosen;
     add_everything(app, flags, chosen);
     CommandLine line = split_command_line(app, std::move(words));
+    const std::string first_word = line.own.empty() ? "" : line.own.front();
+    const bool format_demanded = names_format(line.own);
+    const bool ends_literally = line.own.end() - std::ranges::find(line.own, "--") > 1;
+    line.own.insert(line.own.begin(), defaults.begin(), defaults.end());
     auto own = words_for_parser(app, line.own);
     if (!own.ok()) return fail(exit_arguments, own.error().message + "; see kvctl --help");
     line.own = std::move(*own);
@@ -85,16 +99,19 @@ Finish run_words(std::vector<std::string> words, Session& session) {
     } catch (const CLI::Success& success) {  // --help, --version
         std::ostringstream out;
         app.exit(success, out, out);
-        return {exit_ok, out.str(), {}};
+        const std::size_t columns = terminal_columns();
+        return {exit_ok, wrapped_help(out.str(), columns != 0 ? columns : usual_columns), {}};
     } catch (const CLI::ParseError& error) {
-        return fail(exit_arguments, explain(app, error));
+        return fail(exit_arguments, explain(app, error, first_word));
     }
     if (!chosen) return fail(exit_arguments, "a command is missing; see kvctl --help");
     if (line.ends_at_separator)
         return fail(exit_arguments, "there is no command behind --; leave out --, or say what to run");
-    Result<Globals> globals = check(flags, app.get_option("--write-out")->count() > 0);
+    Result<Globals> globals = check(flags, app);
     if (!globals.ok()) return fail(exit_arguments, globals.error().message);
     globals->run = std::move(line.run);
+    globals->print.demanded = format_demanded;
+    globals->ends_literally = ends_literally;
     globals->session = &session;
     return chosen(*globals);
 }

@@ -2,6 +2,7 @@
 #include "kvctl/condition.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
+#include "kvctl/lease_lookup.h"
 #include "kvctl/parse_text.h"
 #include "kvctl/requests.h"
 #include "kvctl/value_source.h"
@@ -56,10 +57,12 @@ Finish put(const Globals& globals, const PutCommandFlags& flags) {
     auto request = put_request(flags.put);
     if (!request.ok()) return fail(exit_arguments, request.error().message);
     if (!request->options.ignore_value) {
-        auto value = read_value({flags.put.value, flags.file}, globals.session->values());
+        auto value =
+            read_value({flags.put.value, flags.file, globals.ends_literally}, globals.session->values());
         if (!value.ok()) return fail_on_argument(value.error());
         request->value = std::move(*value);
     }
+    request->options.lease = lease_meant(connect(globals), request->options.lease);
     if (flags.if_absent || flags.if_revision) return put_under_condition(globals, flags, *request);
 
     Client& client = connect(globals);
@@ -71,16 +74,18 @@ Finish put(const Globals& globals, const PutCommandFlags& flags) {
 }  // namespace
 
 void add_put_command(CLI::App& app, Command& chosen) {
-    add_command(app, chosen,
-                {"put", "Stores a value under a key",
-                 "The value is read from stdin when there is none, or when it is -. One that begins with a\n"
-                 "dash goes after --.\n\n"
-                 "Examples: kvctl put greeting hello\n"
-                 "          kvctl put offset -- -5\n"
-                 "          kvctl put picture --file picture.png\n"
-                 "          kvctl put --ttl 90s session/7 alive\n"
-                 "          kvctl put --if-absent leader n1"},
-                add_flags, put);
+    add_command(
+        app, chosen,
+        {"put", "Stores a value under a key",
+         "The value is read from stdin when there is none, or when it is -. One that begins with a\n"
+         "dash goes after --, where - is a value too. get --file gives a value back byte for byte.\n\n"
+         "Examples: kvctl put greeting hello\n"
+         "          kvctl put offset -- -5\n"
+         "          kvctl put -- \"$key\" \"$value\"\n"
+         "          kvctl put picture --file picture.png\n"
+         "          kvctl put --ttl 90s session/7 alive\n"
+         "          kvctl put --if-absent leader n1"},
+        add_flags, put);
 }
 
 }  // namespace kvbus::kvctl

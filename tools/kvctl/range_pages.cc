@@ -1,11 +1,87 @@
 #include "kvctl/range_pages.h"
 
+#include <algorithm>
+#include <iterator>
+#include <utility>
+
+#include "kvctl/progress.h"
+
 namespace kvbus::kvctl {
+namespace {
+
+std::strong_ordering compare_by(SortTarget target, const KeyValue& a, const KeyValue& b) {
+    switch (target) {
+        case SortTarget::version:
+            return a.version <=> b.version;
+        case SortTarget::create_revision:
+            return a.create_revision <=> b.create_revision;
+        case SortTarget::mod_revision:
+            return a.mod_revision <=> b.mod_revision;
+        case SortTarget::value:
+            return a.value <=> b.value;
+        case SortTarget::key:
+            break;
+    }
+    return a.key <=> b.key;
+}
+
+// As a node does it: records that are equal come in the order of their keys.
+void sort_and_limit(GetResult& result, const GetOptions& options) {
+    std::ranges::sort(result.kvs, [&](const KeyValue& a, const KeyValue& b) {
+        const auto order = compare_by(options.sort_target, a, b);
+        if (order == 0) return a.key < b.key;
+        return options.sort_order == SortOrder::descend ? order > 0 : order < 0;
+    });
+    if (options.limit == 0 || result.kvs.size() <= options.limit) return;
+    result.kvs.resize(options.limit);
+    result.more = true;
+}
+
+Result<GetResult> get_in_pages(Client& client, const std::string& key, const GetOptions& options) {
+    auto whole = client.get(key, {.range_end = options.range_end,
+                                  .serializable = options.serializable,
+                                  .count_only = true,
+                                  .revision = options.revision});
+    if (!whole.ok()) return whole;
+    const bool in_key_order =
+        options.sort_target == SortTarget::key && options.sort_order != SortOrder::descend;
+    GetOptions scan = options;
+    scan.limit = in_key_order && options.limit != 0 ? options.limit + 1 : 0;
+    scan.keys_only = options.keys_only && options.sort_target != SortTarget::value;
+    scan.revision = options.revision ? options.revision : whole->header.revision;
+    scan.sort_order = SortOrder::none;
+    scan.sort_target = SortTarget::key;
+    Progress progress("keys read", whole->count);
+    std::uint64_t read = 0;
+    const auto scanned = client.scan(key, scan, [&](std::vector<KeyValue>& page) {
+        progress.at(read += page.size());
+        std::ranges::move(page, std::back_inserter(whole->kvs));
+        if (options.limit != 0 && whole->kvs.size() / 2 > options.limit) sort_and_limit(*whole, options);
+        return true;
+    });
+    if (!scanned.ok()) return scanned.error();
+    sort_and_limit(*whole, options);
+    for (KeyValue& entry : whole->kvs)
+        if (options.keys_only) entry.value.clear();
+    return whole;
+}
+
+}  // namespace
+
+Result<GetResult> get_whole(Client& client, const std::string& key, GetOptions options) {
+    auto result = client.get(key, options);
+    if (!result.ok() && result.error().code == Code::too_large) result = get_in_pages(client, key, options);
+    if (!result.ok() && result.error().code == Code::unsupported && std::exchange(options.with_ttl, false))
+        return get_whole(client, key, options);
+    return result;
+}
 
 Result<std::vector<KeyValue>> RangePages::next() {
     while (!finished_) {
-        auto page =
-            client_.get(range_.key, {.range_end = range_.range_end, .limit = limit_, .revision = at_});
+        auto page = client_.get(
+            range_.key,
+            {.range_end = range_.range_end, .limit = limit_, .revision = at_, .with_ttl = with_ttl_});
+        if (!page.ok() && page.error().code == Code::unsupported && std::exchange(with_ttl_, false)) continue;
         if (!page.ok() && page.error().code == Code::too_large && limit_ > 1) {
             limit_ /= 2;
             continue;

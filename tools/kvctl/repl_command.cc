@@ -22,14 +22,15 @@ namespace {
 // Runs lines with the flags of the command line that began it; a line's own come later, and count.
 class Repl {
   public:
-    explicit Repl(const Globals& globals) : globals_(globals), first_words_(global_words(globals)) {}
+    Repl(const Globals& globals, bool is_typed)
+        : globals_(globals), first_words_(global_words(globals)), is_typed_(is_typed) {}
 
     [[nodiscard]] bool wants_to_end() const { return wants_to_end_; }
     [[nodiscard]] int status() const { return status_; }
 
     // `place` stands before each error. Errors end nothing.
     void run(const std::string& line, const std::string& place) {
-        const auto words = shell_words(line);
+        const auto words = words_of(line);
         if (!words.ok()) {
             status_ = write_finish(fail(exit_arguments, words.error().message), place);
         } else if (words->size() == 1 && (words->front() == "exit" || words->front() == "quit")) {
@@ -39,13 +40,10 @@ class Repl {
         }
     }
 
-    // For completion, which nobody waits long for.
     [[nodiscard]] std::vector<std::string> find_keys(const std::string& prefix, std::size_t max) const {
         const auto range = key_range({.key = prefix, .prefix = true});
         if (!range.ok()) return {};
-        Globals hurried = globals_;
-        hurried.timeout = hurried.dial_timeout = std::chrono::milliseconds{500};
-        const auto found = completing_.client(hurried).get(
+        const auto found = hurried_client().get(
             range->key,
             {.range_end = range->range_end, .limit = max + 1, .serializable = true, .keys_only = true});
         std::vector<std::string> keys;
@@ -55,17 +53,48 @@ class Repl {
         return keys;
     }
 
+    [[nodiscard]] std::vector<std::string> find_members() const {
+        const auto list = hurried_client().members();
+        std::vector<std::string> names;
+        if (!list.ok()) return names;
+        for (const Member& member : list->members)
+            names.push_back(member.name);
+        return names;
+    }
+
   private:
+    // For completion, which nobody waits long for.
+    [[nodiscard]] Client& hurried_client() const {
+        Globals hurried = globals_;
+        hurried.timeout = hurried.dial_timeout = std::chrono::milliseconds{500};
+        return completing_.client(hurried);
+    }
+
+    // A line may be pasted from a manual, and be meant for a shell: "del a |wc" must not remove a range.
+    [[nodiscard]] Result<std::vector<std::string>> words_of(const std::string& line) const {
+        auto words = shell_words(line);
+        if (!words.ok()) return words;
+        auto first = words->begin();
+        if (first != words->end() && *first == "$") ++first;
+        if (first != words->end() && (*first == "kvctl" || first->ends_with("/kvctl"))) ++first;
+        const std::string sign = is_typed_ || first != words->begin() ? shell_operator(line) : "";
+        if (!sign.empty())
+            return Error{
+                Code::invalid_argument,
+                sign + ": pipes and redirections need a shell; a KEY or VALUE like this goes in quotes"};
+        words->erase(words->begin(), first);
+        return words;
+    }
+
     void run_command(const std::vector<std::string>& given, const std::string& place) {
-        std::vector<std::string> words = first_words_;
-        words.insert(words.end(), given.begin(), given.end());
-        if (const int status = write_finish(run_words(std::move(words), *globals_.session), place);
+        if (const int status = write_finish(run_words(given, *globals_.session, first_words_), place);
             status != 0)
             status_ = status;
     }
 
     const Globals& globals_;
     std::vector<std::string> first_words_;
+    bool is_typed_;
     mutable std::istringstream no_values_;
     mutable Session completing_{no_values_};
     int status_ = exit_ok;
@@ -79,7 +108,7 @@ std::string prompt_of(const Globals& globals) {
 }
 
 Finish on_terminal(const Globals& globals) {
-    Repl repl(globals);
+    Repl repl(globals, true);
     CLI::App app{"", "kvctl"};
     GlobalFlags flags;
     Command chosen;
@@ -87,15 +116,16 @@ Finish on_terminal(const Globals& globals) {
     const auto find_keys = [&](const std::string& prefix, std::size_t max) {
         return repl.find_keys(prefix, max);
     };
-    LineEditor editor(prompt_of(globals), history_path(),
-                      [&](std::string_view line) { return complete_line(app, line, find_keys); });
+    LineEditor editor(prompt_of(globals), history_path(), [&](std::string_view line) {
+        return complete_line(app, line, find_keys, [&] { return repl.find_members(); });
+    });
     Interruption interruption;  // Ctrl-C ends a line, or the command that runs
     while (!repl.wants_to_end()) {
         interruption.forget();
         const auto line = editor.next();
         if (!line) return {exit_ok, "\n", {}};
-        if (line->interrupted) continue;
-        repl.run(line->text, "");
+        if (!line->interrupted) repl.run(line->text, "");
+        if (interruption.signal() == SIGTERM || interruption.signal() == SIGHUP) break;
         std::cin.clear();
         std::clearerr(stdin);
     }
@@ -103,9 +133,8 @@ Finish on_terminal(const Globals& globals) {
 }
 
 // A value on stdin would be the rest of the script.
-Finish on_script(const Globals& globals) {
-    Repl repl(globals);
-    LineReader lines(std::cin);
+Finish on_script(const Globals& globals, LineReader& lines) {
+    Repl repl(globals, false);
     while (!repl.wants_to_end()) {
         const auto line = lines.next();
         if (!line.ok()) return fail(line.error());
@@ -118,8 +147,10 @@ Finish on_script(const Globals& globals) {
 Finish repl(const Globals& globals) {
     if (globals.session->in_repl()) return fail(exit_arguments, "this is the repl already");
     std::istringstream no_values;
-    globals.session->enter_repl(no_values);
-    Finish finish = isatty(STDIN_FILENO) != 0 ? on_terminal(globals) : on_script(globals);
+    LineReader script(std::cin);
+    const bool is_typed = isatty(STDIN_FILENO) != 0;
+    globals.session->enter_repl(no_values, is_typed ? nullptr : &script);
+    Finish finish = is_typed ? on_terminal(globals) : on_script(globals, script);
     globals.session->leave_repl(std::cin);
     return finish;
 }

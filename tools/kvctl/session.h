@@ -15,6 +15,7 @@
 namespace kvbus::kvctl {
 
 struct Globals;
+class LineReader;
 
 // A client that talks to these endpoints and no others: kvctl goes where it is sent.
 [[nodiscard]] ClientOptions client_options(const Globals& globals, std::vector<std::string> endpoints);
@@ -30,13 +31,18 @@ class Session {
 
     // Within the REPL stdin is the commands: values do not come from there.
     [[nodiscard]] bool in_repl() const { return in_repl_; }
-    void enter_repl(std::istream& values) { values_ = &values, in_repl_ = true; }
-    void leave_repl(std::istream& values) { values_ = &values, in_repl_ = false; }
+    void enter_repl(std::istream& values, LineReader* script) {
+        values_ = &values, script_ = script, in_repl_ = true;
+    }
+    void leave_repl(std::istream& values) { values_ = &values, script_ = nullptr, in_repl_ = false; }
+    // For a command that reads lines: the reader of the REPL's script knows its encoding and line number.
+    [[nodiscard]] LineReader& lines_or(LineReader& own) const { return script_ != nullptr ? *script_ : own; }
 
   private:
     using Target = std::tuple<std::vector<std::string>, Duration, Duration>;
 
     std::istream* values_;
+    LineReader* script_ = nullptr;
     Target target_;
     std::unique_ptr<Client> client_;
     bool in_repl_ = false;

@@ -86,6 +86,15 @@ Result<std::vector<std::string>> shell_words(std::string_view line) {
     return words;
 }
 
+std::string shell_operator(std::string_view line) {
+    Splitter splitter(line);
+    while (auto word = splitter.next()) {
+        const std::string_view written = line.substr(splitter.start(), 2);
+        if (written.find_first_of("|<>&;") == 0 || written == "2>") return *word;
+    }
+    return "";
+}
+
 WrittenWords written_words(std::string_view line) {
     WrittenWords written;
     Splitter splitter(line);

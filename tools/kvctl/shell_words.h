@@ -12,6 +12,9 @@ namespace kvbus::kvctl {
 
 [[nodiscard]] Result<std::vector<std::string>> shell_words(std::string_view line);
 
+// The first word that a shell would take for a pipe, a redirection or the end of a command; empty: none.
+[[nodiscard]] std::string shell_operator(std::string_view line);
+
 // A line up to where somebody writes: the words before, and the beginning of the one that is being written.
 struct WrittenWords {
     std::vector<std::string> before;

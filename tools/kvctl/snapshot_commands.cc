@@ -34,13 +34,16 @@ Finish unreadable(const Error& error) {
 
 struct FileFlags {
     std::string file;
+    bool overwrite = false;
 };
 
 void add_save_flags(CLI::App& app, FileFlags& flags) {
     add_required(app, "FILE", flags.file, "The backup; until it is whole it is called FILE.part");
+    add_switch(app, "--overwrite", flags.overwrite, "Replace FILE, once the new backup is whole");
 }
 
 Finish save(const Globals& globals, const FileFlags& flags) {
+    if (const auto connected = await_connection(globals); !connected.ok()) return fail(connected.error());
     const Interruption interruption;
     std::optional<Progress> progress;
     const auto show_progress = [&](std::uint64_t bytes, std::uint64_t total) {
@@ -51,9 +54,14 @@ Finish save(const Globals& globals, const FileFlags& flags) {
         save_backup(connect(globals), flags.file,
                     {.progress = show_progress,
                      .notice = [](const std::string& line) { std::fprintf(stderr, "%s\n", line.c_str()); },
-                     .cancelled = [&] { return interruption.signal() != 0; }});
-    if (!saved.ok() && saved.error().code == Code::invalid_argument)
-        return fail(exit_input, "FILE: " + saved.error().message);
+                     .cancelled = [&] { return interruption.signal() != 0; },
+                     .overwrite = flags.overwrite});
+    if (!saved.ok() && saved.error().code == Code::invalid_argument) {
+        std::error_code ignored;
+        const bool is_in_the_way = !flags.overwrite && std::filesystem::is_regular_file(flags.file, ignored);
+        return fail(exit_input,
+                    "FILE: " + saved.error().message + (is_in_the_way ? ", or say --overwrite" : ""));
+    }
     if (!saved.ok()) return fail(saved.error());
     return done(globals, "Snapshot saved at " + flags.file, *saved);
 }

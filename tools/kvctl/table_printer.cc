@@ -21,15 +21,9 @@ std::string term(const Header& header) {
     return std::to_string(header.term);
 }
 
-std::string row(std::vector<std::string> titles, std::vector<std::string> cells) {
-    TextTable table(std::move(titles));
-    table.add_row(std::move(cells));
-    return table.text();
-}
-
 class TablePrinter final : public Printer {
   public:
-    explicit TablePrinter(bool hex) : hex_(hex) {}
+    TablePrinter(bool hex, std::size_t columns) : hex_(hex), columns_(columns) {}
 
     [[nodiscard]] std::string put(const PutResult& result) const override {
         return row({"REVISION", "RAFT TERM"}, {number(result.revision), term(result.header)}) +
@@ -95,14 +89,14 @@ class TablePrinter final : public Printer {
         TextTable keys({"KEY"});
         for (const std::string& key : status.keys)
             keys.add_row({form(key)});
-        return out + keys.text();
+        return out + keys.text(columns_);
     }
 
     [[nodiscard]] std::string leases(const LeaseList& list) const override {
         TextTable table({"LEASE"});
         for (const LeaseId lease : list.leases)
             table.add_row({lease_text(lease)});
-        return table.text();
+        return table.text(columns_);
     }
 
     [[nodiscard]] std::string watch(const WatchBatch& batch) const override {
@@ -127,7 +121,7 @@ class TablePrinter final : public Printer {
                            number(node.compacted), std::to_string(node.leases), std::to_string(node.watches),
                            hex_number(node.state_hash), alarm_types(node)});
         }
-        return table.text();
+        return table.text(columns_);
     }
 
     [[nodiscard]] std::string hashes(const std::vector<EndpointStatus>& nodes) const override {
@@ -136,7 +130,7 @@ class TablePrinter final : public Printer {
             table.add_row({node.endpoint, node.name, hex_number(node.state_hash),
                            number(node.header.revision), std::to_string(node.applied)});
         }
-        return table.text();
+        return table.text(columns_);
     }
 
     [[nodiscard]] std::string alarms(const std::vector<EndpointStatus>& nodes) const override {
@@ -147,7 +141,7 @@ class TablePrinter final : public Printer {
                                format_duration(alarm.age), alarm.message});
             }
         }
-        return table.text();
+        return table.text(columns_);
     }
 
     [[nodiscard]] std::string health(const std::vector<Health>& endpoints) const override {
@@ -156,7 +150,7 @@ class TablePrinter final : public Printer {
             table.add_row({endpoint.endpoint, yes_or_no(endpoint.healthy()), format_duration(endpoint.took),
                            endpoint.error});
         }
-        return table.text();
+        return table.text(columns_);
     }
 
     [[nodiscard]] std::string members(const MemberList& list) const override {
@@ -165,7 +159,7 @@ class TablePrinter final : public Printer {
             table.add_row({hex_number(member.id.value), std::string(state_of(member)), member.name,
                            member.peer_url, member.client_url, member.learner ? "true" : "false"});
         }
-        return table.text();
+        return table.text(columns_);
     }
 
     [[nodiscard]] std::string backup(const BackupInfo& backup) const override {
@@ -177,14 +171,33 @@ class TablePrinter final : public Printer {
     }
 
   private:
+    [[nodiscard]] std::string row(std::vector<std::string> titles, std::vector<std::string> cells) const {
+        TextTable table(std::move(titles));
+        table.add_row(std::move(cells));
+        return table.text(columns_);
+    }
+
     [[nodiscard]] std::string entries(const std::vector<KeyValue>& kvs) const {
-        TextTable table({"KEY", "VALUE", "CREATE REVISION", "MOD REVISION", "VERSION", "LEASE"});
+        const auto has_ttl = [](const KeyValue& entry) { return entry.ttl.count() > 0; };
+        const bool with_ttl = std::ranges::any_of(kvs, has_ttl);
+        std::vector<std::string> titles{"KEY",          "VALUE",   "CREATE REVISION",
+                                        "MOD REVISION", "VERSION", "LEASE"};
+        if (with_ttl) titles.emplace_back("TTL");
+        TextTable table(std::move(titles));
         for (const KeyValue& entry : kvs) {
-            table.add_row({form(entry.key), form(entry.value), number(entry.create_revision),
-                           number(entry.mod_revision), std::to_string(entry.version),
-                           entry.lease ? lease_text(entry.lease) : ""});
+            std::vector<std::string> cells{form(entry.key),
+                                           form(entry.value),
+                                           number(entry.create_revision),
+                                           number(entry.mod_revision),
+                                           std::to_string(entry.version),
+                                           entry.lease ? lease_text(entry.lease) : ""};
+            if (with_ttl)
+                cells.push_back(has_ttl(entry)
+                                    ? seconds_text(std::chrono::ceil<std::chrono::seconds>(entry.ttl)) + "s"
+                                    : "");
+            table.add_row(std::move(cells));
         }
-        return table.text();
+        return table.text(columns_);
     }
 
     [[nodiscard]] std::string changes(const std::vector<WatchEvent>& events) const {
@@ -206,7 +219,7 @@ class TablePrinter final : public Printer {
             if (with_previous) cells.push_back(event.previous ? form(event.previous->value) : "");
             table.add_row(std::move(cells));
         }
-        return table.text();
+        return table.text(columns_);
     }
 
     [[nodiscard]] std::string form(const std::string& bytes) const {
@@ -214,12 +227,13 @@ class TablePrinter final : public Printer {
     }
 
     bool hex_;
+    std::size_t columns_;
 };
 
 }  // namespace
 
-std::unique_ptr<Printer> make_table_printer(bool hex) {
-    return std::make_unique<TablePrinter>(hex);
+std::unique_ptr<Printer> make_table_printer(bool hex, std::size_t columns) {
+    return std::make_unique<TablePrinter>(hex, columns);
 }
 
 }  // namespace kvbus::kvctl

@@ -3,48 +3,68 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "kvctl/table_layout.h"
+#include "kvctl/text_width.h"
 
 namespace kvbus::kvctl {
 namespace {
 
-// Columns that a terminal shows: characters, not bytes.
-std::size_t width_of(const std::string& text) {
-    return static_cast<std::size_t>(
-        std::ranges::count_if(text, [](unsigned char byte) { return (byte & 0xc0) != 0x80; }));
+std::string padded(const std::string& text, std::size_t before, std::size_t after) {
+    return std::string(before + 1, ' ') + text + std::string(after + 1, ' ') + "|";
+}
+
+// Several lines when a cell is wrapped.
+std::string row_text(const std::vector<TableColumn>& table, const std::vector<std::string>& row) {
+    std::vector<std::vector<std::string>> cells;
+    std::size_t height = 1;
+    for (const TableColumn& column : table) {
+        const std::string& cell = row[column.index];
+        cells.push_back(column.fit == Fit::wrap
+                            ? wrapped_to(cell, column.width())
+                            : std::vector{column.fit == Fit::cut ? cut_to(cell, column.width()) : cell});
+        height = std::max(height, cells.back().size());
+    }
+    std::string out;
+    for (std::size_t line = 0; line < height; ++line) {
+        out += "|";
+        for (std::size_t i = 0; i < table.size(); ++i) {
+            cells[i].resize(height);
+            const std::string& text = cells[i][line];
+            const std::size_t fill = table[i].width() - columns_of(text);
+            out += table[i].is_text() ? padded(text, 0, fill) : padded(text, fill, 0);
+        }
+        out += "\n";
+    }
+    return out;
 }
 
 }  // namespace
 
-std::string TextTable::text() const {
-    std::vector<std::size_t> widths;
-    for (std::size_t column = 0; column < titles_.size(); ++column) {
-        widths.push_back(width_of(titles_[column]));
+std::string TextTable::text(std::size_t columns) const {
+    std::vector<TableColumn> whole;
+    for (std::size_t index = 0; index < titles_.size(); ++index) {
+        std::size_t width = 0;
         for (const auto& row : rows_) {
             KV_CHECK(row.size() == titles_.size());
-            widths[column] = std::max(widths[column], width_of(row[column]));
+            width = std::max(width, columns_of(row[index]));
         }
+        whole.push_back({index, titles_[index], width});
     }
-    std::string line = "+";
-    for (const std::size_t width : widths)
-        line += std::string(width + 2, '-') + "+";
+    const std::vector<TableColumn> table = columns == 0 ? whole : fitted(whole, columns);
+    bool is_whole = table.size() == whole.size();
+    std::string line = "+", titles = "|";
+    for (const TableColumn& column : table) {
+        const std::size_t fill = column.width() - column.title.size();
+        line += std::string(column.width() + 2, '-') + "+";
+        titles += padded(column.title, fill / 2, fill - fill / 2);
+        if (column.fit == Fit::cut && column.width() < whole[column.index].width()) is_whole = false;
+    }
     line += "\n";
-
-    // Of the spaces that fill a cell, one in `share` goes before its text.
-    const auto append_row = [&](std::string& out, const std::vector<std::string>& cells, std::size_t share) {
-        out += "|";
-        for (std::size_t column = 0; column < cells.size(); ++column) {
-            const std::size_t fill = widths[column] - width_of(cells[column]);
-            const std::size_t before = fill / share;
-            out += std::string(before + 1, ' ') + cells[column] + std::string(fill - before + 1, ' ') + "|";
-        }
-        out += "\n";
-    };
-    std::string out = line;
-    append_row(out, titles_, 2);
-    out += line;
+    std::string out = line + titles + "\n" + line;
     for (const auto& row : rows_)
-        append_row(out, row, 1);
+        out += row_text(table, row);
     if (!rows_.empty()) out += line;
+    if (!is_whole) out += "-w wide shows the whole table.\n";
     return out;
 }
 

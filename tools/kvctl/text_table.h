@@ -11,7 +11,8 @@ class TextTable {
     explicit TextTable(std::vector<std::string> titles) : titles_(std::move(titles)) {}
 
     void add_row(std::vector<std::string> cells) { rows_.push_back(std::move(cells)); }  // as many as titles
-    [[nodiscard]] std::string text() const;
+    // Fitted to a terminal of so many columns (table_layout.h); 0: whole, as scripts know it.
+    [[nodiscard]] std::string text(std::size_t columns = 0) const;
 
   private:
     std::vector<std::string> titles_;

@@ -26,7 +26,8 @@ bool is_all_of_stdin(const Globals& globals, const TxnFlags& flags) {
 
 Finish txn(const Globals& globals, const TxnFlags& flags) {
     bool written = true;
-    LineReader lines(std::cin);
+    LineReader own_lines(std::cin);
+    LineReader& lines = globals.session->lines_or(own_lines);
     const auto asked = read_txn(lines, [&](std::string_view prompt) {
         if (flags.interactive) written = write_out(std::string(prompt) + "\n") && written;
     });

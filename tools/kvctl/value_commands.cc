@@ -17,7 +17,8 @@ Finish incr(const Globals& globals, const TxnIncrement& request) {
 }
 
 Finish append(const Globals& globals, const AppendFlags& flags) {
-    const auto bytes = read_value({.value = flags.value}, globals.session->values());
+    const auto bytes =
+        read_value({.value = flags.value, .is_literal = globals.ends_literally}, globals.session->values());
     if (!bytes.ok()) return fail_on_argument(bytes.error());
     Client& client = connect(globals);
     const auto result = client.append(flags.key, *bytes);
@@ -54,12 +55,13 @@ void add_value_commands(CLI::App& app, Command& chosen) {
                  "Examples: kvctl incr visits\n"
                  "          kvctl incr stock -3"},
                 add_incr_flags, incr);
-    add_command(app, chosen,
-                {"append", "Adds bytes at the end of a value, and shows how long it is then",
-                 "The bytes are read from stdin when there are none, or when they are -.\n\n"
-                 "Examples: kvctl append log 'line 7'\n"
-                 "          date | kvctl append log"},
-                add_append_flags, append);
+    add_command(
+        app, chosen,
+        {"append", "Adds bytes at the end of a value, and shows how long it is then",
+         "The bytes are read from stdin when there are none, or when they are - with no -- before it.\n\n"
+         "Examples: kvctl append log 'line 7'\n"
+         "          date | kvctl append log"},
+        add_append_flags, append);
     add_command(app, chosen,
                 {"cas", "Replaces a value when it is what is expected; else exit status 6",
                  "For a key that must not be there, see kvctl put --if-absent.\n\n"

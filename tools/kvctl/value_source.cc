@@ -1,5 +1,10 @@
 #include "kvctl/value_source.h"
 
+#include <iostream>
+
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include "kvctl/input.h"
 #include "wire/limits.h"
 
@@ -18,6 +23,12 @@ Result<std::string> read_all(std::istream& in, const std::string& name) {
                                       " bytes, the most that a value may have"};
 }
 
+// An empty pipe, or cron's /dev/null, rather tells of a command that failed or of a variable that is not set.
+bool may_be_empty(const ValueSource& source, const std::istream& in) {
+    struct stat state {};
+    return &in == &std::cin && (source.file || (fstat(STDIN_FILENO, &state) == 0 && S_ISREG(state.st_mode)));
+}
+
 }  // namespace
 
 Result<std::string> read_value(const ValueSource& source, std::istream& in) {
@@ -28,9 +39,9 @@ Result<std::string> read_value(const ValueSource& source, std::istream& in) {
         if (!file.ok()) return wrong("--file: " + file.error().message);
         return read_all(*file, "--file: " + *source.file);
     }
-    if (source.value && *source.value != "-") return *source.value;
+    if (source.value && (source.is_literal || *source.value != "-")) return *source.value;
     auto value = read_all(in, "stdin");
-    if (value.ok() && value->empty())
+    if (value.ok() && value->empty() && !may_be_empty(source, in))
         return wrong("no VALUE, and nothing on stdin; for an empty value say \"\"");
     return value;
 }

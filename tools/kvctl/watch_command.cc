@@ -16,6 +16,7 @@ Finish watch(const Globals& globals, const WatchFlags& flags) {
     }
     auto request = watch_request(flags, globals.run, watch_environment());
     if (!request.ok()) return fail(exit_arguments, request.error().message);
+    if (const auto connected = await_connection(globals); !connected.ok()) return fail(connected.error());
     const Interruption interruption;
     std::mutex output;
     return WatchStream(
@@ -29,6 +30,8 @@ constexpr const char* watch_help =
     "command that is run for each change, with KVBUS_WATCH_REVISION, KVBUS_WATCH_EVENT_TYPE (\"PUT\" or\n"
     "\"DELETE\"), KVBUS_WATCH_KEY and KVBUS_WATCH_VALUE in its environment, all but the first in quotes\n"
     "as etcdctl has them, and the same as ETCD_WATCH_…; when it fails, the watch ends.\n\n"
+    "KVBUS_KEY_FILE and KVBUS_VALUE_FILE name files with the exact bytes, while the command\n"
+    "runs. A value or key that is too large for a variable (128 KiB) is only there.\n\n"
     "Exit status: 5 when the revision is compacted; the error names the first to watch from.\n\n"
     "Examples: kvctl watch greeting\n"
     "          kvctl watch --prefix planet/ --rev 7 --prev-kv\n"

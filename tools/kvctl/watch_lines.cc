@@ -92,9 +92,11 @@ class Streams {
 }  // namespace
 
 Finish watch_lines(const Globals& globals) {
+    if (const auto connected = await_connection(globals); !connected.ok()) return fail(connected.error());
     static_cast<void>(connect(globals));  // before there are threads, which share it
     Streams streams(globals);
-    LineReader lines(std::cin);
+    LineReader own_lines(std::cin);
+    LineReader& lines = globals.session->lines_or(own_lines);
     while (!streams.over()) {
         const auto line = lines.next();
         if (streams.over()) break;  // which interrupts the reading
@@ -103,9 +105,11 @@ Finish watch_lines(const Globals& globals) {
         const auto words = shell_words(**line);
         if (!words.ok()) {
             write_error(lines.place() + words.error().message);
-        } else if (!words->empty() && words->front() == "progress") {
+        } else if (words->empty()) {
+            continue;
+        } else if (words->front() == "progress") {
             streams.show_progress();
-        } else if (words->empty() || words->front() != "watch") {
+        } else if (words->front() != "watch") {
             write_error(lines.place() + "only \"watch KEY …\" and \"progress\" can be asked for here");
         } else if (auto request = parse_watch(*words); !request.ok()) {
             write_error(lines.place() + request.error().message);

@@ -50,12 +50,10 @@ WatchEnvironment watch_environment() {
 Result<WatchRequest> watch_request(const WatchFlags& flags, std::vector<std::string> run,
                                    const WatchEnvironment& environment) {
     const auto wrong = [](std::string message) { return Error{Code::invalid_argument, std::move(message)}; };
-    if (flags.key && environment.key)
-        return wrong("KEY is given, and KVCTL_WATCH_KEY too; leave out one of them");
-    if (!environment.key && environment.range_end)
+    if (!flags.key && !environment.key && environment.range_end)
         return wrong("KVCTL_WATCH_RANGE_END is given without KVCTL_WATCH_KEY");
     KeyArguments keys = flags.keys;
-    if (environment.key) {
+    if (!flags.key && environment.key) {
         keys.key = *environment.key;
         keys.range_end = environment.range_end;
     } else if (flags.key) {

@@ -1,6 +1,10 @@
 #include "kvctl/watch_stream.h"
 
+#include <algorithm>
 #include <utility>
+
+#include <sys/mman.h>
+#include <unistd.h>
 
 #include "kvctl/exit_status.h"
 #include "kvctl/json_object.h"
@@ -15,6 +19,41 @@ std::string quoted_words(const std::vector<std::string>& words) {
     for (const std::string& word : words)
         text += (text.empty() ? "" : " ") + go_quoted(word);
     return "[" + text + "]";
+}
+
+// Bytes that a command can read as a file. They never reach a disk.
+class MemoryFile {
+  public:
+    explicit MemoryFile(std::string_view bytes)
+        : fd_(memfd_create("kvctl", MFD_CLOEXEC)),
+          is_whole_(write(fd_, bytes.data(), bytes.size()) == std::ssize(bytes)) {}
+    ~MemoryFile() { close(fd_); }
+    MemoryFile(const MemoryFile&) = delete;
+    MemoryFile& operator=(const MemoryFile&) = delete;
+
+    // For an Environment. The variable is not set when the file could not be made.
+    [[nodiscard]] std::string variable(const std::string& name) const {
+        return is_whole_ ? name + "=/proc/" + std::to_string(getpid()) + "/fd/" + std::to_string(fd_) : name;
+    }
+
+  private:
+    int fd_;
+    bool is_whole_;
+};
+
+// The kernel bounds each variable, and all together. The longest go until it takes the rest.
+Result<ChildProcess> start_with_what_fits(const std::vector<std::string>& words, Environment environment) {
+    constexpr std::size_t always_kept_bytes = 1024;
+    while (true) {
+        auto child = ChildProcess::start(words, environment);
+        std::string& longest = *std::ranges::max_element(environment, {}, &std::string::size);
+        if (child.ok() || child.error().code != Code::too_large || longest.size() <= always_kept_bytes)
+            return child;
+        longest.resize(longest.find('='));
+        if (longest.starts_with("KVBUS_"))
+            write_warning(longest + " is too large to be set for this change; read $KVBUS" +
+                          longest.substr(longest.rfind('_')) + "_FILE");
+    }
 }
 
 }  // namespace
@@ -57,13 +96,17 @@ std::optional<Finish> WatchStream::show(WatchBatch& batch) {
 }
 
 std::optional<Finish> WatchStream::run_command(const WatchEvent& event) {
-    auto child = ChildProcess::start(request_.run, change_environment(event));
+    const MemoryFile key(event.kv.key), value(event.kv.value);
+    Environment environment = change_environment(event);
+    environment.push_back(key.variable("KVBUS_KEY_FILE"));
+    environment.push_back(value.variable("KVBUS_VALUE_FILE"));
+    auto child = start_with_what_fits(request_.run, std::move(environment));
     if (!child.ok()) return fail(exit_error, child.error().message);
     std::optional<int> status;
     while (!(status = child->wait(between_looks))) {
         if (!over_()) continue;
-        child->signal(SIGTERM);
-        return Finish{};
+        const auto ended = child->terminate();
+        return ended.ok() ? Finish{} : fail(ended.error());
     }
     if (*status == 0) return std::nullopt;
     return fail(exit_error, "command " + quoted_words(request_.run) + " failed: " + ending_text(*status));

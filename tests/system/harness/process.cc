@@ -87,6 +87,9 @@ pid_t launch(const CommandLine& command, std::array<int, 3> standard_files) {
     }
     constexpr int cannot_run = 127;
     setpgid(0, 0);
+    // The tests may run under nohup, or in the background of a script.
+    for (const int number : {SIGINT, SIGHUP})
+        ::signal(number, SIG_DFL);
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     if (getppid() != parent) _exit(cannot_run);
     for (int i = 0; i < 3; ++i) {

@@ -95,7 +95,8 @@ TEST(WatchRequest, TakesItsKeyFromTheEnvironmentToo) {
     ASSERT_TRUE(from_environment.ok());
     EXPECT_EQ(from_environment->key, "a");
     EXPECT_EQ(from_environment->options.range_end, "c");
-    EXPECT_FALSE(watch_request({.key = "b"}, {}, {"a", {}}).ok());
+    EXPECT_EQ(watch_request({.key = "b"}, {}, {"a", "c"})->key, "b");
+    EXPECT_EQ(watch_request({.key = "b"}, {}, {"a", "c"})->options.range_end, "");
     EXPECT_FALSE(watch_request({}, {}, {{}, "c"}).ok());
     const auto prefix = watch_request({.key = "a", .keys = {.prefix = true}}, {"true"}, {});
     ASSERT_TRUE(prefix.ok());

@@ -1,0 +1,15 @@
+// UTF-8 text by the columns that it takes on a terminal, whatever the locale of the process. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace kvbus::kvctl {
+
+[[nodiscard]] std::size_t columns_of(std::string_view text);
+[[nodiscard]] std::string cut_to(std::string_view text, std::size_t columns);  // with … where it is cut
+// Lines that are broken between words where that is possible. At least one. `columns` is at least 2.
+[[nodiscard]] std::vector<std::string> wrapped_to(std::string_view text, std::size_t columns);
+
+}  // namespace kvbus::kvctl
