@@ -39,7 +39,7 @@ packages_to_build=(
     nlohmann-json3-dev libedit-dev libisal-dev
 )
 packages_to_test=("${packages_to_build[@]}" libgtest-dev libgmock-dev
-                  python3 python3-zmq python3-msgpack valgrind
+                  python3 python3-zmq python3-msgpack valgrind jq tmux
                   libcpp-httplib-dev) # of the older release that tests/system/releases builds
 packages_to_check=("${packages_to_test[@]}" clang-format clang-tidy pyflakes3)
 packages_to_compare=(etcd-server etcd-client) # by one test, which does without when it must

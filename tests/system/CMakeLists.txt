@@ -112,6 +112,13 @@ add_test(NAME kvbench_test
          COMMAND ${debian_python} -B ${CMAKE_CURRENT_SOURCE_DIR}/kvbench_test.py $<TARGET_FILE_DIR:kvbench>)
 set_tests_properties(kvbench_test PROPERTIES LABELS system TIMEOUT 300)
 
+# After beside_etcd_test, which fetches the etcd that one of these tests moves data from.
+add_test(NAME everyday_test
+         COMMAND ${debian_python} -B -m unittest discover -s everyday -t . -p *_test.py
+         WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+set_tests_properties(everyday_test PROPERTIES LABELS system TIMEOUT 300 DEPENDS beside_etcd_test
+                     ENVIRONMENT KVBUS_TEST_BUILD=${PROJECT_BINARY_DIR})
+
 # The tests that the table of etcd's requests names are there, and the table of limits is true.
 add_test(NAME etcd_table
          COMMAND ${debian_python} ${PROJECT_SOURCE_DIR}/tests/etcd_table.py ${PROJECT_SOURCE_DIR}/tests/ETCD.md)

@@ -4,7 +4,6 @@ usage: kvbench_test.py DIRECTORY_OF_PROGRAMS [unittest's arguments]
 """
 import json
 import os
-import random
 import signal
 import socket
 import subprocess
@@ -17,26 +16,15 @@ from xml.etree import ElementTree
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tools/comparison"))
 import clusters
 import tables
+from harness.ports import reserve_ports
 
 PROGRAMS = Path(sys.argv.pop(1))
 SHORT = ["--seconds=0.5", "--warmup=0"]
 USERS_KEYS = ["k", "k0", "kvbench/mine", "/kvctl-check-perf/", "/kvctl-check-perf/k000000000000001"]
 
 
-def reserve_ports(count):
-    """Returns the first. Other tests keep off them: see harness/ports.cc."""
-    for first in random.sample(range(10_000, 31_000), 100):
-        try:
-            for port in range(first, first + count):
-                unittest.enterModuleContext(socket.socket(socket.AF_UNIX)).bind(f"\0kvbus-test-port-{port}")
-            clusters.require_free(range(first, first + count))
-            return first
-        except (OSError, clusters.Failure):
-            continue
-    raise AssertionError("no free ports")
-
-
 def setUpModule():
+    signal.signal(signal.SIGINT, signal.default_int_handler)  # kvctl would inherit an ignored one
     port = reserve_ports(2)
     directory = unittest.enterModuleContext(tempfile.TemporaryDirectory())
     os.environ["KVCTL_ENDPOINTS"] = f"tcp://127.0.0.1:{port}"
