@@ -12,8 +12,9 @@ std::string TextInput::read_piece() {
     std::string piece;
     piece.reserve(usual_line_bytes);
     try {
-        while (!ended_ && !piece.ends_with('\n') && piece.size() < piece_bytes_max) {
-            const int byte = in_.rdbuf()->sbumpc();
+        std::streambuf& buffer = *in_.rdbuf();
+        for (int byte = 0; !ended_ && byte != '\n' && piece.size() < piece_bytes_max;) {
+            byte = buffer.sbumpc();
             ended_ = byte == std::istream::traits_type::eof();
             if (!ended_) piece += static_cast<char>(byte);
         }
