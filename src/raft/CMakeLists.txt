@@ -14,6 +14,7 @@ kvbus_library(raft SIMULATED
     read_index.cc
     reconfiguration.cc
     replication.cc
+    silence.cc
     snapshot.cc
     trace.cc
     validate.cc

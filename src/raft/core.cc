@@ -13,6 +13,7 @@
 #include "raft/read_index.h"
 #include "raft/reconfiguration.h"
 #include "raft/replication.h"
+#include "raft/silence.h"
 #include "raft/snapshot.h"
 #include "raft/state.h"
 #include "raft/validate.h"
@@ -170,6 +171,11 @@ Core::State::State(const Config& config, Boot boot, Instant now)
     reported_role = role();
 }
 
+void Core::State::advance(Instant time) {
+    excuse_own_stall(*this, time);
+    now = std::max(now, time);
+}
+
 Core::Core(const Config& config, Boot boot, Instant now) {
     check(config, boot);
     state_ = std::make_unique<State>(config, std::move(boot), now);
@@ -201,7 +207,8 @@ void Core::tick(Instant now) {
 }
 
 Instant Core::deadline() const {
-    return state_->leadership ? leader_deadline(*state_) : state_->election.deadline;
+    if (state_->leadership) return leader_deadline(*state_);
+    return std::min(state_->election.deadline, silence_deadline(*state_));
 }
 
 Result<EntryId> Core::propose(Instant now, std::span<const Blob> batches) {

@@ -7,6 +7,7 @@
 #include "base/sometimes.h"
 #include "raft/leadership.h"
 #include "raft/persistence.h"
+#include "raft/silence.h"
 
 namespace kvbus::raft {
 namespace {
@@ -54,7 +55,7 @@ void wait_for_pre_vote(State& state) {
 // votes in a newer term leads no more, whatever was heard from it before.
 bool has_live_leader(const State& state, NodeId candidate) {
     if (state.kind == RoleKind::leader) return true;
-    return state.leader && state.leader != candidate &&
+    return state.leader && state.leader != candidate && !suspects_leader(state) &&
            state.now - state.election.leader_heard < state.config.election_timeout_min;
 }
 
@@ -108,12 +109,21 @@ void start_pre_vote(State& state) {
     request_votes(state, state.term + 1, Campaign::pre_vote);
 }
 
+// If it fails, the election timeout ends when it would have ended without it.
+void start_early_pre_vote(State& state) {
+    if (!may_campaign(state) || state.is_alone()) return;
+    const Instant deadline = state.election.deadline;
+    start_pre_vote(state);
+    state.election.deadline = deadline;
+}
+
 void handle_pre_vote_request(State& state, NodeId from, Term term, const VoteRequest& request) {
     const bool up_to_date = state.log.is_not_ahead_of(request.last);
     const bool leader_alive = has_live_leader(state, from);
     if (!up_to_date) sometimes(Sometimes::pre_vote_denied_stale_log);
     if (leader_alive) sometimes(Sometimes::pre_vote_denied_leader_alive);
     const bool granted = term > state.term && up_to_date && !leader_alive;
+    if (granted) postpone_early_pre_vote(state);
     // No promise: neither term nor vote change, and nothing depends on the answer.
     state.send.push_back({from, {granted ? term : state.term, VoteReply{true, granted}}});
 }
@@ -184,6 +194,7 @@ void hear_leader(State& state, NodeId leader) {
     if (state.kind == RoleKind::candidate) sometimes(Sometimes::candidate_follows_elected_leader);
     state.kind = RoleKind::follower;
     state.leader = leader;
+    end_silence(state);
     election.leader_heard = state.now;
     election.lost_leader = NodeId{};
     election.hurry_until = Instant{};
@@ -191,6 +202,7 @@ void hear_leader(State& state, NodeId leader) {
 }
 
 void campaign_if_due(State& state) {
+    if (take_early_pre_vote(state)) start_early_pre_vote(state);
     if (state.now < state.election.deadline) return;
     // A node alone has nobody to leave it to.
     if (!may_campaign(state) && !state.is_alone()) return wait_for_leader(state);

@@ -9,12 +9,15 @@
 namespace kvbus::raft {
 namespace {
 
-Instant quorum_deadline(const State& state) {
-    const Instant heard = reached_by_quorum(state.membership(), [&](NodeId voter) {
+Instant quorum_heard(const State& state) {
+    return reached_by_quorum(state.membership(), [&](NodeId voter) {
         if (voter == state.config.self) return state.now;
         return std::ranges::find(state.leadership->followers, voter, &Progress::id)->heard();
     });
-    return heard + state.config.election_timeout_min;
+}
+
+Instant quorum_deadline(const State& state) {
+    return std::max(quorum_heard(state), state.leadership->excused) + state.config.election_timeout_min;
 }
 
 }  // namespace
@@ -63,6 +66,10 @@ void lead_by_clock(State& state) {
         send_heartbeat(state, progress);
         if (progress.mode() == Mode::snapshot) offer_snapshot(state, progress);
     }
+}
+
+void restart_quorum_check(State& state, Instant from) {
+    if (quorum_heard(state) >= state.leadership->excused) state.leadership->excused = from;
 }
 
 Instant leader_deadline(const State& state) {

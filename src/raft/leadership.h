@@ -8,6 +8,9 @@ namespace kvbus::raft {
 void become_leader(State& state);
 void track_members(State& state);  // leading: knows of all members there are now, and of no others
 
+// Gives the followers a whole election timeout to answer. Has no effect again until a quorum was heard.
+void restart_quorum_check(State& state, Instant from);
+
 // Sends heartbeats when they are due; steps down when no quorum was heard for an election timeout
 // (thesis 6.2).
 void lead_by_clock(State& state);

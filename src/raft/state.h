@@ -31,6 +31,14 @@ struct Election {
     Instant hurry_until;       // campaigns are repeated quickly until then
 };
 
+// silence.cc
+struct Silence {
+    Term term;                       // in which a leader was last heard
+    Instant steady_from;             // leaders count as steady from then on
+    Instant early_pre_vote = never;  // the next one
+    Instant resumed;                 // the end of this node's last stall
+};
+
 // read_index.cc
 struct WaitingRead {
     NodeId node;  // that asked; maybe this one
@@ -53,6 +61,7 @@ struct Handover {
 struct LeaderState {
     std::vector<Progress> followers;  // all members but this node, in the order of their ids
     Instant heartbeat_due;
+    Instant excused;          // CheckQuorum counts from here at the earliest: this node was stalled before
     std::uint64_t round = 0;  // the last one that was sent
     std::vector<WaitingRead> waiting_reads;
     std::optional<ReadRound> read_round;  // under way
@@ -86,6 +95,7 @@ struct Core::State {
     NodeId leader;
 
     Election election;
+    Silence silence;
     std::optional<LeaderState> leadership;
     Persistence persistence;
 
@@ -107,7 +117,7 @@ struct Core::State {
     Role reported_role;
     std::uint64_t ignored = 0;
 
-    void advance(Instant time) { now = std::max(now, time); }
+    void advance(Instant time);
     [[nodiscard]] Role role() const { return {kind, term, leader}; }
     [[nodiscard]] const Membership& membership() const { return memberships.latest(); }
     // Whether it needs nobody else for a quorum.

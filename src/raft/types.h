@@ -107,6 +107,9 @@ struct Config {
     // may still have to go there when others have filled it (storage/reserve.cc).
     std::uint64_t uncommitted_bytes_max = 16 << 20;
     std::uint64_t seed = 1;  // of the election timeouts
+    // Both are explained in raft/silence.h. Zero turns each off; leader_timeout needs stall_min.
+    Duration stall_min{};       // above two heartbeat intervals
+    Duration leader_timeout{};  // below election_timeout_min
 };
 
 // Where a node continues after a restart. Entries up to `base` are on disk only; `entries` follow it without

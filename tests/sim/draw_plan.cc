@@ -79,6 +79,8 @@ void draw_consensus(Random dice, Plan& plan) {
     plan.turn_us_max = magnitude(dice, 10, std::min<std::uint64_t>(5'000, plan.heartbeat_us / 4));
     if (dice.chance(0.5)) plan.clock_drift_ppm_max = magnitude(dice, 100, 50'000);
     plan.deaths_heard = dice.chance(0.7) ? 1 : 0;
+    if (dice.chance(0.8)) plan.stall_us = 3 * plan.heartbeat_us;
+    if (plan.stall_us > 0 && dice.chance(0.7)) plan.leader_timeout_us = plan.election_us * 7 / 10;
 }
 
 void draw_network(Random dice, Plan& plan) {

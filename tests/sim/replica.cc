@@ -95,6 +95,10 @@ node::Config Replica::config() const {
     config.raft.heartbeat_interval = microseconds{plan.heartbeat_us};
     config.raft.election_timeout_min = microseconds{plan.election_us};
     config.raft.election_timeout_max = microseconds{2 * plan.election_us};
+    if (reads_ == machine::level_newest) {
+        config.raft.stall_min = microseconds{plan.stall_us};
+        config.raft.leader_timeout = microseconds{plan.leader_timeout_us};
+    }
     config.raft.append_bytes_max = plan.append_bytes_max;
     config.raft.follower_window_bytes = plan.follower_window_bytes;
     config.raft.log_window_bytes = plan.log_window_bytes;

@@ -142,6 +142,11 @@ void Subject::pass(Duration duration) {
     collect();
 }
 
+void Subject::stall(Duration duration) {
+    now_ += duration;
+    pass({});
+}
+
 void Subject::time_out() {
     begin_input();
     const auto waits_for_its_own_vote = [&] {

@@ -72,8 +72,9 @@ class Subject {
     void receive(NodeId from, std::uint64_t term, Body body);
     void ask(NodeId from, std::uint64_t term, Body body);  // receive, then all writes become durable
     void pass(Duration duration);
-    void time_out();  // until it starts a pre-vote or an election
-    void persist();   // all writes in flight
+    void stall(Duration duration);  // the node gets no tick meanwhile
+    void time_out();                // until it starts a pre-vote or an election
+    void persist();                 // all writes in flight
     void persist_one();
     void lose(NodeId peer);
     void abstain(bool abstains);
