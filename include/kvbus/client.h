@@ -15,6 +15,9 @@
 // waiting) calls back before it returns, on the calling thread. Calls made together travel together: start
 // many before waiting for the first.
 //
+// After fork() or daemon(), make a new client in the child. Calls of an inherited one fail with
+// Code::invalid_argument. Destroying it there is safe, and leaves the parent's locks and watches alone.
+//
 // Guarantees: each write is applied at most once, however often the client had to send it. A write whose fate
 // the client could not learn in time fails with Code::outcome_unknown (or closed, when the client went
 // first), never with another code. Reads are linearizable unless asked otherwise.
@@ -41,7 +44,8 @@ namespace kvbus {
 
 struct ClientOptions {
     // tcp://HOST:PORT of any nodes of one cluster; at least one. The client finds the leader from there, and
-    // the other nodes too.
+    // the other nodes too. While nodes of two clusters answer there at first, calls fail with
+    // Code::wrong_cluster.
     std::vector<std::string> endpoints;
     // How long a call may take in all, retries included; at most one minute.
     std::chrono::milliseconds timeout{5000};

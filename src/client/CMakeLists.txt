@@ -1,13 +1,13 @@
 # What a client decides, without I/O: the simulator's clients run it too.
 kvbus_library(client_core SIMULATED
-  SOURCES call_table.cc endpoints.cc failure.cc lease_keeper.cc scan_size.cc sequence_window.cc session.cc
-          session_members.cc session_retry.cc stored_operation.cc watch_place.cc
+  SOURCES call_table.cc cluster_check.cc endpoints.cc failure.cc lease_keeper.cc scan_size.cc sequence_window.cc
+          session.cc session_members.cc session_probe.cc session_retry.cc stored_operation.cc watch_place.cc
   DEPENDS kvbus_wire)
 
 kvbus_library(client
   SOURCES backup.cc callbacks.cc client.cc client_impl.cc client_options.cc conditional_put.cc connection.cc election.cc
-          endpoint_url.cc keep_alive.cc lock.cc lock_monitor.cc lock_state.cc loop.cc loop_gate.cc operations.cc
-          part_file.cc scan.cc watch_impl.cc watcher.cc
+          endpoint_url.cc fork_detector.cc keep_alive.cc lock.cc lock_monitor.cc lock_state.cc loop.cc loop_gate.cc
+          operations.cc part_file.cc scan.cc watch_impl.cc watcher.cc
   DEPENDS kvbus_client_core
   PRIVATE_DEPENDS kvbus_zmq)
 
@@ -19,6 +19,13 @@ target_sources(kvbus PRIVATE $<FILTER:$<TARGET_OBJECTS:kvbus_base>,EXCLUDE,/log\
 foreach(part raft machine wire zmq client_core client)
   target_sources(kvbus PRIVATE $<TARGET_OBJECTS:kvbus_${part}>)
 endforeach()
+# Plugins and Python modules link the archive too. kvd shares these objects, and the two options keep its calls inlined.
+foreach(part base raft machine wire zmq client_core client)
+  set_target_properties(kvbus_${part} PROPERTIES POSITION_INDEPENDENT_CODE ON)
+  target_compile_options(kvbus_${part} PRIVATE -fno-semantic-interposition -fvisibility-inlines-hidden)
+endforeach()
+# A name look-up may outlast its client, so dlclose() must leave the code in place.
+target_link_options(kvbus INTERFACE LINKER:-z,nodelete)
 target_compile_features(kvbus INTERFACE cxx_std_20)
 target_include_directories(kvbus INTERFACE $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 target_link_libraries(kvbus INTERFACE zmq Threads::Threads)

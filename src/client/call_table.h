@@ -46,6 +46,8 @@ struct Call {
     std::uint64_t first_id = 0;  // 0: not sent yet
     std::uint64_t id = 0;
     std::uint32_t tries = 0;
+    Instant sent_at;                 // the latest try
+    std::uint64_t sent_in_term = 0;  // of the newest leader known then; 0: none
 
     EndpointId only;                  // asks this endpoint, and no other
     EndpointId asked;                 // by the latest try

@@ -11,6 +11,7 @@ Result<std::unique_ptr<client::Loop>> start_loop(const ClientOptions& options) {
     client::SessionOptions session;
     session.endpoints = options.endpoints;
     session.stay_on_endpoints = options.stay_on_endpoints;
+    session.compare_clusters = true;
     session.calls_max = options.in_flight_max;
     session.connect_timeout = options.connect_timeout.value_or(options.timeout);
     session.watches_max = client::watches_max + client::lock_watches_max;
@@ -29,10 +30,12 @@ Client::Impl::Impl(const ClientOptions& options)
 
 Client::Impl::~Impl() {
     gate_->close();
+    // The loop's thread and sockets are the parent's.
+    if (fork_.is_inherited() && loop_.ok()) (void)loop_->release();
 }
 
 void Client::Impl::submit(const client::Operation& operation, client::Callback done, client::Route route) {
-    if (!loop_.ok()) return client::deliver(std::move(done), loop_.error());
+    if (loop() == nullptr) return client::deliver(std::move(done), reason());
     (*loop_)->submit(operation, std::move(done), route);
 }
 

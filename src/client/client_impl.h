@@ -10,6 +10,7 @@
 #include <kvbus/client.h>
 
 #include "client/blocking.h"
+#include "client/fork_detector.h"
 #include "client/loop.h"
 #include "client/loop_gate.h"
 
@@ -33,16 +34,20 @@ class Client::Impl {
             [&](std::function<void(Result<T>)> done) { submit(operation, std::move(done), route); });
     }
 
-    [[nodiscard]] bool on_loop_thread() const { return loop_.ok() && (*loop_)->on_loop_thread(); }
+    [[nodiscard]] bool on_loop_thread() const { return loop() != nullptr && (*loop_)->on_loop_thread(); }
     [[nodiscard]] static Error waits_for_itself();
 
     // For what may outlive the client.
     [[nodiscard]] const std::shared_ptr<client::LoopGate>& gate() const { return gate_; }
-    // For what may not. There is none when the options are impossible.
-    [[nodiscard]] client::Loop* loop() const { return loop_.ok() ? loop_->get() : nullptr; }
-    [[nodiscard]] const Error& reason() const { return loop_.error(); }  // why there is no loop
+    // For what may not. There is none when the options are impossible, or after a fork.
+    [[nodiscard]] client::Loop* loop() const {
+        return loop_.ok() && !fork_.is_inherited() ? loop_->get() : nullptr;
+    }
+    // Why there is no loop.
+    [[nodiscard]] Error reason() const { return loop_.ok() ? client::inherited_error() : loop_.error(); }
 
   private:
+    client::ForkDetector fork_;
     std::vector<std::string> endpoints_;
     Result<std::unique_ptr<client::Loop>> loop_;
     std::shared_ptr<client::LoopGate> gate_;  // closed before the loop goes

@@ -100,6 +100,7 @@ bool Endpoints::learn(EndpointId from, const Header& header, const Error* refusa
                           ", the others to " + std::to_string(cluster_.value);
         return false;
     }
+    if (header.leader) leader_term_ = std::max(leader_term_, header.term);
     const bool leader_news =
         !stay_on_given_ &&
         (header.term > term_ || (header.term == term_ && header.leader && header.leader != leader_));
@@ -172,6 +173,14 @@ std::optional<EndpointId> Endpoints::target(Instant now) {
     }
     if (!best) return std::nullopt;
     return current_ = best;
+}
+
+std::optional<EndpointId> Endpoints::next_usable(EndpointId previous, EndpointId except) const {
+    for (std::size_t step = 0; step < endpoints_.size(); ++step) {
+        const EndpointId id((previous.value + step) % endpoints_.size() + 1);
+        if (id != except && usable(id)) return id;
+    }
+    return std::nullopt;
 }
 
 bool Endpoints::any_usable() const {

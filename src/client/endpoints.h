@@ -33,6 +33,9 @@ class Endpoints {
     // Whether to keep a connection to it.
     [[nodiscard]] bool wanted(EndpointId id) const { return at(id).general || at(id).pinned; }
     [[nodiscard]] bool is_connected(EndpointId id) const { return at(id).connected; }
+    [[nodiscard]] NodeId node(EndpointId id) const { return at(id).node; }  // none while unknown
+    // The highest term in which a reply has named a leader; 0: none has.
+    [[nodiscard]] std::uint64_t leader_term() const { return leader_term_; }
 
     void connected(EndpointId id);
     void disconnected(EndpointId id, std::string_view reason);  // or not connected in the first place
@@ -54,6 +57,8 @@ class Endpoints {
 
     // The endpoint to ask. Sticks to its choice while that is good.
     [[nodiscard]] std::optional<EndpointId> target(Instant now);
+    // The next usable endpoint behind `previous`, in a circle, other than `except`.
+    [[nodiscard]] std::optional<EndpointId> next_usable(EndpointId previous, EndpointId except) const;
 
     [[nodiscard]] bool any_usable() const;
     [[nodiscard]] bool all_foreign() const;
@@ -95,6 +100,7 @@ class Endpoints {
     EndpointId current_;
     ClusterId cluster_;
     std::uint64_t term_ = 0;
+    std::uint64_t leader_term_ = 0;
     NodeId leader_;
     EndpointId leader_endpoint_;
 };

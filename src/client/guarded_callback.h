@@ -8,6 +8,8 @@
 #include <thread>
 #include <utility>
 
+#include "client/fork_detector.h"
+
 namespace kvbus::client {
 
 template <class Signature>
@@ -42,6 +44,7 @@ class GuardedCallback {
 
     // Waits for what is running, unless called within it: then the callback is gone when that returns.
     void cancel() {
+        if (fork_.is_inherited()) return;  // no thread runs it in this process
         std::function<Signature> released;
         std::unique_lock lock(mutex_);
         cancelled_ = true;
@@ -62,6 +65,7 @@ class GuardedCallback {
   private:
     inline static const std::thread::id nobody{};
 
+    ForkDetector fork_;
     mutable std::mutex mutex_;
     std::condition_variable idle_;
     std::function<Signature> callback_;

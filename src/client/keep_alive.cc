@@ -34,7 +34,9 @@ class KeepAlive::Impl : public std::enable_shared_from_this<KeepAlive::Impl> {
     void cancel() { on_lost_.cancel(); }
 
     // True to the clock, even when the loop thread does not get to run.
-    [[nodiscard]] bool lost() const { return lost_ || monotonic_now() >= expires_.load(); }
+    [[nodiscard]] bool lost() const {
+        return lost_ || gate_->is_inherited() || monotonic_now() >= expires_.load();
+    }
 
     void lose(Error error) {
         lost_ = true;

@@ -27,7 +27,7 @@ class LockMonitor : public std::enable_shared_from_this<LockMonitor> {
     // `granted`: the lease that was granted for the lock; none when the caller brought one.
     void start(const Candidacy& place, LeaseId granted);
     void lose(Error reason);
-    [[nodiscard]] bool lost() const { return lost_; }
+    [[nodiscard]] bool lost() const { return lost_ || gate_->is_inherited(); }
     void cancel() { on_lost_.cancel(); }
 
   private:

@@ -5,6 +5,7 @@
 namespace kvbus::client {
 
 Result<void> LoopGate::enqueue(const Operation& operation, Callback& done, const Route& route) {
+    if (is_inherited()) return inherited_error();
     const std::lock_guard lock(mutex_);
     if (loop_ == nullptr) return Error{Code::closed, "the client was closed"};
     return loop_->enqueue(operation, done, route);
@@ -16,6 +17,7 @@ void LoopGate::call_at(Instant due, std::function<void()> call) {
 }
 
 void LoopGate::close() {
+    if (is_inherited()) return;
     const std::lock_guard lock(mutex_);
     loop_ = nullptr;
 }

@@ -9,6 +9,7 @@
 #include <kvbus/error.h>
 
 #include "base/time.h"
+#include "client/fork_detector.h"
 #include "client/loop.h"
 
 namespace kvbus::client {
@@ -35,12 +36,14 @@ class LoopGate {
 
     // The loop is about to be destroyed.
     void close();
+    [[nodiscard]] bool is_inherited() const { return fork_.is_inherited(); }
 
     // Two quotas, so that locks take no watches from the program.
     [[nodiscard]] Quota& watches() { return watches_; }
     [[nodiscard]] Quota& lock_watches() { return lock_watches_; }
 
   private:
+    ForkDetector fork_;
     std::mutex mutex_;
     Loop* loop_;
     Quota watches_{watches_max};

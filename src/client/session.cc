@@ -25,6 +25,7 @@ Session::Session(SessionOptions options)
     : options_(std::move(options)),
       random_(options_.seed),
       endpoints_(options_.endpoints, options_.stay_on_endpoints),
+      check_(options_.compare_clusters ? endpoints_.count() : 0, options_.connect_timeout),
       calls_(options_.calls_max + internal_calls + options_.watches_max),
       sequences_(machine::Limits{}.unanswered_max),
       refresh_interval_(options_.try_timeout) {
@@ -111,7 +112,8 @@ void Session::close() {
 
 bool Session::has_frame(Instant now, EndpointId endpoint) {
     if (!endpoints_.is_connected(endpoint)) return false;
-    if (!lists(endpoint).pinned.empty()) return true;
+    if (!lists(endpoint).pinned.empty() || has_probe_for(endpoint)) return true;
+    if (!check_.has_passed()) return !queued_.empty() && check_.has_question_for(endpoint);
     const bool waiting = !queued_.empty() || (!held_.empty() && !sequences_.full());
     return waiting && endpoints_.target(now) == endpoint;
 }
@@ -126,8 +128,14 @@ std::string_view Session::next_frame(Instant now, EndpointId endpoint) {
         wire::append_request(frame_, {.id = no_call, .body = wire::Addressee{cluster, members_as_of_}});
         ++frame_requests_;
     }
+    if (!queued_.empty() && check_.has_question_for(endpoint)) {
+        wire::append_request(frame_, {.id = no_call, .body = wire::MembersRequest{}});
+        ++frame_requests_;
+        check_.asked(now, endpoint);
+    }
+    if (has_probe_for(endpoint)) append_probe();
     const bool room = pack_all(now, endpoint, lists(endpoint).pinned);
-    if (room && endpoints_.target(now) == endpoint && pack_held(now, endpoint)) {
+    if (room && check_.has_passed() && endpoints_.target(now) == endpoint && pack_held(now, endpoint)) {
         (void)pack_all(now, endpoint, queued_);
     }
     const bool has_calls = frame_requests_ > (cluster ? 1 : 0);
@@ -184,7 +192,11 @@ void Session::append_request(Instant now, EndpointId endpoint, Slot slot) {
     call.asked = endpoint;
     call.outstanding = true;
     call.last_error.reset();
-    calls_.append(lists(endpoint).sent, slot, patience.until);
+    call.sent_at = now;
+    call.sent_in_term = endpoints_.leader_term();
+    Lists& asked = lists(endpoint);
+    calls_.append(asked.sent, slot, patience.until);
+    if (asked.probe_at == never && call.sent_in_term != 0) asked.probe_at = now + options_.probe_after;
 }
 
 // --- completing ------------------------------------------------------------------------------------------

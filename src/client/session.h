@@ -36,6 +36,7 @@
 #include "base/random.h"
 #include "base/time.h"
 #include "client/call_table.h"
+#include "client/cluster_check.h"
 #include "client/endpoints.h"
 #include "client/sequence_window.h"
 #include "client/stored_operation.h"
@@ -59,6 +60,8 @@ struct SessionOptions {
     Duration watch_wait = std::chrono::seconds{5};        // how long a node may hold a watch
     Duration backoff_min = std::chrono::milliseconds{4};  // before the next try of what was refused; doubles,
     Duration backoff_max = std::chrono::milliseconds{250};  // up to this
+    Duration probe_after = std::chrono::milliseconds{100};  // then a call is overdue (session_probe.cc)
+    bool compare_clusters = false;  // of the endpoints, before the first call (cluster_check.h)
 };
 
 // The end of a call. An Error in the body may be the session's own; then the head says nothing.
@@ -111,6 +114,7 @@ class Session {
     struct Lists {        // per endpoint
         CallList pinned;  // to be sent to it and no other
         CallList sent;
+        Instant probe_at = never;  // when `sent` is next searched for an overdue call
     };
     struct Patience {  // with a try
         Instant until;
@@ -141,7 +145,16 @@ class Session {
     void expire(Slot slot);
     void tick_sent(Instant now, EndpointId endpoint);
     void drop_foreign(Instant now, EndpointId endpoint);
+    void conclude_check(Instant now);
+    void fail_unsent(const Error& error);
     void heard_unasked(Instant now, EndpointId from, const wire::Reply& reply);
+
+    // session_probe.cc: whether another node leads by now
+    [[nodiscard]] const Call* oldest_prompt_call(EndpointId endpoint);
+    void plan_probe(Instant now, EndpointId slow);
+    [[nodiscard]] bool has_probe_for(EndpointId endpoint);
+    void append_probe();
+    void leave_deposed(Instant now, const Header& news);
 
     // session_members.cc: where the members are
     [[nodiscard]] bool may_refresh() const;
@@ -152,6 +165,7 @@ class Session {
     SessionOptions options_;
     Random random_;
     Endpoints endpoints_;
+    ClusterCheck check_;
     CallTable calls_;
     SequenceWindow sequences_;
     CallList queued_;  // to be sent to whatever endpoint is the target
@@ -165,6 +179,9 @@ class Session {
     std::uint64_t bytes_ = 0;
     std::size_t watches_ = 0;  // under way
     std::uint64_t bad_replies_ = 0;
+
+    EndpointId probe_about_;  // has an overdue call; none: no probe waits to be sent
+    EndpointId probe_to_;     // gets that probe, or got the last one
 
     Instant foreign_until_{};  // when all endpoints are of other clusters: they are asked again then
     Index members_as_of_;      // the log index of the last members reply

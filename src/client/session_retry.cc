@@ -28,6 +28,7 @@ void Session::disconnected(EndpointId endpoint, std::string_view reason) {
     // Its machine may have been replaced. Once all that the session knows are, nobody is left to ask.
     if (endpoints_.is_connected(endpoint)) refresh_members_soon();
     endpoints_.disconnected(endpoint, reason);
+    check_.disconnected(endpoint);
     for (const Slot slot : calls_.take_all(lists(endpoint).sent))
         unanswered(slot);
     for (const Slot slot : calls_.take_all(lists(endpoint).pinned))
@@ -48,7 +49,11 @@ void Session::received(Instant now, EndpointId endpoint, std::string_view body) 
 
 void Session::answered(Instant now, EndpointId from, wire::Reply reply) {
     const Slot slot = calls_.find(reply.head.id);
-    const bool ours = endpoints_.learn(from, reply.head.header, std::get_if<Error>(&reply.body));
+    const Error* refusal = std::get_if<Error>(&reply.body);
+    if (!check_.has_passed() && reply.head.id == no_call)
+        return check_.answered(now, from, refusal ? std::nullopt : std::optional{reply.head.header});
+    // Until the check has passed, no node's word is taken for the cluster's.
+    const bool ours = !check_.has_passed() || endpoints_.learn(from, reply.head.header, refusal);
     if (!ours && (slot == no_slot || !calls_[slot].only)) return drop_foreign(now, from);
     if (endpoints_.leader_unplaced()) refresh_members_soon();
     if (reply.head.id == no_call) return heard_unasked(now, from, reply);
@@ -73,8 +78,9 @@ void Session::answered(Instant now, EndpointId from, wire::Reply reply) {
     complete(slot, std::move(reply));
 }
 
-// What a node makes of the addressee of a frame.
+// What a node makes of the addressee of a frame, or of a probe.
 void Session::heard_unasked(Instant now, EndpointId from, const wire::Reply& reply) {
+    if (reply.head.type == wire::RequestType::range) return leave_deposed(now, reply.head.header);
     const auto* members = std::get_if<wire::MembersReply>(&reply.body);
     if (members != nullptr) learn_members(now, *members);
     const auto* error = std::get_if<Error>(&reply.body);
@@ -125,6 +131,7 @@ void Session::expire(Slot slot) {
 }
 
 void Session::tick(Instant now) {
+    conclude_check(now);
     for (CallList* list : {&queued_, &held_}) {
         for (const Slot slot : calls_.take_due(*list, now))
             expire(slot);
@@ -155,13 +162,14 @@ void Session::tick_sent(Instant now, EndpointId endpoint) {
             unanswered(slot);
         }
     }
+    plan_probe(now, endpoint);
 }
 
 Instant Session::deadline() const {
     if (!completions_.empty()) return Instant{};
-    Instant earliest = std::min({queued_.earliest, held_.earliest, backoff_.earliest});
+    Instant earliest = std::min({queued_.earliest, held_.earliest, backoff_.earliest, check_.deadline()});
     for (const Lists& endpoint : lists_) {
-        earliest = std::min({earliest, endpoint.pinned.earliest, endpoint.sent.earliest});
+        earliest = std::min({earliest, endpoint.pinned.earliest, endpoint.sent.earliest, endpoint.probe_at});
     }
     if (may_refresh()) earliest = std::min(earliest, refresh_at_);
     return earliest;
@@ -179,7 +187,15 @@ void Session::drop_foreign(Instant now, EndpointId endpoint) {
     }
     if (!endpoints_.all_foreign()) return;
     foreign_until_ = now + options_.try_timeout;
-    const Error error{Code::wrong_cluster, "no endpoint of one cluster is left: " + endpoints_.reasons()};
+    fail_unsent({Code::wrong_cluster, "no endpoint of one cluster is left: " + endpoints_.reasons()});
+}
+
+void Session::conclude_check(Instant now) {
+    if (now < check_.deadline()) return;
+    if (const Result<void> same = check_.conclude(endpoints_); !same) fail_unsent(same.error());
+}
+
+void Session::fail_unsent(const Error& error) {
     for (CallList* list : {&queued_, &held_, &backoff_}) {
         for (const Slot slot : calls_.take_all(*list))
             fail(slot, failure_from_answer(calls_[slot], error));

@@ -24,6 +24,7 @@ class StoredOperation : private wire::EncodedRequest {
     using EncodedRequest::is_write;
     [[nodiscard]] bool is_watch() const { return type() == wire::RequestType::watch; }
     [[nodiscard]] bool is_campaign() const { return type() == wire::RequestType::campaign; }
+    [[nodiscard]] bool is_member_change() const { return type() == wire::RequestType::member_change; }
 
     // Whether the reply can be the answer.
     [[nodiscard]] bool fits(const wire::Reply& reply) const;

@@ -20,14 +20,18 @@ constexpr std::size_t batches_max = 2;
 struct Watcher::State {
     std::shared_ptr<Watch::Impl> watch;
     std::mutex mutex;
-    std::condition_variable changed;
+    std::unique_ptr<std::condition_variable> changed = std::make_unique<std::condition_variable>();
     std::deque<WatchBatch> batches;
     std::optional<Error> error;  // the watch is over
     bool asked = true;           // a batch is on its way
 
     ~State() {
         if (watch) watch->cancel();
+        // Its destructor would wait for a thread of the parent that was in next().
+        if (is_inherited()) (void)changed.release();
     }
+
+    [[nodiscard]] bool is_inherited() const { return watch && watch->gate().is_inherited(); }
 
     void told(Result<WatchBatch> batch) {
         bool ask = false;
@@ -40,7 +44,7 @@ struct Watcher::State {
             } else {
                 error = batch.error();
             }
-            changed.notify_one();
+            changed->notify_one();
         }
         if (ask) watch->next();
     }
@@ -64,9 +68,10 @@ Watcher& Watcher::operator=(Watcher&&) noexcept = default;
 
 Result<WatchBatch> Watcher::next(std::chrono::milliseconds timeout) {
     State& state = *state_;
+    if (state.is_inherited()) return client::inherited_error();
     std::unique_lock lock(state.mutex);
     const bool told =
-        state.changed.wait_for(lock, timeout, [&] { return !state.batches.empty() || state.error; });
+        state.changed->wait_for(lock, timeout, [&] { return !state.batches.empty() || state.error; });
     if (!told) return Error{Code::timeout, "nothing was told in time; the watch goes on"};
     if (state.batches.empty()) return *state.error;
     WatchBatch batch = std::move(state.batches.front());

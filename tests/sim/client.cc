@@ -19,6 +19,7 @@ client::SessionOptions session_options(std::uint64_t number, const Plan& plan) {
         options.endpoints.push_back(member.client_url);
     options.client = ClientId{1000 + number};
     options.seed = plan.seed * 31 + number;
+    options.compare_clusters = true;
     return options;
 }
 

@@ -46,6 +46,18 @@ TEST_F(ClustersTest, ANodeThatBeganItsOwnServesNobodyBesideTheOthers) {
     });
 }
 
+TEST_F(ClustersTest, EndpointsOfTwoAreRefused) {
+    harness::Cluster cluster(dir_, {.nodes = 2});
+    cluster.set_members_flag("");
+    cluster.start(0);
+    cluster.start(1);
+    // A node that has not started yet, or answers late, is not waited for.
+    harness::wait_for("a refusal", harness::patience, [&] {
+        const auto put = run_kvctl(cluster.endpoint_list(), {"put", "k", "v"});
+        return put.err.find("different clusters") == std::string::npos ? "kvctl picks one of them" : "";
+    });
+}
+
 TEST_F(ClustersTest, AProgramFromBeforeDoesNotWriteToARestoredCluster) {
     harness::Cluster cluster(dir_, {.nodes = 1});
     cluster.start_all();
