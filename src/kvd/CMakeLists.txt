@@ -4,7 +4,7 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 
 kvbus_library(kvd
-  SOURCES command_line.cc config.cc config_file.cc dev.cc environment.cc huge_pages.cc join.cc
+  SOURCES command_line.cc config.cc config_file.cc config_text.cc dev.cc environment.cc huge_pages.cc join.cc
           machine_memory.cc machine_name.cc open_files.cc recover.cc server.cc
   DEPENDS kvbus_base kvbus_raft kvbus_machine kvbus_wire kvbus_node kvbus_storage kvbus_bus kvbus_admin
           kvbus_client

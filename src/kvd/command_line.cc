@@ -17,6 +17,7 @@
 #include "base/version.h"
 #include "base/write_within.h"
 #include "kvd/config_file.h"
+#include "kvd/config_text.h"
 #include "kvd/environment.h"
 #include "kvd/exit_status.h"
 
@@ -57,6 +58,9 @@ constexpr FlagText flag_texts[] = {
     {"heartbeat-interval", &Flags::heartbeat_interval, "Time between a leader's heartbeats"},
     {"election-timeout", &Flags::election_timeout,
      "Shortest silence of a leader after which others stand for election"},
+    {"leader-timeout", &Flags::leader_timeout,
+     "Shorter silence after which a leader that has been steady is replaced; 0s: none (default: 350ms, or "
+     "none when one of the two above is changed)"},
     {"request-timeout", &Flags::request_timeout, "How long a request may wait when its client does not say"},
     {"disk-free-min", &Flags::disk_free_min, "Free disk space below which writes are refused that may grow"},
     {"memory-limit", &Flags::memory_limit,
@@ -85,27 +89,20 @@ std::vector<std::string_view> flag_names() {
     return names;
 }
 
-// Whether this line gives a key something that is neither in quotes nor a number.
-bool lacks_quotes(std::string_view content, std::size_t line) {
-    for (; line > 1; --line)
-        content.remove_prefix(std::min(content.find('\n'), content.size() - 1) + 1);
-    content = content.substr(0, content.find('\n'));
-    const auto equals = content.find('=');
-    if (equals == content.npos) return false;
-    const auto value = content.find_first_not_of("0123456789 \t\r", equals + 1);
-    return value != content.npos && std::string_view("\"'[{#").find(content[value]) == content.npos;
-}
-
 toml::table parse_file(const std::string& path) {
     const auto read = read_config_file(path);
     if (!read.ok()) throw CLI::ValidationError("--config", read.error().message);
-    const std::string& content = *read;
+    const auto text = config_text(*read);
+    if (!text.ok()) throw CLI::ValidationError("--config", path + ": " + text.error().message);
     try {
-        return toml::parse(content);
+        return toml::parse(*text);
     } catch (const toml::parse_error& error) {
         std::ostringstream what;
         what << path << ": " << error.description() << " (" << error.source().begin << ")";
-        if (lacks_quotes(content, error.source().begin.line)) what << "; a text needs quotes, as in \"n1\"";
+        const bool is_misencoded = error.description().find("utf-8") != std::string_view::npos;
+        const std::string_view advice =
+            is_misencoded ? "save the file as UTF-8" : advice_on_line(*text, error.source().begin.line);
+        if (!advice.empty()) what << "; " << advice;
         throw CLI::ValidationError("--config", what.str());
     }
 }
@@ -113,6 +110,7 @@ toml::table parse_file(const std::string& path) {
 // A flag that neither the command line nor the environment gave takes its value from the file.
 void read_file(CLI::App& app, const std::string& path) {
     const toml::table table = parse_file(path);
+    if (table.empty()) log_warn(path + " has no settings in it");
     for (const auto& [key, node] : table) {
         auto* option = app.get_option_no_throw("--" + std::string(key.str()));
         const bool known =
@@ -130,7 +128,10 @@ void read_file(CLI::App& app, const std::string& path) {
             option->add_result(std::to_string(*number));
         } else {
             throw CLI::ValidationError(
-                "--config", path + ": '" + std::string(key.str()) + "' takes a string or a number");
+                "--config",
+                path + ": '" + std::string(key.str()) + "' takes a string or a number" +
+                    (node.is_array() ? "; several values stand in one string, with commas between them"
+                                     : ""));
         }
         option->run_callback();
     }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <filesystem>
 #include <optional>
 #include <string_view>
 #include <utility>
@@ -20,9 +21,15 @@ namespace {
 
 constexpr std::uint64_t history_bytes_min = 1 << 20;
 constexpr std::uint64_t snapshot_log_bytes_min = 1 << 20;
+constexpr Duration leader_timeout_default = std::chrono::milliseconds{350};
 constexpr std::uint32_t hours_max = 10 * 366 * 24;  // any more, and nanoseconds would not fit
 
 Error bad(std::string_view flag, std::string_view value, std::string_view wanted) {
+    if (value.ends_with('\r')) {
+        return {Code::invalid_argument, "--" + std::string(flag) +
+                                            ": its value ends in a carriage return; save the script or file "
+                                            "that sets it with Unix line ends"};
+    }
     return {Code::invalid_argument,
             "--" + std::string(flag) + ": '" + std::string(value) + "' is not " + std::string(wanted)};
 }
@@ -46,13 +53,24 @@ std::uint64_t id_from(std::string_view text) {
 
 constexpr std::string_view url_form = "a URL of the form tcp://HOST:PORT";
 
+// The parts between commas, without the blanks and line ends around them.
+std::vector<std::string_view> list_items(std::string_view text) {
+    constexpr std::string_view blanks = " \t\r\n";
+    std::vector<std::string_view> items;
+    for (std::size_t begin = 0; begin <= text.size();) {
+        const auto end = std::min(text.find(',', begin), text.size());
+        auto item = text.substr(begin, end - begin);
+        item.remove_prefix(std::min(item.find_first_not_of(blanks), item.size()));
+        items.push_back(item.substr(0, item.find_last_not_of(blanks) + 1));
+        begin = end + 1;
+    }
+    return items;
+}
+
 // NAME=URL[,NAME=URL…], sorted by name.
 Result<std::vector<Member>> parse_members(std::string_view flag, std::string_view text) {
     std::vector<Member> members;
-    for (std::size_t begin = 0; begin <= text.size();) {
-        const auto end = std::min(text.find(',', begin), text.size());
-        const auto part = text.substr(begin, end - begin);
-        begin = end + 1;
+    for (const std::string_view part : list_items(text)) {
         const auto equals = part.find('=');
         if (equals == std::string_view::npos || !wire::is_member_name(part.substr(0, equals)) ||
             !is_reachable_url(part.substr(equals + 1)))
@@ -128,6 +146,25 @@ Result<std::string> advertised(std::string_view flag, const std::string& given,
     return given;
 }
 
+// An operator who has tuned the other two times gets exactly those.
+Result<void> check_leader_timeout(const Flags& flags, Config& config) {
+    if (flags.leader_timeout.empty()) {
+        const bool is_tuned = config.heartbeat_interval != raft::Config{}.heartbeat_interval ||
+                              config.election_timeout != raft::Config{}.election_timeout_min;
+        config.leader_timeout = is_tuned ? Duration{} : leader_timeout_default;
+        return {};
+    }
+    const auto parsed = parse_duration(flags.leader_timeout);
+    const Duration low = 5 * config.heartbeat_interval;
+    const Duration high = config.election_timeout - 2 * config.heartbeat_interval;
+    if (!parsed.ok() || (*parsed != Duration{} && (*parsed < low || *parsed > high)))
+        return bad("leader-timeout", flags.leader_timeout,
+                   "a time from five heartbeat intervals (" + duration_text(low) +
+                       ") to two below --election-timeout (" + duration_text(high) + "), or 0s for none");
+    config.leader_timeout = *parsed;
+    return {};
+}
+
 Result<void> check_timing(const Flags& flags, Config& config) {
     struct Wish {
         std::string_view flag;
@@ -155,7 +192,7 @@ Result<void> check_timing(const Flags& flags, Config& config) {
     if (config.election_timeout < 5 * config.heartbeat_interval)
         return bad("election-timeout", flags.election_timeout,
                    "at least five heartbeat intervals (" + flags.heartbeat_interval + " each)");
-    return {};
+    return check_leader_timeout(flags, config);
 }
 
 // A whole number from `low` to `high`.
@@ -243,14 +280,11 @@ Result<void> check_join(const Flags& flags, Config& config) {
         return bad("no-auto-promote", flags.no_auto_promote, "true or false");
     config.stays_learner = flags.no_auto_promote == "true";
     if (flags.join.empty()) return {};
-    for (std::size_t begin = 0; begin <= flags.join.size();) {
-        const auto end = std::min(flags.join.find(',', begin), flags.join.size());
-        const auto part = flags.join.substr(begin, end - begin);
-        begin = end + 1;
+    for (const std::string_view part : list_items(flags.join)) {
         if (!is_reachable_url(part))
             return bad("join", part, "the client URL of a node that runs, tcp://HOST:PORT");
         // The same list may be given to all nodes.
-        if (part != config.advertise_client) config.join.push_back(part);
+        if (part != config.advertise_client) config.join.emplace_back(part);
     }
     if (config.join.empty())
         return bad("join", flags.join, "another node's: it is this one's --advertise-client");
@@ -300,11 +334,22 @@ Result<std::uint64_t> parse_memory_limit(const std::string& text,
     return machine_memory.value_or(0) / 100 * percent->first;
 }
 
+Result<void> check_directory(const std::string& flag, const std::string& path) {
+    std::error_code ignored;
+    if (std::filesystem::is_directory(path, ignored)) return {};
+    if (path.starts_with('~') || path.starts_with('$'))
+        return bad(flag, path,
+                   "a path: kvd expands neither ~ nor variables; write it out, such as /var/lib/kvbus");
+    if (path.find_first_of("\r\n") != path.npos) return bad(flag, path, "a path: it has a line end in it");
+    return {};
+}
+
 Result<Config> check(const Flags& flags) {
     Config config;
     if (!wire::is_member_name(flags.name))
         return bad("name", flags.name, "a name of 1 to 64 letters, digits, '-', '_' and '.'");
     config.name = flags.name;
+    if (auto checked = check_directory("data-dir", flags.data_dir); !checked.ok()) return checked.error();
     config.data_dir = flags.data_dir.empty() ? flags.name + ".kvbus" : flags.data_dir;
     if (auto checked = check_listening(flags, config); !checked.ok()) return checked.error();
 

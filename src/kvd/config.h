@@ -37,6 +37,7 @@ struct Config {
     bool stays_learner = false;
     Duration heartbeat_interval{};
     Duration election_timeout{};  // the shortest; the longest is twice that
+    Duration leader_timeout{};    // zero: none
     Duration request_timeout{};
     std::uint64_t disk_free_bytes_min = 0;
     std::uint64_t memory_limit_bytes = 0;  // 0: none
@@ -68,6 +69,7 @@ struct Flags {
     std::string initial_cluster_token = "kvbus";
     std::string heartbeat_interval = duration_text(raft::Config{}.heartbeat_interval);
     std::string election_timeout = duration_text(raft::Config{}.election_timeout_min);
+    std::string leader_timeout;  // default: 350ms while the two above have their defaults, else none
     std::string request_timeout = duration_text(node::Config{}.request_timeout);
     std::string disk_free_min = bytes_text(node::Config{}.disk_free_bytes_min);
     std::string memory_limit = "75%";
@@ -85,6 +87,10 @@ struct Flags {
 // Errors, with the flag, what it was given and what it takes: invalid_argument; io, when it listens on a
 // network interface that this machine does not have, or not yet.
 [[nodiscard]] Result<Config> check(const Flags& flags);
+
+// Refuses to create a directory whose name is a slip: it begins with a ~ or $ that no shell has expanded, or
+// has a line end in it. A directory that exists is accepted, since it may hold data.
+[[nodiscard]] Result<void> check_directory(const std::string& flag, const std::string& path);
 
 // "50ms", "5s", "2m", "24h". "64MiB", "1GiB", plain bytes.
 [[nodiscard]] Result<Duration> parse_duration(const std::string& text);

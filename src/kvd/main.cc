@@ -50,6 +50,10 @@ int main(int argc, char** argv) {
     const auto parsed = parse_command_line(argc, argv);
     if (const auto* exit = std::get_if<Exit>(&parsed)) return exit->status;
     const auto& line = std::get<CommandLine>(parsed);
+    if (const auto checked = check_directory("data-dir", line.dev.data_dir); !checked)
+        return fail(checked.error());
+    if (const auto checked = check_directory("into", line.recover.into); !checked)
+        return fail(checked.error());
     if (line.task == Task::dev) return run_dev(line.dev);
     if (line.task == Task::recover) return run_recover(line.recover);
 

@@ -36,6 +36,43 @@ TEST_F(SettingsTest, AKeyOfTheFileThatIsMisspeltIsRefused) {
     EXPECT_TRUE(refuses(check({"--datadir", "/data"}), exit_arguments, {"--datadir", "'data-dir'"}));
 }
 
+TEST_F(SettingsTest, TheFileIsReadAsPeopleSaveIt) {
+    std::string utf16 = "\xFF\xFE";
+    for (const char letter : std::string("name = 'n7'\r\n"))
+        utf16 += {letter, '\0'};
+    const auto file = (dir_ / "kvd.toml").string();
+    for (const std::string& text : std::vector<std::string>{
+             utf16, "# old Mac\rname = 'n7'\r", "# Z\xFCrich\nname = 'n7'", "```toml\nname = 'n7'\n```\n",
+             "name\u00A0=\u00A0'n7'", "io-threads = 1\n\uFEFFname = 'n7'",
+             "name = 'n7'\ninitial-cluster = '''\n  n7=tcp://127.0.0.1:4371,\n  n8=tcp://127.0.0.1:4381\n'''",
+             "name = 'n7'\njoin = 'tcp://127.0.0.1:4380, tcp://127.0.0.1:4390'"}) {
+        harness::write_file(file, text);
+        const auto checked = check({"--config", file});
+        EXPECT_THAT(checked.out, HasSubstr("node n7 is good")) << text << checked.err;
+    }
+}
+
+TEST_F(SettingsTest, AFileThatIsRefusedNamesTheCause) {
+    const auto file = (dir_ / "kvd.toml").string();
+    for (const auto& [text, cause] : {std::pair{"name = “n1”", "curly quotes"},
+                                      {"name: n1", "not YAML"},
+                                      {"data-dir = 'Z\xFCrich'", "as UTF-8"},
+                                      {"\xFF\xFEn", "UTF-16"},
+                                      {"join = ['a', 'b']", "with commas"}}) {
+        harness::write_file(file, text);
+        EXPECT_TRUE(refuses(check({"--config", file}), exit_arguments, {file, cause}));
+    }
+    harness::write_file(file, "");
+    EXPECT_THAT(check({"--config", file}).err, HasSubstr("has no settings"));
+}
+
+TEST_F(SettingsTest, ADirectoryThatNoShellExpandedIsRefused) {
+    for (const char* path : {"~/kv", "$HOME/kv"})
+        EXPECT_TRUE(refuses(check({"--data-dir", path}), exit_configuration, {path, "write it out"}));
+    EXPECT_TRUE(refuses(check({}, {"KVD_DATA_DIR=/data\r"}), exit_configuration, {"Unix line ends"}));
+    EXPECT_EQ(check({"--data-dir", "./~"}).status(), 0);
+}
+
 // Kubernetes sets the first ones in each container beside a service called kvd, Docker the last ones in a
 // container that is linked to one.
 TEST_F(SettingsTest, AServiceMayBeCalledKvd) {

@@ -22,6 +22,17 @@ TEST(Config, AloneANodeIsAClusterOfOneOnTheDefaultPorts) {
     EXPECT_EQ(config->election_timeout, std::chrono::milliseconds{500});
 }
 
+TEST(Config, TunedTimesTurnTheLeaderTimeoutOffUnlessItIsGiven) {
+    EXPECT_EQ(check({})->leader_timeout, std::chrono::milliseconds{350});
+    EXPECT_EQ(check({.leader_timeout = "0s"})->leader_timeout, Duration{});
+    EXPECT_EQ(check({.heartbeat_interval = "100ms"})->leader_timeout, Duration{});
+    EXPECT_EQ(check({.election_timeout = "2s"})->leader_timeout, Duration{});
+    EXPECT_EQ(check({.election_timeout = "2s", .leader_timeout = "1s"})->leader_timeout,
+              std::chrono::seconds{1});
+    for (const char* wrong : {"249ms", "401ms", "soon"})
+        EXPECT_FALSE(check({.leader_timeout = wrong}).ok()) << wrong;
+}
+
 TEST(Config, TheOrderOfInitialClusterDoesNotMatterToTheIdentity) {
     auto flags = three_nodes();
     const auto one = check(flags);
