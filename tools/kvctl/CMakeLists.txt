@@ -19,4 +19,7 @@ target_compile_options(kvbus_kvctl PRIVATE ${quick_to_compile})
 set_target_properties(kvbus_kvctl PROPERTIES UNITY_BUILD_BATCH_SIZE 24)  # CLI11 alone takes seconds
 
 add_executable(kvctl main.cc)
+if(KVBUS_STATIC_KVCTL)
+  include(static_libraries.cmake)
+endif()
 target_link_libraries(kvctl PRIVATE kvbus_kvctl)
