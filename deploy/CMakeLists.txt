@@ -12,6 +12,22 @@ install(FILES README.md CONFIGURATION.md LIMITS.md ${PROJECT_SOURCE_DIR}/LICENSE
         DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES kvd.toml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 
+# kvctl writes its completion scripts itself.
+set(shells bash zsh fish)
+set(scripts bash-completion/completions/kvctl zsh/vendor-completions/_kvctl fish/vendor_completions.d/kvctl.fish)
+foreach(shell script IN ZIP_LISTS shells scripts)
+  cmake_path(GET script FILENAME name)
+  cmake_path(GET script PARENT_PATH directory)
+  set(written ${CMAKE_CURRENT_BINARY_DIR}/completion.${shell})
+  add_custom_command(OUTPUT ${written} COMMAND env -i $<TARGET_FILE:kvctl> completion ${shell} > ${written} DEPENDS kvctl)
+  install(FILES ${written} DESTINATION ${CMAKE_INSTALL_DATADIR}/${directory} RENAME ${name} OPTIONAL)
+  list(APPEND completions ${written})
+endforeach()
+
+# All that is installed, without the tests.
+add_custom_target(product ALL DEPENDS ${completions})
+add_dependencies(product kvd kvctl kvbench kvbus)
+
 # `cmake --install … --component client`: what a program that uses the client library is built with.
 include(CMakePackageConfigHelpers)
 set(package_dir ${CMAKE_INSTALL_LIBDIR}/cmake/kvbus)
@@ -29,3 +45,19 @@ install(EXPORT kvbus NAMESPACE kvbus:: FILE kvbusTargets.cmake DESTINATION ${pac
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/kvbusConfig.cmake ${CMAKE_CURRENT_BINARY_DIR}/kvbusConfigVersion.cmake
         DESTINATION ${package_dir} COMPONENT client)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/kvbus.pc DESTINATION ${pkgconfig_dir} COMPONENT client)
+
+# The same files as a Debian package: tools/package.
+set(CPACK_GENERATOR DEB)
+set(CPACK_PACKAGE_CONTACT "The kvbus developers")
+set(CPACK_PACKAGE_DESCRIPTION "The node kvd with its systemd units, kvctl, kvbench, and the C++ client library.")
+set(CPACK_STRIP_FILES ON)
+set(CPACK_INSTALL_DEFAULT_DIRECTORY_PERMISSIONS
+    OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
+set(CPACK_DEBIAN_FILE_NAME kvbus.deb)
+set(CPACK_DEBIAN_COMPRESSION_TYPE zstd)
+set(CPACK_DEBIAN_PACKAGE_SECTION database)
+set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
+set(CPACK_DEBIAN_PACKAGE_SUGGESTS libzmq3-dev)  # to link the client library
+set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/debian/postinst ${CMAKE_CURRENT_SOURCE_DIR}/debian/prerm)
+set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
+include(CPack)

@@ -33,7 +33,7 @@ die() {
 # --- what a bare Debian 12 lacks ----------------------------------------------------------------------------------
 
 packages_to_build=(
-    build-essential cmake ninja-build ccache pkg-config
+    build-essential cmake ninja-build ccache pkg-config file
     libzmq3-dev cppzmq-dev libmsgpack-cxx-dev librocksdb-dev libcli11-dev libspdlog-dev libfmt-dev
     libtomlplusplus-dev libabsl-dev robin-map-dev libxxhash-dev libsystemd-dev libmicrohttpd-dev
     nlohmann-json3-dev libedit-dev libisal-dev
@@ -144,4 +144,11 @@ build() {
     local preset=$1
     shift
     cmake --build --preset "$preset" -j "$(nproc)" --target "$@"
+}
+
+# build_product: all that is installed, in build/, on a machine that may have nothing yet.
+build_product() {
+    install_packages "${packages_to_build[@]}"
+    [[ -f build/build.ninja ]] || configure release -DKVBUS_TESTS=OFF
+    build release product
 }

@@ -2,7 +2,7 @@
 # sanitizers are not installed, so neither is this built with them.
 if(NOT KVBUS_SANITIZE)
   add_dependencies(tests_install kvbus)
-  foreach(way cmake pkgconfig)
+  foreach(way cmake pkgconfig plugin readme)
     add_test(NAME Install.${way} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/install_test.sh ${way} ${PROJECT_BINARY_DIR})
     set_tests_properties(Install.${way} PROPERTIES LABELS install SKIP_RETURN_CODE 77 TIMEOUT 300)
   endforeach()

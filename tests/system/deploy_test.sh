@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # What `cmake --install` puts where, whether systemd can read it, and whether the example configuration is true.
-#   deploy_test.sh install|units|config|settings BUILD_DIR EXAMPLE
+#   deploy_test.sh install|package|libraries|units|config|settings BUILD_DIR EXAMPLE
 # Needs no running cluster. Exits 0 when all holds, 77 when what is needed to tell is not on this machine.
 set -euo pipefail
 
@@ -41,6 +41,9 @@ LIBDIR/cmake/kvbus/kvbusTargets-release.cmake
 LIBDIR/cmake/kvbus/kvbusTargets.cmake
 LIBDIR/libkvbus.a
 LIBDIR/pkgconfig/kvbus.pc
+/usr/share/bash-completion/completions/kvctl
+/usr/share/fish/vendor_completions.d/kvctl.fish
+/usr/share/zsh/vendor-completions/_kvctl
 /usr/share/doc/kvbus/CONFIGURATION.md
 /usr/share/doc/kvbus/LICENSE
 /usr/share/doc/kvbus/LIMITS.md
@@ -57,6 +60,21 @@ LIBDIR/pkgconfig/kvbus.pc
     for program in kvd kvctl kvbench; do
         "$stage/usr/bin/$program" --version >/dev/null || fail "$program --version fails"
     done
+}
+
+# The package has the programs, brings their libraries along, and makes the user.
+test_package() {
+    cpack --config "$build/CPackConfig.cmake" -B "$scratch" >"$scratch/cpack.log" || fail "$(cat "$scratch/cpack.log")"
+    dpkg-deb --raw-extract "$scratch/kvbus.deb" "$stage"
+    "$stage/usr/bin/kvd" --version >/dev/null || fail 'the kvd of the package does not run'
+    grep -q '^Depends:.*librocksdb.*libzmq5' "$stage/DEBIAN/control" || fail 'the package does not name its libraries'
+    grep -q systemd-sysusers "$stage/DEBIAN/postinst" || fail 'the package makes no user'
+    grep -q '^complete ' "$stage/usr/share/bash-completion/completions/kvctl" || fail 'the package has no completion'
+}
+
+test_libraries() {
+    ! ldd "$build/bin/kvctl" | grep -E 'lib(zmq|edit|stdc\+\+|spdlog|fmt)' ||
+        fail 'kvctl loads these at each start; see tools/kvctl/static_libraries.cmake'
 }
 
 test_units() {
