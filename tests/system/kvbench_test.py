@@ -195,5 +195,11 @@ class CompareTables(unittest.TestCase):
         self.assertIn("| ratio | 20.0 | 0.0500 | 0.0500 | 0.0500 |", text)
         self.assertIn("a snapshot in 2 of its 3 runs", text)
 
+    def test_each_fault_has_its_row_and_elections_add_up(self):
+        trials = [{"fault": fault, "new_leader_us": 1000 * ms, "next_write_us": 1000 * (ms + 1)}
+                  for fault, ms in (("kill", 5), ("stop", 350), ("stop", 700), ("stop", 360))]
+        self.assertIn("| silent (SIGSTOP) | 3 | 360 ms | 361 ms | 701 ms |", " ".join(tables.failover(trials).split()))
+        self.assertIn("2 runs under load: 3.", tables.elections([{"elections": 1}, {"elections": 2}, *trials]))
+
 
 unittest.main()

@@ -67,8 +67,8 @@ class Cluster(ABC):
     def members(self, scheme: str) -> str:
         return ",".join(f"n{node}={scheme}://{peer}" for node, peer in enumerate(self.peers))
 
-    def start(self, directory: Path, cleanup: ExitStack) -> None:
-        """Starts the nodes and writes all keys. The nodes end with `cleanup`, or when this process dies."""
+    def start_nodes(self, directory: Path, cleanup: ExitStack) -> None:
+        """The nodes end with `cleanup`, or when this process dies."""
         for node in range(NODES):
             data = directory / f"{self.name}-n{node}"
             command = ["setpriv", "--pdeathsig=KILL", *self.server_command(node), f"--name=n{node}", f"--data-dir={data}"]
@@ -77,6 +77,10 @@ class Cluster(ABC):
             cleanup.enter_context(process)
             cleanup.callback(process.kill)
             self.nodes[Path(log.name)] = process
+
+    def start(self, directory: Path, cleanup: ExitStack) -> None:
+        """Starts the nodes and writes all keys."""
+        self.start_nodes(directory, cleanup)
         try:
             self.generate("load", "--clients=256", f"--keys={KEYS}", f"--value-size={VALUE_BYTES}")
         finally:
@@ -126,22 +130,26 @@ class Kvbus(Cluster):
         return output_of(self.programs / "kvbench", workload, self.endpoints_flag(), "--json", *flags, seconds=seconds)
 
     def measure(self, workload: str, seconds: float, *flags: str, value_bytes: int = VALUE_BYTES) -> Run:
-        before = self.snapshot_indexes()
+        snapshots, term = self.snapshots_and_term()
         run = super().measure(workload, seconds, *flags, value_bytes=value_bytes)
-        return run | {"snapshot": self.snapshot_indexes() != before}
+        snapshots_after, term_after = self.snapshots_and_term()
+        return run | {"snapshot": snapshots_after != snapshots, "elections": term_after - term}
 
-    def snapshot_indexes(self) -> list[int]:
+    def snapshots_and_term(self) -> tuple[list[int], int]:
+        """The index of each node's snapshot, and the highest term."""
         nodes = json.loads(output_of(self.programs / "kvctl", self.endpoints_flag(), "endpoint", "status", "-w", "json"))
-        return [node["Status"].get("snapshotIndex", 0) for node in nodes]
+        return ([node["Status"].get("snapshotIndex", 0) for node in nodes],
+                max(node["Status"]["header"]["raft_term"] for node in nodes))
 
     def has_watch_and_failover(self) -> bool:
         """The kvbench of 0.4.0 has neither."""
         return "--watchers" in output_of(self.programs / "kvbench", "--help")
 
-    def failover(self, base_port: int) -> Run:
-        """One trial, on nodes that kvbench starts."""
-        return json.loads(output_of(self.programs / "kvbench", "failover", "--json", "--runs=1", "--seconds=0.5",
-                                    f"--kvd={self.programs / 'kvd'}", f"--base-port={base_port}"))
+    def failovers(self, fault: str, trials: int, base_port: int) -> list[Run]:
+        """On nodes that kvbench starts."""
+        lines = output_of(self.programs / "kvbench", "failover", "--json", f"--fault={fault}", f"--runs={trials}",
+                          "--seconds=0.5", "--warmup=0.2", f"--kvd={self.programs / 'kvd'}", f"--base-port={base_port}")
+        return [json.loads(line) for line in lines.splitlines()]
 
 
 class Etcd(Cluster):

@@ -19,6 +19,7 @@ from clusters import KEYS, PORTS, VALUE_BYTES, Etcd, Failure, Kvbus, Run, output
 HERE = Path(__file__).resolve().parent
 BUILD = HERE.parents[1] / "build"
 IN_FLIGHT = (1, 256, 1000)
+FAILOVERS = {"kill": 4, "stop": 10}  # trials in each round
 ALL_PORTS = 3 * PORTS  # kvbus, etcd, and the nodes of `kvbench failover`
 
 
@@ -73,12 +74,13 @@ def run_round(number: int, kvbus: Kvbus, etcd: Etcd, flags: argparse.Namespace) 
     if kvbus.has_watch_and_failover():
         yield kvbus.measure("watch", flags.seconds / 2, "--watchers=100", "--rate=10000", value_bytes=64)
         kvbus.settle()
-        yield kvbus.failover(flags.base_port + 2 * PORTS)
+        for fault, trials in FAILOVERS.items():
+            yield from kvbus.failovers(fault, trials, flags.base_port + 2 * PORTS)
 
 
 def progress_line(run: Run) -> str:
     if run["workload"] == "failover":
-        return f"kvbus failover: {tables.duration(run['next_write_us'])}"
+        return f"kvbus failover, {run['fault']}: {tables.duration(run['next_write_us'])}"
     load = "watch" if run["workload"] == "watch" else f"{run['workload']}, {run['c']} in flight"
     return f"{run['peer']:5} {load}: {run['ops_per_s']:,.0f}/s, p99 {tables.duration(run['p99_us'])}"
 

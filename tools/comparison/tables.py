@@ -58,13 +58,21 @@ def fan_out(runs: list[Run]) -> str:
 
 
 def failover(runs: list[Run]) -> str:
-    times = [run["next_write_us"] for run in runs]
-    return (f"From kill -9 of the kvbus leader to the next acknowledged write: {duration(median(times))} "
-            f"(the longest of {len(times)}: {duration(max(times))}).")
+    rows = [["kvbus leader", "trials", "new leader", "next write", "next write, longest"]]
+    for fault, name in (("kill", "kill -9"), ("stop", "silent (SIGSTOP)")):
+        if trials := select(runs, fault=fault):
+            leaders, writes = ([run[field] for run in trials] for field in ("new_leader_us", "next_write_us"))
+            rows.append([name, str(len(trials)), *map(duration, (median(leaders), median(writes), max(writes)))])
+    return markdown(rows)
+
+
+def elections(runs: list[Run]) -> str:
+    counts = [run["elections"] for run in runs if "elections" in run]
+    return f"Elections in kvbus's {len(counts)} runs under load: {sum(counts)}."
 
 
 def report(runs: list[Run]) -> str:
-    parts = [side_by_side(runs), "Ratios are kvbus over etcd. " + snapshots(runs)]
+    parts = [side_by_side(runs), "Ratios are kvbus over etcd. " + snapshots(runs), elections(runs)]
     for workload, part in (("watch", fan_out), ("failover", failover)):
         if chosen := select(runs, workload=workload):
             parts.append(part(chosen))
