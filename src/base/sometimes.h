@@ -113,6 +113,7 @@ enum class Sometimes : std::uint8_t {
     removed_key_put_again,
     remove_of_missing_key,
     remove_of_empty_range,
+    removal_marked,
 
     // node/
     removed_member_dismissed,
@@ -144,6 +145,8 @@ enum class Sometimes : std::uint8_t {
     read_expired,
     grant_no_longer_wanted,
     read_waits_for_the_map,
+    range_read_in_parts,
+    watch_waits_for_the_sweep,
     promise_held_behind_earlier_write,
     watch_served_from_the_past,
     watch_reply_split_a_revision,

@@ -7,7 +7,7 @@ endif()
 
 kvbus_library(machine SIMULATED
   SOURCES answers.cc arrange.cc deadlines.cc expiry.cc growth.cc history.cc history_bounds.cc image.cc
-          image_builder.cc key_reads.cc keys.cc leases.cc line.cc machine.cc sessions.cc skip_revisions.cc transaction.cc
-          transaction_flaw.cc writes.cc zone_map.cc
+          image_builder.cc key_reads.cc key_removals.cc keys.cc leases.cc line.cc machine.cc range_scan.cc sessions.cc
+          skip_revisions.cc transaction.cc transaction_flaw.cc writes.cc zone_map.cc
   DEPENDS kvbus_base
   PRIVATE_DEPENDS ${iterator_checks})

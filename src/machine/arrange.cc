@@ -19,6 +19,11 @@ bool within(Revision revision, Revision min, Revision max) {
     return revision >= min && (!max || revision <= max);
 }
 
+bool passes(const RangeQuery& query, const Record& record) {
+    return within(record.mod_revision, query.mod_revision_min, query.mod_revision_max) &&
+           within(record.create_revision, query.create_revision_min, query.create_revision_max);
+}
+
 bool overlaps(Interval revisions, Revision min, Revision max) {
     return revisions.max >= min.value && (!max || revisions.min <= max.value);
 }
@@ -32,7 +37,7 @@ int order_of(const T& a, const T& b) {
 int order_of(const Record& a, const Record& b, SortTarget target) {
     switch (target) {
         case SortTarget::key:
-            return order_of(a.key, b.key);
+            return a.key.compare(b.key);
         case SortTarget::version:
             return order_of(a.version, b.version);
         case SortTarget::create_revision:
@@ -40,12 +45,20 @@ int order_of(const Record& a, const Record& b, SortTarget target) {
         case SortTarget::mod_revision:
             return order_of(a.mod_revision, b.mod_revision);
         case SortTarget::value:
-            return order_of(a.value, b.value);
+            return a.value.compare(b.value);
     }
     return 0;
 }
 
 }  // namespace
+
+RangeResult arrange_one(const RangeQuery& query, const AnswerBounds& bounds, Record record) {
+    if (query.count_only || !passes(query, record)) return {.count = 1};
+    if (query.keys_only) record.value = {};
+    if (record.key.size() + record.value.size() + bounds.record_overhead > bounds.bytes_max)
+        return {.code = Code::too_large, .count = 1};
+    return {.records = {record}, .count = 1};
+}
 
 Arrangement::Arrangement(const RangeQuery& query, const AnswerBounds& bounds)
     : query_(query),
@@ -53,11 +66,11 @@ Arrangement::Arrangement(const RangeQuery& query, const AnswerBounds& bounds)
       has_filter_(has_filter(query)),
       takes_first_((query.sort_order == SortOrder::none && !has_filter_) ||
                    (query.sort_target == SortTarget::key && query.sort_order != SortOrder::descend)),
-      limit_(query.limit == 0 ? no_limit : query.limit) {}
+      limit_(query.limit == 0 ? no_limit : query.limit),
+      is_sorted_(query.sort_target == SortTarget::key && query.sort_order != SortOrder::descend) {}
 
-bool Arrangement::passes(const Record& record) const {
-    return within(record.mod_revision, query_.mod_revision_min, query_.mod_revision_max) &&
-           within(record.create_revision, query_.create_revision_min, query_.create_revision_max);
+std::uint64_t Arrangement::wanted_max() const {
+    return takes_first_ && !has_filter_ ? limit_ : no_limit;
 }
 
 std::uint64_t Arrangement::bytes_of(const Record& record) const {
@@ -72,7 +85,7 @@ bool Arrangement::before(const Record& a, const Record& b) const {
 
 bool Arrangement::add(const Record& record) {
     if (query_.count_only) return false;
-    if (has_filter_ && !passes(record)) return true;
+    if (has_filter_ && !passes(query_, record)) return true;
     if (cut_ && !before(record, records_[limit_ - 1])) return true;
     records_.push_back(record);
     // Of what a limit may cut off again, only the overhead counts before the end.
@@ -118,10 +131,41 @@ bool Arrangement::rules_out(std::string_view first_key, const RecordBounds& grou
     return cut_ && !before(best_of(first_key, group), records_[limit_ - 1]);
 }
 
+bool Arrangement::sort_some(std::uint64_t records_max) {
+    if (is_sorted_ || too_large_) return true;
+    if (in_runs_ == records_.size()) {
+        merge_some(records_max);
+        return is_sorted_;
+    }
+    const auto run = std::span(records_).subspan(in_runs_, std::min(records_max, records_.size() - in_runs_));
+    std::ranges::sort(run, [this](const auto& a, const auto& b) { return before(a, b); });
+    in_runs_ += run.size();
+    is_sorted_ = run.size() == records_.size();
+    if (!is_sorted_) runs_.emplace_back(run);
+    return is_sorted_;
+}
+
+void Arrangement::merge_some(std::uint64_t records_max) {
+    const auto begins_later = [this](const auto& a, const auto& b) { return before(b.front(), a.front()); };
+    merged_.reserve(records_.size());
+    std::ranges::make_heap(runs_, begins_later);
+    for (; records_max > 0 && !runs_.empty(); --records_max) {
+        std::ranges::pop_heap(runs_, begins_later);
+        merged_.push_back(runs_.back().front());
+        runs_.back() = runs_.back().subspan(1);
+        if (runs_.back().empty()) {
+            runs_.pop_back();
+        } else {
+            std::ranges::push_heap(runs_, begins_later);
+        }
+    }
+    is_sorted_ = runs_.empty();
+    if (is_sorted_) records_ = std::move(merged_);
+}
+
 void Arrangement::finish(RangeResult& result) {
-    const bool sorted = query_.sort_target == SortTarget::key && query_.sort_order != SortOrder::descend;
-    if (!sorted && !too_large_)
-        std::ranges::sort(records_, [this](const auto& a, const auto& b) { return before(a, b); });
+    while (!is_sorted_ && !too_large_)
+        sort_some(no_limit);
     if (records_.size() > limit_) {
         records_.resize(limit_);
         cut_ = true;

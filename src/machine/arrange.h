@@ -2,8 +2,10 @@
 // Pure.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <limits>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -18,6 +20,9 @@ struct AnswerBounds {
     std::uint64_t record_overhead = 0;
 };
 
+// The answer for a range that has this record and no other.
+[[nodiscard]] RangeResult arrange_one(const RangeQuery& query, const AnswerBounds& bounds, Record record);
+
 // Takes the records of a range in the order of their keys and keeps those of the answer: those that pass the
 // filters, sorted, and cut down to the limit, as etcd 3.4 does: a target other than the key, but no order,
 // sorts upwards what was fetched for the limit. Equals stay in the order of their keys. It never holds many
@@ -28,6 +33,12 @@ class Arrangement {
 
     // False: the answer does not depend on any record that comes later.
     bool add(const Record& record);
+
+    // About so many records are added at most, however large the range.
+    [[nodiscard]] std::uint64_t wanted_max() const;
+
+    // After the last add(): sorts or merges so many records, which spares finish() that work. True when done.
+    bool sort_some(std::uint64_t records_max);
 
     // Sets the records, `more`, and the code too_large if they exceed the bounds.
     void finish(RangeResult& result);
@@ -42,9 +53,9 @@ class Arrangement {
     [[nodiscard]] bool before(const Record& a, const Record& b) const;
 
   private:
-    [[nodiscard]] bool passes(const Record& record) const;
     [[nodiscard]] std::uint64_t bytes_of(const Record& record) const;
     void keep_best();  // and the worst of them last
+    void merge_some(std::uint64_t records_max);
 
     const RangeQuery& query_;
     const AnswerBounds& bounds_;
@@ -55,6 +66,11 @@ class Arrangement {
     std::uint64_t bytes_ = 0;  // of the records that cannot be cut off any more
     bool too_large_ = false;
     bool cut_ = false;
+
+    bool is_sorted_;
+    std::size_t in_runs_ = 0;                    // records at the front of records_
+    std::vector<std::span<const Record>> runs_;  // each is sorted; without the records that are merged
+    std::vector<Record> merged_;
 };
 
 }  // namespace kvbus::machine

@@ -30,12 +30,15 @@ struct Value {
     Revision mod_revision;
     std::uint64_t version = 0;
     LeaseId lease;
-    std::uint64_t hash = 0;  // of the whole record: its part in content_hash()
+    std::uint64_t hash = 0;  // of the whole record and its deadline: its part in content_hash()
     Value* older = nullptr;  // none: there was nothing, or it is forgotten
 
     [[nodiscard]] bool is_tombstone() const { return version == 0; }
     [[nodiscard]] std::string_view view() const { return {reinterpret_cast<const char*>(this + 1), size}; }
     [[nodiscard]] std::uint64_t bytes_held() const { return weights::value + size; }
+
+    // So that a step of an image takes about the same time, whatever the size of values.
+    [[nodiscard]] std::size_t image_parts() const { return 1 + size / 4096; }
 
     // But for the beginning, which is in the cache. What is large arrives while its beginning is copied.
     [[gnu::always_inline]] void prefetch_content() const {

@@ -5,13 +5,6 @@
 #include "machine/image.h"
 
 namespace kvbus::machine {
-namespace {
-
-std::uint64_t hash_of(std::string_view key, ClusterTime deadline) {
-    return hash_bytes(key, static_cast<std::uint64_t>(deadline.count()));
-}
-
-}  // namespace
 
 ClusterTime deadline_after(ClusterTime now, std::chrono::milliseconds ttl) {
     const ClusterTime left = ClusterTime::max() - now;
@@ -23,7 +16,6 @@ void Deadlines::set(std::string_view key, ClusterTime deadline) {
     clear(key);
     const auto added = by_key_.emplace(key, Deadline{deadline, telling_.mark()}).first;
     by_deadline_.emplace(deadline, added->first);
-    hash_ += hash_of(key, deadline);
 }
 
 void Deadlines::clear(std::string_view key) {
@@ -31,7 +23,6 @@ void Deadlines::clear(std::string_view key) {
     const auto found = by_key_.find(key);
     if (found == by_key_.end()) return;
     tell_once(*found);
-    hash_ -= hash_of(key, found->second.time);
     by_deadline_.erase({found->second.time, found->first});
     by_key_.erase(found);
 }
@@ -40,18 +31,15 @@ ClusterTime Deadlines::next() const {
     return by_deadline_.empty() ? ClusterTime::max() : by_deadline_.begin()->first;
 }
 
-std::vector<std::string> Deadlines::due(ClusterTime time, std::uint64_t keys_max) const {
-    std::vector<std::string> keys;
-    for (const auto& [deadline, key] : by_deadline_) {
-        if (deadline > time || keys.size() == keys_max) break;
-        keys.emplace_back(key);
-    }
-    return keys;
+std::uint64_t Deadlines::hash_of(std::string_view key) const {
+    const auto found = by_key_.find(key);
+    return found == by_key_.end() ? 0
+                                  : hash_bytes(key, static_cast<std::uint64_t>(found->second.time.count()));
 }
 
-void Deadlines::visit(const std::function<bool(std::string_view key)>& visit) const {
+void Deadlines::visit(const std::function<bool(std::string_view key, ClusterTime deadline)>& visit) const {
     for (const auto& [deadline, key] : by_deadline_) {
-        if (!visit(key)) return;
+        if (!visit(key, deadline)) return;
     }
 }
 

@@ -1,6 +1,6 @@
 // The deadlines of keys that were put with a time to live of their own. Owned by the machine.
 //
-// Always true: both indexes hold the same keys; hash() is the sum of the hashes of (key, deadline).
+// Always true: both indexes hold the same keys.
 #pragma once
 
 #include <cstddef>
@@ -10,7 +10,6 @@
 #include <string_view>
 #include <unordered_map>
 #include <utility>
-#include <vector>
 
 #include <absl/container/btree_set.h>
 
@@ -34,11 +33,11 @@ class Deadlines {
     }  // which has one
     [[nodiscard]] bool empty() const { return by_key_.empty(); }
     [[nodiscard]] ClusterTime next() const;  // the earliest; ClusterTime::max() when there is none
-    // The keys whose deadline is not after `time`, in the order of (deadline, key), `keys_max` at most.
-    [[nodiscard]] std::vector<std::string> due(ClusterTime time, std::uint64_t keys_max) const;
-    // In the same order, until `visit` returns false.
-    void visit(const std::function<bool(std::string_view key)>& visit) const;
-    [[nodiscard]] std::uint64_t hash() const { return hash_; }
+    // In the order of (deadline, key), until `visit` returns false.
+    void visit(const std::function<bool(std::string_view key, ClusterTime deadline)>& visit) const;
+    [[nodiscard]] std::string_view next_key() const { return by_deadline_.begin()->second; }  // there is one
+    // The part of the state hash that the key's deadline has; 0 without one. Its record carries it.
+    [[nodiscard]] std::uint64_t hash_of(std::string_view key) const;
 
     // An image (machine/image.h) of them all.
     void begin_image(ImageSink& sink);
@@ -63,7 +62,6 @@ class Deadlines {
     // them.
     ByKey by_key_;
     absl::btree_set<std::pair<ClusterTime, std::string_view>> by_deadline_;
-    std::uint64_t hash_ = 0;
 
     Telling telling_;
     std::pair<ClusterTime, std::string> told_through_;  // in the order of by_deadline_

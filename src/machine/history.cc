@@ -24,7 +24,25 @@ void History::add(Key& key, Value* value) {
     bytes_ += weights::change;
     value->older = key.newest;
     key.newest = value;
-    changes_.push_back({value->mod_revision, &key, value});
+    newest_ = value->mod_revision;
+    changes_.set(changes_.reserve(1), {newest_, &key, value});
+}
+
+void History::add_gap(Revision revision, const Tally& removed) {
+    KV_CHECK(revision > compacted_ && revision >= newest(), "a change out of order");
+    bytes_ +=
+        removed.bytes + removed.keys * (2 * weights::value + weights::key + weights::change);  // as add()
+    newest_ = revision;
+    const Position first = changes_.reserve(removed.keys);
+    gaps_.push_back({revision, first, first + removed.keys});
+}
+
+void History::fill_gap(Key& key, Value* tombstone) {
+    KV_CHECK(!gaps_.empty() && gaps_.front().revision == tombstone->mod_revision,
+             "more keys than were counted");
+    Reserved& gap = gaps_.front();
+    changes_.set(gap.first, {gap.revision, &key, tombstone});
+    if (++gap.first == gap.end) gaps_.pop_front();
 }
 
 void History::add_released(Key& key, Value* value) {
@@ -41,13 +59,14 @@ void History::compact(Revision revision) {
 // A change that is compacted takes along what it replaced. Nothing else points there: the event of the older
 // value went before, and with it whatever that one had replaced.
 void History::release_some(std::size_t events_max, const std::function<void(Key*)>& forget) {
-    for (; events_max > 0 && !changes_.empty() && changes_.front().revision <= compacted_; --events_max) {
+    for (; events_max > 0 && changes_.first() < first_gap(); --events_max) {
+        const Change change = changes_[changes_.first()];
+        if (change.revision > compacted_) return;
         bool image_runs = telling_.running();
         if (mutated(Mutant::image_without_what_went_meanwhile)) image_runs = false;
         if (image_runs) [[unlikely]]
             tell_before_release();
-        prefetch_after(0);
-        const Change change = changes_.front();
+        prefetch_after(changes_.first());
         changes_.pop_front();
         bytes_ -= weights::change;
         change.value->released = telling_.mark();
@@ -62,8 +81,8 @@ void History::release_some(std::size_t events_max, const std::function<void(Key*
 
 // For a walk along the changes that touches each value, and the value that it replaced. gcc drops the call of
 // a function that only prefetches, unless it is inlined first.
-[[gnu::always_inline]] inline void History::prefetch_after(std::size_t change) const {
-    if (change + 2 * prefetch_distance >= changes_.size()) return;
+[[gnu::always_inline]] inline void History::prefetch_after(Position change) const {
+    if (change + 2 * prefetch_distance >= first_gap()) return;
     const Value* far = changes_[change + 2 * prefetch_distance].value;
     __builtin_prefetch(far);
     __builtin_prefetch(&far->older);
@@ -75,15 +94,18 @@ void History::release_value(Value* value) {
     Value::destroy(value);
 }
 
-void History::visit(Revision first, const std::function<bool(const Event&)>& visit,
-                    std::uint64_t skipped) const {
+void History::visit(Revision first, const std::function<bool(const Event&)>& visit, std::uint64_t skipped,
+                    const std::function<bool(std::size_t)>& visit_gap) const {
     KV_CHECK(first > compacted_, "these changes are compacted");
-    auto begin = first_from(first);
-    if (skipped > 0) {
-        const auto changes = static_cast<std::uint64_t>(first_from(Revision{first.value + 1}) - begin);
-        begin += static_cast<std::ptrdiff_t>(std::min(skipped, changes));
-    }
-    for (auto change = begin; change != changes_.end(); ++change) {
+    Position at = first_from(first);
+    if (skipped > 0) at += std::min(skipped, first_from(Revision{first.value + 1}) - at);
+    for (auto gap = gap_from(at); at < changes_.end();) {
+        if (gap != gaps_.end() && at >= gap->first) {
+            if (!visit_gap(static_cast<std::size_t>(gap - gaps_.begin()))) return;
+            at = (gap++)->end;
+            continue;
+        }
+        const Change* change = &changes_[at++];
         const Value& value = *change->value;
         Event event;
         event.is_put = !value.is_tombstone();
@@ -98,31 +120,34 @@ void History::visit(Revision first, const std::function<bool(const Event&)>& vis
 
 void History::begin_image(ImageSink& sink) {
     telling_.begin(sink);
+    KV_CHECK(gaps_.empty());
     told_ = 0;
-    untold_ = changes_.size();
+    untold_ = changes_.end() - changes_.first();
     if (untold_ == 0) telling_.end();
 }
 
 void History::continue_image(std::size_t& parts) {
-    for (; telling_.running() && parts > 0; --parts) {
-        prefetch_after(told_);
-        if (const std::size_t at = told_ + prefetch_distance; at < changes_.size()) {
+    while (telling_.running() && parts > 0) {
+        prefetch_after(changes_.first() + told_);
+        if (const Position at = changes_.first() + told_ + prefetch_distance; at < first_gap()) {
             __builtin_prefetch(changes_[at].key);
             changes_[at].value->prefetch_content();
         }
-        tell_next();
+        parts -= std::min(parts, tell_next());
     }
 }
 
 // A value that was released before the image began, and replaced before, is found here and nowhere else: what
 // held it was the change that replaced it.
-void History::tell_next() {
-    const Change& change = changes_[told_];
+std::size_t History::tell_next() {
+    const Change& change = changes_[changes_.first() + told_];
     const Value* older = change.value->older;
-    if (older != nullptr && was_released(*older)) telling_.sink().base(record_of(*change.key, *older));
+    const bool has_base = older != nullptr && was_released(*older);
+    if (has_base) telling_.sink().base(record_of(*change.key, *older));
     telling_.sink().change(record_of(*change.key, *change.value));
     ++told_;
     if (--untold_ == 0) telling_.end();
+    return std::max(change.value->image_parts(), has_base ? older->image_parts() : 0);
 }
 
 void History::tell_before_release() {
@@ -134,37 +159,60 @@ void History::tell_before_release() {
 
 // Two searches take turns. One goes back along the key's chain, and ends soon for a key that seldom changes.
 // The other goes forward to the key's first change after the revision, and ends soon for one that often does.
+// It stops at a gap, which may hold that change.
 const Value* History::value_at(const Key& key, Revision revision) const {
     constexpr int chain_steps = 32;
-    constexpr std::ptrdiff_t history_steps = 1024;  // these take as long: changes lie side by side in memory
+    constexpr Position history_steps = 1024;  // these take as long: changes lie side by side in memory
     const auto if_live = [](const Value* value) {
         return value == nullptr || value->is_tombstone() ? nullptr : value;
     };
     const Value* value = key.newest;
-    for (std::optional<Changes::const_iterator> change;;) {
+    for (std::optional<Position> change;;) {
         for (int step = 0; step < chain_steps; ++step, value = value->older)
             if (value == nullptr || value->mod_revision <= revision) return if_live(value);
         if (!change) change = first_from(Revision{revision.value + 1});
-        const auto last = *change + std::min(history_steps, changes_.end() - *change);
-        change = std::ranges::find(*change, last, &key, &Change::key);
-        if (*change != last) return if_live((*change)->value->older);
+        const auto gap = gap_from(*change);
+        const Position last =
+            std::min(*change + history_steps, gap == gaps_.end() ? changes_.end() : gap->first);
+        for (; *change < last; ++*change)
+            if (changes_[*change].key == &key) return if_live(changes_[*change].value->older);
     }
 }
 
 std::optional<Revision> History::oldest() const {
-    if (!changes_.empty() && changes_.front().revision > compacted_) return changes_.front().revision;
-    const auto change = first_from(Revision{compacted_.value + 1});
+    Position change = changes_.first();
+    if (!changes_.empty() && revision_at(change) <= compacted_)
+        change = first_from(Revision{compacted_.value + 1});
     if (change == changes_.end()) return std::nullopt;
-    return change->revision;
+    return revision_at(change);
 }
 
 Revision History::newest() const {
-    return changes_.empty() ? Revision{} : changes_.back().revision;
+    return changes_.empty() ? Revision{} : newest_;
 }
 
-History::Changes::const_iterator History::first_from(Revision revision) const {
-    return std::partition_point(changes_.begin(), changes_.end(),
-                                [&](const Change& change) { return change.revision < revision; });
+std::deque<History::Reserved>::const_iterator History::gap_from(Position at) const {
+    return std::ranges::upper_bound(gaps_, at, {}, &Reserved::end);
+}
+
+inline Revision History::revision_at(Position at) const {
+    if (at >= first_gap()) [[unlikely]] {
+        if (const auto gap = gap_from(at); gap != gaps_.end() && at >= gap->first) return gap->revision;
+    }
+    return changes_[at].revision;
+}
+
+History::Position History::first_from(Revision revision) const {
+    Position low = changes_.first();
+    for (Position high = changes_.end(); low < high;) {
+        const Position middle = low + (high - low) / 2;
+        if (revision_at(middle) < revision) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
 }
 
 }  // namespace kvbus::machine

@@ -4,7 +4,7 @@
 // Always true: the events of a key follow each other as its chain does, so that the value that an event's
 // value replaced is held until that event is released; an event at or before compacted() is never shown; of
 // an image that is being told, told_ changes at the front of changes_ have been told, and untold_ behind them
-// have not.
+// have not; none of those is in a gap.
 #pragma once
 
 #include <cstddef>
@@ -14,6 +14,8 @@
 #include <optional>
 
 #include "machine/chain.h"
+#include "machine/sparse_queue.h"
+#include "machine/tally.h"
 
 namespace kvbus::machine {
 
@@ -25,6 +27,20 @@ class History {
     // The same of a value whose own change is no longer held; it is the first of the key.
     void add_released(Key& key, Value* value);
 
+    // Reserves the changes that remove these records, and counts their bytes from now on.
+    void add_gap(Revision revision, const Tally& removed);
+    // The next change of the oldest gap. The tombstone is in the key's chain already.
+    void fill_gap(Key& key, Value* tombstone);
+    // False: release_some() has nothing to do.
+    [[nodiscard]] bool may_release() const {
+        return !gaps_.empty() || (!changes_.empty() && changes_[changes_.first()].revision <= compacted_);
+    }
+    // Whether release_some() would reach a gap, which has to be filled first.
+    [[nodiscard]] bool release_meets_gap(std::size_t events_max) const {
+        return !gaps_.empty() && gaps_.front().revision <= compacted_ &&
+               gaps_.front().first - changes_.first() < events_max;
+    }
+
     // Forgets what was superseded or removed at or before this revision. Never moves back.
     void compact(Revision revision);
     // Gives back the memory of at most so many events that are compacted. `forget` gets every key of which
@@ -32,8 +48,9 @@ class History {
     void release_some(std::size_t events_max, const std::function<void(Key*)>& forget);
 
     // From revision `first` on, which is above compacted(), until `visit` returns false.
-    // Without the first `skipped` changes of that revision.
-    void visit(Revision first, const std::function<bool(const Event&)>& visit, std::uint64_t skipped) const;
+    // Without the first `skipped` changes of that revision. `visit_gap` gets the number of a gap, from 0.
+    void visit(Revision first, const std::function<bool(const Event&)>& visit, std::uint64_t skipped,
+               const std::function<bool(std::size_t)>& visit_gap) const;
 
     // The value of the key right after this revision, which is not below compacted(); nullptr if it had none.
     [[nodiscard]] const Value* value_at(const Key& key, Revision revision) const;
@@ -59,14 +76,25 @@ class History {
         Key* key;
         Value* value;
     };
-    using Changes = std::deque<Change>;
-    [[nodiscard]] Changes::const_iterator first_from(Revision revision) const;
-    void prefetch_after(std::size_t change) const;
+    using Position = SparseQueue<Change>::Position;
+    struct Reserved {
+        Revision revision;
+        Position first;
+        Position end;
+    };
+    [[nodiscard]] Position first_from(Revision revision) const;
+    [[nodiscard]] Revision revision_at(Position at) const;
+    [[nodiscard]] std::deque<Reserved>::const_iterator gap_from(
+        Position at) const;  // the first that ends after it
+    [[nodiscard]] Position first_gap() const { return gaps_.empty() ? changes_.end() : gaps_.front().first; }
+    void prefetch_after(Position change) const;
     void release_value(Value* value);
-    void tell_next();
+    std::size_t tell_next();  // returns the parts that it counts as
     void tell_before_release();
 
-    Changes changes_;
+    SparseQueue<Change> changes_;
+    std::deque<Reserved> gaps_;  // in order; none is empty
+    Revision newest_;
     Revision compacted_;
     std::uint64_t bytes_ = 0;  // of changes_, superseded values, tombstones and dead keys
     Telling telling_;

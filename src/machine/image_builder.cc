@@ -60,7 +60,7 @@ struct ImageBuilder::State {
     }
 
     [[nodiscard]] Result<void> attach_leases();
-    [[nodiscard]] Result<void> check_deadlines() const;
+    [[nodiscard]] Result<void> attach_deadlines();
 
     ImageHeader header;
     Machine machine;
@@ -152,11 +152,13 @@ Result<void> ImageBuilder::State::attach_leases() {
     return {};
 }
 
-Result<void> ImageBuilder::State::check_deadlines() const {
+Result<void> ImageBuilder::State::attach_deadlines() {
     bool all_live = true;
-    to.contents.deadlines.visit([&](std::string_view key) {
+    to.contents.deadlines.visit([&](std::string_view key, ClusterTime) {
         const auto record = to.contents.keys.find(key);
-        return all_live = record && !record->lease;
+        all_live = record && !record->lease;
+        if (all_live) to.contents.hash_deadline(key);
+        return all_live;
     });
     if (all_live) return {};
     return damaged("a deadline is of no live key, or of one with a lease");
@@ -195,7 +197,7 @@ Result<Machine> ImageBuilder::finish() {
     if (!in_order(header)) return damaged("its revisions or times are out of order");
     if (state.removed > 0) return damaged("a key is told to be removed, and nothing else");
     if (const auto attached = state.attach_leases(); !attached.ok()) return attached.error();
-    if (const auto checked = state.check_deadlines(); !checked.ok()) return checked.error();
+    if (const auto attached = state.attach_deadlines(); !attached.ok()) return attached.error();
     state.to.contents.keys.finish_restore();
     state.to.contents.keys.compact(header.compacted);
     state.to.history_bounds.change(header.history);

@@ -2,6 +2,7 @@
 // from `key` on when it is "\0". A view: the bytes are the caller's.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 namespace kvbus::machine {
@@ -25,6 +26,26 @@ struct KeySpan {
         if (is_point()) return other == key;
         return other >= key && (is_open_ended() || other < range_end);
     }
+    [[nodiscard]] bool is_empty() const { return !contains(key); }
+    [[nodiscard]] bool overlaps(KeySpan other) const {
+        const std::string_view later = key < other.key ? other.key : key;
+        return contains(later) && other.contains(later);
+    }
+    // Neither is a single key.
+    [[nodiscard]] bool includes(KeySpan other) const {
+        return key <= other.key &&
+               (is_open_ended() || (!other.is_open_ended() && other.range_end <= range_end));
+    }
+};
+
+struct OwnedSpan {
+    std::string key;
+    std::string range_end;
+
+    [[nodiscard]] static OwnedSpan of(KeySpan span) {
+        return {std::string(span.key), std::string(span.range_end)};
+    }
+    [[nodiscard]] KeySpan view() const { return {key, range_end}; }
 };
 
 }  // namespace kvbus::machine

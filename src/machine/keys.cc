@@ -73,7 +73,7 @@ Key* Keys::find(const Probe& probe) const {
 
 std::optional<Record> Keys::find(std::string_view name) const {
     const Key* key = find(Probe{name, hash_bytes(name)});
-    if (key == nullptr || !key->is_live()) return std::nullopt;
+    if (key == nullptr || !is_live(*key)) return std::nullopt;
     return record_of(*key, *key->newest);
 }
 
@@ -102,16 +102,6 @@ void Keys::prefetch(std::span<const std::string_view> keys) const {
 
 // --- changes ---
 
-void Keys::count_in(const Key& key) {
-    bytes_ += key.size + key.newest->size;
-    content_hash_ += key.newest->hash;
-}
-
-void Keys::count_out(const Key& key) {
-    bytes_ -= key.size + key.newest->size;
-    content_hash_ -= key.newest->hash;
-}
-
 const Key& Keys::put(std::string_view name, std::string_view content, LeaseId lease, Revision revision) {
     const Probe probe{name, hash_bytes(name)};
     Value* value = Value::make(content);
@@ -119,28 +109,51 @@ const Key& Keys::put(std::string_view name, std::string_view content, LeaseId le
     value->version = 1;
     value->lease = lease;
     Key* key = find(probe);
+    if (!removals_.empty() && key != nullptr && key->is_live()) [[unlikely]]
+        add_early_tombstone(*key);
     if (key == nullptr) {
         key = add_key(probe);
     } else if (key->is_live()) {
         value->create_revision = key->newest->create_revision;
         value->version = key->newest->version + 1;
-        count_out(*key);
+        live_ -= Tally::of(*key, *key->newest);
     } else {
         sometimes(Sometimes::removed_key_put_again);
         set_live(key, true);
     }
     value->hash = hash_of(probe.hash, content, *value);
     add_change(*key, value);
-    count_in(*key);
+    live_ += Tally::of(*key, *value);
     if (zones_.zone_of(*key).keys > zone_keys_max_) [[unlikely]]
         cut_into_zones(zones_.span_of(*key));
     return *key;
 }
 
-void Keys::add_change(Key& key, Value* value) {
+void Keys::add_to_hash(std::string_view name, std::uint64_t hash) {
+    const Key& key = *find(Probe{name, hash_bytes(name)});
+    key.newest->hash += hash;
+    live_.hash += hash;
+    if (!restoring_) zones_.zone_of(key).live.hash += hash;
+}
+
+void Keys::update_lease_tallies(const Key& key, const Value& value, const Value* replaced) {
+    if (value.lease) by_lease_[value.lease] += Tally::of(key, value);
+    if (replaced == nullptr || !replaced->lease) return;
+    const auto lease = by_lease_.find(replaced->lease);
+    lease->second -= Tally::of(key, *replaced);
+    if (lease->second.keys == 0) by_lease_.erase(lease);
+}
+
+void Keys::before_change(const Key& key, const Value& value) {
     if (telling_.running() && key.newest != nullptr && key.view() >= next_to_tell_) [[unlikely]]
         tell_base(key);
-    if (!restoring_) zones_.zone_of(key).note(*value, key.is_live());
+    const Value* replaced = key.is_live() ? key.newest : nullptr;
+    if (!restoring_) zones_.zone_of(key).note(key, value, replaced);
+    if (value.lease || (replaced != nullptr && replaced->lease)) update_lease_tallies(key, value, replaced);
+}
+
+void Keys::add_change(Key& key, Value* value) {
+    before_change(key, *value);
     history_.add(key, value);
 }
 
@@ -178,7 +191,8 @@ const Key* Keys::restore(const Record& record) {
         set_live(key, false);
     } else {
         value->hash = hash_of(probe.hash, record.value, *value);
-        count_in(*key);
+        live_ += Tally::of(*key, *value);
+        update_lease_tallies(*key, *value, nullptr);
     }
     return key;
 }
@@ -220,7 +234,7 @@ std::uint64_t Keys::remove(std::string_view name, std::string_view range_end, Re
                            const OnRemoved& on_removed) {
     if (!range_end.empty()) return remove_range(name, range_end, revision, on_removed);
     Key* key = find(Probe{name, hash_bytes(name)});
-    if (key == nullptr || !key->is_live()) {
+    if (key == nullptr || !is_live(*key)) {
         sometimes(Sometimes::remove_of_missing_key);
         return 0;
     }
@@ -230,7 +244,7 @@ std::uint64_t Keys::remove(std::string_view name, std::string_view range_end, Re
 
 void Keys::remove_live(Key* key, Revision revision, const OnRemoved& on_removed) {
     if (on_removed) on_removed(record_of(*key, *key->newest));
-    count_out(*key);
+    live_ -= Tally::of(*key, *key->newest);
     set_live(key, false);
     Value* tombstone = Value::make({});
     tombstone->mod_revision = revision;
@@ -241,31 +255,41 @@ std::uint64_t Keys::remove_range(std::string_view name, std::string_view range_e
                                  const OnRemoved& on_removed) {
     const Stretch stretch = find_range({name, range_end});
     if (stretch.live == 0) sometimes(Sometimes::remove_of_empty_range);
+    const std::uint64_t before = count();
     walk(stretch, Which::live, [&](Key& key) {
-        remove_live(&key, revision, on_removed);
+        if (is_live(key)) remove_live(&key, revision, on_removed);
         return true;
     });
-    return stretch.live;
+    return before - count();
 }
 
 // --- history ---
 
-void Keys::visit_events(Revision first, const std::function<bool(const Event&)>& visit,
-                        std::uint64_t skipped) const {
-    history_.visit(first, visit, skipped);
+void Keys::visit_events(Revision first, const std::function<bool(const Event&)>& visit, std::uint64_t skipped,
+                        const std::function<bool(const Gap&)>& visit_gap) const {
+    history_.visit(first, visit, skipped, [&](std::size_t gap) {
+        auto removal = removals_.begin();
+        while (removal->keys_left == 0 || gap-- > 0)
+            ++removal;
+        return visit_gap({removal->revision, removal->keys_left,
+                          [removal](KeySpan span) { return removal->touches(span); }});
+    });
 }
 
 void Keys::compact(Revision revision) {
     history_.compact(revision);
 }
 
-void Keys::release_some(std::size_t events_max) {
+void Keys::release_compacted(std::size_t events_max) {
+    while (history_.release_meets_gap(events_max))
+        sweep(zone_keys_max_ / 4);
     history_.release_some(events_max, [this](Key* key) { forget_key(key); });
 }
 
 // --- images ---
 
 void Keys::begin_image(ImageSink& sink) {
+    sweep_all();
     telling_.begin(sink);
     next_to_tell_.clear();
     history_.begin_image(sink);
@@ -287,27 +311,18 @@ void Keys::tell_base(const Key& key) {
     if (history_.was_released(*key.newest)) telling_.sink().base(record_of(key, *key.newest));
 }
 
-// In groups: the waits for the memory of keys and of values are at once for all of a group.
 void Keys::tell_bases(std::size_t& parts) {
-    constexpr std::size_t group_max = 32;
-    std::array<const Key*, group_max> group;
-    auto entry = ordered_.locate(Bound{prefix_of(next_to_tell_), next_to_tell_}).at;
-    while (parts > 0 && entry != ordered_.end()) {
-        std::size_t count = 0;
-        for (; count < std::min(group_max, parts) && entry != ordered_.end(); ++entry, ++count) {
-            group[count] = (*entry).key;
-            __builtin_prefetch(group[count]);
-        }
-        for (std::size_t i = 0; i < count; ++i)
-            __builtin_prefetch(group[i]->newest);
-        for (std::size_t i = 0; i < count; ++i)
-            group[i]->newest->prefetch_content();
-        for (std::size_t i = 0; i < count; ++i)
-            tell_base(*group[i]);
-        parts -= count;
-    }
-    if (entry == ordered_.end()) return telling_.end();
-    next_to_tell_.assign((*entry).name());
+    const bool told_all =
+        walk(find_range({next_to_tell_, KeySpan::open_end}), Which::all_with_content, [&](const Key& key) {
+            if (parts == 0) {
+                next_to_tell_ = key.view();
+                return false;
+            }
+            tell_base(key);
+            parts -= std::min(parts, history_.was_released(*key.newest) ? key.newest->image_parts() : 1);
+            return true;
+        });
+    if (told_all) telling_.end();
 }
 
 }  // namespace kvbus::machine

@@ -5,17 +5,24 @@
 // Always true, but while they are built from an image: both indexes hold the same keys; those that count as
 // live in the ordered one are those whose newest value is no tombstone; content_hash() is the sum of the
 // hashes of the live records; bytes() is the sum of the sizes of live keys and their values.
+// A record that a removal covers (machine/removal.h) is live only to the ordered index, its zone and
+// by_lease_.
 #pragma once
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <limits>
+#include <list>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
+
+#include <absl/container/btree_map.h>
 
 #include "machine/arrange.h"
 #include "machine/chain.h"
@@ -24,14 +31,21 @@
 #include "machine/machine.h"
 #include "machine/ordered_index.h"
 #include "machine/point_index.h"
+#include "machine/removal.h"
+#include "machine/tally.h"
 #include "machine/zone_map.h"
 
 namespace kvbus::machine {
 
 class Keys {
   public:
+    using OnRemoved = std::function<void(const Record&)>;
+
     Keys() = default;
-    explicit Keys(std::uint32_t zone_keys_max) : zone_keys_max_(zone_keys_max) {}  // at least 4
+    // `zone_keys_max` is at least 4. `on_swept` gets each record of a marked range, just before its
+    // tombstone.
+    explicit Keys(std::uint32_t zone_keys_max, OnRemoved on_swept = {})
+        : zone_keys_max_(zone_keys_max), on_swept_(std::move(on_swept)) {}
     Keys(const Keys&) = delete;
     Keys& operator=(const Keys&) = delete;
     ~Keys();
@@ -45,9 +59,23 @@ class Keys {
     const Key& put(std::string_view key, std::string_view value, LeaseId lease, Revision revision);
     // Removes live keys; `on_removed` is told of each just before it goes, in byte order, and must not change
     // anything here. Returns their number.
-    using OnRemoved = std::function<void(const Record&)>;
     std::uint64_t remove(std::string_view key, std::string_view range_end, Revision revision,
                          const OnRemoved& on_removed = {});
+
+    // As remove(), but the keys are visited later, by sweep(). None of them was put at this revision. `names`
+    // are all keys of the lease; neither they nor the span are empty.
+    std::uint64_t mark_removed(KeySpan span, Revision revision);
+    std::uint64_t mark_removed(LeaseId lease, Lease::Keys names, Revision revision);
+    void sweep(std::uint64_t keys_max);
+    void sweep_all() { sweep(std::numeric_limits<std::uint64_t>::max()); }
+    [[nodiscard]] Revision unswept_through() const;
+    // Of those of the lease's keys that no removal covers.
+    [[nodiscard]] Tally tally_of(LeaseId lease, const Lease::Keys& names) const;
+    // The keys that remove() would visit: the live and the covered ones.
+    [[nodiscard]] std::uint64_t indexed_in(KeySpan span) const { return find_range(span).live; }
+
+    // Adds to content_hash() until the key's record is replaced or removed. The record has no lease.
+    void add_to_hash(std::string_view key, std::uint64_t hash);
 
     // Keys are built from an image between these two, by restore(), and by put() and remove() of single keys.
     // The ordered index comes last, since keys in their order go in several times faster; until then nothing
@@ -71,14 +99,16 @@ class Keys {
         const std::function<bool(const RecordBounds&)>& holds_within) const;
 
     // Changes from revision `first` on, which is above compacted(), without the first `skipped` of that
-    // revision, until `visit` returns false.
+    // revision, until `visit` returns false. `visit_gap` is needed while a removal is not swept.
     void visit_events(Revision first, const std::function<bool(const Event&)>& visit,
-                      std::uint64_t skipped = 0) const;
+                      std::uint64_t skipped = 0, const std::function<bool(const Gap&)>& visit_gap = {}) const;
 
     // What was superseded or removed at or before this revision can no longer be read, from now on. Its
     // memory, and history_bytes(), fall with release_some(), which does the work of at most so many changes.
     void compact(Revision revision);
-    void release_some(std::size_t events_max);
+    void release_some(std::size_t events_max) {
+        if (history_.may_release()) release_compacted(events_max);
+    }
     [[nodiscard]] Revision compacted() const { return history_.compacted(); }
     // The lowest revision whose changes are not compacted.
     [[nodiscard]] std::optional<Revision> oldest_event() const { return history_.oldest(); }
@@ -94,14 +124,17 @@ class Keys {
     [[nodiscard]] std::uint64_t history_bytes() const { return history_.bytes(); }
 
     // Of the live keys.
-    [[nodiscard]] std::uint64_t count() const { return ordered_.live_count(); }
-    [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
-    [[nodiscard]] std::uint64_t content_hash() const { return content_hash_; }
+    [[nodiscard]] std::uint64_t count() const { return live_.keys; }
+    [[nodiscard]] std::uint64_t bytes() const { return live_.bytes; }
+    [[nodiscard]] std::uint64_t content_hash() const { return live_.hash; }
 
     // Keys of ranges that were looked at so far.
     [[nodiscard]] std::uint64_t visited() const { return visited_; }
 
   private:
+    friend class RangeScan;
+    static constexpr Revision latest{std::numeric_limits<std::uint64_t>::max()};
+
     struct Probe {
         std::string_view key;
         std::uint64_t hash;
@@ -137,7 +170,7 @@ class Keys {
     [[nodiscard]] Stretch find_range(KeySpan span) const;
 
     // Both go in byte order, and return false as soon as `visit` does.
-    enum class Which : std::uint8_t { live, all };
+    enum class Which : std::uint8_t { live, all, all_with_content };
     template <class Visit>
     static bool walk(const Stretch& stretch, Which which, Visit visit);  // visit(Key&)
     template <class Visit>
@@ -149,30 +182,48 @@ class Keys {
     void cut_into_zones(KeySpan zone);
 
     Key* add_key(const Probe& probe);
+    void release_compacted(std::size_t events_max);
     void forget_key(Key* key);
     void set_live(Key* key, bool live);
+    void before_change(const Key& key, const Value& value);
     void add_change(Key& key, Value* value);
     void tell_base(const Key& key);
     void tell_bases(std::size_t& parts);
     void remove_live(Key* key, Revision revision, const OnRemoved& on_removed);
     std::uint64_t remove_range(std::string_view key, std::string_view range_end, Revision revision,
                                const OnRemoved& on_removed);
-    void count_in(const Key& key);
-    void count_out(const Key& key);
+    void update_lease_tallies(const Key& key, const Value& value, const Value* replaced);
 
-    // Each returns the number of keys in the range.
-    std::uint64_t fetch_one(const RangeQuery& query, Arrangement& records) const;
-    std::uint64_t fetch_live(const RangeQuery& query, Arrangement& records) const;
-    std::uint64_t fetch_past(const RangeQuery& query, Arrangement& records) const;
-    std::uint64_t count_past(const ZoneMap::Piece& piece, Revision revision) const;
+    [[nodiscard]] Code check_revision(Revision asked, Revision now) const;
+    [[nodiscard]] const Value* value_at(const Key& key, Revision revision) const;  // nullptr: not live then
+    [[nodiscard]] std::uint64_t count_at(const ZoneMap::Piece& piece, Revision revision,
+                                         Coverage covered) const;
+
+    [[nodiscard]] bool is_live(const Key& key) const {
+        return key.is_live() && (removals_.empty() || !is_covered(key, latest));
+    }
+    // By the removals up to a revision.
+    [[nodiscard]] bool is_covered(const Key& key, Revision at) const;
+    [[nodiscard]] Coverage coverage(const ZoneMap::Piece& piece, Revision at) const;
+    [[nodiscard]] bool touches_removal(KeySpan span) const;
+    [[nodiscard]] Tally tally_of(KeySpan span, LeaseId lease) const;
+    void add_removal(Removal removal, const Tally& tally);
+    // Both return the number of keys that they visited.
+    std::uint64_t sweep_range(Removal& removal, std::uint64_t keys_max);
+    std::uint64_t sweep_lease(Removal& removal, std::uint64_t keys_max);
+    void sweep_key(Removal& removal, Key& key);
+    void add_early_tombstone(Key& key);  // if a removal covers it
+    Value* add_tombstone(const Removal& removal, Key& key);
 
     PointIndex<Key> points_;
     OrderedIndex ordered_;
     std::uint32_t zone_keys_max_ = 1024;
     mutable ZoneMap zones_;  // reads leave their measurements there
     History history_;
-    std::uint64_t bytes_ = 0;
-    std::uint64_t content_hash_ = 0;
+    Tally live_;
+    absl::btree_map<LeaseId, Tally> by_lease_;
+    std::list<Removal> removals_;  // the oldest first; each with keys left has a gap in the history
+    OnRemoved on_swept_;
     mutable std::uint64_t visited_ = 0;
 
     bool restoring_ = false;
@@ -183,27 +234,54 @@ class Keys {
     std::string next_to_tell_;  // all keys before this have been told
 };
 
-// In groups: the waits for the memory of keys and of values are at once for all of a group.
+// A pipeline hides the waits for memory: a key is prefetched, some steps later its value, then the content.
 template <class Visit>
 bool Keys::walk(const Stretch& stretch, Which which, Visit visit) {
-    std::array<Key*, 32> group;
+    constexpr std::size_t keys_ahead = 32, values_ahead = 16, contents_ahead = 6;
+    std::array<Key*, keys_ahead> ring;
     auto entry = stretch.first;
     std::uint64_t live_left = stretch.live;
     const auto has_more = [&] { return which == Which::live ? live_left > 0 : entry != stretch.last; };
-    while (has_more()) {
-        std::size_t count = 0;
-        for (; count < group.size() && has_more(); ++entry) {
+    for (std::size_t at = 0, keys = 0, values = 0;; ++at) {
+        for (; keys < at + keys_ahead && has_more(); ++entry) {
             if (entry.live()) --live_left;
-            if (entry.live() || which == Which::all) __builtin_prefetch(group[count++] = (*entry).key);
+            if (entry.live() || which != Which::live)
+                __builtin_prefetch(ring[keys++ % keys_ahead] = (*entry).key);
         }
-        for (std::size_t i = 0; i < count; ++i) {
-            __builtin_prefetch(group[i]->newest);
-            __builtin_prefetch(group[i]->newest + 1);
+        if (at == keys) return true;
+        for (; values < keys && values < at + values_ahead; ++values) {
+            const Value* value = ring[values % keys_ahead]->newest;
+            for (int line = 0; line < 3; ++line)  // with the beginning of the content
+                __builtin_prefetch(value + line);
         }
-        for (std::size_t i = 0; i < count; ++i)
-            if (!visit(*group[i])) return false;
+        if (which == Which::all_with_content && at + contents_ahead < keys)
+            ring[(at + contents_ahead) % keys_ahead]->newest->prefetch_content();
+        if (!visit(*ring[at % keys_ahead])) return false;
     }
-    return true;
+}
+
+template <class Visit>
+bool Keys::visit_live(const Stretch& stretch, Visit visit) const {
+    return walk(stretch, Which::live, [&](const Key& key) {
+        ++visited_;
+        return visit(record_of(key, *key.newest));
+    });
+}
+
+// A write only widens the bounds of its zone. They are measured anew when a read needs them tighter.
+template <class Decides>
+bool Keys::is_decided(const ZoneMap::Piece& piece, Decides decides) const {
+    Zone& zone = *piece.zone;
+    if (zone.live.keys == 0 || decides(zone.bounds)) return true;
+    if (zone.is_tight || !piece.is_whole) return false;
+    zone.bounds = {};
+    zone.is_tight = true;
+    visited_ += zone.live.keys;
+    walk(find_range(piece.span), Which::live, [&](const Key& key) {
+        zone.bounds.include(*key.newest);
+        return true;
+    });
+    return decides(zone.bounds);
 }
 
 }  // namespace kvbus::machine

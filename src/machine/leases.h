@@ -22,9 +22,11 @@
 namespace kvbus::machine {
 
 struct Lease {
+    using Keys = absl::btree_set<std::string, std::less<>>;
+
     std::chrono::milliseconds ttl{};  // as granted
     ClusterTime deadline{};
-    absl::btree_set<std::string, std::less<>> keys;
+    Keys keys;               // those of a removed range stay until they are swept
     Telling::Mark mark = 0;  // of images
 };
 

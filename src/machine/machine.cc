@@ -10,6 +10,7 @@
 #include "machine/expiry.h"
 #include "machine/line.h"
 #include "machine/machine_state.h"
+#include "machine/range_scan.h"
 #include "machine/transaction.h"
 
 namespace kvbus::machine {
@@ -155,6 +156,7 @@ void Machine::advance(ClusterTime time) {
     const bool all_at_once = state_->level < level_many_sessions;
     state_->sessions.forget_idle(contents.time,
                                  all_at_once ? state_->limits.sessions_max : sessions_per_advance);
+    contents.keys.sweep(contents.keys_per_part / 8);  // nobody calls sweep() while a log is replayed
     expire(contents, expiries_per_advance);
     state_->history_bounds.enforce(contents.keys, contents.revision);
     contents.keys.release_some(events_released_per_batch);
@@ -185,6 +187,14 @@ Outcome Machine::apply(const Command& command) {
     return outcome;
 }
 
+void Machine::sweep() {
+    state_->contents.keys.sweep(state_->contents.keys_per_part);
+}
+
+Revision Machine::unswept_through() const {
+    return state_->contents.keys.unswept_through();
+}
+
 Outcome Machine::read(const Txn& txn) const {
     KV_CHECK(only_reads(txn));
     return state_->write(txn);
@@ -200,6 +210,12 @@ RangeResult Machine::range(const RangeQuery& query) const {
                                        {limits.range_bytes_max, limits.answer_record_overhead});
 }
 
+std::unique_ptr<RangeScan> Machine::scan(const RangeQuery& query) const {
+    const Limits& limits = state_->limits;
+    return std::make_unique<RangeScan>(state_->contents.keys, query, revision(),
+                                       AnswerBounds{limits.range_bytes_max, limits.answer_record_overhead});
+}
+
 std::optional<Record> Machine::first_of_line(std::string_view name) const {
     const LineRange line = range_of_line(name);
     const RangeResult first = range({.key = line.key,
@@ -211,15 +227,16 @@ std::optional<Record> Machine::first_of_line(std::string_view name) const {
 }
 
 void Machine::visit_events(Revision first, const std::function<bool(const Event&)>& visit,
-                           std::uint64_t skipped) const {
+                           std::uint64_t skipped, const std::function<bool(const Gap&)>& visit_gap) const {
+    if (!visit_gap) state_->contents.keys.sweep_all();
     const Revision held{compacted().value + 1};
-    state_->contents.keys.visit_events(std::max(first, held), visit, first < held ? 0 : skipped);
+    state_->contents.keys.visit_events(std::max(first, held), visit, first < held ? 0 : skipped, visit_gap);
 }
 
 std::chrono::milliseconds Machine::time_to_live(std::string_view key, Revision at) const {
     using std::chrono::milliseconds;
     const Contents& contents = state_->contents;
-    if (contents.deadlines.contains(key))
+    if (contents.deadlines.contains(key) && (!unswept_through() || contents.keys.find(key)))
         return std::max(std::chrono::ceil<milliseconds>(contents.deadlines.of(key) - contents.time),
                         milliseconds{1});
     const bool is_gone = at && at != contents.revision && range({.key = key, .count_only = true}).count == 0;
@@ -233,6 +250,8 @@ std::optional<LeaseStatus> Machine::lease(LeaseId id, bool with_keys) const {
     const ClusterTime left = std::max(lease->deadline - contents.time, ClusterTime::zero());
     LeaseStatus status{id, lease->ttl, std::chrono::floor<std::chrono::milliseconds>(left), {}};
     if (with_keys) status.keys.assign(lease->keys.begin(), lease->keys.end());
+    if (unswept_through())
+        std::erase_if(status.keys, [&](std::string_view key) { return !contents.keys.find(key); });
     return status;
 }
 
@@ -276,8 +295,7 @@ std::uint64_t Machine::keys_visited() const {
 
 std::uint64_t Machine::state_hash() const {
     const Contents& contents = state_->contents;
-    return contents.keys.content_hash() + hash_of_revision(contents.revision) + contents.leases.hash() +
-           contents.deadlines.hash();
+    return contents.keys.content_hash() + hash_of_revision(contents.revision) + contents.leases.hash();
 }
 
 std::uint64_t Machine::replica_hash() const {

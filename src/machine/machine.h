@@ -18,6 +18,7 @@
 
 #include "base/time.h"
 #include "machine/command.h"
+#include "machine/key_span.h"
 #include "machine/level.h"
 
 namespace kvbus::machine {
@@ -50,10 +51,15 @@ struct Limits {
     HistoryLimits history{};  // until an entry brings others
 
     std::chrono::milliseconds lease_ttl_min{2000};  // a shorter one is made so long
+
+    // A removal of more keys is marked, and swept in parts of this size. Zones and the parts of a large read
+    // are sized by it too. No answer depends on it, so nodes may differ. At least 1.
+    std::uint32_t keys_per_part = 2048;
 };
 
 class ImageSink;  // machine/image.h
 struct ImageHeader;
+class RangeScan;  // machine/range_scan.h
 
 // A record, live or of the past. Valid until the next change of the machine.
 struct Record {
@@ -78,6 +84,13 @@ struct Event {
     bool is_put = true;  // else the key was removed, and of `record` only key and mod_revision count
     Record record;       // as it was then
     std::optional<Record> previous;  // what it replaced, unless that is compacted or there was nothing
+};
+
+// The events of a large removal that Machine::sweep() has not produced yet.
+struct Gap {
+    Revision revision;
+    std::uint64_t events = 0;
+    std::function<bool(KeySpan)> touches;  // false: none of them is in that range
 };
 
 struct LeaseStatus {
@@ -107,11 +120,17 @@ class Machine {
     void raise_level(Level level);
 
     // When advance() has something to remove; ClusterTime::max() while nothing has a deadline.
+    // It may be too early while a removal is not swept.
     [[nodiscard]] ClusterTime next_expiry() const;
     // And when it has a session to forget, which nobody but memory waits for.
     [[nodiscard]] ClusterTime next_session_end() const;
 
     Outcome apply(const Command& command);
+
+    // Does one part of the work that large removals have left. It changes no answer, hash or figure, so each
+    // node sweeps at its own pace.
+    void sweep();
+    [[nodiscard]] Revision unswept_through() const;  // of the last removal with work left; else none
 
     // What apply() would answer to a transaction that only_reads().
     [[nodiscard]] Outcome read(const Txn& txn) const;
@@ -120,19 +139,24 @@ class Machine {
     void prefetch(std::span<const std::string_view> keys) const;
 
     [[nodiscard]] RangeResult range(const RangeQuery& query) const;
+    // The same in parts. The query has a range end, and outlives the scan.
+    [[nodiscard]] std::unique_ptr<RangeScan> scan(const RangeQuery& query) const;
 
     // Whose candidate holds the lock, or leads: the key of NAME/ with the lowest create revision.
     [[nodiscard]] std::optional<Record> first_of_line(std::string_view name) const;
 
     // All changes from revision `first` on, in order, without the first `skipped` of that revision, until
     // `visit` returns false. Changes up to compacted() are not there any more.
+    // `visit_gap` is called in place of events that are not swept yet. Without it, all are swept first.
     void visit_events(Revision first, const std::function<bool(const Event&)>& visit,
-                      std::uint64_t skipped = 0) const;
+                      std::uint64_t skipped = 0, const std::function<bool(const Gap&)>& visit_gap = {}) const;
 
     // Begins to tell what the machine is now to `sink` (machine/image.h), which outlives the telling. One
     // image at a time. Commands may be applied between the steps: what one is about to change is told before.
+    // All removals are swept first.
     [[nodiscard]] ImageHeader begin_image(ImageSink& sink);
     // Tells about so many parts more. True when all has been told; the image has then ended.
+    // A large record counts as several parts.
     bool continue_image(std::size_t parts);
     void abandon_image();
 

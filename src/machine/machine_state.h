@@ -14,7 +14,8 @@ constexpr std::uint64_t hash_of_revision(Revision revision) {
 }
 
 struct Machine::State {
-    explicit State(const Limits& given) : limits(given), sessions(given), history_bounds(given.history) {}
+    explicit State(const Limits& given)
+        : limits(given), contents(given.keys_per_part), sessions(given), history_bounds(given.history) {}
 
     // For each alternative of Change, in machine.cc.
     template <class Operation>

@@ -1,5 +1,6 @@
 #include "machine/writes.h"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <optional>
@@ -44,7 +45,24 @@ Sum sum_of(const Keys& keys, const Increment& increment) {
     return sum;
 }
 
+// The record's lease may have ended since the removal, and its id may have been granted again.
+void detach_swept(Contents& contents, const Record& record) {
+    if (!record.lease) return contents.deadlines.clear(record.key);
+    const Lease* lease = contents.leases.find(record.lease);
+    if (lease != nullptr && lease->keys.contains(record.key))
+        contents.leases.detach(record.lease, record.key);
+}
+
 }  // namespace
+
+Contents::Contents(std::uint32_t part)
+    : keys_per_part(part),
+      keys(std::max(part / 2, 4U), [this](const Record& record) { detach_swept(*this, record); }) {}
+
+void Contents::hash_deadline(std::string_view key) {
+    if (deadlines.empty()) return;
+    if (const std::uint64_t hash = deadlines.hash_of(key); hash != 0) keys.add_to_hash(key, hash);
+}
 
 Code check(const Contents& contents, const Limits&, const Put& put) {
     if (put.lease && contents.leases.find(put.lease) == nullptr) return Code::lease_not_found;
@@ -105,13 +123,19 @@ PutAnswer Write::apply(const Put& put) {
         contents_.leases.attach(put.lease, put.key);
     } else if (put.ttl.count() > 0) {
         contents_.deadlines.set(put.key, deadline_after(contents_.time, put.ttl));
+        contents_.hash_deadline(put.key);
     }
     return answer;
 }
 
 DeleteAnswer Write::apply(const Delete& remove) {
     DeleteAnswer answer;
-    if (!remove.prev_kv && contents_.leases.attached() == 0 && contents_.deadlines.empty()) {
+    const KeySpan span{remove.key, remove.range_end};
+    if (!span.is_point() && contents_.keys.indexed_in(span) > contents_.keys_per_part) {
+        if (remove.prev_kv)
+            answer.previous = apply(RangeQuery{.key = span.key, .range_end = span.range_end}).kvs;
+        answer.deleted = contents_.keys.mark_removed(span, next_);
+    } else if (!remove.prev_kv && contents_.leases.attached() == 0 && contents_.deadlines.empty()) {
         answer.deleted = contents_.keys.remove(remove.key, remove.range_end, next_);
     } else {
         auto* previous = remove.prev_kv ? &answer.previous : nullptr;
@@ -161,16 +185,25 @@ RangeAnswer Write::apply(const RangeQuery& query) {
 }
 
 void Write::end_lease(LeaseId id) {
-    const Lease lease = contents_.leases.end(id);
-    for (const std::string& key : lease.keys)
-        KV_CHECK(contents_.keys.remove(key, {}, next_) == 1, "a lease has live keys only");
-    if (!lease.keys.empty()) changed_ = true;
+    Lease lease = contents_.leases.end(id);
+    std::uint64_t removed = 0;
+    if (lease.keys.size() > contents_.keys_per_part) {
+        removed = contents_.keys.mark_removed(id, std::move(lease.keys), next_);
+    } else {
+        for (const std::string& key : lease.keys)
+            removed += contents_.keys.remove(key, {}, next_);
+        KV_CHECK(removed == lease.keys.size() || contents_.keys.unswept_through(),
+                 "a lease has live keys only");
+    }
+    if (removed > 0) changed_ = true;
 }
 
-void Write::remove_with_deadline(std::string_view key) {
+std::uint64_t Write::remove_with_deadline(std::string_view key) {
     contents_.deadlines.clear(key);
-    KV_CHECK(contents_.keys.remove(key, {}, next_) == 1, "live keys only have a deadline");
-    changed_ = true;
+    const std::uint64_t removed = contents_.keys.remove(key, {}, next_);
+    KV_CHECK(removed == 1 || contents_.keys.unswept_through(), "live keys only have a deadline");
+    if (removed > 0) changed_ = true;
+    return removed;
 }
 
 Revision Write::finish() {
@@ -187,6 +220,7 @@ void Write::put_keeping_tenure(std::string_view key, std::string_view value) {
         if (record) lease = record->lease;
     }
     contents_.keys.put(key, value, lease, next_);
+    contents_.hash_deadline(key);
 }
 
 // What the key lives by is about to be replaced. It need not have a lease or a deadline, nor exist.

@@ -3,7 +3,7 @@
 // a transaction, the end of a lease and of a deadline.
 //
 // Always true between writes: a key with a lease is among that lease's keys, and the other way round; a key
-// with a deadline is live and has no lease.
+// with a deadline is live and has no lease. A key of a removed range keeps both until it is swept.
 #pragma once
 
 #include <cstdint>
@@ -17,6 +17,12 @@
 namespace kvbus::machine {
 
 struct Contents {
+    explicit Contents(std::uint32_t part);
+
+    // Adds the deadline of a record that was just put, if it has one, to the record's hash.
+    void hash_deadline(std::string_view key);
+
+    std::uint32_t keys_per_part;
     Keys keys;
     Leases leases;
     Deadlines deadlines;
@@ -56,8 +62,8 @@ class Write {
     CampaignAnswer apply(const Campaign& campaign);
     RangeAnswer apply(const RangeQuery& query);  // sees what was changed so far
 
-    void end_lease(LeaseId lease);                    // and its keys
-    void remove_with_deadline(std::string_view key);  // which has one
+    void end_lease(LeaseId lease);                             // and its keys
+    std::uint64_t remove_with_deadline(std::string_view key);  // which has one; 0 if a removal covers it
 
     // The revision that the changes made, or the one that stays when there were none.
     Revision finish();

@@ -13,21 +13,18 @@ KeySpan ZoneMap::span_of(ByName::const_iterator zone) const {
     return {zone->first, next == by_first_name_.end() ? KeySpan::open_end : next->first};
 }
 
-std::vector<ZoneMap::Piece> ZoneMap::pieces_of(KeySpan range) {
+bool ZoneMap::visit_pieces(KeySpan range, const std::function<bool(const Piece&)>& visit) {
+    const auto first = covering(range.key);
     const auto last =
         range.is_open_ended() ? by_first_name_.end() : by_first_name_.lower_bound(range.range_end);
-    std::vector<Piece> pieces;
-    for (auto zone = covering(range.key); zone != last; ++zone)
-        pieces.push_back({span_of(zone), &zones_[zone->second], true});
-    if (Piece& first = pieces.front(); first.span.key != range.key) {
-        first.span.key = range.key;
-        first.is_whole = false;
+    for (auto next = first; next != last;) {
+        const auto zone = next++;
+        const KeySpan span{zone == first ? range.key : zone->first,
+                           next == last ? range.range_end : next->first};
+        const bool is_whole = (zone != first && next != last) || span.includes(span_of(zone));
+        if (!visit({span, &zones_[zone->second], is_whole})) return false;
     }
-    if (Piece& end = pieces.back(); end.span.range_end != range.range_end) {
-        end.span.range_end = range.range_end;
-        end.is_whole = false;
-    }
-    return pieces;
+    return true;
 }
 
 void ZoneMap::add(Key& key) {
@@ -48,7 +45,7 @@ void ZoneMap::refill(std::span<Key* const> keys) {
     Zone& zone = zones_[number] = {.keys = static_cast<std::uint32_t>(keys.size())};
     for (Key* key : keys) {
         key->zone = number;
-        zone.note(*key->newest, /*was_live=*/false);
+        zone.note(*key, *key->newest, /*replaced=*/nullptr);
     }
 }
 

@@ -21,6 +21,7 @@
 #include "machine/chain.h"
 #include "machine/key_span.h"
 #include "machine/record_bounds.h"
+#include "machine/tally.h"
 
 namespace kvbus::machine {
 
@@ -28,21 +29,21 @@ struct Zone {
     RecordBounds bounds;
     bool is_tight = true;    // no record was replaced or removed since the bounds were measured
     std::uint32_t keys = 0;  // live or not
-    std::uint32_t live = 0;
-    Revision live_since;  // no key was created or removed after it
+    Tally live;              // with the records that a removal covers
+    Revision live_since;     // no key was created or removed after it
     // The pages of a scan all ask for the count at one revision of the past, which never changes.
     Revision counted_at;
     std::uint32_t count_then = 0;
 
-    // Takes in the newest value of one of its keys.
-    void note(const Value& value, bool was_live) {
-        if (was_live) {
+    // Takes in the newest value of one of its keys, in place of a live one or of none.
+    void note(const Key& key, const Value& value, const Value* replaced) {
+        if (replaced != nullptr) {
             is_tight = false;
-            --live;
+            live -= Tally::of(key, *replaced);
         }
         live_since = std::max(live_since, value.is_tombstone() ? value.mod_revision : value.create_revision);
         if (value.is_tombstone()) return;
-        ++live;
+        live += Tally::of(key, value);
         bounds.include(value);
     }
 };
@@ -60,7 +61,8 @@ class ZoneMap {
 
     [[nodiscard]] Zone& zone_of(const Key& key) { return zones_[key.zone]; }
     [[nodiscard]] KeySpan span_of(const Key& key) const { return span_of(covering(key.view())); }
-    [[nodiscard]] std::vector<Piece> pieces_of(KeySpan range);  // in order; the range is not empty
+    // In order, until `visit` returns false; then so does this. The range is not empty.
+    bool visit_pieces(KeySpan range, const std::function<bool(const Piece&)>& visit);
 
     void add(Key& key);           // before its first value
     void remove(const Key& key);  // one that is not live; a zone goes with its last key

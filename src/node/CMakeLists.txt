@@ -1,7 +1,8 @@
 kvbus_library(node SIMULATED
   SOURCES answers.cc apply.cc frames.cc node.cc promises.cc status.cc
           writes/writes.cc writes/forwarding.cc writes/proposals.cc writes/repeats.cc
-          reads/reads.cc reads/lock_queues.cc reads/watches.cc reads/watch_set.cc reads/history_scan.cc
+          reads/reads.cc reads/range_reads.cc reads/lock_queues.cc reads/watches.cc reads/watch_set.cc
+          reads/history_scan.cc
           health/alarms.cc health/full_disk.cc health/monitor.cc health/outage.cc health/strangers.cc
           health/verifier.cc
           membership/membership.cc membership/catch_up.cc membership/member_changes.cc membership/member_plan.cc

@@ -152,9 +152,13 @@ void Answers::overloaded(const Asker& asker, std::string_view message) {
 
 void Answers::watch(const Asker& asker, const wire::WatchReplyBuilder& reply, Revision next,
                     std::uint64_t next_offset) {
-    if (!admit_reply(asker, reply.bytes())) return;
     reply.append_to(open(asker.route), head(asker), next, next_offset);
     appended(reply.bytes());
+}
+
+void Answers::encoded_reply(const Asker& asker, std::string reply) {
+    if (!admit_reply(asker, reply.size())) return;
+    appended(bodies_.emplace_back(Body{asker.route, std::move(reply)}).bytes.size());
 }
 
 void Answers::add_forwarded(const Asker& asker, wire::ForwardedOutcome outcome) {

@@ -44,6 +44,7 @@ class Answers {
 
     // What the replies say about this node from now on.
     void set_header(const Header& header) { header_ = header; }
+    [[nodiscard]] wire::ReplyHead head(const Asker& asker) const { return {asker.id, asker.type, header_}; }
 
     // `explanation`: of what is not ok, if there is more to say than its code does.
     void outcome(const Asker& asker, const machine::Outcome& outcome, std::string_view explanation = {});
@@ -51,6 +52,7 @@ class Answers {
     void error(const Asker& asker, Code code, std::string_view message, Revision first_revision = {});
     void error(const Asker& asker, const Error& why) { error(asker, why.code, why.message); }
     void overloaded(const Asker& asker, std::string_view message);
+    // The reply has been admitted.
     void watch(const Asker& asker, const wire::WatchReplyBuilder& reply, Revision next,
                std::uint64_t next_offset = 0);
 
@@ -63,6 +65,8 @@ class Answers {
         reply(asker, append, fields...);
         appended(bytes);
     }
+    // A large reply that becomes a frame of its own, without a copy.
+    void encoded_reply(const Asker& asker, std::string reply);
     // False: the client leaves too much unread for a reply of this size, and the request was refused.
     [[nodiscard]] bool admit_reply(const Asker& asker, std::size_t bytes = 0);
 
@@ -81,7 +85,6 @@ class Answers {
     };
     std::string& open(const Route& route);  // to append one reply; valid until the next call
     void add_forwarded(const Asker& asker, wire::ForwardedOutcome outcome);
-    [[nodiscard]] wire::ReplyHead head(const Asker& asker) const { return {asker.id, asker.type, header_}; }
     // Of the answer that was appended last, about. No reply that was opened before is valid any more.
     void appended(std::size_t bytes);
 

@@ -75,6 +75,7 @@ void Node::State::turn(Instant now) {
     member_changes.answer(now);
     health.log_outage(now, newcomer.has_nothing(), snapshots.is_fetching());
     if (health.verify(now)) on_standing_changed(now);
+    replica.machine.sweep();
     snapshots.turn(now, alarms.is_trusted());
     reads.answer(now);
     if (const auto refusal = full_disk.refusal_of_waiting_reads()) reads.refuse_waiting_for_entries(*refusal);
@@ -221,6 +222,7 @@ void Node::chunk_read(Instant, const wire::SnapshotChunk& chunk) {
 
 Instant Node::deadline() const {
     const State& node = *state_;
+    if (node.replica.machine.unswept_through()) return at_once;
     return std::min({node.replica.core.deadline(), node.membership.members().deadline(),
                      node.member_changes.deadline(), node.health.deadline(), node.snapshots.deadline(),
                      node.reads.deadline(), node.writes.deadline(), node.next_expiry,

@@ -193,6 +193,10 @@ void append_range_reply(std::string& out, const ReplyHead& head, const machine::
                         bool keys_only);
 void append_range_reply_with_ttl(std::string& out, const ReplyHead& head, const machine::RangeResult& result,
                                  const std::vector<RecordWithTtl>& records);
+// The same in parts: all that precedes the result's records, and then those, in order.
+void begin_range_reply(std::string& out, const ReplyHead& head, const machine::RangeResult& result);
+void append_records(std::string& out, std::span<const machine::Record> records);
+void append_records(std::string& out, std::span<const RecordWithTtl> records);
 void append_lease_status_reply(std::string& out, const ReplyHead& head, const machine::LeaseStatus& status);
 void append_leases_reply(std::string& out, const ReplyHead& head, std::span<const LeaseId> leases);
 void append_status_reply(std::string& out, const ReplyHead& head, const NodeStatus& status);

@@ -88,14 +88,29 @@ void append_range_reply(std::string& out, const ReplyHead& head, const machine::
     for (machine::Record& record : keys)
         record.value = {};
     const auto& records = keys_only ? keys : result.records;
-    append_large_array(out,
-                       behind_head(head, Code::ok, [&](auto& io) { range_fields(io, result, records); }));
+    append_large_array(
+        out, behind_head(head, Code::ok, [&](auto& io) { range_fields(io, result, list(records)); }));
+}
+
+void begin_range_reply(std::string& out, const ReplyHead& head, const machine::RangeResult& result) {
+    const EncodedList records{result.records.size(), ""};  // they are the last field
+    append_array(out, behind_head(head, Code::ok, [&](auto& io) { range_fields(io, result, records); }));
+}
+
+void append_records(std::string& out, std::span<const machine::Record> records) {
+    for (const machine::Record& record : records)
+        append_array(out, [&](auto& io) { fields(io, record); });
 }
 
 void append_range_reply_with_ttl(std::string& out, const ReplyHead& head, const machine::RangeResult& result,
                                  const std::vector<RecordWithTtl>& records) {
-    append_large_array(out,
-                       behind_head(head, Code::ok, [&](auto& io) { range_fields(io, result, records); }));
+    append_large_array(
+        out, behind_head(head, Code::ok, [&](auto& io) { range_fields(io, result, list(records)); }));
+}
+
+void append_records(std::string& out, std::span<const RecordWithTtl> records) {
+    for (const RecordWithTtl& record : records)
+        append_array(out, [&](auto& io) { fields(io, record); });
 }
 
 void WatchReplyBuilder::add(const machine::Event& event, const WatchRequest& request) {

@@ -7,5 +7,5 @@ kvbus_test(oracle_reference_tests
   SOURCES describe_test.cc random_commands_test.cc reference_machine_test.cc reference_time_test.cc
   LINKS oracle)
 kvbus_test(oracle_comparison_tests
-  SOURCES comparison.cc comparison_test.cc difference.cc image_test.cc
+  SOURCES comparison.cc comparison_test.cc difference.cc image_test.cc parts_test.cc
   LINKS oracle kvbus_machine COMPUTES)

@@ -20,6 +20,12 @@ std::string code_text(Code code) {
     return code == Code::ok ? "ok" : describe(RangeOutcome{code, {}});
 }
 
+// The twin marks each removal of several keys, and sweeps slowly.
+machine::Limits in_smallest_parts(machine::Limits limits) {
+    limits.keys_per_part = 1;
+    return limits;
+}
+
 // --- a run -------------------------------------------------------------------------------------------------
 
 class Comparison {
@@ -29,7 +35,7 @@ class Comparison {
           random_(options.seed ^ 0x6f7261636c65),
           commands_(options.seed),
           real_(options.limits),
-          twin_(options.limits),
+          twin_(in_smallest_parts(options.limits)),
           reference_(options.limits) {}
 
     ComparisonResult run() {
@@ -49,6 +55,7 @@ class Comparison {
         }
         if (auto difference = apply()) return difference;
         if (auto difference = query()) return difference;
+        if (step_ % 2 == 0) twin_.sweep();
         if (step_ % 64 == 0) return everything();
         return std::nullopt;
     }
@@ -131,11 +138,13 @@ class Comparison {
         const Revision from = events_seen_;
         events_seen_ = Revision{reference_.revision().value + 1};
         if (real_.state_hash() != twin_.state_hash()) return "the hashes of two machines differ";
+        if (real_.history_bytes() != twin_.history_bytes()) return "the histories of two machines differ";
         return first_of({
             differing("next expiry",
                       fails_now(Fault::next_expiry) ? machine::ClusterTime{-1} : real_.next_expiry(),
                       reference_.next_expiry()),
             differing_figures(real_, reference_),
+            differing_figures(twin_, reference_),
             differing_range({.key = all_keys, .range_end = all_keys}, real_, reference_),
             differing_events("new events", altered(events_of(real_, from, ~std::size_t{0})),
                              reference_.events(from)),
@@ -151,6 +160,8 @@ class Comparison {
         const RangeOutcome reference = reference_.range(query);
         result_.seen["range " + code_text(reference.code)] += 1;
         if (auto difference = differing(describe(query), real, reference)) return difference;
+        if (auto difference = differing("twin: " + describe(query), range_of(twin_, query), reference))
+            return difference;
 
         const std::string_view name = commands_.name_of_line();
         const auto first = real_.first_of_line(name);
@@ -169,6 +180,7 @@ class Comparison {
     // Also what takes long.
     Difference everything() {
         if (auto difference = difference_in_all(real_, reference_)) return difference;
+        if (auto difference = difference_in_all(twin_, reference_)) return "twin: " + *difference;
         const Revision first{random_.below(reference_.revision().value + 3)};
         const std::size_t count = random_.between(1, 20);
         std::vector<const Change*> expected = reference_.events(first);

@@ -237,6 +237,7 @@ Plan draw_plan(std::uint64_t seed) {
     leave_out_faults_of_snapshots(plan);
     draw_spares(Random{dice.next()}, plan);
     if (dice.chance(0.5)) plan.upgrade_us = dice.below(plan.duration_us);
+    if (dice.chance(0.5)) plan.keys_per_part = dice.between(1, 3);
     return plan;
 }
 

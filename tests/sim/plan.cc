@@ -56,6 +56,7 @@ void visit_fields(P& plan, Visitor&& visit) {
     visit("log_kept_bytes", plan.log_kept_bytes);
     visit("snapshot_chunk_bytes", plan.snapshot_chunk_bytes);
     visit("snapshot_parts_per_turn", plan.snapshot_parts_per_turn);
+    visit("keys_per_part", plan.keys_per_part);
     visit("bulk_us", plan.bulk_us);
     visit("load_us_max", plan.load_us_max);
     visit("clients", plan.clients);
@@ -123,6 +124,7 @@ machine::Limits machine_limits(const Plan& plan) {
     limits.history.revisions_max = plan.history_revisions_max;
     limits.history.age_max = microseconds{plan.history_age_us_max};
     limits.lease_ttl_min = std::chrono::floor<std::chrono::milliseconds>(microseconds{plan.lease_ttl_us_min});
+    limits.keys_per_part = static_cast<std::uint32_t>(plan.keys_per_part);
     return limits;
 }
 
@@ -187,6 +189,7 @@ std::string contradiction_in(const Plan& plan) {
     if (plan.heartbeat_us == 0 || plan.election_us <= plan.heartbeat_us)
         return "election_us must be greater than heartbeat_us, and that than 0";
     if (plan.sync_us_max < plan.sync_us_min) return "sync_us_max must not be less than sync_us_min";
+    if (plan.keys_per_part == 0 || plan.keys_per_part > 1'000'000) return "keys_per_part: 1 to 1000000";
     if (plan.snapshot_chunk_bytes == 0 || plan.snapshot_parts_per_turn == 0)
         return "snapshot_chunk_bytes, snapshot_parts_per_turn: at least 1";
     if (plan.clock_drift_ppm_max > 100'000) return "clock_drift_ppm_max: at most 100000";

@@ -91,6 +91,7 @@ struct Plan {
     std::uint64_t log_kept_bytes = 0;
     std::uint64_t snapshot_chunk_bytes = 1 << 20;
     std::uint64_t snapshot_parts_per_turn = 256;
+    std::uint64_t keys_per_part = 2048;   // of large removals and reads
     std::uint64_t bulk_us = 0;            // that the bulk lane takes longer: the mean
     std::uint64_t load_us_max = 200'000;  // to make a machine of a snapshot; at least a fifth of it
 

@@ -68,6 +68,7 @@ bool simplify(Plan& plan, const Fails& fails) {
         {&Plan::log_kept_bytes, {0}},
         {&Plan::snapshot_chunk_bytes, {1 << 20}},
         {&Plan::snapshot_parts_per_turn, {256}},
+        {&Plan::keys_per_part, {2048}},
         {&Plan::bulk_us, {0}},
     };
     bool any = false;

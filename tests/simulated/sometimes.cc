@@ -103,6 +103,7 @@ constexpr std::array states_in_order = std::to_array<SometimesInfo>({
     {Sometimes::removed_key_put_again, "removed-key-put-again"},
     {Sometimes::remove_of_missing_key, "remove-of-missing-key"},
     {Sometimes::remove_of_empty_range, "remove-of-empty-range"},
+    {Sometimes::removal_marked, "removal-marked"},
 
     {Sometimes::removed_member_dismissed, "removed-member-dismissed"},
     {Sometimes::learner_promoted_by_itself, "learner-promoted-by-itself"},
@@ -133,6 +134,8 @@ constexpr std::array states_in_order = std::to_array<SometimesInfo>({
     {Sometimes::read_expired, "read-expired"},
     {Sometimes::grant_no_longer_wanted, "grant-no-longer-wanted"},
     {Sometimes::read_waits_for_the_map, "read-waits-for-the-map"},
+    {Sometimes::range_read_in_parts, "range-read-in-parts"},
+    {Sometimes::watch_waits_for_the_sweep, "watch-waits-for-the-sweep"},
     {Sometimes::promise_held_behind_earlier_write, "promise-held-behind-earlier-write"},
     {Sometimes::watch_served_from_the_past, "watch-served-from-the-past"},
     {Sometimes::watch_reply_split_a_revision, "watch-reply-split-a-revision"},

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "base/sometimes.h"
+
 namespace kvbus::node {
 
 void HistoryScan::add(WatchGroups& from, WatchGroups::iterator group) {
@@ -44,7 +46,13 @@ bool HistoryScan::scan(const machine::Machine& machine) {
         ++scanned_;
         return true;
     };
-    machine.visit_events(position_.revision, visit, position_.offset);
+    const auto wait_for_sweep = [&](const machine::Gap& gap) {
+        sometimes(Sometimes::watch_waits_for_the_sweep);
+        if (gap.revision != position_.revision) position_ = {gap.revision};
+        budget_ = WatchBudget(0);
+        return goes_on = false;
+    };
+    machine.visit_events(position_.revision, visit, position_.offset, wait_for_sweep);
     if (goes_on) position_ = WatchPosition::after(machine.revision());
     return goes_on;
 }

@@ -5,6 +5,7 @@
 
 #include "base/mutant.h"
 #include "base/sometimes.h"
+#include "machine/line.h"
 
 namespace kvbus::node {
 namespace {
@@ -47,6 +48,14 @@ void LockQueues::on_change(const machine::Event& event) {
         moved_.push_back(blocked->second->name);
     }
     by_first_.erase(first, last);
+}
+
+void LockQueues::on_gap(const machine::Gap& gap) {
+    const auto is_touched = [&](const Queues::value_type& queue) {
+        const machine::LineRange line = machine::range_of_line(queue.first);
+        return gap.touches({line.key, line.range_end});
+    };
+    if (std::ranges::any_of(queues_, is_touched)) lost_changes();
 }
 
 void LockQueues::lost_changes() {

@@ -34,6 +34,7 @@ class LockQueues {
     void add(Asker asker, Instant deadline, machine::Outcome outcome);
 
     void on_change(const machine::Event& event);
+    void on_gap(const machine::Gap& gap);
     // Changes were applied that the history no longer holds.
     void lost_changes();
 

@@ -11,9 +11,9 @@ namespace kvbus::node {
 namespace {
 
 constexpr Duration ask_again_after = std::chrono::milliseconds{200};
-constexpr std::uint64_t number_bytes_max = 9;         // of any integer in msgpack
-constexpr std::uint64_t scan_cost_per_turn = 8192;    // keys; about a millisecond
-constexpr std::uint64_t bytes_per_key_of_cost = 256;  // of an answer
+constexpr std::uint64_t number_bytes_max = 9;       // of any integer in msgpack
+constexpr std::uint64_t scan_cost_per_turn = 8192;  // keys; about a millisecond
+constexpr std::uint64_t reads_per_removal = 4;      // of keys, in the same time
 
 bool is_scan(const Reads::Query& query) {
     const auto* range = std::get_if<wire::RangeRequest>(&query);
@@ -28,18 +28,6 @@ std::pair<std::string_view*, std::string_view*> views_of(Reads::Query& query) {
     return {};
 }
 
-std::vector<wire::RecordWithTtl> records_with_ttl(const machine::Machine& machine,
-                                                  const machine::RangeQuery& query,
-                                                  const machine::RangeResult& result) {
-    std::vector<wire::RecordWithTtl> records;
-    records.reserve(result.records.size());
-    for (machine::Record record : result.records) {
-        if (query.keys_only) record.value = {};
-        records.push_back({record, machine.time_to_live(record.key, query.revision)});
-    }
-    return records;
-}
-
 }  // namespace
 
 Reads::Reads(const Config& config, Replica& replica, const Alarms& alarms, Snapshots& snapshots,
@@ -49,6 +37,7 @@ Reads::Reads(const Config& config, Replica& replica, const Alarms& alarms, Snaps
       snapshots_(snapshots),
       answers_(answers),
       counters_(counters),
+      ranges_(replica.machine, answers, reads_per_removal * config.machine.keys_per_part),
       watches_({config.watches_max, config.watches_bytes_max}),
       lock_queues_(config.campaigns_max) {}
 
@@ -186,6 +175,7 @@ void Reads::refuse_waiting_for_entries(const Error& why) {
 // --- answering ---------------------------------------------------------------------------------------------
 
 void Reads::answer(Instant now) {
+    ranges_.advance(now);
     answer_backlog();
     std::erase_if(groups_, [&](Group& group) {
         if (!is_ready(group)) return false;
@@ -215,12 +205,16 @@ void Reads::answer_group(Group& group) {
     }
 }
 
+bool Reads::may_scan() const {
+    return scan_cost_ < scan_cost_per_turn && !ranges_.is_full();
+}
+
 bool Reads::must_wait(const Query& query) const {
-    return (scan_cost_ >= scan_cost_per_turn || !backlog_.empty()) && is_scan(query);
+    return (!may_scan() || !backlog_.empty()) && is_scan(query);
 }
 
 void Reads::answer_backlog() {
-    for (; !backlog_.empty() && scan_cost_ < scan_cost_per_turn; backlog_.pop_front()) {
+    for (; !backlog_.empty() && may_scan(); backlog_.pop_front()) {
         backlog_.front().restore_views();
         answer_pending(backlog_.front().reads.front());
     }
@@ -238,7 +232,9 @@ void Reads::answer_pending(const Pending& read) {
 void Reads::answer_read(const Asker& asker, Instant deadline, const Query& query) {
     ++counters_.reads_served;
     const Overloaded answer{
-        [&](const wire::RangeRequest& range) { answer_range(asker, range); },
+        [&](const wire::RangeRequest& range) {
+            scan_cost_ += ranges_.serve(asker, deadline, range) / RangeReads::bytes_per_key;
+        },
         [&](const wire::LeaseStatusRequest& request) { answer_lease_status(asker, request); },
         [&](const wire::LeasesRequest&) { answer_leases(asker); },
         [&](const wire::WatchRequest& watch) {
@@ -254,29 +250,11 @@ void Reads::answer_read(const Asker& asker, Instant deadline, const Query& query
     scan_cost_ += replica_.machine.keys_visited() - visited;
 }
 
-void Reads::answer_range(const Asker& asker, const wire::RangeRequest& request) {
-    const machine::RangeQuery& query = request.query;
-    if (!answers_.admit_reply(asker)) return;
-    const machine::Machine& machine = replica_.machine;
-    const auto result = machine.range(query);
-    if (result.code != Code::ok)
-        return answers_.error(asker, result.code, explain_range(result.code, machine, query),
-                              result.code == Code::compacted ? machine.compacted() : Revision{});
-    std::size_t bytes = 0;
-    for (const machine::Record& record : result.records)
-        bytes += record.key.size() + (query.keys_only ? 0 : record.value.size());
-    if (!query.range_end.empty()) scan_cost_ += bytes / bytes_per_key_of_cost;
-    if (request.with_ttl)
-        return answers_.large_reply(asker, bytes, wire::append_range_reply_with_ttl, result,
-                                    records_with_ttl(machine, query, result));
-    answers_.large_reply(asker, bytes, wire::append_range_reply, result, query.keys_only);
-}
-
 void Reads::answer_txn(const Asker& asker, const machine::Txn& txn) {
     if (!answers_.admit_reply(asker)) return;
     const machine::Outcome outcome = replica_.machine.read(txn);
     const std::size_t bytes = outcome.answer ? wire::answer_bytes_max(*outcome.answer) : 0;
-    scan_cost_ += bytes / bytes_per_key_of_cost;
+    scan_cost_ += bytes / RangeReads::bytes_per_key;
     if (answers_.admit_reply(asker, bytes)) answers_.outcome(asker, outcome);
 }
 
@@ -311,7 +289,7 @@ void Reads::begin_watch(const Asker& asker, Instant deadline, const wire::WatchR
                            " is not reached yet, nor can it have been told; the store is at " +
                            std::to_string(now.value));
     } else if (!watch.from) {
-        answers_.watch(asker, {}, Revision{now.value + 1});
+        if (answers_.admit_reply(asker)) answers_.watch(asker, {}, Revision{now.value + 1});
     } else if (!watches_.add(asker, deadline, watch)) {
         answers_.overloaded(asker, "the node has too many watches waiting; try again later, or another node");
     }
@@ -323,18 +301,26 @@ void Reads::notify() {
     const Revision first{std::exchange(notified_through_, now).value + 1};
     if (!watches_.anyone_waits() && !lock_queues_.anyone_waits()) return;
     if (replica_.machine.compacted() >= first) return lose_changes(first);
-    Revision revision;
-    std::uint64_t index = 0;
-    replica_.machine.visit_events(first, [&](const machine::Event& event) {
-        index = event.record.mod_revision == revision ? index + 1 : 0;
-        revision = event.record.mod_revision;
-        watches_.on_change(event, index);
+    WatchPosition next;
+    const auto pass = [&next](Revision revision, std::uint64_t events) {  // returns the index of the first
+        if (revision != next.revision) next = {revision};
+        return std::exchange(next.offset, next.offset + events);
+    };
+    const auto on_change = [&](const machine::Event& event) {
+        watches_.on_change(event, pass(event.record.mod_revision, 1));
         lock_queues_.on_change(event);
         return watches_.anyone_waits() || lock_queues_.anyone_waits();
-    });
+    };
+    const auto on_gap = [&](const machine::Gap& gap) {
+        watches_.on_gap(gap, pass(gap.revision, gap.events));
+        lock_queues_.on_gap(gap);
+        return true;
+    };
+    replica_.machine.visit_events(first, on_change, 0, on_gap);
 }
 
 void Reads::on_map_replaced() {
+    ranges_.on_map_replaced();
     const Revision first{std::exchange(notified_through_, replica_.machine.revision()).value + 1};
     if (first <= notified_through_) lose_changes(first);
 }
@@ -345,6 +331,7 @@ void Reads::lose_changes(Revision first) {
 }
 
 void Reads::refuse_waiting_for_changes(const Error& why) {
+    ranges_.refuse_all(why);
     watches_.refuse_all(why, answers_);
     lock_queues_.refuse_all(why, answers_);
 }

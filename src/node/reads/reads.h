@@ -5,7 +5,8 @@
 // map has reached the granted index.
 //
 // A *scan* is a read that may visit many keys. A turn begins no further scan once it has spent its budget for
-// them. The others wait in a backlog, which writes and reads of single keys pass.
+// them. The others wait in a backlog, which writes and reads of single keys pass. A large range is read in
+// parts (range_reads.h).
 #pragma once
 
 #include <cstdint>
@@ -18,6 +19,7 @@
 
 #include "node/health/alarms.h"
 #include "node/reads/lock_queues.h"
+#include "node/reads/range_reads.h"
 #include "node/reads/watches.h"
 #include "node/replica.h"
 #include "node/snapshots/snapshots.h"
@@ -49,7 +51,7 @@ class Reads {
     void notify();
     void on_map_replaced();
 
-    void refuse_waiting_for_changes(const Error& why);  // watches and lock requests
+    void refuse_waiting_for_changes(const Error& why);  // watches, lock requests and reads in parts
     void refuse_waiting_for_entries(const Error& why);  // those, and reads granted beyond the end of the log
 
     // Whether the map has reached the commit index as of the first contact with a leader.
@@ -58,7 +60,8 @@ class Reads {
         return !groups_.empty() || !gathering_.empty() || !backlog_.empty();
     }
     [[nodiscard]] Instant deadline() const {
-        return backlog_.empty() ? std::min(watches_.deadline(), lock_queues_.deadline()) : at_once;
+        return backlog_.empty() && ranges_.empty() ? std::min(watches_.deadline(), lock_queues_.deadline())
+                                                   : at_once;
     }
     [[nodiscard]] const Watches& watches() const { return watches_; }
     [[nodiscard]] const LockQueues& lock_queues() const { return lock_queues_; }
@@ -87,10 +90,10 @@ class Reads {
     [[nodiscard]] bool is_ready(const Group& group) const;
     void answer_group(Group& group);
     [[nodiscard]] bool must_wait(const Query& query) const;
+    [[nodiscard]] bool may_scan() const;
     void answer_backlog();
     void answer_pending(const Pending& read);
     void answer_read(const Asker& asker, Instant deadline, const Query& query);
-    void answer_range(const Asker& asker, const wire::RangeRequest& request);
     void answer_txn(const Asker& asker, const machine::Txn& txn);
     void answer_lease_status(const Asker& asker, const wire::LeaseStatusRequest& request);
     void answer_leases(const Asker& asker);
@@ -109,6 +112,7 @@ class Reads {
     std::uint64_t scan_cost_ = 0;  // in this turn, in keys
     bool has_probed_ = false;
     bool has_caught_up_ = false;
+    RangeReads ranges_;
     Watches watches_;
     LockQueues lock_queues_;
     Revision notified_through_ = replica_.machine.revision();

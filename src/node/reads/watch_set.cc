@@ -54,6 +54,15 @@ WatchSet::Match& WatchSet::match(const machine::Event& event) {
     return match_;
 }
 
+std::vector<WatchSet::Group> WatchSet::match(const machine::Gap& gap) {
+    std::vector<Group> groups;
+    for (WatchGroups* list : {&idle_, &woken_, &full_}) {
+        for (auto group = list->begin(); group != list->end(); ++group)
+            if (!group->options.no_delete && gap.touches(group->range())) groups.push_back(group);
+    }
+    return groups;
+}
+
 std::uint64_t WatchSet::deliver(const machine::Event& event, const std::vector<Group>& groups) {
     std::uint64_t work = groups.size() * watch_cost::delivery;
     for (const auto group : groups) {

@@ -28,6 +28,8 @@ class WatchSet {
     };
     // The groups that want the change. Valid until the next call; the caller may erase from it.
     [[nodiscard]] Match& match(const machine::Event& event);
+    // The groups that may want events of the gap. It looks at all.
+    [[nodiscard]] std::vector<Group> match(const machine::Gap& gap);
     // Adds the change to groups that are not full. Returns the work that it took.
     [[nodiscard]] std::uint64_t deliver(const machine::Event& event, const std::vector<Group>& groups);
 

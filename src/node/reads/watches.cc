@@ -60,11 +60,21 @@ void Watches::on_change(const machine::Event& event, std::uint64_t index) {
     std::erase_if(groups, [&](WatchSet::Group group) {
         const bool is_idle = group->events.empty();
         if (has_memory && !group->is_full() && (is_idle || !on_change_budget_.is_spent())) return false;
-        // A reply names an offset only if it holds a part of that revision.
-        fall_behind(caught_up_.take(group, {revision, is_idle || group->last_event == revision ? index : 0}));
+        fall_behind(group, {revision, index});
         return true;
     });
     on_change_budget_.spend(caught_up_.deliver(event, groups));
+}
+
+void Watches::on_gap(const machine::Gap& gap, std::uint64_t index) {
+    for (const auto group : caught_up_.match(gap))
+        fall_behind(group, {gap.revision, index});
+}
+
+// A reply names an offset only if it holds a part of that revision.
+void Watches::fall_behind(WatchSet::Group group, WatchPosition position) {
+    if (!group->events.empty() && group->last_event != position.revision) position.offset = 0;
+    fall_behind(caught_up_.take(group, position));
 }
 
 void Watches::lost_changes(Revision first) {
@@ -84,7 +94,7 @@ void Watches::answer(Instant now, const machine::Machine& machine, Answers& answ
     const std::uint64_t written =
         revision.value - std::min(revision, std::exchange(last_turn_, revision)).value;
     if (size_ == 0) return;
-    sort_arrivals(revision);
+    sort_arrivals(revision, machine.unswept_through());
     complete_caught_up(now, revision);
     send(outbox_, machine.compacted(), answers);
 
@@ -97,7 +107,7 @@ void Watches::answer(Instant now, const machine::Machine& machine, Answers& answ
     on_change_budget_ = budget(3);
 }
 
-void Watches::sort_arrivals(Revision revision) {
+void Watches::sort_arrivals(Revision revision, Revision unswept_through) {
     const WatchPosition end = WatchPosition::after(revision);
     for (WatchBudget left = budget(); !left.is_spent() && !arrivals_.empty(); left.spend(watch_cost::move)) {
         const auto group = arrivals_.begin();
@@ -111,7 +121,9 @@ void Watches::sort_arrivals(Revision revision) {
         }
         const std::uint64_t distance =
             std::max(end.revision.value - position.revision.value, position.offset);
-        (distance <= limits_.pace.recent_revisions ? recent_ : distant_).add(arrivals_, group);
+        const bool is_recent =
+            distance <= limits_.pace.recent_revisions && position.revision > unswept_through;
+        (is_recent ? recent_ : distant_).add(arrivals_, group);
     }
 }
 

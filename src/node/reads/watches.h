@@ -35,6 +35,8 @@ class Watches {
 
     // A change was applied, with so many before it in its revision.
     void on_change(const machine::Event& event, std::uint64_t index);
+    // The same for a large removal. The watches that it concerns read its events from the history.
+    void on_gap(const machine::Gap& gap, std::uint64_t index);
     // Changes were applied and are compacted already, those of revision `first` among them.
     void lost_changes(Revision first);
 
@@ -52,7 +54,8 @@ class Watches {
 
   private:
     void fall_behind(WatchGroups taken);
-    void sort_arrivals(Revision revision);
+    void fall_behind(WatchSet::Group group, WatchPosition position);
+    void sort_arrivals(Revision revision, Revision unswept_through);
     void complete_caught_up(Instant now, Revision revision);
     void send(WatchOutbox& outbox, Revision compacted, Answers& answers);
     [[nodiscard]] WatchBudget budget(std::uint64_t stages = 1) const {

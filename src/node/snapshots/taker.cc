@@ -85,6 +85,7 @@ void SnapshotTaker::turn(Instant now, raft::EntryId applied, const raft::Members
                          const Wishes& wishes, machine::Machine& machine, Disk& disk) {
     due_ = never;
     if (walk_ == nullptr) {
+        if (machine.unswept_through()) return;  // an image would first sweep it all, in this turn
         const bool knows_members = !membership.voters.empty();  // a node that joins learns them from the log
         if (!knows_members || !is_due(wishes, applied.index) || !has_room(machine, disk)) return;
         begin(applied, membership, machine, disk);

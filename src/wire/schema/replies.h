@@ -68,15 +68,15 @@ void fields(auto& io, Of<machine::IncrementAnswer> auto& increment) {
     io("value", increment.value);
 }
 
-void range_fields(auto& io, auto& range, auto& records) {
+void range_fields(auto& io, auto& range, const auto& records) {
     io("count", range.count);
     io("more", range.more);
-    io("records", list(records));
+    io("records", records);
 }
 template <>
 inline constexpr Kind kind_of<machine::RangeAnswer> = kind_of<RangeRequest>;
 void fields(auto& io, Of<machine::RangeAnswer> auto& range) {
-    range_fields(io, range, range.kvs);
+    range_fields(io, range, list(range.kvs));
 }
 
 template <>

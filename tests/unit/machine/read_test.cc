@@ -47,7 +47,7 @@ TEST(KeysVisited, CountsWhatARangeGoesThrough) {
     EXPECT_EQ(visited_by(all), 100U);
     EXPECT_EQ(visited_by({.key = "a", .range_end = "z", .count_only = true}), 0U);
     EXPECT_EQ(visited_by({.key = "k7"}), 0U);
-    EXPECT_EQ(visited_by({.key = "a", .range_end = "z", .revision = Revision{51}}), 50U);
+    EXPECT_EQ(visited_by({.key = "a", .range_end = "z", .revision = Revision{51}}), 100U);  // later keys too
 }
 
 }  // namespace
