@@ -2,20 +2,26 @@
 """Measures large requests at a size N and at 10 N, and how long another client's put waits beside them.
 
 Each measurement starts a node of its own, with keys of 16 bytes and values of 64. It prints the elapsed time,
-the node's CPU time and the longest put. The elapsed time includes this script's own work. The row "idle" shows
-how long a put takes on this machine anyway. Needs python3-zmq and python3-msgpack.
+the node's CPU time and added memory, and the longest put. The elapsed time includes this script's own work. The
+other figures include the node's work after its last reply. The row "idle" shows what the other client's puts take
+anyway. Needs python3-zmq and python3-msgpack.
 """
 import argparse
 import os
+import resource
+import signal
+import statistics
+import sys
 import time
 
-from growth_node import Client, Node, Refused
+from growth_node import Client, Node, Refused, idle_connection
 
-PUT, REMOVE, RANGE, TXN, GRANT, REVOKE, WATCH = 1, 2, 3, 8, 9, 10, 15
+PUT, REMOVE, RANGE, TXN, GRANT, REVOKE, COMPACT, WATCH = 1, 2, 3, 8, 9, 10, 12, 15
 NO_SESSION = (0, 0, 0)
 ALL = (b"k", b"l")
-COUNT_ONLY, DESCENDING, BY_MOD_REVISION = 4, 2, 3
+COUNT_ONLY, DESCENDING, BY_MOD_REVISION, BY_VALUE = 4, 2, 3, 4
 VALUE = b"v" * 64
+RESTART = "restart"  # a row yields this to have the node's next start measured
 ROWS = []
 
 
@@ -28,12 +34,12 @@ def key(number):
     return b"k%015d" % number
 
 
-def puts(numbers, lease=0):
-    return ((PUT, *NO_SESSION, key(number), VALUE, 0, lease, 0) for number in numbers)
+def puts(numbers, lease=0, ttl_ms=0):
+    return ((PUT, *NO_SESSION, key(number), VALUE, 0, lease, ttl_ms) for number in numbers)
 
 
-def fill(client, keys, lease=0):
-    client.send_all(client.frames(puts(range(keys), lease)))
+def fill(client, keys, lease=0, ttl_ms=0):
+    client.send_all(client.frames(puts(range(keys), lease, ttl_ms)))
 
 
 def txn(client, compares, reads):
@@ -196,12 +202,113 @@ def _(client, n):
     client.call(REMOVE, *NO_SESSION, *ALL)
 
 
-@row("revoke", 50_000, "revoking a lease with N keys")
+@row("revoke", 100_000, "revoking a lease with N keys")
 def _(client, n):
     client.call(GRANT, *NO_SESSION, 1, 600_000)
     fill(client, n, lease=1)
     yield
     client.call(REVOKE, *NO_SESSION, 1)
+
+
+@row("delete-ttl", 100_000, "delete of N keys with a time to live")
+def _(client, n):
+    fill(client, n, ttl_ms=600_000)
+    yield
+    client.call(REMOVE, *NO_SESSION, *ALL)
+
+
+@row("delete-watched", 100_000, "delete of N keys, to one watch")
+def _(client, n):
+    return delete_under(client, n, [ALL], n)
+
+
+@row("expire", 10_000, "N keys are put, and expire a second later")
+def _(client, n):
+    yield
+    fill(client, n, ttl_ms=1000)
+    while client.call(RANGE, *ALL, 1)[-1]:
+        time.sleep(0.02)
+
+
+@row("compact", 50_000, "compaction of N revisions")
+def _(client, n):
+    client.send_all(client.frames(puts(i % 1000 for i in range(n))))
+    yield
+    client.call(COMPACT, *NO_SESSION, client.revision())
+
+
+@row("read", 10_000, "one answer of N keys")
+def _(client, n):
+    fill(client, n)
+    yield
+    client.ask_without_decoding([(RANGE, *ALL)])
+
+
+@row("read-sorted", 10_000, "the same, sorted by value")
+def _(client, n):
+    client.send_all(client.frames((PUT, *NO_SESSION, key(i), b"%064d" % (i * 7919 % n)) for i in range(n)))
+    yield
+    client.ask_without_decoding([(RANGE, *ALL, 0, 0, 0, DESCENDING, BY_VALUE)])
+
+
+@row("read-past", 100_000, "the ten greatest of N values of the past")
+def _(client, n):
+    fill(client, n)
+    revision = client.revision()
+    client.send_all(client.frames(puts(range(0, n, 100))))
+    yield
+    client.call(RANGE, *ALL, 10, 0, revision, DESCENDING, BY_VALUE)
+
+
+def put_mebibytes(client, count):
+    for number in range(count):
+        client.call(PUT, *NO_SESSION, key(number), b"v" * (1 << 20))
+
+
+@row("large-puts", 30, "N puts of 1 MiB")
+def _(client, n):
+    yield
+    put_mebibytes(client, n)
+
+
+@row("answers", 10, "N answers of 9 MiB, asked for in one message")
+def _(client, n):
+    put_mebibytes(client, 9)
+    yield
+    client.ask_without_decoding([(RANGE, *ALL)] * n)
+
+
+@row("answers-unread", 10, "the same, never read")
+def _(client, n):
+    put_mebibytes(client, 9)
+    deaf = Client(client.url, unread_max=1)
+    yield
+    deaf.socket.send(next(deaf.frames([(RANGE, *ALL)] * n))[0])
+    deaf.socket.poll()
+    client.call(RANGE, b"x", b"y")  # waits behind those
+
+
+@row("sessions", 10_000, "N new clients write once")
+def _(client, n):
+    frames = list(client.frames((PUT, 1 + i, 1, 1, key(0), VALUE) for i in range(n)))
+    yield
+    client.send_all(frames)
+
+
+@row("connections", 1_000, "N connections come, and leave together")
+def _(client, n):
+    client.revision()
+    yield
+    for connection in [idle_connection(client.url) for _ in range(n)]:
+        connection.close()
+
+
+@row("restart", 10, "a start after N sorted reads of a million keys in the log")
+def _(client, n):
+    fill(client, 1_000_000)
+    for _ in range(n):
+        txn(client, [], [[RANGE, *ALL, 1, 0, 0, DESCENDING, BY_MOD_REVISION]])
+    yield RESTART
 
 
 @row("key-past", 80_000, "100 reads of a key as it was N writes ago")
@@ -211,19 +318,37 @@ def _(client, n):
     client.send_all(client.frames([(RANGE, key(0), b"", 0, 0, 2)] * 100))
 
 
-def measure(kvd, steps, size):
+def measure_start(node):
+    node.kill()
+    began = time.monotonic()
+    node.start()
+    Client(node.url).revision()
+    return (time.monotonic() - began) * 1e3, node.cpu_seconds() * 1e3, node.memory_mib("VmHWM"), None
+
+
+def measure(kvd, steps, size, is_refused):
     with Node(kvd) as node:
         work = steps(Client(node.url), size)
-        next(work)
+        if next(work) == RESTART:
+            return measure_start(node)
         node.wait_until_idle()
         node.start_probe()
-        began, cpu_before, note = time.monotonic(), node.cpu_seconds(), ""
+        node.reset_peak_memory()
+        began, cpu_before, memory_before = time.monotonic(), node.cpu_seconds(), node.memory_mib("VmRSS")
         try:
             next(work, None)
-        except Refused as refusal:
-            note = f" (code {refusal.args[0]})"
-        elapsed, cpu = time.monotonic() - began, node.cpu_seconds() - cpu_before
-        return f"{elapsed * 1e3:,.0f}{note}", f"{cpu * 1e3:,.0f}", f"{node.stop_probe() * 1e3:,.1f}"
+        except Refused:
+            if not is_refused:
+                raise
+        elapsed = time.monotonic() - began
+        node.wait_until_idle(share=0.4)  # the probe's puts take less
+        return (elapsed * 1e3, (node.cpu_seconds() - cpu_before) * 1e3,
+                max(0, node.memory_mib("VmHWM") - memory_before), node.stop_probe() * 1e3)
+
+
+def medians(runs):
+    return ["-" if None in figures else f"{statistics.median(figures):,.{decimals}f}"
+            for figures, decimals in zip(zip(*runs), (0, 0, 0, 1))]
 
 
 def main():
@@ -231,17 +356,26 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__, epilog="rows: " + ", ".join(names))
     parser.add_argument("kvd", help="the path of the kvd to measure")
     parser.add_argument("words", nargs="*", help="only the rows whose name contains one of these")
-    arguments = parser.parse_args()
+    parser.add_argument("--rounds", type=int, default=1, help="print the medians of so many runs (default: 1)")
+    arguments = parser.parse_intermixed_args()
+    if arguments.rounds < 1:
+        parser.error("--rounds is at least 1")
     if not os.path.isfile(arguments.kvd) or not os.access(arguments.kvd, os.X_OK):
         parser.error(f"{arguments.kvd} is no program; give the path of a kvd, such as build/bin/kvd")
     for word in arguments.words:
         if not any(word in name for name in names):
             parser.error(f"no row has '{word}' in its name; the rows are {', '.join(names)}")
-    print("| row | work | N | ms at N / 10 N | node's CPU, ms | longest other put, ms |\n" + "|---" * 6 + "|")
+    for ending in (signal.SIGINT, signal.SIGTERM):
+        signal.signal(ending, lambda number, _: sys.exit(128 + number))  # unwinds, so that the node's data goes
+    _, descriptors_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors_max, descriptors_max))
+    print("| row | work | N | ms at N / 10 N | node's CPU, ms | more memory, MiB | longest other put, ms |")
+    print("|---" * 7 + "|")
     for name, size, text, steps in ROWS:
         if any(word in name for word in arguments.words or [""]):
             print(f"| {name} | {text} | {size:,} | ", end="", flush=True)
-            figures = zip(*(measure(arguments.kvd, steps, n) for n in (size, 10 * size)))
+            figures = zip(*(medians(measure(arguments.kvd, steps, n, is_refused="too large" in text)
+                                    for _ in range(arguments.rounds)) for n in (size, 10 * size)))
             print(" | ".join(" / ".join(pair) for pair in figures), "|", flush=True)
 
 

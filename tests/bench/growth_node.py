@@ -1,6 +1,7 @@
 """A node for growth.py, a client that speaks src/wire/PROTOCOL.md, and a probe that times puts."""
 import itertools
 import multiprocessing
+import os
 import pathlib
 import socket
 import subprocess
@@ -20,12 +21,12 @@ class Refused(Exception):
 
 
 class Client:
-    def __init__(self, url):
+    def __init__(self, url, unread_max=64):
         self.url = url
         self.socket = zmq.Context.instance().socket(zmq.DEALER)
         self.socket.linger = 0
         self.socket.rcvtimeo = TIMEOUT_MS
-        self.socket.rcvhwm = 64  # or gigabytes of events would wait in this process
+        self.socket.rcvhwm = unread_max  # or gigabytes of events would wait in this process
         self.socket.connect(url)
         self.ids = itertools.count(1 << 20)  # above those of watches
         self.unpacker = msgpack.Unpacker()
@@ -79,8 +80,30 @@ class Client:
         self.socket.send(msgpack.packb((1, kind, next(self.ids), TIMEOUT_MS, *fields)))
         return self.replies()[0]
 
+    def ask_without_decoding(self, requests):
+        """In one message. Decoding large replies would take the core that the probe needs."""
+        for frame, left in self.frames(requests):
+            self.socket.send(frame)
+            while left > 0:
+                reply = self.socket.recv(copy=False)
+                self.unpacker.feed(reply)
+                end = self.unpacker.tell() + len(reply)
+                while self.unpacker.tell() < end:
+                    self.unpacker.skip()
+                    left -= 1
+
     def revision(self):
         return self.call(3, b"none")[7]
+
+
+def idle_connection(url):
+    """A DEALER after its handshake (ZMTP 3.0). A socket of libzmq would take two descriptors."""
+    connection = socket.create_connection(("127.0.0.1", int(url.rpartition(":")[2])))
+    ready = b"\x05READY\x0bSocket-Type\0\0\0\x06DEALER"
+    connection.sendall((b"\xff" + bytes(8) + b"\x7f\x03\0NULL").ljust(64, b"\0"))
+    connection.recv(64, socket.MSG_WAITALL)
+    connection.sendall(bytes([4, len(ready)]) + ready)
+    return connection
 
 
 def probe(url, pipe):
@@ -105,25 +128,41 @@ class Node:
     def __init__(self, kvd):
         self.directory = tempfile.TemporaryDirectory(prefix="kvbus-growth-")
         self.url, peer_url = free_urls()
-        self.process = subprocess.Popen([kvd, "--data-dir", self.directory.name, "--log-level", "error",
-                                         "--listen-client", self.url, "--listen-peer", peer_url])
+        self.command = ["setpriv", "--pdeathsig=KILL", kvd, "--data-dir", self.directory.name, "--log-level", "error",
+                        "--listen-client", self.url, "--listen-peer", peer_url]
+        self.start()
+
+    def start(self):
+        """Without this shell's settings, which may name a real cluster."""
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("KVD_")}
+        self.process = subprocess.Popen(self.command, env=environment)
+
+    def kill(self):
+        self.process.kill()
+        self.process.wait()
 
     def __enter__(self):
         return self
 
     def __exit__(self, *_):
-        self.process.kill()
-        self.process.wait()
+        self.kill()
         self.directory.cleanup()
 
     def cpu_seconds(self):
         threads = pathlib.Path(f"/proc/{self.process.pid}/task").glob("*/schedstat")
         return sum(int(thread.read_text().split()[0]) for thread in threads) / 1e9
 
-    def wait_until_idle(self):
-        """Filling the node may have begun a snapshot."""
-        before = -1
-        while (now := self.cpu_seconds()) - before > 0.005:
+    def memory_mib(self, figure):
+        """VmRSS now, or its peak VmHWM."""
+        return int(pathlib.Path(f"/proc/{self.process.pid}/status").read_text().split(figure + ":")[1].split()[0]) / 1024
+
+    def reset_peak_memory(self):
+        pathlib.Path(f"/proc/{self.process.pid}/clear_refs").write_text("5")
+
+    def wait_until_idle(self, share=0.05):
+        """Until it takes at most this share of a core: a snapshot or a sweep goes on after the last reply."""
+        before, latest = -1, time.monotonic() + 10
+        while (now := self.cpu_seconds()) - before > 0.1 * share and time.monotonic() < latest:
             before = now
             time.sleep(0.1)
 
@@ -135,6 +174,5 @@ class Node:
         self.pipe.recv()
 
     def stop_probe(self):
-        time.sleep(0.1)  # work that the node does after its reply counts too
         self.pipe.send("stop")
         return self.pipe.recv()

@@ -5,6 +5,7 @@ Both keep their data below TMPDIR, which should be on the disk that you want to 
 import argparse
 import json
 import os
+import resource
 import signal
 import subprocess
 import sys
@@ -13,6 +14,8 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from pathlib import Path
 
+import scaling
+import scaling_plot
 import tables
 from clusters import KEYS, PORTS, VALUE_BYTES, Etcd, Failure, Kvbus, Run, output_of, require_free
 
@@ -51,6 +54,14 @@ def parse_flags() -> argparse.Namespace:
                         help="take kvd, kvctl and kvbench from here instead of building them")
     parser.add_argument("--json", type=Path, default=Path(os.devnull), metavar="FILE",
                         help="also write each run to this file, one line each")
+    alone = parser.add_argument_group("kvbus alone, in place of the comparison")
+    mode = alone.add_mutually_exclusive_group()
+    mode.add_argument("--growth", nargs="*", metavar="ROW",
+                      help="large requests at N and 10 N, and how long others wait; all rows, or those named")
+    mode.add_argument("--scaling", type=Path, metavar="FILE.svg",
+                      help="throughput and memory by keys, value size and clients, one run each; draws them too")
+    alone.add_argument("--keys-max", type=bounded(int, 10**4, 10**7), default=10**7, metavar="N",
+                       help="of --scaling (default: 10000000, which takes 9 GiB of memory)")
     return parser.parse_args()
 
 
@@ -96,8 +107,6 @@ def heading(kvbus: Kvbus, etcd: Etcd, directory: Path, rounds: int) -> str:
 
 def compare(flags: argparse.Namespace, cleanup: ExitStack) -> str:
     lines = cleanup.enter_context(flags.json.open("w"))
-    if not flags.programs:
-        prepare("kvbus")
     prepare("etcd")
     kvbus = Kvbus(flags.programs or BUILD / "bin", flags.base_port)
     etcd = Etcd(BUILD / "compare", flags.base_port + PORTS)
@@ -121,13 +130,50 @@ def compare(flags: argparse.Namespace, cleanup: ExitStack) -> str:
     return f"{setting}\n\n{tables.report(runs)}"
 
 
+def become_growth_benchmark(flags: argparse.Namespace) -> None:
+    prepare("growth")
+    script = HERE.parents[1] / "tests/bench/growth.py"
+    os.execv(script, [script, f"--rounds={flags.rounds}", (flags.programs or BUILD / "bin") / "kvd", *flags.growth])
+
+
+def measure_scaling(flags: argparse.Namespace, cleanup: ExitStack) -> str:
+    lines = cleanup.enter_context(flags.json.open("w"))
+    flags.scaling.open("a").close()  # a wrong path fails now, and an earlier plot stays until the new one is ready
+    require_free(range(flags.base_port, flags.base_port + PORTS))
+    _, descriptors_max = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors_max, descriptors_max))
+    points: dict[str, list[scaling.Point]] = {}
+    failures = []
+    for name, loads in scaling.series(flags.keys_max).items():
+        for load in loads:
+            tell(f"{name}: {load.label}")
+            try:
+                point = scaling.measure(load, flags.programs or BUILD / "bin", flags.base_port)
+            except Failure as failure:  # a cliff is a result too, and the other points stay
+                if not points:
+                    raise
+                tell(f"  {failure}")
+                failures.append(f"Failed at {load.label} ({name}): {str(failure).splitlines()[-1]}")
+                continue
+            points.setdefault(name, []).append(point)
+            for run in (point.put, point.get):
+                tell(f"  {progress_line(run)}")
+                print(json.dumps(run), file=lines, flush=True)
+    flags.scaling.write_text(scaling_plot.svg(points))
+    return "\n\n".join([scaling.table(points), *failures])
+
+
 def main() -> None:
     flags = parse_flags()
     for ending in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(ending, lambda number, _: sys.exit(128 + number))  # unwinds through the cleanup
     try:
+        if not flags.programs:
+            prepare("kvbus")
+        if flags.growth is not None:
+            become_growth_benchmark(flags)
         with ExitStack() as cleanup:
-            print(compare(flags, cleanup))
+            print(measure_scaling(flags, cleanup) if flags.scaling else compare(flags, cleanup))
     except (Failure, OSError, subprocess.TimeoutExpired) as error:
         sys.exit(f"compare: {error}")
 
