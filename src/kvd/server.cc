@@ -138,8 +138,14 @@ class StopSignal {
 // The node as the bus sees it; tells systemd and the HTTP side when it starts to serve.
 class Served final : public bus::Handler {
   public:
-    Served(node::Node& node, bus::Loop& bus, admin::Published& published, const Config& config)
-        : node_(node), bus_(bus), published_(published), name_(config.name), data_dir_(config.data_dir) {}
+    Served(node::Node& node, bus::Loop& bus, storage::DiskThread& disk, admin::Published& published,
+           const Config& config)
+        : node_(node),
+          bus_(bus),
+          disk_(disk),
+          published_(published),
+          name_(config.name),
+          data_dir_(config.data_dir) {}
 
     void client_frame(Instant now, const node::Route& route, std::string_view body) override {
         end_after_standstill(now);
@@ -160,6 +166,7 @@ class Served final : public bus::Handler {
         node_.turn(now);
         if (node_.is_removed()) end_as_removed();
         if (node_.machine().level() >= machine::level_dealer_router) bus_.change_over();
+        if (node_.machine().level() >= machine::level_wal_only) disk_.upgrade();
         if (const auto health = node_.health(); health != published_.health.load(std::memory_order_relaxed))
             published_.health.store(health, std::memory_order_relaxed);
         if (!ready_ && node_.serving()) {
@@ -192,6 +199,7 @@ class Served final : public bus::Handler {
 
     node::Node& node_;
     bus::Loop& bus_;
+    storage::DiskThread& disk_;
     admin::Published& published_;
     std::string name_;
     std::filesystem::path data_dir_;
@@ -318,7 +326,7 @@ Result<void> serve(const Config& config) {
     boot.corrupt = std::move(*corrupt);
     node::Node node(node_config(config, recovered->identity, bus), std::move(boot),
                     {bus.transport(), disk, bus.replies()}, monotonic_now());
-    Served served(node, bus, published, config);
+    Served served(node, bus, disk, published, config);
     bus.add_source(disk.completions_fd(), [&] { complete(disk, node); });
     bus.add_source(stop_signal.fd(), [&] { bus.stop(); });
     log_info("node " + config.name + " listens to clients on " + text_of(config.listen_client) +

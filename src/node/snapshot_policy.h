@@ -14,12 +14,12 @@ namespace kvbus::node {
 // Commands that go through many keys count as the bytes of puts that take as long to apply, so that a start
 // never takes long.
 struct SnapshotPolicy {
-    std::uint64_t log_bytes_min = 64 << 20;  // 0: never
+    std::uint64_t log_bytes_min = 128 << 20;  // 0: never
     std::uint64_t log_percent = 50;
     // Left in the log behind a snapshot, for followers that are not far behind; never more than what came
     // after the snapshot before.
     std::uint64_t log_bytes_kept = 16 << 20;
-    std::size_t parts_per_turn = 256;  // of the image; some tenths of a millisecond
+    std::size_t parts_per_turn = 1024;  // of the image; some tenths of a millisecond
     std::size_t chunk_bytes = wire::limits::snapshot_chunk_bytes;
 };
 

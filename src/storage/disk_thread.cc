@@ -19,7 +19,7 @@ constexpr Duration measure_interval = std::chrono::seconds{1};
 
 }  // namespace
 
-DiskThread::DiskThread(std::unique_ptr<LogStore> store, SnapshotFiles snapshots,
+DiskThread::DiskThread(std::unique_ptr<LogStore> store, SnapshotStore snapshots,
                        const machine::Limits& limits, std::function<void(const Error&)> on_failure)
     : store_(std::move(store)), on_failure_(std::move(on_failure)) {
     measure_when_due();
@@ -53,6 +53,10 @@ void DiskThread::submit(raft::Write write) {
     KV_CHECK(write.id > submitted_, "writes out of order");
     submitted_ = write.id;
     enqueue([&] { queue_.emplace_back(std::move(write)); });
+}
+
+void DiskThread::upgrade() {
+    if (!std::exchange(is_upgrade_submitted_, true)) enqueue([&] { upgrades_ = true; });
 }
 
 void DiskThread::fetch(raft::LogFetch fetch) {
@@ -161,6 +165,7 @@ bool DiskThread::wait_for(Work& work) {
 // From the front of the queue, as far as it can be done now; at most one install, and that as the first
 // write.
 void DiskThread::take(Work& work) {
+    work.upgrades = std::exchange(upgrades_, false);
     std::swap(work.fetches, fetches_);
     if (mark_) work.mark = std::exchange(mark_, std::nullopt);
     std::ranges::move(loaded_, std::back_inserter(work.loaded));
@@ -183,6 +188,9 @@ void DiskThread::take(Work& work) {
 }
 
 Result<void> DiskThread::carry_out(Work& work) {
+    if (work.upgrades) {
+        if (auto upgraded = store_->upgrade(); !upgraded.ok()) return upgraded;
+    }
     const auto before = store_->snapshot();
     for (const wire::SnapshotManifest& manifest : work.loaded)
         store_->loaded(manifest);

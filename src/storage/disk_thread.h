@@ -3,7 +3,7 @@
 //
 // Group commit without timers: the thread takes all that has been submitted, stores it with one sync, reports
 // it with one wake-up, and meanwhile the next batch gathers. A write costs the loop at most one futex wake,
-// and the thread one futex wait, one write and one sync of the WAL, one write of the durable mark, and at
+// and the thread one futex wait, one synced write of the WAL, one write of the durable mark, and at
 // most one write to the eventfd.
 //
 // All members belong to the loop thread. Writes complete in the order of submission; a fetch sees every write
@@ -37,7 +37,7 @@ class DiskThread final : public node::Disk {
   public:
     // `on_failure` is called on one of the threads, at most once; they store and report nothing afterwards,
     // and the process is to end.
-    DiskThread(std::unique_ptr<LogStore> store, SnapshotFiles snapshots, const machine::Limits& limits,
+    DiskThread(std::unique_ptr<LogStore> store, SnapshotStore snapshots, const machine::Limits& limits,
                std::function<void(const Error&)> on_failure);
     ~DiskThread() override;  // stores what was submitted
     DiskThread(const DiskThread&) = delete;
@@ -54,6 +54,8 @@ class DiskThread final : public node::Disk {
     void dispose(machine::Machine machine) override { snapshots_->dispose(std::move(machine)); }
     // At most a second old, or as old as the work under way, but for the chunks, of which it is exact.
     [[nodiscard]] Usage usage() const override;
+
+    void upgrade();  // as LogStore::upgrade(), before the writes that are submitted next
 
     struct Published {
         wire::SnapshotManifest manifest;
@@ -89,6 +91,7 @@ class DiskThread final : public node::Disk {
     };
     // What is carried out together, in this order.
     struct Work {
+        bool upgrades = false;
         std::vector<wire::SnapshotManifest> loaded;
         std::vector<raft::Write> writes;
         std::optional<Publication> publication;
@@ -96,9 +99,10 @@ class DiskThread final : public node::Disk {
         std::optional<CorruptMark> mark;
 
         [[nodiscard]] bool empty() const {
-            return writes.empty() && !publication && fetches.empty() && !mark;
+            return !upgrades && writes.empty() && !publication && fetches.empty() && !mark;
         }
         void clear() {
+            upgrades = false;
             mark.reset();
             loaded.clear();
             writes.clear();
@@ -132,6 +136,7 @@ class DiskThread final : public node::Disk {
     std::vector<raft::LogFetch> fetches_;
     std::optional<CorruptMark> mark_;
     std::vector<wire::SnapshotManifest> loaded_;  // and not told to the store yet
+    bool upgrades_ = false;
     Completions completions_;
     bool reported_ = false;  // the eventfd is readable
     bool closing_ = false;
@@ -143,7 +148,8 @@ class DiskThread final : public node::Disk {
     std::atomic<std::uint64_t> free_files_ = 0;
     std::atomic<std::uint64_t> syncs_ = 0;
 
-    raft::WriteId submitted_;  // the loop's
+    raft::WriteId submitted_;  // these two are the loop's
+    bool is_upgrade_submitted_ = false;
     std::optional<SnapshotThread> snapshots_;
     std::thread thread_;
 };

@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "raft/membership.h"
 #include "storage/errors.h"
+#include "storage/log_cursor.h"
 #include "storage/progress.h"
 #include "storage/read_ahead.h"
 #include "storage/rocks_errors.h"
@@ -69,17 +70,19 @@ Result<wire::Identity> begin(const Rocks& rocks, const Beginning& beginning) {
 
 class Loader {
   public:
-    Loader(const Rocks& rocks, SnapshotFiles& files, const LoadOptions& options, const Apply& apply)
+    Loader(const Rocks& rocks, SnapshotStore& files, const LoadOptions& options, const Apply& apply)
         : rocks_(rocks), files_(files), options_(options), apply_(apply) {}
 
     Result<Loaded> run();
 
   private:
     Result<void> load_meta_data();
+    Result<void> load_runs();
     Result<void> load_members();
     Result<void> load_snapshot();
     Result<void> load_entries();
-    // In a thread of its own, which alone knows loaded_.end meanwhile; the last one is none.
+    // In a thread of its own, which alone knows loaded_.end, map and segments meanwhile; the last one is
+    // none.
     using Ahead = ReadAhead<Result<std::optional<raft::Entry>>>;
     void read_entries(Ahead& ahead);
     Result<std::optional<raft::Entry>> accept(Index index, std::string_view record);
@@ -91,14 +94,16 @@ class Loader {
     }
 
     const Rocks& rocks_;
-    SnapshotFiles& files_;
+    SnapshotStore& files_;
     const LoadOptions& options_;
     const Apply& apply_;
     Loaded loaded_;
+    std::optional<Index> stored_last_;
 };
 
 Result<Loaded> Loader::run() {
     if (auto done = load_meta_data(); !done.ok()) return done.error();
+    if (auto done = load_runs(); !done.ok()) return done.error();
     if (auto done = load_members(); !done.ok()) return done.error();
     if (auto done = load_snapshot(); !done.ok()) return done.error();
     if (auto done = load_entries(); !done.ok()) return done.error();
@@ -136,6 +141,20 @@ Result<void> Loader::load_meta_data() {
                                                recovered.log_start.index.value, last.value));
     }
     return check({.id = recovered.log_start});
+}
+
+Result<void> Loader::load_runs() {
+    const auto runs = load_meta(rocks_, runs_key, wire::decode_log_runs);
+    if (!runs.ok()) return runs.error();
+    const auto last = get_meta(rocks_, last_key);
+    if (!last.ok()) return last.error();
+    if (runs->has_value() != last->has_value())
+        return damaged(rocks_.dir, "the place of its entries is not recorded");
+    if (!*runs) return {};
+    for (const wire::LogRun& run : **runs)
+        loaded_.map.begin_run(run);
+    stored_last_ = index_of(**last);
+    return {};
 }
 
 Result<void> Loader::load_members() {
@@ -191,23 +210,15 @@ Result<void> Loader::load_entries() {
 }
 
 void Loader::read_entries(Ahead& ahead) {
-    rocksdb::ReadOptions options;
-    options.verify_checksums = true;
-    options.readahead_size = 512 << 10;
-    const std::unique_ptr<rocksdb::Iterator> records(rocks_.db->NewIterator(options, rocks_.log.get()));
-    // What was dropped may not be gone from all files.
-    const LogKey first = log_key(loaded_.start.previous.index + 1);
-    for (records->Seek({first.data(), first.size()}); records->Valid(); records->Next()) {
-        if (!ahead.push(accept(index_of(records->key().ToStringView()), records->value().ToStringView())))
-            return;
+    LogCursor cursor(rocks_, loaded_.map, loaded_.start.previous.index + 1);
+    auto next = cursor.next();
+    for (; next.ok() && *next; next = cursor.next()) {
+        const StoredEntry& stored = **next;
+        loaded_.map.note(stored.index, stored.position);
+        loaded_.segments.insert(stored.position.segment);
+        if (!ahead.push(accept(stored.index, stored.record))) return;
     }
-    if (records->status().ok()) {
-        static_cast<void>(ahead.push(std::optional<raft::Entry>{}));
-        return;
-    }
-    const std::string doing =
-        fmt::format("read the log in {} after entry {}", rocks_.dir.native(), loaded_.end.id.index.value);
-    static_cast<void>(ahead.push(rocksdb_error(rocks_.dir, doing, records->status())));
+    static_cast<void>(next.ok() ? ahead.push(std::optional<raft::Entry>{}) : ahead.push(next.error()));
 }
 
 Result<std::optional<raft::Entry>> Loader::accept(Index index, std::string_view record) {
@@ -268,6 +279,10 @@ Result<void> Loader::check_end() const {
         return damaged(rocks_.dir, fmt::format("entries up to {} were committed, but it ends at {}",
                                                commit.value, last.value));
     }
+    if (stored_last_ && *stored_last_ != last) {
+        return damaged(rocks_.dir, fmt::format("entries up to {} were stored, but it ends at {}",
+                                               stored_last_->value, last.value));
+    }
     return {};
 }
 
@@ -296,7 +311,7 @@ Result<wire::Identity> settle_identity(const Rocks& rocks, const Beginning& begi
             rocks.dir.native(), text(**stored), text(identity))};
 }
 
-Result<Loaded> load(const Rocks& rocks, SnapshotFiles& files, const LoadOptions& options,
+Result<Loaded> load(const Rocks& rocks, SnapshotStore& files, const LoadOptions& options,
                     const Apply& apply) {
     return Loader(rocks, files, options, apply).run();
 }

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <set>
 #include <vector>
 
 #include <kvbus/error.h>
@@ -12,7 +13,8 @@
 #include "machine/machine.h"
 #include "raft/types.h"
 #include "storage/rocks.h"
-#include "storage/snapshot_files.h"
+#include "storage/snapshot_store.h"
+#include "storage/wal/log_map.h"
 #include "wire/log_record.h"
 #include "wire/snapshot.h"
 
@@ -42,6 +44,8 @@ struct Loaded {
     Recovered recovered;
     wire::LogStart start;
     LogEnd end;
+    LogMap map;
+    std::set<std::uint64_t> segments;  // that hold entries of the log
 };
 
 // Applies a committed entry.
@@ -68,7 +72,7 @@ struct LoadOptions {
 
 // Builds the machine of the snapshot that counts, if there is one, and has each committed entry after it
 // applied, in order, each verified before; an error of `apply` ends the load.
-[[nodiscard]] Result<Loaded> load(const Rocks& rocks, SnapshotFiles& files, const LoadOptions& options,
+[[nodiscard]] Result<Loaded> load(const Rocks& rocks, SnapshotStore& files, const LoadOptions& options,
                                   const Apply& apply);
 
 }  // namespace kvbus::storage

@@ -1,6 +1,7 @@
 #include "storage/log_store.h"
 
 #include <algorithm>
+#include <limits>
 #include <string>
 #include <utility>
 
@@ -12,6 +13,7 @@
 #include "base/log.h"
 #include "storage/durable_mark.h"
 #include "storage/errors.h"
+#include "storage/log_cursor.h"
 #include "storage/reserve.h"
 #include "storage/restore.h"
 #include "storage/rocks.h"
@@ -26,6 +28,13 @@ constexpr std::size_t batch_bytes_kept = 4 << 20;  // of memory, from one batch 
 
 rocksdb::Slice slice(const LogKey& key) {
     return {key.data(), key.size()};
+}
+
+rocksdb::FlushOptions in_background() {
+    rocksdb::FlushOptions options;
+    options.wait = false;
+    options.allow_write_stall = true;  // it does not come to that: see memtables_max
+    return options;
 }
 
 // What a new database begins with: nothing, or what was restored here, which is verified whole before it
@@ -49,7 +58,7 @@ Result<Beginning> beginning_of(const StoreOptions& options) {
     if (!restored.ok()) return restored.error();
     if (!*restored) return beginning;
     wire::SnapshotManifest& manifest = (*restored)->manifest;
-    SnapshotFiles files(options.dir);
+    SnapshotStore files(options.dir);
     auto machine = open_machine(files, manifest, options.machine);
     if (!machine.ok()) return not_restored(options.dir, machine.error());
     log_info(fmt::format("{} begins with a backup: {} keys at revision {}", options.dir.native(),
@@ -69,12 +78,14 @@ struct LogStore::State {
           rocks_(std::move(rocks)),
           start_(loaded.start),
           hard_state_(loaded.recovered.hard_state),
-          end_(loaded.end) {
+          end_(loaded.end),
+          map_(loaded.map) {
         if (loaded.recovered.snapshot) snapshot_ = loaded.recovered.snapshot->meta;
     }
 
     Result<void> write(std::span<const raft::Write> writes);
     Result<raft::EntryId> publish(const wire::SnapshotManifest& manifest, Index drop_through);
+    Result<void> upgrade();
     [[nodiscard]] Result<std::vector<raft::Entry>> read(const raft::LogFetch& fetch) const;
 
     Result<void> stage(const raft::Write& write);
@@ -84,23 +95,28 @@ struct LogStore::State {
     void set(const raft::HardState& hard_state);
     void count(const wire::SnapshotManifest& manifest);
     void drop(Index last, const LogEnd& start);
+    void begin_run();
+    void put_runs();
     Result<void> drop_files() const;
+    Result<void> switch_wal() const;
     Result<void> commit_batch();
     [[nodiscard]] Result<LogEnd> end_at(Index index) const;
-    [[nodiscard]] Result<wire::LogRecord> read_record(Index index) const;
-    [[nodiscard]] Result<wire::LogRecord> decode(Index index, std::string_view record) const;
+    [[nodiscard]] Result<wire::LogRecord> read_record(LogCursor& cursor, Index index) const;
+    [[nodiscard]] bool is_wal_only() const { return !map_.empty(); }
     [[nodiscard]] std::string doing(std::string_view verb) const {
         return fmt::format("{} the log in {}", verb, rocks_->dir.native());
     }
 
     DurableMark mark_;  // outlives the database: it holds the lock
     std::unique_ptr<Rocks> rocks_;
-    wire::LogStart start_;  // these four as they will be once batch_ is durable
+    wire::LogStart start_;  // these five as they will be once batch_ is durable
     raft::HardState hard_state_;
     LogEnd end_;
+    LogMap map_;
     std::optional<raft::SnapshotMeta> snapshot_;
     std::vector<wire::SnapshotManifest> loaded_;  // may be installed
     rocksdb::WriteBatch batch_;
+    const std::size_t empty_batch_bytes_ = batch_.GetDataSize();
     std::string record_;
     std::uint64_t syncs_ = 0;
     bool failed_ = false;
@@ -128,7 +144,7 @@ Result<LogStore::Opened> LogStore::open(const StoreOptions& options, const Apply
         return end_missing(options.dir, found, mark->sequence());
     const auto identity = settle_identity(**rocks, *beginning, create);
     if (!identity.ok()) return identity.error();
-    SnapshotFiles snapshots(options.dir);
+    SnapshotStore snapshots(**rocks);
     auto loaded = load(**rocks, snapshots, {options.membership, options.machine}, apply);
     if (!loaded.ok()) return loaded.error();
     // What was found counts from now on, so it must not get lost either. And from the first start on the mark
@@ -136,9 +152,13 @@ Result<LogStore::Opened> LogStore::open(const StoreOptions& options, const Apply
     if (auto advanced = mark->advance(db.GetLatestSequenceNumber()); !advanced.ok()) return advanced.error();
     if (auto synced = mark->sync(); !synced.ok()) return synced.error();
     if (is_restored(options.dir)) forget_restored(options.dir);
+    (*rocks)->segments.drop_if([&](std::uint64_t segment) { return !loaded->segments.contains(segment); });
 
     auto state = std::make_unique<State>(std::move(*mark), std::move(*rocks), *loaded);
     std::unique_ptr<LogStore> store(new LogStore(std::move(state)));
+    if (store->state_->rocks_->is_upgraded()) {  // a crash may have cut the upgrade short
+        if (auto upgraded = store->upgrade(); !upgraded.ok()) return upgraded.error();
+    }
     snapshots.remove_all_but(store->snapshot());
     return Opened{std::move(store), std::move(snapshots), std::move(loaded->recovered), *identity, is_new};
 }
@@ -161,6 +181,9 @@ Result<void> LogStore::write(std::span<const raft::Write> writes) {
 Result<raft::EntryId> LogStore::publish(const wire::SnapshotManifest& manifest, Index drop_through) {
     return state_->publish(manifest, drop_through);
 }
+Result<void> LogStore::upgrade() {
+    return state_->upgrade();
+}
 void LogStore::loaded(const wire::SnapshotManifest& manifest) {
     std::erase_if(state_->loaded_, [this](const wire::SnapshotManifest& earlier) {
         return earlier.meta.last.index <= state_->hard_state_.commit;  // it will not be installed any more
@@ -182,6 +205,9 @@ DiskFigures LogStore::measure() {
     state_->rocks_->reserve.keep();
     DiskFigures figures = storage::measure(state_->rocks_->dir);
     figures.free = state_->rocks_->reserve.free_beside(figures.free);
+    // Spare segments must not be why a snapshot lacks room, or the node its floor.
+    if (figures.free.bytes < 2 * (figures.bytes + state_->rocks_->reserve.floor()))
+        state_->rocks_->segments.give_up_spares();
     return figures;
 }
 FreeSpace LogStore::free_space() const {
@@ -202,9 +228,39 @@ Result<void> LogStore::State::write(std::span<const raft::Write> writes) {
         std::ranges::any_of(writes, [](const auto& write) { return write.install.has_value(); });
     if (installed) {
         if (auto dropped = drop_files(); !dropped.ok()) return dropped;
+    } else if (stored_size(rocks_->segments.end().offset) >= segment_bytes) {
+        if (auto switched = switch_wal(); !switched.ok()) return switched;
     }
     failed_ = false;
     return {};
+}
+
+Result<void> LogStore::State::upgrade() {
+    KV_CHECK(!failed_, "an upgrade after a write that failed");
+    if (is_wal_only()) return {};
+    failed_ = true;
+    if (auto upgraded = rocks_->upgrade(); !upgraded.ok()) return upgraded;
+    set(hard_state_);  // RocksDB begins a new write-ahead log only when there is something to flush
+    if (auto committed = commit_batch(); !committed.ok()) return committed;
+    const auto status = rocks_->db->Flush(in_background(), {rocks_->log.get(), rocks_->meta.get()});
+    if (!status.ok()) return rocksdb_error(rocks_->dir, doing("upgrade"), status);
+    KV_CHECK(rocks_->segments.end().segment != 0, "RocksDB began no segment");
+    begin_run();
+    if (auto committed = commit_batch(); !committed.ok()) return committed;
+    failed_ = false;
+    return {};
+}
+
+// The entries after end_ are those that are appended from now on. The batch must not hold any.
+void LogStore::State::begin_run() {
+    map_.begin_run({end_.id.index + 1, rocks_->segments.end()});
+    put_runs();
+}
+
+void LogStore::State::put_runs() {
+    map_.drop_before(start_.previous.index + 1);
+    wire::encode_log_runs(record_, map_.runs());
+    batch_.Put(rocks_->meta.get(), runs_key, record_);
 }
 
 Result<void> LogStore::State::stage(const raft::Write& write) {
@@ -225,7 +281,7 @@ Result<void> LogStore::State::stage(const raft::Write& write) {
         append(entry);
     // Dropped entries that were not overwritten. Nothing is left of them, so that the next start finds no
     // gap.
-    for (Index index = end_.id.index + 1; index <= old_last; index = index + 1) {
+    for (Index index = end_.id.index + 1; !is_wal_only() && index <= old_last; index = index + 1) {
         batch_.Delete(rocks_->log.get(), slice(log_key(index)));
     }
     KV_CHECK(hard_state_.commit <= end_.id.index, "a commit beyond the log");
@@ -246,6 +302,7 @@ Result<void> LogStore::State::install(const raft::Write::Install& install) {
         const LogEnd start{last, 0};
         drop(end_.id.index, start);
         end_ = start;
+        if (is_wal_only()) begin_run();
         return {};
     }
     auto start = end_at(last.index);
@@ -289,36 +346,51 @@ void LogStore::State::count(const wire::SnapshotManifest& manifest) {
 // Drops all entries up to `last`; the log begins after `start` then.
 void LogStore::State::drop(Index last, const LogEnd& start) {
     KV_CHECK(start.id.index >= start_.previous.index, "a log that begins earlier than before");
-    batch_.DeleteRange(rocks_->log.get(), slice(log_key(Index{})), slice(log_key(last + 1)));
+    if (!map_.seek(start_.previous.index + 1)) {  // the log begins in the table
+        const Index end = map_.seek(last + 1) ? Index{std::numeric_limits<std::uint64_t>::max()} : last + 1;
+        batch_.DeleteRange(rocks_->log.get(), slice(log_key(Index{})), slice(log_key(end)));
+    }
     start_ = {start.id, start.chain};
     wire::encode_log_start(record_, start_);
     batch_.Put(rocks_->meta.get(), start_key, record_);
+    if (is_wal_only()) put_runs();
 }
 
 // Gives back the space of what was dropped, as far as it costs no copying: whole files, and the WAL. Nothing
 // depends on it.
 Result<void> LogStore::State::drop_files() const {
-    rocksdb::DB& db = *rocks_->db;
+    if (is_wal_only()) {
+        const std::uint64_t first = map_.runs().front().position.segment;
+        rocks_->segments.trim_spares();  // the log has not needed them since the last snapshot
+        rocks_->segments.drop_if([&](std::uint64_t segment) { return segment < first; });
+    }
     const LogKey end = log_key(start_.previous.index + 1);
     const rocksdb::Slice end_slice = slice(end);
-    rocksdb::Status status = rocksdb::DeleteFilesInRange(&db, rocks_->log.get(), nullptr, &end_slice, false);
-    rocksdb::FlushOptions behind;
-    behind.wait = false;
-    behind.allow_write_stall = true;  // it does not come to that: see memtables_max
+    const auto status =
+        rocksdb::DeleteFilesInRange(rocks_->db.get(), rocks_->log.get(), nullptr, &end_slice, false);
+    if (!status.ok()) return rocksdb_error(rocks_->dir, doing("shorten"), status);
+    return switch_wal();
+}
+
+// RocksDB begins a new write-ahead log with each flush. None is begun while the last one is under way.
+Result<void> LogStore::State::switch_wal() const {
+    rocksdb::DB& db = *rocks_->db;
+    rocksdb::Status status;
     for (rocksdb::ColumnFamilyHandle* family : {rocks_->log.get(), rocks_->meta.get()}) {
         std::uint64_t being_flushed = 0;
         db.GetIntProperty(family, rocksdb::DB::Properties::kNumImmutableMemTable, &being_flushed);
-        if (status.ok() && being_flushed == 0) status = db.Flush(behind, family);
+        if (status.ok() && being_flushed == 0) status = db.Flush(in_background(), family);
         if (status.IsTryAgain()) status = {};  // RocksDB has enough to do
     }
-    if (!status.ok()) return rocksdb_error(rocks_->dir, doing("shorten"), status);
+    if (!status.ok()) return rocksdb_error(rocks_->dir, doing("flush"), status);
     return {};
 }
 
 // The entry at `index` with its chain, or what stands before the first. It must not be in the batch.
 Result<LogEnd> LogStore::State::end_at(Index index) const {
     if (index == start_.previous.index) return LogEnd{start_.previous, start_.chain};
-    auto record = read_record(index);
+    LogCursor cursor(*rocks_, map_, index);
+    auto record = read_record(cursor, index);
     if (!record.ok()) return record.error();
     return LogEnd{record->entry.id, record->chain};
 }
@@ -330,6 +402,7 @@ Result<void> LogStore::State::truncate(Index from) {
     auto end = end_at(from - 1);
     if (!end.ok()) return end.error();
     end_ = *end;
+    if (is_wal_only()) begin_run();
     return {};
 }
 
@@ -339,7 +412,12 @@ void LogStore::State::append(const raft::Entry& entry) {
     KV_CHECK(entry.id.term <= hard_state_.term, "an entry of a term that is not stored");
     end_ = {entry.id, wire::chain_hash(end_.chain, entry)};
     wire::encode_log_record(record_, entry, end_.chain);
-    batch_.Put(rocks_->log.get(), slice(log_key(entry.id.index)), record_);
+    if (is_wal_only()) {
+        map_.note(entry.id.index, rocks_->segments.end());
+        put_wal_entry(batch_, entry.id.index, record_);
+    } else {
+        batch_.Put(rocks_->log.get(), slice(log_key(entry.id.index)), record_);
+    }
 }
 
 void LogStore::State::set(const raft::HardState& hard_state) {
@@ -353,7 +431,9 @@ void LogStore::State::set(const raft::HardState& hard_state) {
 }
 
 Result<void> LogStore::State::commit_batch() {
-    if (batch_.Count() == 0) return {};
+    if (batch_.GetDataSize() == empty_batch_bytes_) return {};
+    // This key also gives the batch a sequence number, for the durable mark: log data has none.
+    if (is_wal_only()) batch_.Put(rocks_->meta.get(), last_key, slice(log_key(end_.id.index)));
     rocksdb::WriteOptions synced;
     synced.sync = true;
     const rocksdb::Status status = rocks_->db->Write(synced, &batch_);
@@ -369,16 +449,12 @@ Result<void> LogStore::State::commit_batch() {
     return mark_.advance(rocks_->db->GetLatestSequenceNumber());
 }
 
-Result<wire::LogRecord> LogStore::State::read_record(Index index) const {
-    rocksdb::PinnableSlice record;
-    const rocksdb::Status status = rocks_->db->Get({}, rocks_->log.get(), slice(log_key(index)), &record);
-    if (status.IsNotFound()) return damaged(rocks_->dir, fmt::format("entry {} is missing", index.value));
-    if (!status.ok()) return rocksdb_error(rocks_->dir, doing("read"), status);
-    return decode(index, record.ToStringView());
-}
-
-Result<wire::LogRecord> LogStore::State::decode(Index index, std::string_view record) const {
-    auto decoded = wire::decode_log_record(index, record);
+Result<wire::LogRecord> LogStore::State::read_record(LogCursor& cursor, Index index) const {
+    const auto stored = cursor.next();
+    if (!stored.ok()) return stored.error();
+    if (!*stored || (*stored)->index != index)
+        return damaged(rocks_->dir, fmt::format("entry {} is missing", index.value));
+    auto decoded = wire::decode_log_record(index, (*stored)->record);
     if (decoded.ok()) return decoded;
     return damaged(rocks_->dir, fmt::format("entry {}: {}", index.value, decoded.error().message));
 }
@@ -388,18 +464,11 @@ Result<std::vector<raft::Entry>> LogStore::State::read(const raft::LogFetch& fet
     const Index last = std::min(fetch.last, end_.id.index);
     if (fetch.first <= start_.previous.index || fetch.first > last) return entries;
 
-    const std::unique_ptr<rocksdb::Iterator> records(rocks_->db->NewIterator({}, rocks_->log.get()));
+    LogCursor cursor(*rocks_, map_, fetch.first);
     std::uint64_t bytes = 0;
     std::uint64_t chain = 0;
-    records->Seek(slice(log_key(fetch.first)));
-    for (Index index = fetch.first; index <= last; index = index + 1, records->Next()) {
-        if (!records->Valid() && !records->status().ok()) {
-            return rocksdb_error(rocks_->dir, doing("read"), records->status());
-        }
-        if (!records->Valid() || index_of(records->key().ToStringView()) != index) {
-            return damaged(rocks_->dir, fmt::format("entry {} is missing", index.value));
-        }
-        auto decoded = decode(index, records->value().ToStringView());
+    for (Index index = fetch.first; index <= last; index = index + 1) {
+        auto decoded = read_record(cursor, index);
         if (!decoded.ok()) return decoded.error();
         if (!entries.empty() && decoded->chain != wire::chain_hash(chain, decoded->entry)) {
             return damaged(rocks_->dir,

@@ -21,7 +21,7 @@
 #include "raft/core.h"
 #include "storage/data_dir.h"
 #include "storage/log_loader.h"
-#include "storage/snapshot_files.h"
+#include "storage/snapshot_store.h"
 #include "wire/log_record.h"
 #include "wire/snapshot.h"
 
@@ -44,7 +44,7 @@ class LogStore {
   public:
     struct Opened {
         std::unique_ptr<LogStore> store;
-        SnapshotFiles snapshots;  // no others than the one that counts
+        SnapshotStore snapshots;  // no others than the one that counts; of use while `store` is open
         Recovered recovered;
         wire::Identity identity;  // whom the directory belongs to from now on
         bool is_new = false;      // there was nothing in it before
@@ -70,6 +70,10 @@ class LogStore {
     // The snapshot's chunks must be durable. What stands before the first entry that is left. Errors: as of
     // write().
     [[nodiscard]] Result<raft::EntryId> publish(const wire::SnapshotManifest& manifest, Index drop_through);
+
+    // To the format of level 5, which older releases do not open: new entries stand in the write-ahead log
+    // alone, and new snapshots in RocksDB. Nothing is copied. No effect a second time. Errors: as of write().
+    [[nodiscard]] Result<void> upgrade();
 
     // The chunks of this snapshot are durable, and good: a write may install it.
     void loaded(const wire::SnapshotManifest& manifest);

@@ -31,6 +31,7 @@ class Reserve {
     static void remove(const std::filesystem::path& dir);
 
     [[nodiscard]] bool is_wanted() const { return floor_ > 0; }
+    [[nodiscard]] std::uint64_t floor() const { return floor_; }
 
     void keep();  // takes it if there is plenty, and takes back what went if there is room
 

@@ -1,8 +1,10 @@
 #include "storage/rocks.h"
 
+#include <algorithm>
 #include <vector>
 
 #include <rocksdb/db.h>
+#include <rocksdb/file_system.h>
 #include <rocksdb/listener.h>
 #include <rocksdb/table.h>
 
@@ -13,7 +15,9 @@
 #include "storage/rocks_errors.h"
 #include "storage/rocks_logger.h"
 #include "storage/room_ahead.h"
+#include "storage/wal/file_system.h"
 #include "wire/big_endian.h"
+#include "wire/stored_chunk.h"
 
 namespace kvbus::storage {
 namespace {
@@ -21,6 +25,10 @@ namespace {
 // Only one is filled, and one flushed at most times. But a publication begins a flush too, and with no room
 // for another memtable RocksDB would have all writes wait.
 constexpr int memtables_max = 4;
+
+// RocksDB does not open a database for a program that leaves out one of its families, and names that family.
+// So this name is also what an older release says, before it has changed any file.
+constexpr const char* chunks_family = "level 5, stored by a newer version of kvbus; start that version";
 
 // After an error the process ends, and its successor verifies what is there. RocksDB by itself would wait for
 // free space and then flush and write again, as if the failed sync had not dropped anything.
@@ -42,7 +50,8 @@ rocksdb::DBOptions database_options(bool create) {
     options.track_and_verify_wals_in_manifest = true;  // a closed WAL that is missing or shorter
     options.paranoid_checks = true;
     // What a killed process had written but not yet synced is read back too. It must be durable before this
-    // node speaks of it, and the flush at the end of the recovery makes it so.
+    // node speaks of it, and the flush at the end of the recovery makes it so. For the entries in a
+    // segment storage/torn_end.h does.
     options.avoid_flush_during_recovery = false;
 
     // There is one writer, so all that coordinates several of them only costs.
@@ -98,11 +107,43 @@ rocksdb::ColumnFamilyOptions meta_options() {
     return options;
 }
 
+rocksdb::ColumnFamilyOptions chunks_options() {
+    rocksdb::ColumnFamilyOptions options = meta_options();
+    options.disable_auto_compactions = true;  // tables come and go whole
+    return options;
+}
+
+// False also when that cannot be read; opening the database then says why.
+bool has_chunks_family(const rocksdb::DBOptions& options, const std::filesystem::path& dir) {
+    std::vector<std::string> names;
+    return rocksdb::DB::ListColumnFamilies(options, dir.native(), &names).ok() &&
+           std::ranges::find(names, chunks_family) != names.end();
+}
+
+// An ingestion takes no sequence number, so the durable mark cannot tell that the manifest has lost one.
+bool lacks_its_snapshot(const std::filesystem::path& dir, rocksdb::DB& db, rocksdb::ColumnFamilyHandle* meta,
+                        rocksdb::ColumnFamilyHandle* chunks) {
+    std::string value;
+    if (!db.Get({}, meta, snapshot_key, &value).ok()) return false;
+    const auto manifest = wire::decode_manifest(value);
+    if (!manifest.ok() || !wire::chunk_at(*manifest, 0)) return false;
+    std::error_code error;
+    return !std::filesystem::exists(dir / wire::snapshot_file_name(manifest->meta.id), error) &&
+           db.Get({}, chunks, chunk_key(manifest->meta.id, 0), &value).IsNotFound();
+}
+
 }  // namespace
 
 LogKey log_key(Index index) {
     LogKey key{};
     wire::store_big_endian(key.data(), index.value);
+    return key;
+}
+
+std::string chunk_key(std::uint64_t snapshot, std::uint64_t serial) {
+    std::string key(2 * sizeof(std::uint64_t), '\0');
+    wire::store_big_endian(key.data(), snapshot);
+    wire::store_big_endian(key.data() + sizeof snapshot, serial);
     return key;
 }
 
@@ -119,7 +160,7 @@ Result<std::unique_ptr<Rocks>> Rocks::open(const std::filesystem::path& dir, boo
         return damaged(dir, "the file CURRENT is missing");
     }
     // The unused family, too, has small memtables: room is taken ahead for a write-ahead log of the largest.
-    const std::vector<rocksdb::ColumnFamilyDescriptor> families = {
+    std::vector<rocksdb::ColumnFamilyDescriptor> families = {
         {rocksdb::kDefaultColumnFamilyName, meta_options()},
         {"log", log_options()},
         {"meta", meta_options()}};
@@ -127,7 +168,11 @@ Result<std::unique_ptr<Rocks>> Rocks::open(const std::filesystem::path& dir, boo
     rocksdb::DB* db = nullptr;
     auto rocks = std::make_unique<Rocks>(dir, disk_free_min);
     rocksdb::DBOptions options = database_options(create);
-    if (rocks->env) options.env = rocks->env.get();
+    options.env = rocks->env.get();
+    if (has_chunks_family(options, dir)) {
+        families.emplace_back(chunks_family, chunks_options());
+        rocks->segments.enable(rocks->reserve);
+    }
     const rocksdb::Status status = rocksdb::DB::Open(options, dir.native(), families, &handles, &db);
     if (!status.ok()) return rocksdb_error(dir, "open the log in " + dir.native(), status);
     KV_CHECK(handles.size() == families.size());
@@ -136,20 +181,42 @@ Result<std::unique_ptr<Rocks>> Rocks::open(const std::filesystem::path& dir, boo
     rocks->unused.reset(handles[0]);
     rocks->log.reset(handles[1]);
     rocks->meta.reset(handles[2]);
+    if (rocks->is_upgraded()) rocks->chunks.reset(handles[3]);
     return rocks;
 }
 
+Result<void> Rocks::upgrade() {
+    if (is_upgraded()) return {};
+    rocksdb::ColumnFamilyHandle* handle = nullptr;
+    const rocksdb::Status status = db->CreateColumnFamily(chunks_options(), chunks_family, &handle);
+    chunks.reset(handle);
+    if (!status.ok()) return rocksdb_error(dir, "upgrade the log in " + dir.native(), status);
+    segments.enable(reserve);
+    return {};
+}
+
 Result<std::uint64_t> Rocks::last_whole_write(const std::filesystem::path& dir) {
+    Segments segments(dir);
+    const auto env = rocksdb::NewCompositeEnv(with_segments(rocksdb::FileSystem::Default(), segments));
     rocksdb::DBOptions options = database_options(false);
+    options.env = env.get();
     options.wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;  // up to any damage
     options.info_log->SetInfoLogLevel(rocksdb::InfoLogLevel::FATAL_LEVEL);       // which is known by now
+    std::vector<rocksdb::ColumnFamilyDescriptor> families = {{rocksdb::kDefaultColumnFamilyName, {}}};
+    const bool is_upgraded = segments.first_from(0).has_value();
+    if (is_upgraded) {
+        if (!has_chunks_family(options, dir)) return damaged(dir, "its manifest is not what was written");
+        families.insert(families.end(), {{"meta", meta_options()}, {chunks_family, chunks_options()}});
+    }
     std::vector<rocksdb::ColumnFamilyHandle*> handles;
     rocksdb::DB* db = nullptr;
-    const rocksdb::Status status = rocksdb::DB::OpenForReadOnly(
-        options, dir.native(), {{rocksdb::kDefaultColumnFamilyName, {}}}, &handles, &db);
+    const rocksdb::Status status =
+        rocksdb::DB::OpenForReadOnly(options, dir.native(), families, &handles, &db);
     if (!status.ok()) return rocksdb_error(dir, "read the log in " + dir.native(), status);
     const std::unique_ptr<rocksdb::DB> closing(db);
-    const std::unique_ptr<rocksdb::ColumnFamilyHandle> unused(handles.at(0));
+    const std::vector<std::unique_ptr<rocksdb::ColumnFamilyHandle>> owned(handles.begin(), handles.end());
+    if (is_upgraded && lacks_its_snapshot(dir, *db, handles[1], handles[2]))
+        return damaged(dir, "the chunks of its snapshot are missing");
     return db->GetLatestSequenceNumber();
 }
 
@@ -161,8 +228,9 @@ void Rocks::destroy(const std::filesystem::path& dir) {
 }
 
 Rocks::Rocks(const std::filesystem::path& dir, std::uint64_t disk_free_min)
-    : dir(dir), reserve(dir, disk_free_min) {
-    if (reserve.is_wanted()) env = make_room_ahead(reserve);
+    : dir(dir), reserve(dir, disk_free_min), segments(dir) {
+    const auto base = reserve.is_wanted() ? make_room_ahead(reserve) : rocksdb::FileSystem::Default();
+    env = rocksdb::NewCompositeEnv(with_segments(base, segments));
 }
 Rocks::~Rocks() = default;
 

@@ -10,16 +10,12 @@
 #include "storage/errors.h"
 
 namespace kvbus::storage {
-namespace {
 
-// RocksDB's texts may hold anything; ours are one line.
 std::string one_line(std::string text) {
     std::replace_if(
         text.begin(), text.end(), [](unsigned char c) { return c < 0x20; }, ' ');
     return text;
 }
-
-}  // namespace
 
 Error rocksdb_error(const std::filesystem::path& dir, std::string_view doing, const rocksdb::Status& status) {
     KV_CHECK(!status.ok());

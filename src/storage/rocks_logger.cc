@@ -2,6 +2,7 @@
 
 #include <cstdarg>
 #include <cstdio>
+#include <cstring>
 #include <string>
 
 #include <rocksdb/env.h>
@@ -19,6 +20,8 @@ class RocksLogger final : public rocksdb::Logger {
     void Logv(const char* format, std::va_list arguments) override {
         char line[512];
         std::vsnprintf(line, sizeof line, format, arguments);
+        // RocksDB says this of the first table that it ingests, and nothing is wrong with that table.
+        if (std::strstr(line, "opened without unique ID") != nullptr) return;
         log_warn(std::string("RocksDB: ") + line);
     }
 };

@@ -3,24 +3,35 @@
 #include <string>
 #include <utility>
 
-#include <rocksdb/env.h>
 #include <rocksdb/file_system.h>
 
 #include "storage/reserve.h"
+#include "storage/wal/log_file.h"
 
 namespace kvbus::storage {
 namespace {
 
-FileSize size_of(const std::string& name) {
-    return name.ends_with(".sst") || name.ends_with(".log") ? FileSize::large : FileSize::small;
+// Entries reach a table only from a write-ahead log that is no segment.
+bool may_flush_entries(const std::filesystem::path& dir) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator file(dir, error), end; !error && file != end;
+         file.increment(error))
+        if (file_number(file->path(), plain_wal_extension)) return true;
+    return false;
+}
+
+FileSize size_of(const std::filesystem::path& file) {
+    const bool is_large = file.extension() == plain_wal_extension ||
+                          (file.extension() == ".sst" && may_flush_entries(file.parent_path()));
+    return is_large ? FileSize::large : FileSize::small;
 }
 
 // Some files need more than what was prepared at first, and more is then prepared before it is written. What
 // a file does not need it gives back when it is closed, and the reserve takes that if it lacks some. Where
 // the filesystem cannot promise space, the file is as any other.
-class File final : public rocksdb::FSWritableFileOwnerWrapper {
+class FileWithRoom final : public rocksdb::FSWritableFileOwnerWrapper {
   public:
-    File(std::unique_ptr<rocksdb::FSWritableFile>&& file, std::size_t block, Reserve& reserve)
+    FileWithRoom(std::unique_ptr<rocksdb::FSWritableFile>&& file, std::size_t block, Reserve& reserve)
         : FSWritableFileOwnerWrapper(std::move(file)), block_(block), reserve_(reserve) {
         SetPreallocationBlockSize(block_);
         PrepareWrite(0, 1, {}, nullptr);
@@ -67,7 +78,7 @@ class RoomAhead final : public rocksdb::FileSystemWrapper {
                                 (status.ok() && (*file)->Allocate(0, room, {}, debug).IsNoSpace());
         if (lacks_room && reserve_.give(size, name))
             status = FileSystemWrapper::ReopenWritableFile(name, options, file, debug);
-        if (status.ok()) *file = std::make_unique<File>(std::move(*file), room, reserve_);
+        if (status.ok()) *file = std::make_unique<FileWithRoom>(std::move(*file), room, reserve_);
         return status;
     }
 
@@ -84,8 +95,8 @@ class RoomAhead final : public rocksdb::FileSystemWrapper {
 
 }  // namespace
 
-std::unique_ptr<rocksdb::Env> make_room_ahead(Reserve& reserve) {
-    return rocksdb::NewCompositeEnv(std::make_shared<RoomAhead>(reserve));
+std::shared_ptr<rocksdb::FileSystem> make_room_ahead(Reserve& reserve) {
+    return std::make_shared<RoomAhead>(reserve);
 }
 
 }  // namespace kvbus::storage

@@ -6,7 +6,7 @@
 #include <memory>
 
 namespace rocksdb {
-class Env;
+class FileSystem;
 }
 
 namespace kvbus::storage {
@@ -14,6 +14,6 @@ namespace kvbus::storage {
 class Reserve;
 
 // `reserve` outlives it.
-[[nodiscard]] std::unique_ptr<rocksdb::Env> make_room_ahead(Reserve& reserve);
+[[nodiscard]] std::shared_ptr<rocksdb::FileSystem> make_room_ahead(Reserve& reserve);
 
 }  // namespace kvbus::storage

@@ -103,6 +103,10 @@ fs::path SnapshotFiles::path_of(std::uint64_t snapshot) const {
     return dir_ / wire::snapshot_file_name(snapshot);
 }
 
+bool SnapshotFiles::contains(std::uint64_t snapshot) const {
+    return files_.contains(snapshot);
+}
+
 Error SnapshotFiles::error(const File& file, std::string_view doing) const {
     return system_error(dir_, fmt::format("{} {}", doing, file.path.native()), errno);
 }

@@ -1,9 +1,7 @@
 // The chunks of snapshots: a file for each snapshot, ID.snapshot beside the database, to which chunks are
 // added as they come. A file goes as a whole.
 //
-// In RocksDB they would be written three times (memtable, then file, with its WAL or a flush in between), a
-// column family that is written faster than it is flushed would stall the log's writes with its own, and
-// without compaction its files could only be deleted oldest first.
+// This is the form below level 5, and that of a restored backup, which kvctl writes without RocksDB.
 //
 // Owned by one thread at a time. Errors of damage say what, but not in which directory. After an error of
 // store() or sync() it is not known what is in the file: the process should end.
@@ -42,6 +40,7 @@ class SnapshotFiles {
     // Empty when there is no such chunk. Errors: damaged, io.
     [[nodiscard]] Result<std::string> read(const wire::ChunkName& chunk) const;
 
+    [[nodiscard]] bool contains(std::uint64_t snapshot) const;
     [[nodiscard]] const std::filesystem::path& dir() const { return dir_; }
 
     void remove(std::uint64_t snapshot);                         // no effect when there is none

@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::size_t chunks_ahead_max = 4;
 
-Result<std::string> read_present(const SnapshotFiles& files, const wire::ChunkName& name) {
+Result<std::string> read_present(const SnapshotStore& files, const wire::ChunkName& name) {
     auto bytes = files.read(name);
     if (!bytes.ok() || !bytes->empty()) return bytes;
     return Error{Code::damaged, fmt::format("chunk {} of section {} is missing", name.number,
@@ -25,7 +25,7 @@ Result<std::string> read_present(const SnapshotFiles& files, const wire::ChunkNa
 
 }  // namespace
 
-Result<machine::Machine> load_machine(const SnapshotFiles& files, const wire::SnapshotManifest& manifest,
+Result<machine::Machine> load_machine(const SnapshotStore& files, const wire::SnapshotManifest& manifest,
                                       const machine::Limits& limits) {
     ReadAhead<Result<std::string>> ahead(chunks_ahead_max);
     const std::jthread reading([&] {
@@ -50,7 +50,7 @@ Result<machine::Machine> load_machine(const SnapshotFiles& files, const wire::Sn
     return reader.finish();
 }
 
-Result<machine::Machine> open_machine(SnapshotFiles& files, const wire::SnapshotManifest& manifest,
+Result<machine::Machine> open_machine(SnapshotStore& files, const wire::SnapshotManifest& manifest,
                                       const machine::Limits& limits) {
     const bool has_file = wire::chunk_at(manifest, 0).has_value();
     if (has_file) {

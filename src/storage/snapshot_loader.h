@@ -5,18 +5,18 @@
 #include <kvbus/error.h>
 
 #include "machine/machine.h"
-#include "storage/snapshot_files.h"
+#include "storage/snapshot_store.h"
 #include "wire/snapshot.h"
 
 namespace kvbus::storage {
 
 // Logs its progress. Errors: damaged (a chunk is missing or is not what the manifest says), io.
-[[nodiscard]] Result<machine::Machine> load_machine(const SnapshotFiles& files,
+[[nodiscard]] Result<machine::Machine> load_machine(const SnapshotStore& files,
                                                     const wire::SnapshotManifest& manifest,
                                                     const machine::Limits& limits);
 
 // The same, of a snapshot that an earlier process stored.
-[[nodiscard]] Result<machine::Machine> open_machine(SnapshotFiles& files,
+[[nodiscard]] Result<machine::Machine> open_machine(SnapshotStore& files,
                                                     const wire::SnapshotManifest& manifest,
                                                     const machine::Limits& limits);
 

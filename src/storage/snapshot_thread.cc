@@ -21,7 +21,7 @@ constexpr Duration rest_max = std::chrono::milliseconds{50};
 
 }  // namespace
 
-SnapshotThread::SnapshotThread(SnapshotFiles files, const machine::Limits& limits, Reports reports)
+SnapshotThread::SnapshotThread(SnapshotStore files, const machine::Limits& limits, Reports reports)
     : files_(std::move(files)), limits_(limits), reports_(std::move(reports)) {
     thread_ = std::thread([this] { run(); });
     pthread_setname_np(thread_.native_handle(), "snapshots");

@@ -18,7 +18,7 @@
 
 #include "base/time.h"
 #include "machine/machine.h"
-#include "storage/snapshot_files.h"
+#include "storage/snapshot_store.h"
 #include "wire/snapshot.h"
 
 namespace kvbus::storage {
@@ -34,7 +34,7 @@ class SnapshotThread {
         std::function<void(const Error&)> failed;   // at most once; it does and reports nothing afterwards
         std::function<std::uint64_t()> free_bytes;  // asks what the log leaves to snapshots
     };
-    SnapshotThread(SnapshotFiles files, const machine::Limits& limits, Reports reports);
+    SnapshotThread(SnapshotStore files, const machine::Limits& limits, Reports reports);
     ~SnapshotThread() { finish(); }
     SnapshotThread(const SnapshotThread&) = delete;
     SnapshotThread& operator=(const SnapshotThread&) = delete;
@@ -65,7 +65,7 @@ class SnapshotThread {
     Result<void> load_now(const wire::SnapshotManifest& manifest);
     Result<void> read_now(const wire::ChunkName& chunk);
 
-    SnapshotFiles files_;  // these four are the thread's
+    SnapshotStore files_;  // these four are the thread's
     std::map<std::uint64_t, Error> lost_;
     machine::Limits limits_;
     Reports reports_;

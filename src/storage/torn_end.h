@@ -34,6 +34,9 @@ namespace kvbus::storage {
 // Cuts off such a record, if there is one, durably, and says so in the process's log. `durable` is the last
 // write of which the durable mark knows. Errors: damaged, io; then all files are as they were. Damage before
 // the last record is RocksDB's to find.
+//
+// The newest segment also gives back its unused room, and its last record is written once more. If that
+// record's sync failed or never ran, the page cache has it and the disk may not.
 [[nodiscard]] Result<void> cut_torn_end(const std::filesystem::path& dir, std::uint64_t durable);
 
 }  // namespace kvbus::storage

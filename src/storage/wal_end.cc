@@ -4,14 +4,13 @@
 #include <array>
 #include <bit>
 
+#include "storage/wal/fragment.h"
+#include "storage/wal/sectors.h"
+
 namespace kvbus::storage {
 namespace {
 
-constexpr std::size_t block_bytes = 32 << 10;
-constexpr std::size_t header_bytes = 7;
-constexpr std::size_t sector_bytes = 512;  // what a disk writes as a whole
-
-enum class FragmentType : std::uint8_t { full = 1, first = 2, middle = 3, last = 4 };
+constexpr std::size_t header_bytes = Fragment::header_bytes;
 
 constexpr auto crc_table = [] {
     constexpr std::uint32_t castagnoli = 0x82f63b78;
@@ -28,53 +27,6 @@ constexpr auto crc_table = [] {
 constexpr std::uint32_t add_byte(std::uint32_t crc, unsigned char byte) {
     return crc_table[(crc ^ byte) & 0xff] ^ (crc >> 8);
 }
-
-// As RocksDB stores it: rotated, and a constant added.
-std::uint32_t checksum_of(std::string_view bytes) {
-    std::uint32_t crc = ~std::uint32_t{0};
-    for (const char byte : bytes)
-        crc = add_byte(crc, static_cast<unsigned char>(byte));
-    return std::rotr(~crc, 15) + 0xa282ead8;
-}
-std::uint32_t crc_in(std::uint32_t checksum) {
-    return std::rotl(checksum - 0xa282ead8, 15);
-}
-
-std::uint64_t little_endian(std::string_view bytes) {
-    std::uint64_t number = 0;
-    for (std::size_t i = bytes.size(); i > 0; --i)
-        number = (number << 8) | static_cast<unsigned char>(bytes[i - 1]);
-    return number;
-}
-
-std::size_t end_of_block(std::size_t at) {
-    return at - at % block_bytes + block_bytes;
-}
-
-// What stands where a fragment should begin.
-struct Fragment {
-    std::uint32_t checksum = 0;
-    std::size_t end = 0;  // by its own length
-    FragmentType type{};
-    std::string_view summed;  // the type and the data, as far as they are there
-
-    Fragment(std::string_view wal, std::size_t at)
-        : checksum(static_cast<std::uint32_t>(little_endian(wal.substr(at, 4)))),
-          end(at + header_bytes + little_endian(wal.substr(at + 4, 2))),
-          type(static_cast<FragmentType>(wal[at + 6])),
-          summed(wal.substr(at + 6, end - at - 6)) {}
-
-    [[nodiscard]] bool begins_record() const {
-        return type == FragmentType::full || type == FragmentType::first;
-    }
-    [[nodiscard]] bool continues_record() const {
-        return type == FragmentType::middle || type == FragmentType::last;
-    }
-    [[nodiscard]] bool ends_record() const {
-        return type == FragmentType::full || type == FragmentType::last;
-    }
-    [[nodiscard]] bool is_right() const { return checksum == checksum_of(summed); }
-};
 
 // Where the last record begins, or the first that is not whole: by lengths and types alone, or by checksums
 // too.
@@ -99,9 +51,9 @@ std::size_t last_begin(std::string_view wal, bool by_checksums) {
 }
 
 // Whether a sector, or the part of it that lies between `begin` and `end`, reads as zeros.
-bool has_zero_sector(std::string_view wal, std::size_t begin, std::size_t end) {
+bool has_zero_sector(std::string_view wal, std::size_t begin, std::size_t end, std::size_t sector) {
     for (std::size_t from = begin; from < end;) {
-        const std::size_t to = std::min(end, from - from % sector_bytes + sector_bytes);
+        const std::size_t to = std::min(end, from - from % sector + sector);
         if (wal.substr(from, to - from).find_first_not_of('\0') == std::string_view::npos) return true;
         from = to;
     }
@@ -127,7 +79,7 @@ bool is_one_flipped_bit(const Fragment& fragment) {
 enum class Part : std::uint8_t { whole, torn, maybe_flipped, damaged };
 
 // Of the last record, what lies in one block.
-Part judge_part(std::string_view wal, std::size_t at, bool is_first) {
+Part judge_part(std::string_view wal, std::size_t at, bool is_first, std::size_t sector) {
     std::size_t end = std::min(end_of_block(at), wal.size());
     if (end - at < header_bytes) return Part::torn;
     const Fragment fragment(wal, at);
@@ -135,22 +87,22 @@ Part judge_part(std::string_view wal, std::size_t at, bool is_first) {
     const bool fits = is_first ? fragment.begins_record() : fragment.continues_record();
     if (fits && fragment.end == end && fragment.is_right()) return Part::whole;
 
-    if (has_zero_sector(wal, at, at + header_bytes)) return Part::torn;
+    if (has_zero_sector(wal, at, at + header_bytes, sector)) return Part::torn;
     // Shorter than what is there: then something was written behind it. Or its length is wrong.
     if (!fits || fragment.end < end || fragment.end > end_of_block(at)) return Part::damaged;
     if (fragment.end > end) {
         const bool is_all_there = fragment.checksum == checksum_of(wal.substr(at + 6, end - at - 6));
         return is_all_there ? Part::damaged : Part::torn;
     }
-    if (!has_zero_sector(wal, at, end)) return Part::damaged;
+    if (!has_zero_sector(wal, at, end, sector)) return Part::damaged;
     return is_one_flipped_bit(fragment) ? Part::maybe_flipped : Part::torn;
 }
 
-LastRecord judge(std::string_view wal, std::size_t begin) {
+LastRecord judge(std::string_view wal, std::size_t begin, std::size_t sector) {
     int torn = 0, flipped = 0;
     bool has_end = true;
     for (std::size_t at = begin; at < wal.size(); at = end_of_block(at)) {
-        const Part part = judge_part(wal, at, at == begin);
+        const Part part = judge_part(wal, at, at == begin, sector);
         if (part == Part::damaged) return LastRecord::damaged;
         torn += part == Part::torn ? 1 : 0;
         flipped += part == Part::maybe_flipped ? 1 : 0;
@@ -178,9 +130,9 @@ bool has_later_record(std::string_view wal, std::size_t begin, std::uint64_t dur
 
 }  // namespace
 
-WalEnd end_of_wal(std::string_view wal, std::uint64_t durable) {
+WalEnd end_of_wal(std::string_view wal, std::uint64_t durable, std::size_t sector) {
     WalEnd end{.begin = last_begin(wal, false)};
-    end.last = judge(wal, end.begin);
+    end.last = judge(wal, end.begin, sector);
     if (end.last != LastRecord::torn) return end;
     const bool is_whole_before = last_begin(wal, true) == end.begin;
     if (!is_whole_before || has_later_record(wal, end.begin, durable)) end.last = LastRecord::damaged;
@@ -190,11 +142,11 @@ WalEnd end_of_wal(std::string_view wal, std::uint64_t durable) {
 std::optional<std::size_t> torn_end_of_manifest(std::string_view manifest) {
     constexpr std::size_t synced_together_max = 16 << 10;  // an edit has some 200 bytes
     const std::size_t begin = last_begin(manifest, true);
-    const LastRecord last = judge(manifest, begin);
+    const LastRecord last = judge(manifest, begin, sector_bytes);
     if (last == LastRecord::whole || manifest.size() - begin > synced_together_max) return std::nullopt;
     if (last == LastRecord::torn) return begin;
-    const bool is_torn =
-        has_zero_sector(manifest, begin, manifest.size()) && !is_one_flipped_bit(Fragment(manifest, begin));
+    const bool is_torn = has_zero_sector(manifest, begin, manifest.size(), sector_bytes) &&
+                         !is_one_flipped_bit(Fragment(manifest, begin));
     return is_torn ? std::optional(begin) : std::nullopt;
 }
 

@@ -1,9 +1,5 @@
 // How a file of RocksDB's write-ahead log ends, or of its manifest, by its bytes alone. Pure.
-//
-// The format of both (log_format.h and log_reader.cc of RocksDB 7.8): blocks of 32 KiB, in them fragments,
-// each behind a checksum, a length and a type. A record is one fragment, or a first one, middle ones and a
-// last one; all but the last fill their blocks. Less than a header's room at the end of a block is filled
-// with zeros.
+// storage/wal/fragment.h has the format of both.
 #pragma once
 
 #include <cstddef>
@@ -25,8 +21,9 @@ struct WalEnd {
 };
 
 // `durable`: a write of this number was synced. Damage before the last record is not looked for; but a last
-// one that is torn has only whole ones before it.
-[[nodiscard]] WalEnd end_of_wal(std::string_view wal, std::uint64_t durable);
+// one that is torn has only whole ones before it. `sector`: so many of these bytes reach the disk whole or
+// not at all.
+[[nodiscard]] WalEnd end_of_wal(std::string_view wal, std::uint64_t durable, std::size_t sector);
 
 // Where the end of a manifest begins that a power cut left in part; nothing when there is none. Several edits
 // are synced together there, so whole ones may follow one that is not.

@@ -169,7 +169,11 @@ int fill(const std::string& dir) {
     const std::uint64_t durable = write_until_failure(std::move(*opened));
     say(std::to_string(durable));
 
-    if (auto full = open_store(dir); !full.ok()) say_error(full.error());
+    if (auto full = open_store(dir); !full.ok()) {
+        say_error(full.error());
+    } else {
+        say("starts");
+    }
     if (!mount_small(dir, MS_REMOUNT, "size=256m")) return say_error({Code::io, "cannot remount"});
     const auto content = read_back(dir);
     if (!content.ok()) return say_error(content.error());

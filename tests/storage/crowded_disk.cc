@@ -41,10 +41,7 @@ class Crowd {
 class Writer {
   public:
     explicit Writer(const fs::path& dir) {
-        StoreOptions options = options_for(dir);
-        options.disk_free_min = 64 * mebibyte;
-        auto opened =
-            LogStore::open(options, [](machine::Machine&, const raft::Entry&) { return Result<void>{}; });
+        auto opened = open_store(dir, 64 * mebibyte);
         if (!opened.ok()) {
             error_ = opened.error().message;
             return;

@@ -20,6 +20,8 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
+const char* const chunks_extension = tests_upgraded_stores() ? ".table" : ".snapshot";
+
 class DiskSnapshotTest : public DiskThreadFixture {
   protected:
     void store_chunks(const TestSnapshot& snapshot) {
@@ -73,7 +75,7 @@ TEST_F(DiskSnapshotTest, PublishesWhatWasStored) {
 }
 
 TEST_F(DiskSnapshotTest, WritesDoNotWaitForAPublication) {
-    sync_gate::hold(".snapshot");
+    sync_gate::hold(chunks_extension);
     submit(1, 5);
     publish(snapshot_after(entry_id(1, 4), 1), 2);
     ASSERT_TRUE(sync_gate::wait_for_held_sync());
@@ -90,7 +92,7 @@ TEST_F(DiskSnapshotTest, AnInstallWaitsForThePublicationBeforeIt) {
     const TestSnapshot taken = snapshot_after(entry_id(1, 4), 2);
     submit(1, 5);
     load(received);
-    sync_gate::hold(".snapshot");
+    sync_gate::hold(chunks_extension);
     publish(taken, 4);
     raft::Write install = append(9, 9, 1, 8);
     install.id = raft::WriteId{6};
@@ -186,7 +188,7 @@ TEST_F(DiskSnapshotTest, WhatIsDiscardedIsGone) {
 TEST_F(DiskSnapshotTest, TellsExactlyWhatWaitsToBeStored) {
     EXPECT_EQ(disk_->usage().chunk_bytes_waiting, 0);
     submit(1, 5);
-    sync_gate::hold(".snapshot");
+    sync_gate::hold(chunks_extension);
     publish(snapshot_after(entry_id(1, 4), 1), 0);
     ASSERT_TRUE(sync_gate::wait_for_held_sync());
     EXPECT_EQ(disk_->usage().chunk_bytes_waiting, 0) << "what is not synced is stored all the same";
@@ -202,7 +204,7 @@ TEST_F(DiskSnapshotTest, TellsExactlyWhatWaitsToBeStored) {
 TEST_F(DiskSnapshotTest, AFailedSyncOfChunksEndsEverything) {
     submit(1, 5);
     collect_through(5);
-    sync_gate::fail(EIO, ".snapshot");  // a full disk ends the snapshot only: full_disk_test.cc
+    sync_gate::fail(EIO, chunks_extension);  // a full disk ends the snapshot only: full_disk_test.cc
     publish(snapshot_after(entry_id(1, 4), 1), 4);
     auto failure = failure_.get_future();
     ASSERT_EQ(failure.wait_for(deadline), std::future_status::ready);

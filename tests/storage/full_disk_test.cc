@@ -48,7 +48,10 @@ TEST_F(FullDisk, EndsTheStoreAndLosesNothing) {
 
     const auto still_full = child_->line();
     ASSERT_TRUE(still_full);
-    EXPECT_THAT(*still_full, StartsWith("no_space ")) << "started again before there is space";
+    // An upgraded store flushes no entries at a start, so the room of the failed write may be enough.
+    if (!tests_upgraded_stores() || *still_full != "starts") {
+        EXPECT_THAT(*still_full, StartsWith("no_space ")) << "started again before there is space";
+    }
 
     const auto found = child_->line();
     ASSERT_TRUE(found);

@@ -36,11 +36,14 @@ class LogDamageTest : public testing::Test {
         EXPECT_TRUE(opened.ok()) << opened.error().message;
         for (std::uint64_t index = 1; index <= entries; ++index) {
             marks_.push_back(bytes_of(original() / "DURABLE"));
-            wal_before_last_ = fs::file_size(only(original(), ".log"));
+            wal_before_last_ = bytes_of(only(original(), wal_extension())).size();
             const raft::Write write =
                 append(index, index, index <= 10 ? 1 : 2, std::min<std::uint64_t>(index - 1, 12));
             EXPECT_TRUE(opened->store->write({&write, 1}).ok());
         }
+        opened->store.reset();
+        const fs::path wal = only(original(), wal_extension());
+        set_bytes(wal, bytes_of(wal));  // without the unused room of a segment, which each copy would take
     }
 
     [[nodiscard]] fs::path original() const { return dir_.data(); }
@@ -107,6 +110,7 @@ class LogDamageTest : public testing::Test {
         auto rocks = Rocks::open(dir, false);
         EXPECT_TRUE(rocks.ok()) << rocks.error().message;
         change(**rocks);
+        EXPECT_TRUE((*rocks)->db->Flush({}, (*rocks)->meta.get()).ok());
         return dir;
     }
     static std::string record(const Rocks& rocks, std::uint64_t index) {
@@ -137,14 +141,14 @@ TEST_F(LogDamageTest, NoDamageNoRefusal) {
 }
 
 TEST_F(LogDamageTest, ABitAnywhereInTheWal) {
-    flip_bits_in(".log", 120);
+    flip_bits_in(wal_extension(), 120);
     EXPECT_GT(refusals_, 110);
 }
 
 // After a power cut the mark may be too old to tell, so the WAL's own checksums must.
 TEST_F(LogDamageTest, ABitInTheMiddleOfTheWalUnderAnOldMark) {
     const fs::path dir = copy();
-    const fs::path wal = only(dir, ".log");
+    const fs::path wal = only(dir, wal_extension());
     std::string bytes = bytes_of(wal);
     const std::size_t data = bytes.find(entry(9, 1).data.view());
     ASSERT_NE(data, std::string::npos);
@@ -157,7 +161,7 @@ TEST_F(LogDamageTest, ABitInTheMiddleOfTheWalUnderAnOldMark) {
 // A longer length makes a record look torn, and RocksDB would drop it and all that follow.
 TEST_F(LogDamageTest, ABitInALengthInTheMiddleOfTheWal) {
     const fs::path dir = copy();
-    const fs::path wal = only(dir, ".log");
+    const fs::path wal = only(dir, wal_extension());
     std::string bytes = bytes_of(wal);
     const std::size_t data = bytes.find(entry(9, 1).data.view());
     ASSERT_NE(data, std::string::npos);
@@ -212,14 +216,14 @@ TEST_F(LogDamageTest, AMissingCurrentFileCostsNoOther) {
 
 TEST_F(LogDamageTest, AMissingWal) {
     const fs::path dir = copy();
-    fs::remove(only(dir, ".log"));
+    fs::remove(only(dir, wal_extension()));
     expect_refusal(dir, "its end is missing");
 }
 
 // Nothing inside the WAL tells that something followed.
 TEST_F(LogDamageTest, AWalCutAtTheEndOfARecord) {
     const fs::path dir = copy();
-    fs::resize_file(only(dir, ".log"), wal_before_last_);
+    cut_bytes(only(dir, wal_extension()), wal_before_last_);
     expect_refusal(dir, "its end is missing");
 }
 
@@ -231,26 +235,26 @@ TEST_F(LogDamageTest, AVoteCutOff) {
     raft::Write write;
     write.hard_state = hard_state(3, 0, 12);
     ASSERT_TRUE(opened->store->write({&write, 1}).ok());
-    const std::uintmax_t before = fs::file_size(only(dir, ".log"));
+    const std::uintmax_t before = bytes_of(only(dir, wal_extension())).size();
     write.hard_state = hard_state(3, 2, 12);
     ASSERT_TRUE(opened->store->write({&write, 1}).ok());
     opened->store.reset();
-    fs::resize_file(only(dir, ".log"), before);
+    cut_bytes(only(dir, wal_extension()), before);
     expect_refusal(dir, "its end is missing");
 }
 
 TEST_F(LogDamageTest, AnAcknowledgedRecordThatIsTorn) {
     const fs::path dir = copy();
-    fs::resize_file(only(dir, ".log"), wal_before_last_ + 20);
+    cut_bytes(only(dir, wal_extension()), wal_before_last_ + 20);
     expect_refusal(dir, "its end is missing");
 }
 
 // A process that dies while it writes leaves a part of a record that it never acknowledged.
 TEST_F(LogDamageTest, ATornTailThatWasNeverAcknowledgedIsNoDamage) {
-    const std::uintmax_t size = fs::file_size(only(original(), ".log"));
+    const std::uintmax_t size = bytes_of(only(original(), wal_extension())).size();
     for (std::uintmax_t cut = wal_before_last_; cut < size; cut += 12) {
         const fs::path dir = copy();
-        fs::resize_file(only(dir, ".log"), cut);
+        cut_bytes(only(dir, wal_extension()), cut);
         set_bytes(dir / "DURABLE", marks_.back());
         const auto content = read_back(dir);
         ASSERT_TRUE(content.ok()) << content.error().message;

@@ -22,7 +22,7 @@ namespace {
 namespace fs = std::filesystem;
 using testing::HasSubstr;
 
-constexpr std::size_t page = 4096, sector = 512;
+const std::size_t sector = tests_upgraded_stores() ? sector_content_bytes : sector_bytes, page = 8 * sector;
 
 // A store with some acknowledged writes, and one after them; and copies in which that one is not whole. The
 // durable mark is as old as a power cut may leave it.
@@ -41,7 +41,7 @@ class PowerCutTest : public testing::Test {
         for (std::uint64_t index = 1; index <= before; ++index)
             write(entry(index, 1));
         mark_ = bytes_of(dir_.data() / "DURABLE");
-        begin_ = fs::file_size(wal_);
+        begin_ = bytes_of(wal_).size();
         write({{Term{1}, Index{before + 1}}, raft::EntryType::commands, Blob::copy_of(data)});
         whole_ = bytes_of(wal_);
     }
@@ -55,7 +55,7 @@ class PowerCutTest : public testing::Test {
     static fs::path wal_in(const fs::path& dir) {
         fs::path found;
         for (const auto& file : fs::directory_iterator(dir)) {
-            if (file.path().extension() == ".log") found = std::max(found, file.path());
+            if (file.path().extension() == wal_extension()) found = std::max(found, file.path());
         }
         return found;
     }
@@ -74,7 +74,9 @@ class PowerCutTest : public testing::Test {
     fs::path with_wal(const std::string& bytes) {
         fs::path copy = dir_.path() / "copy";
         fs::remove_all(copy);
-        fs::copy(dir_.data(), copy, fs::copy_options::recursive);
+        fs::create_directory(copy);
+        for (const auto& file : fs::directory_iterator(dir_.data()))
+            if (file != wal_) fs::copy(file, copy);
         set_bytes(copy / wal_.filename(), bytes);
         set_bytes(copy / "DURABLE", mark_);
         return copy;
@@ -198,7 +200,7 @@ TEST_F(PowerCutTest, AHoleBeforeAnotherWriteIsDamage) {
             expect_refusal(with_wal(holed + later.substr(0, 100)), "the beginning of another follows"));
 
         const fs::path dir = with_wal(holed);
-        set_bytes(dir / "999999.log", "");
+        set_bytes(dir / ("999999" + wal_extension()), "");
         ASSERT_NO_FATAL_FAILURE(expect_refusal(dir, "a later file follows"));
         ASSERT_NO_FATAL_FAILURE(expect_refusal(dir, "and it stays so"));
     }

@@ -91,7 +91,7 @@ TEST_F(SnapshotDamageTest, EachByteOfTheFile) {
         std::string flipped = bytes;
         flipped[at] = static_cast<char>(flipped[at] ^ (1 << (at % 8)));
         set_bytes(file(), flipped);
-        SnapshotFiles files(dir());
+        SnapshotStore files(dir());
         const auto opened = files.open(snapshot_.id());
         if (!opened.ok()) {
             EXPECT_EQ(opened.error().code, Code::damaged) << opened.error().message;
@@ -111,7 +111,7 @@ TEST_F(SnapshotDamageTest, AFileThatIsCutOffAnywhere) {
     const std::string bytes = bytes_of(file());
     for (std::size_t size = 0; size < bytes.size(); size += 7) {
         set_bytes(file(), bytes.substr(0, size));
-        SnapshotFiles files(dir());
+        SnapshotStore files(dir());
         const auto opened = files.open(snapshot_.id());
         if (!opened.ok()) continue;
         EXPECT_FALSE(load_machine(files, snapshot_.manifest, {}).ok()) << "cut off at " << size;
@@ -134,7 +134,7 @@ TEST_F(SnapshotDamageTest, AMissingChunk) {
 
 TEST_F(SnapshotDamageTest, TheChunksOfAnotherSnapshot) {
     const TestSnapshot other = snapshot_after(entry_id(2, 8), 0xabcdee, 8);
-    SnapshotFiles files(dir());
+    SnapshotStore files(dir());
     store(files, other);
     fs::rename(snapshot_path(dir(), other.id()), file());
     expect_refusal("is not what was stored");

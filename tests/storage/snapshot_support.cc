@@ -1,12 +1,15 @@
 #include "storage/snapshot_support.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 
 #include <fmt/format.h>
 
 #include "base/check.h"
 #include "machine/machine.h"
+#include "storage/support.h"
+#include "wire/big_endian.h"
 
 namespace kvbus::storage {
 namespace {
@@ -26,6 +29,16 @@ machine::Machine machine_with(std::uint64_t keys, std::uint64_t seed, std::size_
         }
     }
     return machine;
+}
+
+// A table begins with its first key: the bytes shared with the key before, its size with RocksDB's eight, the
+// value's size as a varint, and the key. Only the keys of chunks have 16 bytes.
+std::optional<std::uint64_t> snapshot_in_table(const fs::path& file) {
+    const std::string table = file.extension() == ".sst" ? bytes_of(file) : "";
+    if (table.size() < 32 || table[0] != 0 || table[1] != 16 + 8) return std::nullopt;
+    const auto size_end =
+        std::find_if(table.begin() + 2, table.end(), [](char byte) { return (byte & 0x80) == 0; });
+    return wire::load_big_endian<std::uint64_t>(&size_end[1]);
 }
 
 }  // namespace
@@ -48,7 +61,7 @@ raft::EntryId entry_id(std::uint64_t term, std::uint64_t index) {
     return {Term{term}, Index{index}};
 }
 
-void store(SnapshotFiles& files, const TestSnapshot& snapshot) {
+void store(SnapshotStore& files, const TestSnapshot& snapshot) {
     for (const wire::SnapshotChunk& chunk : snapshot.chunks) {
         const auto stored = files.store(chunk);
         KV_CHECK(stored.ok(), stored.error().message);
@@ -65,6 +78,8 @@ std::vector<fs::path> snapshot_paths(const fs::path& dir) {
     std::vector<fs::path> paths;
     for (const auto& file : fs::directory_iterator(dir)) {
         if (file.path().extension() == ".snapshot") paths.push_back(file.path());
+        if (file.path().extension() == ".table") paths.push_back(file.path());
+        if (const auto id = snapshot_in_table(file)) paths.push_back(snapshot_path(dir, *id));
     }
     std::ranges::sort(paths);
     return paths;

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "raft/types.h"
-#include "storage/snapshot_files.h"
+#include "storage/snapshot_store.h"
 #include "wire/snapshot.h"
 
 namespace kvbus::storage {
@@ -26,11 +26,12 @@ struct TestSnapshot {
 [[nodiscard]] raft::EntryId entry_id(std::uint64_t term, std::uint64_t index);
 
 // Stores all chunks and makes them durable.
-void store(SnapshotFiles& files, const TestSnapshot& snapshot);
+void store(SnapshotStore& files, const TestSnapshot& snapshot);
 
 [[nodiscard]] std::filesystem::path snapshot_path(const std::filesystem::path& dir, std::uint64_t id);
 
 // The files of snapshots in `dir`, by name, in order.
+// A snapshot in RocksDB is listed with the path that its file would have.
 [[nodiscard]] std::vector<std::filesystem::path> snapshot_paths(const std::filesystem::path& dir);
 
 }  // namespace kvbus::storage

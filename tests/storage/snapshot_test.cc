@@ -29,7 +29,7 @@ class SnapshotTest : public testing::Test {
         auto opened = open_store(dir_.data());
         ASSERT_TRUE(opened.ok()) << opened.error().message;
         store_ = std::move(opened->store);
-        files_ = std::make_unique<SnapshotFiles>(std::move(opened->snapshots));
+        files_ = std::make_unique<SnapshotStore>(std::move(opened->snapshots));
     }
     void write(const std::vector<raft::Write>& writes) {
         const auto written = store_->write(writes);
@@ -60,7 +60,7 @@ class SnapshotTest : public testing::Test {
 
     TempDir dir_;
     std::unique_ptr<LogStore> store_;
-    std::unique_ptr<SnapshotFiles> files_;
+    std::unique_ptr<SnapshotStore> files_;
 };
 
 // What a node does with one that it received: hard state and snapshot in one write.
@@ -289,11 +289,13 @@ TEST_F(SnapshotTest, DroppedEntriesTakeNoSpace) {
     }
     store_.reset();
     open();
+    // The entry that is left keeps its whole segment.
+    const std::uint64_t bytes_max = (24 << 20) + (tests_upgraded_stores() ? segment_bytes : 0);
     // RocksDB deletes files on a thread of its own.
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{30};
-    while (store_->measure().bytes >= 24 << 20 && std::chrono::steady_clock::now() < deadline)
+    while (store_->measure().bytes >= bytes_max && std::chrono::steady_clock::now() < deadline)
         std::this_thread::yield();
-    EXPECT_LT(store_->measure().bytes, 24 << 20);
+    EXPECT_LT(store_->measure().bytes, bytes_max);
 }
 
 class SnapshotDeathTest : public SnapshotTest {

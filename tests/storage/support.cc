@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "base/random.h"
+#include "storage/wal/log_file.h"
 
 namespace kvbus::storage {
 
@@ -31,14 +32,34 @@ TempFilesIn::~TempFilesIn() {
     setenv("TMPDIR", usual_.c_str(), 1);
 }
 
+bool tests_upgraded_stores() {
+    return std::getenv("KVBUS_TEST_UPGRADED") != nullptr;
+}
+
+std::string wal_extension() {
+    return std::string(tests_upgraded_stores() ? segment_extension : plain_wal_extension);
+}
+
 std::string bytes_of(const fs::path& file) {
+    if (std::string buffer; file.extension() == segment_extension)
+        return std::string(*LogFile::open(file)->read_all(buffer));
     std::ifstream stream(file, std::ios::binary);
     return {std::istreambuf_iterator<char>(stream), {}};
 }
 
 void set_bytes(const fs::path& file, std::string_view bytes) {
     std::ofstream stream(file, std::ios::binary | std::ios::trunc);
-    stream.write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
+    const auto segment = file_number(file, segment_extension);
+    if (!segment) stream << bytes;
+    for (std::string sector(sector_bytes, '\0'); segment && !bytes.empty(); stream << sector) {
+        const std::size_t used = bytes.copy(sector.data(), sector_content_bytes);
+        SectorStamp(*segment).seal(sector.data(), used);
+        bytes.remove_prefix(used);
+    }
+}
+
+void cut_bytes(const fs::path& file, std::size_t size) {
+    set_bytes(file, bytes_of(file).substr(0, size));
 }
 
 wire::Identity test_identity() {
@@ -69,9 +90,18 @@ raft::Write append(std::uint64_t first, std::uint64_t last, std::uint64_t term, 
     return write;
 }
 
-Result<LogStore::Opened> open_store(const fs::path& dir) {
-    return LogStore::open(options_for(dir),
-                          [](machine::Machine&, const raft::Entry&) { return Result<void>{}; });
+Result<LogStore::Opened> open_store(const fs::path& dir, std::uint64_t disk_free_min) {
+    StoreOptions options = options_for(dir);
+    options.disk_free_min = disk_free_min;
+    const auto open = [&] {
+        return LogStore::open(options, [](machine::Machine&, const raft::Entry&) { return Result<void>{}; });
+    };
+    if (tests_upgraded_stores() && !fs::exists(dir / "DURABLE")) {
+        const auto created = open();
+        const auto upgraded = created.ok() ? created->store->upgrade() : created.error();
+        if (!upgraded.ok()) return upgraded.error();
+    }
+    return open();
 }
 
 Result<Content> read_back(const fs::path& dir) {

@@ -42,8 +42,14 @@ class TempFilesIn {
     std::filesystem::path usual_;
 };
 
+// With KVBUS_TEST_UPGRADED=1 the tests' stores have the format of level 5.
+[[nodiscard]] bool tests_upgraded_stores();
+[[nodiscard]] std::string wal_extension();
+
+// Of a segment: its content, without the trailers of its sectors.
 [[nodiscard]] std::string bytes_of(const std::filesystem::path& file);
 void set_bytes(const std::filesystem::path& file, std::string_view bytes);
+void cut_bytes(const std::filesystem::path& file, std::size_t size);
 
 [[nodiscard]] wire::Identity test_identity();
 [[nodiscard]] StoreOptions options_for(const std::filesystem::path& dir);
@@ -57,7 +63,8 @@ void set_bytes(const std::filesystem::path& file, std::string_view bytes);
                                  std::uint64_t commit = 0);
 
 // Opens without wanting the committed entries.
-[[nodiscard]] Result<LogStore::Opened> open_store(const std::filesystem::path& dir);
+[[nodiscard]] Result<LogStore::Opened> open_store(const std::filesystem::path& dir,
+                                                  std::uint64_t disk_free_min = 0);
 
 // Everything that a start finds.
 struct Content {

@@ -6,6 +6,7 @@
 #include <condition_variable>
 #include <mutex>
 
+#include <fcntl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -77,4 +78,17 @@ extern "C" int fdatasync(int fd) {
         return -1;
     }
     return static_cast<int>(syscall(SYS_fdatasync, fd));
+}
+
+// RocksDB syncs a table so when it was written past the page cache.
+extern "C" int fsync(int fd) {
+    const bool is_direct = (fcntl(fd, F_GETFL) & O_DIRECT) != 0;
+    return is_direct ? fdatasync(fd) : static_cast<int>(syscall(SYS_fsync, fd));
+}
+
+extern "C" ssize_t pwrite(int fd, const void* bytes, size_t size, off_t offset) {
+    const ssize_t written = syscall(SYS_pwrite64, fd, bytes, size, offset);
+    if (written < 0 || (fcntl(fd, F_GETFL) & O_DSYNC) == 0) return written;
+    errno = kvbus::storage::sync_gate::pass(fd);
+    return errno == 0 ? written : -1;
 }

@@ -1,6 +1,6 @@
-// Stands between RocksDB and the disk: the tests' own fdatasync(), which can hold, fail or let pass. It
-// replaces libc's for the whole test program, RocksDB's calls included, so that nothing in the product needs
-// a hook.
+// Stands between RocksDB and the disk: the tests' own fdatasync(), and pwrite() to a file with O_DSYNC, which
+// can hold, fail or let pass. It replaces libc's for the whole test program, RocksDB's calls included, so
+// that nothing in the product needs a hook.
 #pragma once
 
 #include <chrono>

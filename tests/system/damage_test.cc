@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <string>
 
+#include "storage/wal/sectors.h"
 #include "system/system_test.h"
 
 namespace kvbus {
@@ -16,9 +17,13 @@ class DamageTest : public SystemTest {
 
     DamageTest() : cluster_(dir_, {.nodes = 1}) {
         cluster_.start_all();
+        cluster_.wait_for_newest_level(0);
         Client client({.endpoints = cluster_.endpoints()});
         put_numbered(client, writes);
         cluster_.kill(0);
+        // Without the segment's unused room, so that its middle is that of the log.
+        const auto last_byte = harness::read_file(file(".wal")).find_last_not_of('\0');
+        fs::resize_file(file(".wal"), (last_byte / storage::sector_bytes + 1) * storage::sector_bytes);
     }
 
     // The largest file with that extension.
@@ -55,13 +60,13 @@ TEST_F(DamageTest, NoneIsNone) {
 }
 
 TEST_F(DamageTest, AFlippedBitInTheMiddleOfTheLogFile) {
-    flip_a_bit_in_the_middle(file(".log"));
+    flip_a_bit_in_the_middle(file(".wal"));
     EXPECT_TRUE(stays_down());
     EXPECT_TRUE(stays_down()) << "and it stays so";
 }
 
 TEST_F(DamageTest, AHoleInTheMiddleOfTheLogFile) {
-    const auto path = file(".log");
+    const auto path = file(".wal");
     auto content = harness::read_file(path);
     content.erase(content.size() / 3, content.size() / 3);
     harness::write_file(path, content);
@@ -69,30 +74,38 @@ TEST_F(DamageTest, AHoleInTheMiddleOfTheLogFile) {
 }
 
 TEST_F(DamageTest, ALogFileThatIsCutShort) {
-    const auto path = file(".log");
+    const auto path = file(".wal");
     fs::resize_file(path, fs::file_size(path) / 2);
     EXPECT_TRUE(stays_down());
 }
 
 TEST_F(DamageTest, ALogFileThatIsGone) {
-    fs::remove(file(".log"));
+    fs::remove(file(".wal"));
     EXPECT_TRUE(stays_down());
 }
 
-TEST_F(DamageTest, AFlippedBitInATableFile) {
-    expect_all_there();  // starting again moves what was in the log file to a table
+TEST_F(DamageTest, AFlippedBitInALogFileFromBeforeTheLastStart) {
+    const auto path = file(".wal");
+    expect_all_there();
     cluster_.kill(0);
-    flip_a_bit_in_the_middle(file(".sst"));
+    flip_a_bit_in_the_middle(path);
     EXPECT_TRUE(stays_down());
 }
 
 // A record of which only the beginning was written before the power went.
 TEST_F(DamageTest, ATornEndIsNoDamage) {
-    const auto path = file(".log");
-    const auto content = harness::read_file(path);
-    const std::string checksum_length_type("\x12\x34\x56\x78\x00\x10\x01", 7);  // as RocksDB frames a record
-    harness::write_file(path, content + checksum_length_type + "the beginning of it");
+    cluster_.start_all();
+    Client client({.endpoints = cluster_.endpoints()});
+    put(client, "whole", "v");
+    const auto mark = cluster_.data_dir(0) / "DURABLE";
+    const auto before = harness::read_file(mark);
+    put(client, "torn", std::string(8000, 't'));
+    cluster_.kill(0);
+    const auto path = file(".wal");
+    fs::resize_file(path, harness::read_file(path).find("tttttttt") + 4000);
+    harness::write_file(mark, before);
     expect_all_there();
+    EXPECT_NE(harness::read_file(cluster_.log(0)).find("bytes are cut off"), std::string::npos);
 }
 
 }  // namespace

@@ -80,11 +80,12 @@ TEST_F(SnapshotAloneTest, CutsTheLogAndIsFoundAfterAKill) {
 }
 
 TEST_F(SnapshotAloneTest, ThatIsDamagedIsRefused) {
+    cluster_.wait_for_newest_level(0);
     write_mebibytes(4);
     wait_for_a_short_log(0);
     cluster_.kill(0);
     for (const auto& entry : fs::directory_iterator(cluster_.data_dir(0))) {
-        if (entry.path().extension() != ".snapshot") continue;
+        if (entry.path().extension() != ".sst" || entry.file_size() < 100'000) continue;
         auto content = harness::read_file(entry.path());
         content.at(content.size() / 2) ^= 4;
         harness::write_file(entry.path(), content);

@@ -6,6 +6,7 @@
 
 #include "wire/backup.h"
 #include "wire/log_record.h"
+#include "wire/log_runs.h"
 #include "wire/members.h"
 #include "wire/rules.h"
 
@@ -53,6 +54,16 @@ void fields(auto& io, Of<LogStart> auto& start) {
     io("previous_term", start.previous.term);
     io("previous_index", start.previous.index);
     io("chain", start.chain);
+}
+
+void fields(auto& io, Of<LogRun> auto& run) {
+    io("first", run.first);
+    io("segment", run.position.segment);
+    io("offset", run.position.offset);
+}
+
+void fields(auto& io, Of<std::vector<LogRun>> auto& runs) {
+    io("runs", list(runs));
 }
 
 void fields(auto& io, Of<Identity> auto& identity) {

@@ -82,13 +82,38 @@ std::map<Inode, std::uint64_t> synced_sizes(const fs::path& memory) {
     return sizes;
 }
 
+constexpr std::uint64_t page = 4096, sector = 512;
+
+double draw_part_lost(Random& random) {
+    constexpr std::array parts_lost = {0.0, 0.1, 0.5, 0.9, 1.0};
+    return parts_lost[random.below(parts_lost.size())];
+}
+
+// Puts back any sectors that were overwritten since the last sync. True when the file then has old and new
+// ones.
+bool undo_some(const fs::path& path, const fs::path& undo, Random& random) {
+    std::ifstream writes(undo, std::ios::binary);
+    std::fstream file(path, std::ios::binary | std::ios::in | std::ios::out);
+    const double lost = draw_part_lost(random);
+    bool is_any_lost = false, is_any_left = false;
+    std::array<char, sector> old{}, written{};
+    for (std::streamoff at = 0, size = 0; (writes >> at >> size).ignore();) {
+        for (const std::streamoff end = at + size; at < end && writes.read(old.data(), sector);
+             at += sector) {
+            if (!file.seekg(at).read(written.data(), sector) || written == old) continue;
+            const bool is_lost = random.chance(lost);
+            (is_lost ? is_any_lost : is_any_left) = true;
+            if (is_lost) file.seekp(at).write(old.data(), sector);
+        }
+    }
+    return is_any_lost && is_any_left;
+}
+
 // Takes away what was never synced, or a part of it. False when nothing was there, all of it stays, or none.
 bool take_from(const fs::path& path, std::uint64_t synced, Random& random) {
-    constexpr std::uint64_t page = 4096, sector = 512;
     const std::uint64_t written = fs::file_size(path);
     if (written <= synced) return false;
-    constexpr std::array parts_lost = {0.0, 0.1, 0.5, 0.9, 1.0};
-    const double lost = parts_lost[random.below(parts_lost.size())];
+    const double lost = draw_part_lost(random);
     const std::uint64_t size = random.chance(0.5) ? written : random.between(synced, written);
     const int fd = open(path.c_str(), O_RDWR | O_CLOEXEC);
     bool is_any_lost = size < written, is_any_left = false;
@@ -98,7 +123,8 @@ bool take_from(const fs::path& path, std::uint64_t synced, Random& random) {
         const std::uint64_t end = std::min(size, at / unit * unit + unit);
         const bool is_lost = random.chance(lost);
         (is_lost ? is_any_lost : is_any_left) = true;
-        const std::string zeros(is_lost ? end - at : 0, '\0');
+        const bool is_hole = lseek(fd, static_cast<off_t>(at), SEEK_DATA) != static_cast<off_t>(at);
+        const std::string zeros(is_lost && !is_hole ? end - at : 0, '\0');
         if (pwrite(fd, zeros.data(), zeros.size(), static_cast<off_t>(at)) < 0)
             harness::fail_with_errno("write " + path.native());
         at = end;
@@ -158,11 +184,15 @@ Disk::Left Disk::cut(Random& random) {
         }
         fs::create_hard_link(file->second, path);
         const auto size = sizes.find(name.inode);
+        const bool is_mixed = undo_some(path, memory_ / (std::to_string(name.inode) + ".undo"), random);
         const bool is_torn = take_from(path, size == sizes.end() ? 0 : size->second, random);
-        if (path.extension() == ".snapshot") result.has_torn_snapshot |= is_torn;
-        if (path.extension() == ".log" && name.path > newest_log) {
+        if (path.extension() == ".snapshot" || path.extension() == ".table")
+            result.has_torn_snapshot |= is_torn;
+        const bool is_segment = path.extension() == ".wal";
+        if ((is_segment || path.extension() == ".log") && name.path > newest_log) {
             newest_log = name.path;
-            result.has_torn_record = is_torn;
+            result.has_torn_record = is_segment ? is_mixed : is_torn;
+            result.is_in_segment = is_segment;
         }
         const fs::path old = memory_ / std::to_string(name.inode);
         if (fs::exists(old) && fs::file_size(old) == fs::file_size(path) && random.chance(0.5))

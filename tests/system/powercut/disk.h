@@ -5,6 +5,7 @@
 // - of a file that grew, any of the pages behind its last sync, zeros in place of the others, and any size up
 //   to the one that it had; in the block that was synced in part, any of the sectors;
 // - of a small file that was overwritten, the old content or the new one;
+// - of a larger file that was overwritten, in each sector the old bytes or the new ones;
 // - the names of files as they were at any moment since the last sync of any file: a journal keeps their
 // order.
 //   When `is_strict`, only those that an fsync of their directory vouches for: POSIX promises no more.
@@ -33,6 +34,7 @@ class Disk {
     // What the next start meets, of which a part was lost.
     struct Left {
         bool has_torn_record = false;  // at the end of the log
+        bool is_in_segment = false;
         bool has_torn_snapshot = false;
     };
     // The node must have ended.

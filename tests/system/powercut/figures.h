@@ -10,6 +10,7 @@ struct Figures {
     std::uint64_t in_first_start = 0;
     std::uint64_t before_serving = 0;  // in later starts
     std::uint64_t torn_records = 0;    // starts that met a part of one at the end of the log
+    std::uint64_t torn_segments = 0;   // of these, at level 5
     std::uint64_t torn_snapshots = 0;  // starts that met a part of one, taken or received
     std::uint64_t received = 0;        // snapshots, whole
     std::uint64_t joins = 0;

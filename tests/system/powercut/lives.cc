@@ -136,6 +136,7 @@ void Lives::cut() {
     for (Disk& disk : disks_) {
         const Disk::Left left = disk.cut(random_);
         figures_.torn_records += left.has_torn_record ? 1 : 0;
+        figures_.torn_segments += left.has_torn_record && left.is_in_segment ? 1 : 0;
         figures_.torn_snapshots += left.has_torn_snapshot ? 1 : 0;
     }
     ++figures_.cuts;

@@ -131,6 +131,7 @@ class Fleet {
         Row{"  in a first start", &Figures::in_first_start, true},
         Row{"  in a later start", &Figures::before_serving, true},
         Row{"starts that met a half-written record", &Figures::torn_records, true},
+        Row{"  in a segment", &Figures::torn_segments, false},
         Row{"starts that met a half-written snapshot", &Figures::torn_snapshots, false},
         Row{"snapshots received and installed", &Figures::received, false},
         Row{"nodes that joined", &Figures::joins, false},

@@ -1,13 +1,15 @@
 // Remembers what a node has made durable, so that a test can take away the rest as a power cut does
 // (system/powercut/disk.h reads it). Loaded before all other libraries of a node, it takes the place of some
-// system calls. Nothing is really synced: what a killed process wrote stays in the kernel.
+// system calls. fsync() does not really sync: what a killed process wrote stays in the kernel.
 //
 //   POWERCUT_DISK    a directory that stands for the node's disk; what lies below it is remembered
 //   POWERCUT_MEMORY  where to: another directory, on the same filesystem
 //
 // In there:
-//   sizes   a line "INODE SIZE" for each sync of a file. What lies before SIZE is durable, since files only
-//           grow; of those up to 4 KiB, which may be overwritten, the content is kept in a file INODE.
+//   sizes   a line "INODE SIZE" for each sync of a file. What lies before SIZE is durable, unless it is
+//           overwritten; of files up to 4 KiB the content is kept in a file INODE.
+//   INODE.undo  what pwrite() overwrote in a larger file since its last sync: each time a line "OFFSET SIZE",
+//           and the old bytes. A write to a file with O_DSYNC is a write, and then a sync.
 //   names   what the disk holds, again after each change, each time up to a line "."; a line "synced PATH"
 //           tells of which directory that is durable, and of "" when a file was synced
 //   gone/   the files that lost their names, by INODE
@@ -58,9 +60,20 @@ class Memory {
         if (S_ISREG(file.st_mode)) {
             if (file.st_size <= kept_whole_max) keep_content(fd, file);
             add("sizes", std::to_string(file.st_ino) + " " + std::to_string(file.st_size) + "\n");
+            real<int(const char*)>("unlink")((dir_ + "/" + undo_name(file)).c_str());
         }
         note_names();
         add("names", "synced " + (S_ISDIR(file.st_mode) ? path.substr(disk_.size()) + "/" : "") + "\n");
+    }
+
+    void will_write(int fd, std::size_t size, off_t offset) const {
+        struct stat file {};
+        if (!path_of(fd).starts_with(disk_) || fstat(fd, &file) != 0 || file.st_size <= kept_whole_max)
+            return;
+        const std::string old = content_of(fd, size, offset);
+        if (!old.empty())
+            add(undo_name(file).c_str(),
+                std::to_string(offset) + " " + std::to_string(old.size()) + "\n" + old);
     }
 
     // Of a change of names; the file that stands at `path` loses this one.
@@ -97,13 +110,21 @@ class Memory {
         poll(nullptr, 0, static_cast<int>(random() % 4));
     }
 
-    void keep_content(int fd, const struct stat& file) const {
-        std::string content(static_cast<std::size_t>(file.st_size), '\0');
+    static std::string undo_name(const struct stat& file) { return std::to_string(file.st_ino) + ".undo"; }
+
+    static std::string content_of(int fd, std::size_t size, off_t offset) {
+        std::string content(size, '\0');
         const std::string readable = "/proc/self/fd/" + std::to_string(fd);
         const int in = open(readable.c_str(), O_RDONLY | O_CLOEXEC);
-        const ssize_t size = pread(in, content.data(), content.size(), 0);
+        const ssize_t got = pread(in, content.data(), content.size(), offset);
         close(in);
-        if (size == file.st_size) write_file(std::to_string(file.st_ino), content, O_TRUNC);
+        content.resize(got > 0 ? static_cast<std::size_t>(got) : 0);
+        return content;
+    }
+
+    void keep_content(int fd, const struct stat& file) const {
+        const std::string content = content_of(fd, static_cast<std::size_t>(file.st_size), 0);
+        if (std::ssize(content) == file.st_size) write_file(std::to_string(file.st_ino), content, O_TRUNC);
     }
 
     void note_names() {
@@ -154,6 +175,12 @@ int fsync(int fd) {
 int fdatasync(int fd) {
     memory().synced(fd);
     return 0;
+}
+ssize_t pwrite(int fd, const void* bytes, size_t size, off_t offset) {
+    memory().will_write(fd, size, offset);
+    const ssize_t written = real<ssize_t(int, const void*, size_t, off_t)>("pwrite")(fd, bytes, size, offset);
+    if (written > 0 && (fcntl(fd, F_GETFL) & O_DSYNC) != 0) memory().synced(fd);
+    return written;
 }
 int unlink(const char* path) noexcept {
     return memory().change(path, [&] { return real<int(const char*)>("unlink")(path); });

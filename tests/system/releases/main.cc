@@ -80,6 +80,7 @@ class Upgrade {
         expect_refusal(1);
         change(load, 0, harness::kvd_path());
         expect_refusal(0);
+        expect_segments(older_level_ >= machine::level_wal_only);
         const std::uint64_t elections = upgrade_the_last();
         if (const Error refusal = write_what_is_new(2); refusal.code != Code::ok)
             throw harness::Failure("a write that all nodes read by now: " + refusal.message);
@@ -88,6 +89,7 @@ class Upgrade {
         const endurance::Tally tally = load.take();
         load.stop();
         const std::uint64_t lost = load.lost(cluster_.endpoints());
+        expect_segments(true);
         refuse_the_way_back();
         take_no_older_newcomer();
         for (int node = 0; node < cluster_.size(); ++node)
@@ -166,6 +168,16 @@ class Upgrade {
             if (level(node) != expected)
                 throw harness::Failure(harness::Cluster::name(node) + " is at level " +
                                        std::to_string(level(node)));
+    }
+
+    void expect_segments(bool expected) {
+        const auto is_segment = [](const std::filesystem::path& file) { return file.extension() == ".wal"; };
+        for (int node = 0; node < members; ++node) {
+            if (std::any_of(std::filesystem::directory_iterator(cluster_.data_dir(node)), {}, is_segment) !=
+                expected)
+                throw harness::Failure(harness::Cluster::name(node) +
+                                       "'s directory is not of the cluster's level");
+        }
     }
 
     // A write that the older release does not read, and would end at.

@@ -173,7 +173,8 @@ TEST(ProtocolTables, StoredRecords) {
     expect_table("stored record",
                  {"log entry | " + cell_by([&](auto& io) { log_record_fields(io, log.entry, log.chain); }),
                   "hard state | " + cell_of<raft::HardState>(), "start of the log | " + cell_of<LogStart>(),
-                  "identity | " + cell_of<Identity>(), "directory | " + cell_of<std::vector<MemberRecord>>(),
+                  "runs of the log | " + cell_of<std::vector<LogRun>>(), "identity | " + cell_of<Identity>(),
+                  "directory | " + cell_of<std::vector<MemberRecord>>(),
                   "manifest | " + cell_by([&](auto& io) {
                       manifest_fields(io, backup.manifest, manifest_version_with_level);
                   }),

@@ -1,0 +1,53 @@
+// The content of a file in RocksDB's log format. Its name says how that is stored: in stamped sectors for a
+// segment, NUMBER.wal (sectors.h), and as it is for a manifest and for NUMBER.log, the write-ahead log below
+// level 5. Owned by one thread at a time.
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "storage/file.h"
+#include "storage/wal/sectors.h"
+
+namespace kvbus::storage {
+
+constexpr std::string_view segment_extension = ".wal";
+constexpr std::string_view plain_wal_extension = ".log";
+
+// 7 for "dir/000007.wal" and that extension. Nothing for a name that RocksDB would not have chosen.
+[[nodiscard]] std::optional<std::uint64_t> file_number(const std::filesystem::path& path,
+                                                       std::string_view extension);
+[[nodiscard]] std::string file_name(std::uint64_t number, std::string_view extension);
+
+class LogFile {
+  public:
+    // Errors, of all functions: io, and damaged, which names the file but not the directory.
+    [[nodiscard]] static Result<LogFile> open(const std::filesystem::path& path);
+
+    // At most `size` bytes from `offset` on, in `buffer`. Read and not mapped: a disk that fails is an error
+    // then, and no signal.
+    [[nodiscard]] Result<std::string_view> read(std::uint64_t offset, std::size_t size,
+                                                std::string& buffer) const;
+    [[nodiscard]] Result<std::string_view> read_all(std::string& buffer) const;
+
+    // Ends the content at `size`, gives back the room behind it, and syncs the file.
+    [[nodiscard]] Result<void> cut(std::uint64_t size) const;
+
+    // Writes the content from `offset` on once more, and syncs the file.
+    [[nodiscard]] Result<void> rewrite(std::uint64_t offset) const;
+
+    // So many bytes of content reach the disk whole or not at all.
+    [[nodiscard]] std::size_t atomic_bytes() const { return stamp_ ? sector_content_bytes : sector_bytes; }
+    [[nodiscard]] const File& file() const { return file_; }
+
+  private:
+    explicit LogFile(File file) : file_(std::move(file)) {}
+
+    File file_;
+    std::optional<SectorStamp> stamp_;  // of a segment
+};
+
+}  // namespace kvbus::storage

@@ -1,0 +1,89 @@
+#include "storage/wal/segment_writer.h"
+
+#include <cerrno>
+#include <cstring>
+#include <utility>
+
+#include <fcntl.h>
+
+#include "storage/reserve.h"
+
+namespace kvbus::storage {
+namespace {
+
+// False when the disk is full. Where the filesystem cannot promise space, the file grows as it is written.
+bool allocate(const File& file, std::uint64_t bytes) {
+    return fallocate(file.fd(), 0, 0, static_cast<off_t>(bytes)) == 0 || (errno != ENOSPC && errno != EDQUOT);
+}
+
+Result<File> open_with_room(const std::filesystem::path& path, Reserve& reserve) {
+    constexpr int flags = O_WRONLY | O_CREAT | O_DSYNC;
+    auto file = File::open(path, flags);
+    const bool is_full =
+        file.ok() ? !allocate(*file, room_of(FileSize::large)) : file.error().code == Code::no_space;
+    if (is_full && reserve.give(FileSize::large, path)) return File::open(path, flags);
+    // A failed allocation may keep all that was free, and RocksDB needs a little for its other files.
+    if (is_full && file.ok()) static_cast<void>(file->truncate(0));
+    return file;
+}
+
+}  // namespace
+
+Result<SegmentWriter> SegmentWriter::open(const std::filesystem::path& path, std::uint64_t segment,
+                                          Reserve& reserve) {
+    auto file = open_with_room(path, reserve);
+    if (!file.ok()) return file.error();
+    if (file->takes_direct_io()) fcntl(file->fd(), F_SETFL, O_DIRECT);
+    return SegmentWriter(std::move(*file), segment, reserve);
+}
+
+SegmentWriter::SegmentWriter(File file, std::uint64_t segment, Reserve& reserve)
+    : file_(std::move(file)),
+      stamp_(segment),
+      reserve_(reserve),
+      buffer_(std::make_unique_for_overwrite<Buffer>()),
+      room_(room_of(FileSize::large)) {}
+
+std::size_t SegmentWriter::open_sector() const {
+    return size_ / sector_content_bytes * sector_bytes - buffer_offset_;
+}
+
+Result<void> SegmentWriter::append(std::string_view bytes) {
+    while (!bytes.empty()) {
+        if (open_sector() == buffer_->size()) {
+            if (auto synced = sync(); !synced.ok()) return synced;
+        }
+        char* sector = buffer_->data() + open_sector();
+        const std::size_t used = size_ % sector_content_bytes;
+        const std::size_t copied = bytes.copy(sector + used, sector_content_bytes - used);
+        stamp_.seal(sector, used + copied);
+        bytes.remove_prefix(copied);
+        size_ += copied;
+    }
+    return {};
+}
+
+Result<void> SegmentWriter::sync() {
+    if (synced_ == size_) return {};
+    const std::size_t sealed = stored_size(size_) - buffer_offset_;
+    const std::size_t padded = (sealed + page_bytes - 1) / page_bytes * page_bytes;
+    std::memset(buffer_->data() + sealed, 0, padded - sealed);
+    if (auto written = write_buffer(padded); !written.ok()) return written;
+    synced_ = size_;
+    // A page that is not full stays, and is written again with the next bytes.
+    const std::size_t full = open_sector() / page_bytes * page_bytes;
+    std::memmove(buffer_->data(), buffer_->data() + full, sealed - full);
+    buffer_offset_ += full;
+    return {};
+}
+
+Result<void> SegmentWriter::write_buffer(std::size_t bytes) {
+    if (buffer_offset_ + bytes > room_) {
+        room_ += room_of(FileSize::large);
+        while (!allocate(file_, room_) && reserve_.give_up_room()) {
+        }
+    }
+    return file_.write({buffer_->data(), bytes}, buffer_offset_);
+}
+
+}  // namespace kvbus::storage

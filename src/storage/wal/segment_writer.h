@@ -1,0 +1,47 @@
+// Appends to a segment (sectors.h). One system call writes and syncs, past the page cache where the
+// filesystem allows that. Owned by one thread at a time.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <filesystem>
+#include <memory>
+#include <string_view>
+
+#include "storage/file.h"
+#include "storage/wal/sectors.h"
+
+namespace kvbus::storage {
+
+class Reserve;
+
+class SegmentWriter {
+  public:
+    // Begins at the start of the file, which is made if it is missing. On a full disk its room comes from
+    // `reserve`. Errors, of all functions: no_space, io.
+    [[nodiscard]] static Result<SegmentWriter> open(const std::filesystem::path& path, std::uint64_t segment,
+                                                    Reserve& reserve);
+
+    [[nodiscard]] Result<void> append(std::string_view bytes);
+    [[nodiscard]] Result<void> sync();
+    [[nodiscard]] std::uint64_t size() const { return size_; }  // of the content
+
+  private:
+    // Whole pages are written, so that the kernel reads nothing first.
+    struct alignas(page_bytes) Buffer : std::array<char, 2 << 20> {};
+
+    SegmentWriter(File file, std::uint64_t segment, Reserve& reserve);
+    [[nodiscard]] std::size_t open_sector() const;  // in the buffer: where the next byte of content belongs
+    [[nodiscard]] Result<void> write_buffer(std::size_t bytes);
+
+    File file_;
+    SectorStamp stamp_;
+    Reserve& reserve_;
+    std::unique_ptr<Buffer> buffer_;
+    std::uint64_t buffer_offset_ = 0;  // in the file
+    std::uint64_t room_;               // that the file has
+    std::uint64_t size_ = 0;
+    std::uint64_t synced_ = 0;
+};
+
+}  // namespace kvbus::storage

@@ -1,0 +1,128 @@
+#include "storage/wal/segments.h"
+
+#include <memory>
+#include <system_error>
+#include <utility>
+
+#include <fcntl.h>
+#include <rocksdb/env.h>
+
+#include "storage/reserve.h"
+#include "storage/wal/log_file.h"
+
+namespace kvbus::storage {
+namespace {
+
+// Enough for the log between two snapshots, with the default settings.
+constexpr std::size_t spares_max = 12;
+
+// A filesystem frees the blocks when the last descriptor is closed. That takes long, so a thread of RocksDB
+// does it.
+void remove_in_background(const std::filesystem::path& path) {
+    using Held = Result<File>;
+    auto held = std::make_unique<Held>(File::open(path, O_RDONLY));
+    std::error_code ignored;  // the next start tries again
+    std::filesystem::remove(path, ignored);
+    rocksdb::Env::Default()->Schedule([](void* file) { delete static_cast<Held*>(file); }, held.release());
+}
+
+}  // namespace
+
+Segments::Segments(std::filesystem::path dir) : dir_(std::move(dir)) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator file(dir_, error), end; !error && file != end;
+         file.increment(error)) {
+        // RocksDB keeps an empty one until it has something to flush, and each start leaves one more.
+        if (std::error_code unknown; const auto segment = file_number(file->path(), segment_extension))
+            segments_[*segment] = {.is_flushed = file->file_size(unknown) == 0};
+    }
+}
+
+void Segments::enable(Reserve& reserve) {
+    const std::lock_guard lock(mutex_);
+    reserve_ = &reserve;
+}
+
+bool Segments::is_enabled() const {
+    const std::lock_guard lock(mutex_);
+    return reserve_ != nullptr;
+}
+
+std::filesystem::path Segments::path_of(std::uint64_t segment) const {
+    return dir_ / file_name(segment, segment_extension);
+}
+
+std::optional<std::uint64_t> Segments::first_from(std::uint64_t segment) const {
+    const std::lock_guard lock(mutex_);
+    const auto found = segments_.lower_bound(segment);
+    return found == segments_.end() ? std::nullopt : std::optional(found->first);
+}
+
+Result<SegmentWriter> Segments::begin(std::uint64_t segment) {
+    const std::lock_guard lock(mutex_);
+    if (segments_.contains(segment))
+        return Error{Code::damaged, path_of(segment).filename().native() + " would be written a second time"};
+    if (!spares_.empty()) {
+        std::error_code ignored;  // a new file does as well
+        std::filesystem::rename(path_of(spares_.back()), path_of(segment), ignored);
+        spares_.pop_back();
+    }
+    auto writer = SegmentWriter::open(path_of(segment), segment, *reserve_);
+    if (writer.ok()) {
+        segments_[segment] = {.is_own = true};
+        end_ = {segment, 0};
+    }
+    return writer;
+}
+
+void Segments::appended(wire::WalPosition end) {
+    const std::lock_guard lock(mutex_);
+    end_ = end;
+}
+
+void Segments::flushed(std::uint64_t segment) {
+    const std::lock_guard lock(mutex_);
+    if (const auto found = segments_.find(segment); found != segments_.end()) found->second.is_flushed = true;
+    retire_unused();
+}
+
+wire::WalPosition Segments::end() const {
+    const std::lock_guard lock(mutex_);
+    return end_;
+}
+
+void Segments::drop_if(const std::function<bool(std::uint64_t)>& is_unneeded) {
+    const std::lock_guard lock(mutex_);
+    for (auto& [number, segment] : segments_)
+        segment.is_dropped |= number < end_.segment && is_unneeded(number);
+    retire_unused();
+}
+
+void Segments::trim_spares() {
+    const std::lock_guard lock(mutex_);
+    for (; spares_.size() > 1; spares_.pop_back())
+        remove_in_background(path_of(spares_.back()));
+}
+
+void Segments::give_up_spares() {
+    const std::lock_guard lock(mutex_);
+    for (std::error_code ignored; !spares_.empty(); spares_.pop_back()) {
+        std::filesystem::remove(path_of(spares_.back()), ignored);
+        reserve_->keep();
+    }
+}
+
+void Segments::retire_unused() {
+    std::erase_if(segments_, [this](const auto& entry) {
+        const auto& [number, segment] = entry;
+        if (!segment.is_flushed || !segment.is_dropped) return false;
+        if (segment.is_own && spares_.size() < spares_max) {
+            spares_.push_back(number);
+        } else {
+            remove_in_background(path_of(number));
+        }
+        return true;
+    });
+}
+
+}  // namespace kvbus::storage
