@@ -55,7 +55,7 @@ struct KeyValue {
     std::uint64_t version = 0;  // writes since creation, the creating one included
     LeaseId lease;              // with which the key expires; none: with no lease
     // With GetOptions::with_ttl: the time that is left now of the key's PutOptions::ttl. 0: it has none.
-    // Negative: unknown, since the record is of a past revision and the key is gone.
+    // Negative: unknown, since the record is of a past revision, and the key is gone or was put again.
     std::chrono::milliseconds ttl{};
     friend bool operator==(const KeyValue&, const KeyValue&) = default;
 };

@@ -236,9 +236,11 @@ void Machine::visit_events(Revision first, const std::function<bool(const Event&
 std::chrono::milliseconds Machine::time_to_live(std::string_view key, Revision at) const {
     using std::chrono::milliseconds;
     const Contents& contents = state_->contents;
-    if (contents.deadlines.contains(key) && (!unswept_through() || contents.keys.find(key)))
+    if (const auto record = contents.deadlines.contains(key) ? contents.keys.find(key) : std::nullopt) {
+        if (at && record->mod_revision > at) return milliseconds{-1};  // the deadline is a later value's
         return std::max(std::chrono::ceil<milliseconds>(contents.deadlines.of(key) - contents.time),
                         milliseconds{1});
+    }
     const bool is_gone = at && at != contents.revision && range({.key = key, .count_only = true}).count == 0;
     return milliseconds{is_gone ? -1 : 0};
 }

@@ -27,7 +27,7 @@ struct Globals {
     std::vector<std::string> run = {};  // the command that watch or lock shall run
     Session* session = nullptr;
     bool dial_chosen = false;     // dial_timeout is the user's
-    bool ends_literally = false;  // the last argument stands behind --
+    bool ends_literally = false;  // the last argument stands right behind --
 };
 
 // How a command ended. Errors go to stderr, each as one line "Error: …".

@@ -27,8 +27,10 @@ void add_flags(CLI::App& app, ExportFlags& flags) {
                {"N", not_a_number, "Read so many keys at a time; if not given: 1000"});
 }
 
-// The lease of a record decides how long it lives, so its own ttl is cleared.
-Result<std::string> lines_of(Client& client, std::vector<KeyValue>& page, bool text) {
+// The lease of a record decides how long it lives, so its own ttl is cleared. Adds the keys whose lease has
+// ended to `unleased`.
+Result<std::string> lines_of(Client& client, std::vector<KeyValue>& page, bool text,
+                             std::uint64_t& unleased) {
     std::vector<LeaseId> leases(page.size());
     std::ranges::transform(page, leases.begin(), &KeyValue::lease);
     const auto times = granted_times(client, std::move(leases));
@@ -40,6 +42,7 @@ Result<std::string> lines_of(Client& client, std::vector<KeyValue>& page, bool t
             // A lease that has ended since gets the shortest time, so that its keys do not come back for
             // good.
             lease_ttl = times->contains(entry.lease) ? times->at(entry.lease) : std::chrono::milliseconds{1};
+            if (!times->contains(entry.lease)) ++unleased;
             entry.ttl = {};
         }
         lines += key_line(entry, text, lease_ttl);
@@ -62,11 +65,12 @@ Finish export_keys(const Globals& globals, const ExportFlags& flags) {
     Progress progress("keys exported", size->keys);
     RangePages pages(client, *range, size->revision, flags.limit, true);
     std::ptrdiff_t gone = 0;
+    std::uint64_t unleased = 0;
     for (std::uint64_t keys = 0;; progress.at(keys)) {
         auto page = pages.next();
         if (!page.ok()) return fail(page.error());
         if (page->empty()) break;
-        const auto lines = lines_of(client, *page, globals.print.text);
+        const auto lines = lines_of(client, *page, globals.print.text, unleased);
         if (!lines.ok()) return fail(lines.error());
         if (!write_out(*lines)) return fail(exit_error, cannot_write);
         keys += page->size();
@@ -76,9 +80,13 @@ Finish export_keys(const Globals& globals, const ExportFlags& flags) {
         write_warning(
             "the node is too old to tell the times of put --ttl, so the lines lack them; upgrade it, or use "
             "snapshot save");
+    if (unleased > 0)
+        write_warning("keys whose lease has ended: " + std::to_string(unleased) +
+                      "; they end soon after an import, unless it has --no-ttl");
     if (gone > 0)
-        write_warning("keys that are gone since revision " + std::to_string(size->revision.value) + ": " +
-                      std::to_string(gone) + "; if they had a time to live, their lines lack it");
+        write_warning("keys that are gone or were put again since revision " +
+                      std::to_string(size->revision.value) + ": " + std::to_string(gone) +
+                      "; if they had a time to live, their lines lack it");
     return {};
 }
 

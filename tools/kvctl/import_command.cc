@@ -53,11 +53,28 @@ Result<Chunk> read_chunk(JsonRecords& lines, std::uint64_t keys_max) {
     return chunk;
 }
 
+// The output of get --keys-only looks like that of empty values, and would wipe the real ones.
+Result<void> refuse_keys_only(Client& client, const std::vector<ImportedKey>& keys) {
+    if (keys.size() < 2 || !std::ranges::all_of(keys, &ImportedKey::lacks_value)) return {};
+    for (const ImportedKey& key : keys) {
+        const auto found = client.get(key.key);
+        if (!found.ok()) return found.error();
+        if (found->kvs.empty() || found->kvs.front().value.empty()) continue;
+        return Error{Code::invalid_argument,
+                     "no record has a value, as after get --keys-only, and " + go_quoted(key.key) +
+                         R"( would lose its own; to empty the keys, give the records "value":"")"};
+    }
+    return {};
+}
+
 class Importer {
   public:
     Importer(Client& client, bool no_ttl) : client_(client), no_ttl_(no_ttl) {}
 
     [[nodiscard]] Result<void> put_all(const std::vector<ImportedKey>& keys) {
+        if (!std::exchange(has_begun_, true)) {
+            if (auto checked = refuse_keys_only(client_, keys); !checked.ok()) return checked;
+        }
         if (auto ready = no_ttl_ ? Result<void>{} : prepare_leases(keys); !ready.ok()) return ready;
         const auto start = [&](const ImportedKey& key, Client::OnPut done) {
             if (key.may_be_text && !std::exchange(warned_of_base64_, true)) warn_of_base64(key);
@@ -120,6 +137,7 @@ class Importer {
     bool no_ttl_;
     std::set<LeaseId> leases_;                       // that were granted or found
     std::uint64_t without_lease_ = 0, expired_ = 0;  // keys
+    bool has_begun_ = false;
     bool warned_of_base64_ = false;
 };
 

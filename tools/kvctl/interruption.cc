@@ -45,7 +45,9 @@ Interruption::Interruption() {
     action.sa_flags = SA_SIGINFO;
     for (std::size_t i = 0; i < ending_signals.size(); ++i) {
         sigaction(ending_signals[i], nullptr, &before_[i]);
-        if (before_[i].sa_handler != SIG_IGN) sigaction(ending_signals[i], &action, nullptr);
+        // A shell has each job behind & ignore SIGINT, and scripts end such a kvctl with it all the same.
+        if (before_[i].sa_handler != SIG_IGN || ending_signals[i] == SIGINT)
+            sigaction(ending_signals[i], &action, nullptr);
     }
 }
 

@@ -1,6 +1,6 @@
 // What ends a command that runs until it is told to end: SIGINT, SIGTERM or SIGHUP, and the end of whoever
 // reads its output. While one of these lives, the signals do nothing else. They may be nested: the innermost
-// gets them. A signal that the parent set to be ignored, as nohup does, stays so. One thread; but any thread
+// gets them. A SIGHUP or SIGTERM that the parent ignores, as nohup does, stays so. One thread; but any thread
 // may ask.
 #pragma once
 

@@ -147,7 +147,8 @@ Result<ImportedKey> parse_key_line(std::string_view line) {
         .lease = LeaseId{*lease},
         .ttl = std::chrono::milliseconds(*ttl),
         .lease_ttl = std::chrono::milliseconds(*lease_ttl),
-        .may_be_text = has_base64 && !fields->contains("mod_revision") && !fields->contains("version")};
+        .may_be_text = has_base64 && !fields->contains("mod_revision") && !fields->contains("version"),
+        .lacks_value = is_empty};
 }
 
 }  // namespace kvbus::kvctl

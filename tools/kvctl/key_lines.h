@@ -26,6 +26,7 @@ struct ImportedKey {
     LeaseId lease{};
     std::chrono::milliseconds ttl{}, lease_ttl{};
     bool may_be_text = false;  // it has base64, and no sign that a program wrote it
+    bool lacks_value = false;  // which stands for an empty one
 };
 [[nodiscard]] Result<ImportedKey> parse_key_line(std::string_view line);
 

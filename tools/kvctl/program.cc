@@ -85,7 +85,7 @@ Finish run_words(std::vector<std::string> words, Session& session, const std::ve
     CommandLine line = split_command_line(app, std::move(words));
     const std::string first_word = line.own.empty() ? "" : line.own.front();
     const bool format_demanded = names_format(line.own);
-    const bool ends_literally = line.own.end() - std::ranges::find(line.own, "--") > 1;
+    const bool ends_literally = line.own.end() - std::ranges::find(line.own, "--") == 2;
     line.own.insert(line.own.begin(), defaults.begin(), defaults.end());
     auto own = words_for_parser(app, line.own);
     if (!own.ok()) return fail(exit_arguments, own.error().message + "; see kvctl --help");

@@ -12,7 +12,7 @@ namespace kvbus::kvctl {
 struct ValueSource {
     std::optional<std::string> value = {};  // "-": stdin
     std::optional<std::string> file = {};   // "-": stdin
-    bool is_literal = false;                // the value stood behind --, so "-" is itself
+    bool is_literal = false;                // the value stood right behind --, so "-" is itself
 };
 
 // Neither a value nor a file: stdin, where nothing at all is an error unless stdin is a file. At most one

@@ -98,6 +98,21 @@ class RandomData(KvctlCase):
 
 
 class Data(KvctlCase):
+    def test_keys_without_their_values_empty_nothing(self):
+        self.sh("kvctl put a 1; kvctl put b 2; kvctl get a c --keys-only -w json > f")
+        self.says("kvctl import f", 3, "--keys-only")
+        self.assertEqual(self.sh("kvctl get a c"), b"a\n1\nb\n2\n")
+
+    def test_a_past_value_gets_no_later_time_to_live(self):
+        revision = int(self.sh("kvctl put k good -w json | jq .header.revision"))
+        self.says(f"kvctl put k brief --ttl 1h; kvctl export k --rev {revision} > f", 0, "put again")
+        self.assertNotIn(b"ttl", self.sh("cat f"))
+
+    def test_export_tells_of_a_lease_that_has_ended(self):
+        self.sh("kvctl lease grant 3600 --id e0d")
+        revision = int(self.sh("kvctl put k v --lease e0d -w json | jq .header.revision"))
+        self.says(f"kvctl lease revoke e0d; kvctl export k --rev {revision}", 0, "--no-ttl")
+
     def test_time_to_live_is_shown_and_imported(self):
         self.sh("kvctl put --ttl 1h k v; kvctl export k > f; kvctl del k; kvctl import f")
         for form, text in [("json", rb'"ttl_ms":3\d{6}\b'), ("fields", rb'"TTL" : 3\d{3}\b'), ("table", rb" 3\d{3}s ")]:

@@ -72,6 +72,17 @@ class Scripts(KvctlCase):
 class Commands(KvctlCase):
     """Those that watch and lock run."""
 
+    def test_a_dash_behind_the_key_is_still_stdin(self):
+        self.sh("kvctl put -- k -", b"piped")
+        self.assertEqual(self.value("k"), b"piped")
+
+    def test_sigint_ends_a_lock_in_the_background(self):
+        lock = self.start("env --ignore-signal=INT kvctl lock l")
+        read_line(lock.stdout)
+        lock.send_signal(signal.SIGINT)
+        lock.wait(PATIENCE)
+        self.assertEqual(self.sh("kvctl get --prefix l"), b"")
+
     def test_nohup(self):
         watch = self.start("nohup kvctl watch k --progress-notify --count 2")
         lock = self.start("nohup kvctl lock l sh -c 'echo; head -n 1'", start_new_session=True)
