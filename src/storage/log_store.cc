@@ -369,7 +369,10 @@ Result<void> LogStore::State::drop_files() const {
     const auto status =
         rocksdb::DeleteFilesInRange(rocks_->db.get(), rocks_->log.get(), nullptr, &end_slice, false);
     if (!status.ok()) return rocksdb_error(rocks_->dir, doing("shorten"), status);
-    return switch_wal();
+    // A segment is ended early only when it holds dropped entries, so that the next snapshot frees it.
+    const bool begins_earlier =
+        is_wal_only() && map_.runs().front().position.segment < rocks_->segments.end().segment;
+    return begins_earlier ? Result<void>{} : switch_wal();
 }
 
 // RocksDB begins a new write-ahead log with each flush. None is begun while the last one is under way.

@@ -66,6 +66,7 @@ rocksdb::DBOptions database_options(bool create) {
     // start.
     options.max_total_wal_size = 3 * memtable_bytes;
     options.manifest_preallocation_size = room_of(FileSize::small);
+    options.advise_random_on_open = false;  // tables are read from end to end
     options.max_background_jobs = 2;
     // Write SSTs out as they grow: at the end of a flush the WAL's syncs would queue behind all of it.
     options.bytes_per_sync = 1 << 20;

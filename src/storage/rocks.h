@@ -45,7 +45,7 @@ using LogKey = std::array<char, sizeof(std::uint64_t)>;
 // machine by then.
 constexpr std::size_t memtable_bytes = 16 << 20;
 // The next segment is begun at this size, so that a file of the reserve has room for either.
-constexpr std::size_t segment_bytes = memtable_bytes;
+constexpr std::size_t segment_bytes = 17 << 20;
 
 // An open database; closed when destroyed.
 struct Rocks {

@@ -15,6 +15,7 @@
 #include "base/random.h"
 #include "storage/snapshot_support.h"
 #include "storage/support.h"
+#include "storage/wal/log_file.h"
 #include "storage/wal/sectors.h"
 
 namespace kvbus::storage {
@@ -55,6 +56,16 @@ TEST(Sectors, EachFlippedBitOfATrailerIsDamage) {
 TEST(Sectors, TheTrailerStaysWhatItIs) {
     EXPECT_EQ(sealed(9, "content").substr(sector_content_bytes),
               std::string("\x00\x00\x09\x3c\xb8\xa3\x80\x07", 8));
+}
+
+TEST(Sectors, TheSizeOfASegmentIsThatOfItsContent) {
+    const TempDir dir;
+    const fs::path segment = dir.path() / "000009.wal";
+    for (const std::size_t size : {0, 1, 503, 504, 505, 1008, 70'000}) {
+        set_bytes(segment, std::string(size, '\0'));
+        fs::resize_file(segment, 100'000);
+        EXPECT_EQ(*LogFile::open(segment)->content_size(), size);
+    }
 }
 
 // A store, and what it must hold.

@@ -102,7 +102,7 @@ def refusals(context, url):
         (request(PUT, 1, 1, 1, 1, b"k" * 32_769, b""), TOO_LARGE),
         (request(PUT, 1, 1, 1, 1, b"k", b"v" * (2**20 + 1)), TOO_LARGE),
         (request(PUT, 1, 1, 1, 1), MALFORMED),
-        (request(RANGE, 1, b"k", b"", 0, 8), UNSUPPORTED),
+        (request(RANGE, 1, b"k", b"", 0, 16), UNSUPPORTED),
         (request(99, 1), UNSUPPORTED),
         (msgpack.packb([2, PUT, 1, 0]), UNSUPPORTED),
         (b"\xc1 nonsense", MALFORMED),

@@ -59,7 +59,6 @@ class ReplayedSegment final : public rocksdb::FSSequentialFile {
         if (content.ok()) unread_ = *content;
         return status_of(content);
     }
-    [[nodiscard]] std::size_t unread() const { return unread_.size(); }
 
     IOStatus Read(std::size_t size, const IOOptions&, rocksdb::Slice* result, char* scratch,
                   IODebugContext*) override {
@@ -125,10 +124,10 @@ class SegmentFileSystem final : public rocksdb::FileSystemWrapper {
                          IODebugContext* debug) override {
         const auto segment = segment_of(name);
         if (!segment) return target()->GetFileSize(name, options, size, debug);
-        ReplayedSegment replayed;
-        IOStatus status = replayed.load(segments_.path_of(*segment));
-        *size = replayed.unread();
-        return status;
+        const auto file = LogFile::open(segments_.path_of(*segment));
+        const auto content = file.ok() ? file->content_size() : file.error();
+        if (content.ok()) *size = *content;
+        return status_of(content);
     }
 
     IOStatus DeleteFile(const std::string& name, const IOOptions& options, IODebugContext* debug) override {

@@ -57,6 +57,24 @@ Result<std::string_view> LogFile::read_all(std::string& buffer) const {
     return std::string_view(buffer);
 }
 
+Result<std::uint64_t> LogFile::content_size() const {
+    const auto stored = file_.size();
+    if (!stored.ok()) return stored.error();
+    std::uint64_t least = 0;
+    std::string buffer;
+    for (std::uint64_t most = *stored; least < most;) {
+        const std::uint64_t middle = least + (most - least) / 2;
+        const auto byte = read(middle, 1, buffer);
+        if (!byte.ok()) return byte.error();
+        if (byte->empty()) {
+            most = middle;
+        } else {
+            least = middle + 1;
+        }
+    }
+    return least;
+}
+
 Result<void> LogFile::cut(std::uint64_t size) const {
     if (auto cut = file_.truncate(stamp_ ? stored_size(size) : size); !cut.ok()) return cut;
     if (const std::size_t used = size % sector_content_bytes; stamp_ && used > 0) {

@@ -32,6 +32,8 @@ class LogFile {
     [[nodiscard]] Result<std::string_view> read(std::uint64_t offset, std::size_t size,
                                                 std::string& buffer) const;
     [[nodiscard]] Result<std::string_view> read_all(std::string& buffer) const;
+    // By bisection, with a few small reads. Content with a hole may seem to end there.
+    [[nodiscard]] Result<std::uint64_t> content_size() const;
 
     // Ends the content at `size`, gives back the room behind it, and syncs the file.
     [[nodiscard]] Result<void> cut(std::uint64_t size) const;

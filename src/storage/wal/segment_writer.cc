@@ -79,7 +79,7 @@ Result<void> SegmentWriter::sync() {
 
 Result<void> SegmentWriter::write_buffer(std::size_t bytes) {
     if (buffer_offset_ + bytes > room_) {
-        room_ += room_of(FileSize::large);
+        room_ += buffer_->size();
         while (!allocate(file_, room_) && reserve_.give_up_room()) {
         }
     }
