@@ -293,9 +293,10 @@ TEST_F(SnapshotTest, DroppedEntriesTakeNoSpace) {
     const std::uint64_t bytes_max = (24 << 20) + (tests_upgraded_stores() ? segment_bytes : 0);
     // RocksDB deletes files on a thread of its own.
     const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{30};
-    while (store_->measure().bytes >= bytes_max && std::chrono::steady_clock::now() < deadline)
+    std::uint64_t bytes = 0;  // not measured again: a compaction that begins then takes room for a moment
+    while ((bytes = store_->measure().bytes) >= bytes_max && std::chrono::steady_clock::now() < deadline)
         std::this_thread::yield();
-    EXPECT_LT(store_->measure().bytes, bytes_max);
+    EXPECT_LT(bytes, bytes_max);
 }
 
 class SnapshotDeathTest : public SnapshotTest {
