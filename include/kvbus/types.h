@@ -7,6 +7,8 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <tuple>
+#include <type_traits>
 #include <vector>
 
 namespace kvbus {
@@ -58,6 +60,15 @@ struct KeyValue {
     // Negative: unknown, since the record is of a past revision, and the key is gone or was put again.
     std::chrono::milliseconds ttl{};
     friend bool operator==(const KeyValue&, const KeyValue&) = default;
+
+    // A structured binding of a KeyValue has the six members up to `lease`, whatever is added behind them.
+    template <std::size_t member, class Record>
+    requires std::is_same_v<std::remove_cvref_t<Record>, KeyValue>
+    friend auto&& get(Record&& kv) {
+        constexpr std::tuple members{&KeyValue::key,          &KeyValue::value,   &KeyValue::create_revision,
+                                     &KeyValue::mod_revision, &KeyValue::version, &KeyValue::lease};
+        return std::forward<Record>(kv).*std::get<member>(members);
+    }
 };
 
 // Part of every answer: the state of the answering node.
@@ -95,3 +106,9 @@ struct std::hash<kvbus::Strong<Tag>> {
         return std::hash<std::uint64_t>{}(id.value);
     }
 };
+
+template <>
+struct std::tuple_size<kvbus::KeyValue> : std::integral_constant<std::size_t, 6> {};
+template <std::size_t member>
+struct std::tuple_element<member, kvbus::KeyValue>
+    : std::remove_reference<decltype(get<member>(kvbus::KeyValue{}))> {};

@@ -5,6 +5,9 @@
 #include <kvbus/lock.h>
 
 int main() {
+    const kvbus::KeyValue record;
+    const auto& [key, value, created, modified, version, lease] = record;  // as programs of 0.1 may
+    if (&value != &record.value || &lease != &record.lease) return 1;
     kvbus::Client client({.endpoints = {"tcp://127.0.0.1:1"}, .timeout = std::chrono::milliseconds{300}});
     const kvbus::Watch watch = client.watch("key", {}, [](const auto&) {});
     kvbus::Watcher watcher(client, "key");
