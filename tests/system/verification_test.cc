@@ -87,8 +87,12 @@ TEST_F(VerificationTest, ANodeWithAnotherHistoryIsFoundServesNothingAndCanBeRebu
     EXPECT_EQ(std::count(listed.begin(), listed.end(), '\n'), 1) << listed;
     for (const auto* text : {"node n3", "differs", "runbook"})
         EXPECT_NE(listed.find(text), std::string::npos) << listed;
-    EXPECT_TRUE(
-        refuses(kvctl({"endpoint", "hashkv"}), exit_unhealthy, {"differ at log index", "alarm list"}));
+    // The alarm may come from the cluster time in an earlier entry, before any node has applied the put.
+    harness::wait_for("the keys to differ", harness::patience, [&]() -> std::string {
+        const auto refused =
+            refuses(kvctl({"endpoint", "hashkv"}), exit_unhealthy, {"differ at log index", "alarm list"});
+        return refused ? "" : refused.message();
+    });
     EXPECT_EQ(kvctl({"endpoint", "health"}).status(), exit_unhealthy);
     EXPECT_TRUE(fs::exists(cluster_.data_dir(2) / "CORRUPT"));
     {
