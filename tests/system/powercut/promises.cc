@@ -87,12 +87,15 @@ void Promises::forget() {
     keys_.assign(keys, {});
 }
 
-// One system call for each, so that it is there when this process is killed.
+// One system call for each, so that it is there when this process is killed. A kernel that is cut may have
+// written just one of two pages, so all lines have a size that divides a page.
 void Promises::note(char what, std::uint32_t key, std::uint64_t number) const {
     if (file_ < 0) return;
-    const std::string line =
-        std::string(1, what) + " " + std::to_string(key) + " " + std::to_string(number) + "\n";
-    if (write(file_, line.data(), line.size()) != static_cast<ssize_t>(line.size()))
+    constexpr ssize_t line_bytes = 16;
+    std::array<char, 64> line{};
+    std::snprintf(line.data(), line.size(), "%c %3u %9llu\n", what, key,
+                  static_cast<unsigned long long>(number));
+    if (write(file_, line.data(), line_bytes) != line_bytes)
         harness::fail_with_errno("note what was promised");
 }
 
@@ -105,6 +108,7 @@ void Promises::load(const std::string& file) {
         (what == '?' ? known.asked : known.there) = number;
         acknowledged_ += what == '!' ? 1 : 0;
     }
+    if (lines.is_open() && !lines.eof()) throw harness::Failure(file + " has a line that cannot be read");
 }
 
 }  // namespace kvbus::powercut
