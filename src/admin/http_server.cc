@@ -3,9 +3,10 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstdint>
-#include <iterator>
+#include <span>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include <poll.h>
 #include <sys/socket.h>
@@ -33,7 +34,7 @@ struct HttpServer::State {
     ~State() { stop.wake(); }
 
     void run();
-    void accept();
+    void accept(int listening);
 
     Listener listener;
     Connections connections;
@@ -42,24 +43,28 @@ struct HttpServer::State {
     std::jthread thread;  // the last member: it uses the others
 };
 
-// Accepts one connection a turn, so that whoever has sent its request is answered before the next ones come,
-// and is not the oldest yet however many these are.
+// Accepts one connection a turn at each address, so that whoever has sent its request is answered before the
+// next ones come, and is not the oldest yet however many these are.
 void HttpServer::State::run() {
+    std::vector<pollfd> ready{{stop.fd(), POLLIN, 0}, {connections.fd(), POLLIN, 0}};
+    const std::size_t own = ready.size();
+    for (const int fd : listener.fds())
+        ready.push_back({fd, POLLIN, 0});
     while (true) {
         const bool accepts = accepts_from <= monotonic_now();
-        pollfd ready[] = {
-            {stop.fd(), POLLIN, 0}, {connections.fd(), POLLIN, 0}, {accepts ? listener.fd() : -1, POLLIN, 0}};
+        const std::span polled(ready.data(), accepts ? ready.size() : own);
         const auto deadline = connections.deadline();
-        poll(ready, std::size(ready),
+        poll(polled.data(), polled.size(),
              milliseconds_until(accepts ? deadline : std::min(deadline, accepts_from)));
         if (ready[0].revents != 0) return;
-        if (ready[2].revents != 0) accept();
+        for (const pollfd& listening : polled.subspan(own))
+            if (listening.revents != 0) accept(listening.fd);
         connections.turn();
     }
 }
 
-void HttpServer::State::accept() {
-    const int fd = accept4(listener.fd(), nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
+void HttpServer::State::accept(int listening) {
+    const int fd = accept4(listening, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd >= 0) return connections.add(fd);
     if (errno == EAGAIN || errno == EINTR || errno == ECONNABORTED) return;
     connections.end_oldest();

@@ -2,6 +2,7 @@
 
 #include <cerrno>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <system_error>
@@ -74,24 +75,29 @@ Result<Listener> Listener::open(const wire::TcpUrl& address) {
                            "); choose one of its own, or * for all");
     const Addresses addresses(found, freeaddrinfo);
 
+    Listener listener;
+    std::set<std::string_view> tried;  // a hosts file may name an address twice
     int error = 0;
     for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
+        if (!tried.emplace(reinterpret_cast<const char*>(each->ai_addr), each->ai_addrlen).second) continue;
         const int fd = socket(each->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-        if (fd < 0) {
-            error = errno;
-            continue;
+        error = fd < 0 ? errno : listen_on(fd, *each);
+        if (error == 0) {
+            listener.fds_.push_back(fd);
+        } else if (fd >= 0) {
+            close(fd);
         }
-        Listener listener(fd);
-        error = listen_on(fd, *each);
-        if (error == 0) return listener;
+        if (error == EADDRINUSE) return listen_error(address, error);
     }
-    return listen_error(address, error);
+    if (listener.fds_.empty()) return listen_error(address, error);
+    return listener;
 }
 
 Listener::~Listener() {
-    if (fd_ >= 0) close(fd_);
+    for (const int fd : fds_)
+        close(fd);
 }
 
-Listener::Listener(Listener&& other) noexcept : fd_(std::exchange(other.fd_, -1)) {}
+Listener::Listener(Listener&& other) noexcept : fds_(std::exchange(other.fds_, {})) {}
 
 }  // namespace kvbus::admin

@@ -1,8 +1,11 @@
-// A TCP socket that listens, for the HTTP side. One thread at a time.
+// The TCP sockets that listen for the HTTP side. One thread at a time.
 //
 // Always: no other process listens on the same address, and a restart does not wait for connections of the
 // last process to be forgotten.
 #pragma once
+
+#include <span>
+#include <vector>
 
 #include <kvbus/error.h>
 
@@ -13,18 +16,20 @@ namespace kvbus::admin {
 class Listener {
   public:
     // On "*" and [::] it takes IPv4 and IPv6. A name is looked up, which may take as long as the name service
-    // does. Errors: in_use; io, when the machine does not have the address, or not yet.
+    // does, and stands for all of its addresses that this machine has.
+    // Errors: in_use, when any of them is; io, when the machine has none of them, or not yet.
     [[nodiscard]] static Result<Listener> open(const wire::TcpUrl& address);
     ~Listener();
     Listener(Listener&& other) noexcept;
     Listener& operator=(Listener&&) = delete;
 
-    [[nodiscard]] int fd() const { return fd_; }  // readable when somebody waits; it does not block
+    // One for each address. It is readable when a client waits, and does not block.
+    [[nodiscard]] std::span<const int> fds() const { return fds_; }
 
   private:
-    explicit Listener(int fd) : fd_(fd) {}
+    Listener() = default;
 
-    int fd_;
+    std::vector<int> fds_;
 };
 
 }  // namespace kvbus::admin

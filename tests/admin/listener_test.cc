@@ -1,6 +1,7 @@
 // On which addresses the HTTP side listens, and what it says when it cannot.
 #include "admin/listener.h"
 
+#include <fstream>
 #include <string>
 #include <thread>
 
@@ -9,6 +10,7 @@
 #include <net/if.h>
 #include <sched.h>
 #include <sys/ioctl.h>
+#include <sys/mount.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -55,6 +57,17 @@ bool have_own_network() {
     return up;
 }
 
+// The same for /etc/hosts.
+bool have_own_hosts(const std::string& lines) {
+    const std::string file = testing::TempDir() + "kvbus-hosts-" + std::to_string(getpid());
+    std::ofstream(file) << lines;
+    const bool has = unshare(CLONE_NEWNS) == 0 &&
+                     mount(nullptr, "/", nullptr, MS_REC | MS_PRIVATE, nullptr) == 0 &&
+                     mount(file.c_str(), "/etc/hosts", nullptr, MS_BIND, nullptr) == 0;
+    unlink(file.c_str());
+    return has;
+}
+
 void expect_served(const std::string& host, bool ipv6, bool by_ipv4, bool by_ipv6) {
     constexpr std::uint16_t port = 4372;
     Published published;
@@ -85,6 +98,24 @@ TEST(Listener, ListensOnOneAddressOrOnAll) {
         expect_served("*", false, true, true);
     }).join();
     if (!has_network) GTEST_SKIP() << "only root can have a network of its own";
+}
+
+// As localhost does on a Debian that was installed from its own media.
+TEST(Listener, ANameStandsForAllOfItsAddresses) {
+    bool has_network = false;
+    std::jthread([&] {
+        has_network = have_own_network() &&
+                      have_own_hosts("::1 both\n127.0.0.1 both\n127.0.0.1 both\n192.0.2.1 both\n");
+        if (!has_network) return;
+        expect_served("both", false, true, true);
+        for (const wire::TcpUrl& taken : {wire::TcpUrl{"::1", 4372, true}, {"127.0.0.1", 4372}}) {
+            const auto first = Listener::open(taken);
+            const auto second = Listener::open({"both", taken.port});
+            ASSERT_FALSE(second.ok()) << taken.host;
+            EXPECT_EQ(second.error().code, Code::in_use);
+        }
+    }).join();
+    if (!has_network) GTEST_SKIP() << "only root can have a network and names of its own";
 }
 
 }  // namespace
