@@ -17,7 +17,7 @@ class DamageTest : public SystemTest {
 
     DamageTest() : cluster_(dir_, {.nodes = 1}) {
         cluster_.start_all();
-        cluster_.wait_for_newest_level(0);
+        cluster_.wait_for_upgraded_directory(0);
         Client client({.endpoints = cluster_.endpoints()});
         put_numbered(client, writes);
         cluster_.kill(0);

@@ -25,6 +25,7 @@ class DiskFullTest : public SystemTest {
         disk_ = std::make_unique<harness::SmallDisk>(dir_ / "disk");
         cluster_->set_data_dir(0, disk_->path() / "data");
         cluster_->start_all();
+        cluster_->wait_for_upgraded_directory(0);
         client_ = std::make_unique<Client>(ClientOptions{.endpoints = cluster_->endpoints()});
     }
     void leave_free(std::uint64_t bytes) const { disk_->leave_free(bytes); }

@@ -80,7 +80,7 @@ TEST_F(SnapshotAloneTest, CutsTheLogAndIsFoundAfterAKill) {
 }
 
 TEST_F(SnapshotAloneTest, ThatIsDamagedIsRefused) {
-    cluster_.wait_for_newest_level(0);
+    cluster_.wait_for_upgraded_directory(0);
     write_mebibytes(4);
     wait_for_a_short_log(0);
     cluster_.kill(0);

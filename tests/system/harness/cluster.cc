@@ -209,6 +209,18 @@ void Cluster::wait_for_newest_level(int node) {
     });
 }
 
+void Cluster::wait_for_upgraded_directory(int node) {
+    wait_for(name(node) + " to upgrade its directory", patience, [&]() -> std::string {
+        must_run(node);
+        const auto now = status(node);
+        if (!now.ok()) return now.error().message;
+        if (now->reads_level < machine::level_wal_only.value) return "";  // an older release has no upgrade
+        for (const auto& file : std::filesystem::directory_iterator(data_dir(node)))
+            if (file.path().extension() == ".log") return "it still has " + file.path().native();
+        return "";
+    });
+}
+
 void Cluster::wait_for_agreement() {
     wait_for("all nodes to agree", patience, [&]() -> std::string {
         std::string seen;

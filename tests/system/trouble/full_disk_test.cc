@@ -38,6 +38,8 @@ class FullDiskTest : public SystemTest {
             cluster_->set_data_dir(node, disks_.back()->path() / "data");
         }
         cluster_->start_all();
+        for (int node = 0; node < cluster_->size(); ++node)
+            cluster_->wait_for_upgraded_directory(node);
         client_ = std::make_unique<Client>(ClientOptions{.endpoints = cluster_->endpoints()});
     }
 
