@@ -134,6 +134,7 @@ class Upgrade {
         cluster_.start(last);
         for (int node = 0; node < members; ++node) {
             harness::wait_for("the change-over", harness::patience, [&]() -> std::string {
+                if (older_level_ >= machine::level_dealer_router) return "";  // it needs none
                 const std::string log = harness::read_file(cluster_.log(node));
                 if (log.find("no PUSH connection is left") != std::string::npos) return "";
                 return harness::Cluster::name(node) + " still has PUSH connections";
