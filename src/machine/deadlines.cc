@@ -14,17 +14,18 @@ ClusterTime deadline_after(ClusterTime now, std::chrono::milliseconds ttl) {
 
 void Deadlines::set(std::string_view key, ClusterTime deadline) {
     clear(key);
-    const auto added = by_key_.emplace(key, Deadline{deadline, telling_.mark()}).first;
+    const auto added = shard(key).emplace(key, Deadline{deadline, telling_.mark()}).first;
     by_deadline_.emplace(deadline, added->first);
 }
 
 void Deadlines::clear(std::string_view key) {
-    if (by_key_.empty()) return;
-    const auto found = by_key_.find(key);
-    if (found == by_key_.end()) return;
+    if (empty()) return;
+    ByKey& by_key = shard(key);
+    const auto found = by_key.find(key);
+    if (found == by_key.end()) return;
     tell_once(*found);
     by_deadline_.erase({found->second.time, found->first});
-    by_key_.erase(found);
+    by_key.erase(found);
 }
 
 ClusterTime Deadlines::next() const {
@@ -32,9 +33,11 @@ ClusterTime Deadlines::next() const {
 }
 
 std::uint64_t Deadlines::hash_of(std::string_view key) const {
-    const auto found = by_key_.find(key);
-    return found == by_key_.end() ? 0
-                                  : hash_bytes(key, static_cast<std::uint64_t>(found->second.time.count()));
+    if (empty()) return 0;
+    const ByKey& by_key = shard(key);
+    const auto found = by_key.find(key);
+    return found == by_key.end() ? 0
+                                 : hash_bytes(key, static_cast<std::uint64_t>(found->second.time.count()));
 }
 
 void Deadlines::visit(const std::function<bool(std::string_view key, ClusterTime deadline)>& visit) const {
@@ -55,7 +58,7 @@ void Deadlines::continue_image(std::size_t& parts) {
     auto next = by_deadline_.upper_bound({told_through_.first, told_through_.second});
     const auto first = next;
     for (; parts > 0 && next != by_deadline_.end(); ++next, --parts)
-        tell_once(*by_key_.find(next->second));
+        tell_once(*shard(next->second).find(next->second));
     if (next == by_deadline_.end()) return telling_.end();
     if (next != first) told_through_ = *std::prev(next);
 }

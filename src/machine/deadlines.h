@@ -15,6 +15,7 @@
 
 #include "base/hash.h"
 #include "machine/machine.h"
+#include "machine/sharded.h"
 #include "machine/telling.h"
 
 namespace kvbus::machine {
@@ -27,11 +28,11 @@ class Deadlines {
     void set(std::string_view key, ClusterTime deadline);  // replaces an earlier one
     void clear(std::string_view key);                      // whether it has one or not
 
-    [[nodiscard]] bool contains(std::string_view key) const { return by_key_.contains(key); }
+    [[nodiscard]] bool contains(std::string_view key) const { return !empty() && shard(key).contains(key); }
     [[nodiscard]] ClusterTime of(std::string_view key) const {
-        return by_key_.find(key)->second.time;
+        return shard(key).find(key)->second.time;
     }  // which has one
-    [[nodiscard]] bool empty() const { return by_key_.empty(); }
+    [[nodiscard]] bool empty() const { return by_deadline_.empty(); }
     [[nodiscard]] ClusterTime next() const;  // the earliest; ClusterTime::max() when there is none
     // In the order of (deadline, key), until `visit` returns false.
     void visit(const std::function<bool(std::string_view key, ClusterTime deadline)>& visit) const;
@@ -56,11 +57,13 @@ class Deadlines {
     };
 
     using ByKey = std::unordered_map<std::string, Deadline, Hash, std::equal_to<>>;
+    [[nodiscard]] ByKey& shard(std::string_view key) { return by_key_.of(hash_bytes(key)); }
+    [[nodiscard]] const ByKey& shard(std::string_view key) const { return by_key_.of(hash_bytes(key)); }
     void tell_once(ByKey::value_type& deadline);
 
     // Never iterated: its order is no part of the state. Its keys stay where they are, by_deadline_ views
     // them.
-    ByKey by_key_;
+    Sharded<ByKey> by_key_;
     absl::btree_set<std::pair<ClusterTime, std::string_view>> by_deadline_;
 
     Telling telling_;

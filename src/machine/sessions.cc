@@ -66,8 +66,9 @@ void Session::keep(Sequence sequence, const Outcome& outcome) {
 }
 
 Session* Sessions::use(ClientId client, ClusterTime now) {
-    const auto found = by_client_.find(client.value);
-    if (found != by_client_.end()) {
+    const auto& by_client = by_client_.of(client.value);
+    const auto found = by_client.find(client.value);
+    if (found != by_client.end()) {
         tell_once(found->second);
         by_use_.splice(by_use_.end(), by_use_, found->second);
         by_use_.back().touch(now);
@@ -79,7 +80,7 @@ Session* Sessions::use(ClientId client, ClusterTime now) {
 
 Session& Sessions::add(ClientId client, ClusterTime now) {
     by_use_.emplace_back(client, now, telling_.mark(), hash_);
-    by_client_.emplace(client.value, std::prev(by_use_.end()));
+    by_client_.of(client.value).emplace(client.value, std::prev(by_use_.end()));
     return by_use_.back();
 }
 
@@ -93,14 +94,15 @@ void Sessions::forget_idle(ClusterTime now, std::uint64_t at_most) {
     for (; !by_use_.empty() && now - by_use_.front().last_use() > idle_max_ && at_most > 0; --at_most) {
         sometimes(Sometimes::session_forgotten_idle);
         tell_once(by_use_.begin());
-        by_client_.erase(by_use_.front().client().value);
+        const ClientId client = by_use_.front().client();
+        by_client_.of(client.value).erase(client.value);
         by_use_.front().forget_all();
         by_use_.pop_front();
     }
 }
 
 Session* Sessions::restore(ClientId client, ClusterTime last_use, Sequence first) {
-    if (by_client_.contains(client.value)) return nullptr;
+    if (by_client_.of(client.value).contains(client.value)) return nullptr;
     Session& session = add(client, last_use);
     session.forget_below(first);
     return &session;

@@ -18,6 +18,7 @@
 
 #include "machine/command.h"
 #include "machine/machine.h"
+#include "machine/sharded.h"
 #include "machine/telling.h"
 
 namespace kvbus::machine {
@@ -106,7 +107,7 @@ class Sessions {
     Duration idle_max_;
     std::uint64_t hash_ = 0;
     ByUse by_use_;
-    tsl::robin_map<std::uint64_t, ByUse::iterator> by_client_;
+    Sharded<tsl::robin_map<std::uint64_t, ByUse::iterator>> by_client_;
 
     Telling telling_;
     ByUse::iterator next_to_tell_;  // while it is telling
