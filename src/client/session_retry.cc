@@ -107,8 +107,9 @@ void Session::unanswered(Slot slot) {
     call.outstanding = false;
     call.maybe_applied = true;
     if (call.only) {
-        return fail(slot, {Code::connection, "the connection to " + endpoints_.url(call.only) +
-                                                 " was lost before it answered; try again"});
+        const Error lost{Code::connection, "the connection to " + endpoints_.url(call.only) +
+                                               " was lost before it answered; try again"};
+        return fail(slot, failure_from_answer(call, lost));
     }
     try_again(slot);
 }

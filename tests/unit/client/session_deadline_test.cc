@@ -159,6 +159,14 @@ TEST_F(DeadlineTest, ACallToOneEndpointNamesThatOne) {
     EXPECT_THAT(last_message, HasSubstr("no answer from tcp://node1:4370"));
 }
 
+TEST_F(DeadlineTest, AWriteToOneEndpointThatIsLostHasAnUnknownOutcome) {
+    start_connected();
+    session->submit(now, ++tokens, machine::without_session(machine::Put{"a", "v"}), now + 5s, url(1));
+    one_sent_to(1);
+    lose(1);
+    EXPECT_EQ(outcome(), Code::outcome_unknown);
+}
+
 TEST_F(DeadlineTest, ComesEvenWhileBackingOff) {
     start_connected();
     put("a", "v", 3ms);
