@@ -83,6 +83,14 @@ bool Arrangement::before(const Record& a, const Record& b) const {
     return a.key < b.key;
 }
 
+// The room is taken at once: to move a hundred thousand records would take a turn of its own.
+bool Arrangement::expect(std::uint64_t count) {
+    if (has_filter_ || limit_ != no_limit) return true;
+    too_large_ = count * bounds_.record_overhead > bounds_.bytes_max;
+    if (!too_large_) records_.reserve(count);
+    return !too_large_;
+}
+
 bool Arrangement::add(const Record& record) {
     if (query_.count_only) return false;
     if (has_filter_ && !passes(query_, record)) return true;

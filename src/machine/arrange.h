@@ -31,6 +31,8 @@ class Arrangement {
   public:
     Arrangement(const RangeQuery& query, const AnswerBounds& bounds);
 
+    // The range has so many records. False: that alone makes the answer too large, and none need be added.
+    bool expect(std::uint64_t count);
     // False: the answer does not depend on any record that comes later.
     bool add(const Record& record);
 

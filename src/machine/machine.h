@@ -54,7 +54,7 @@ struct Limits {
 
     // A removal of more keys is marked, and swept in parts of this size. Zones and the parts of a large read
     // are sized by it too. No answer depends on it, so nodes may differ. At least 1.
-    std::uint32_t keys_per_part = 2048;
+    std::uint32_t keys_per_part = 1024;
 };
 
 class ImageSink;  // machine/image.h

@@ -22,6 +22,7 @@ RangeScan::RangeScan(const Keys& keys, const RangeQuery& query, Revision now, co
         const Keys::Stretch stretch = keys.find_range(span);
         result_.count = stretch.live;
         is_counted_ = true;
+        wants_records_ = wants_records_ && records_.expect(stretch.live);
         if (!wants_records_) return;
         if (std::min(stretch.live, records_.wanted_max()) <= keys.zone_keys_max_) {  // zones would not help
             keys.visit_live(stretch, [this](const Record& record) { return records_.add(record); });

@@ -76,6 +76,18 @@ TEST_F(LargeScan, VisitsSortsAndMergesInParts) {
     EXPECT_EQ(scan->result().records.size(), keys);
 }
 
+TEST(LargeScanOfTooManyKeys, IsRefusedByTheirCountAlone) {
+    constexpr std::uint64_t overhead = Limits{}.answer_record_overhead;
+    Machine machine{{.range_bytes_max = 100 * overhead, .keys_per_part = 8}};
+    for (int i = 0; i <= 100; ++i)
+        machine.apply(put("k" + std::to_string(i), ""));
+    EXPECT_EQ(machine.range({"k", "l"}).code, Code::too_large);
+    EXPECT_EQ(machine.keys_visited(), 0U);
+    EXPECT_EQ(machine.range({"k", "l", 10}).records.size(), 10U);
+    EXPECT_EQ(machine.range({.key = "k", .range_end = "l", .mod_revision_max = Revision{11}}).records.size(),
+              10U);
+}
+
 TEST(LargeValues, TakeAStepOfAnImageEach) {
     Machine machine;
     for (const auto* key : {"a", "b", "c", "d"})
