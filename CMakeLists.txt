@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(kvbus VERSION 0.6.0 LANGUAGES CXX DESCRIPTION "Replicated, strongly consistent key-value store on ZeroMQ")
+project(kvbus VERSION 0.7.0 LANGUAGES CXX DESCRIPTION "Replicated, strongly consistent key-value store on ZeroMQ")
 
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release)
@@ -79,5 +79,5 @@ add_subdirectory(deploy)
 option(KVBUS_TESTS "Build the tests" ON)
 if(KVBUS_TESTS)
   enable_testing()
-  add_subdirectory(tests)
 endif()
+add_subdirectory(tests)

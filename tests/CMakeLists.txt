@@ -1,8 +1,16 @@
+# The simulator is a part of kvlab, so it can be built without the tests, and without GoogleTest.
+if(NOT KVBUS_TESTS)
+  foreach(part simulated linearizability sim)
+    add_subdirectory(${part} EXCLUDE_FROM_ALL)
+  endforeach()
+  return()
+endif()
+
 find_package(GTest REQUIRED)
 include(GoogleTest)
 
 # The parts in the order of what they stand on. Each is a label of ctest, and tests_PART builds its programs.
-set(parts unit scenario oracle linearizability sim cost storage bus admin system examples install)
+set(parts unit scenario oracle linearizability sim cost storage bus admin system lab examples install)
 foreach(part ${parts} threads)
   add_custom_target(tests_${part})
 endforeach()

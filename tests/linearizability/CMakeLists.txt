@@ -6,6 +6,9 @@ add_library(linearizability STATIC
   run_check.cc search.cc)
 target_link_libraries(linearizability PUBLIC kvbus_options PRIVATE nlohmann_json::nlohmann_json)
 target_include_directories(linearizability PUBLIC ${PROJECT_SOURCE_DIR}/tests)
+if(NOT KVBUS_TESTS)
+  return()
+endif()
 
 kvbus_test(linearizability_tests
   SOURCES checker_test.cc corruption_test.cc history_file_test.cc hard_test.cc notation.cc oracle.cc oracle_test.cc

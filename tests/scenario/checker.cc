@@ -69,6 +69,7 @@ raft::EntryId Checker::id_at(const MemoryDisk::Stored& stored, Index index) cons
 }
 
 void Checker::core(NodeId node, const raft::Core& core) const {
+    if (!takes_precautions_) return;
     for (const std::string& sentence : raft::violated_invariants(core))
         violated("does not hold: ", sentence);
     if (const raft::Status status = core.status(); status.role.kind == raft::RoleKind::leader)
@@ -104,7 +105,7 @@ void Checker::check_new_leader(NodeId node, Term term) const {
     }
     // A node alone may lead at once, since nothing that it does counts before its disk has all of it.
     const raft::Membership members = members_in_log(disk(node).written());
-    if (members.voters != std::vector{node} && !is_quorum(members, votes)) {
+    if (takes_precautions_ && members.voters != std::vector{node} && !is_quorum(members, votes)) {
         violated(number(node), " leads term ", number(term), " with ", std::to_string(votes.size()),
                  " durable votes");
     }
@@ -198,13 +199,14 @@ void Checker::completed(NodeId node, const raft::Write& write) {
     if (!write.hard_state || !write.hard_state->vote) return;
     const auto [vote, is_new] =
         votes_.emplace(std::pair{write.hard_state->term, node}, write.hard_state->vote);
-    if (vote->second != write.hard_state->vote) {
+    if (takes_precautions_ && vote->second != write.hard_state->vote) {
         violated(number(node), " votes twice in term ", number(write.hard_state->term));
     }
 }
 
 // Nothing leaves a node before what it rests on is durable.
 void Checker::will_send(NodeId from, const raft::Envelope& envelope) const {
+    if (!takes_precautions_) return;
     const Term term = envelope.message.term;
     const auto text = [&] { return raft::describe(from, envelope); };
     if (envelope.to == from || !envelope.to || envelope.to.value > disks_.size())
@@ -287,7 +289,7 @@ void Checker::applied(NodeId node, Term current, const raft::Entry& entry) {
     }
     applied = entry.id.index;
     if (applied.value > committed_.size()) {
-        check_commit(node, entry);
+        if (takes_precautions_) check_commit(node, entry);
         if (entry.type == raft::EntryType::membership) {
             check_succession(entry);
             members_.emplace(entry.id.index, *raft::decode_membership(entry.data.view()));

@@ -24,6 +24,10 @@ class Checker {
     // by default all nodes vote.
     explicit Checker(std::span<const MemoryDisk> disks, std::optional<raft::Membership> founders = {});
 
+    // From now on a promise or a commit that rests on too little passes, and so do the core's own invariants.
+    // The damage that follows is still found: two leaders of a term, a committed entry that is lost.
+    void wait_for_damage() { takes_precautions_ = false; }
+
     void core(NodeId node, const raft::Core& core) const;  // its own invariants, and what it knows of others
     void role(NodeId node, const raft::Role& role);
     // With an install, the node has applied what the snapshot covers from here on.
@@ -75,6 +79,7 @@ class Checker {
     void check_succession(const raft::Entry& entry) const;
 
     std::span<const MemoryDisk> disks_;
+    bool takes_precautions_ = true;
     std::map<Term, NodeId> leaders_;
     std::map<std::pair<Term, NodeId>, NodeId> votes_;   // (term, voter) -> candidate; once durable
     std::map<std::pair<Term, Index>, Origin> entries_;  // every entry that any log ever held

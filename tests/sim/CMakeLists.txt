@@ -4,17 +4,46 @@ find_package(fmt REQUIRED)
 set(oracle ${PROJECT_SOURCE_DIR}/tests/oracle)
 set(scenario ${PROJECT_SOURCE_DIR}/tests/scenario)
 add_library(sim STATIC
-  agreement.cc campaign.cc candidate.cc client.cc client_connections.cc cluster.cc committed.cc disk.cc draw_plan.cc faults.cc
-  kept_plans.cc ledger.cc ledger_locks.cc ledger_reads.cc ledger_time.cc ledger_writes.cc liveness.cc lost_member.cc mutant_trial.cc network.cc options.cc plan.cc progress.cc
-  replica.cc report.cc run.cc shared_state.cc shrink.cc shrink_by_running.cc snapshot_store.cc step_checker.cc watch_check.cc watcher.cc workers.cc workload.cc
+  act.cc agreement.cc campaign.cc candidate.cc client.cc client_connections.cc cluster.cc committed.cc disk.cc draw_plan.cc faults.cc
+  kept_plans.cc ledger.cc ledger_locks.cc ledger_reads.cc ledger_time.cc ledger_writes.cc liveness.cc lost_member.cc mutant_trial.cc network.cc options.cc perform.cc plan.cc progress.cc
+  replica.cc report.cc run.cc shared_state.cc shrink.cc shrink_by_running.cc snapshot_store.cc step_checker.cc traps.cc watch_check.cc watcher.cc workers.cc workload.cc
   world.cc ${oracle}/describe.cc ${oracle}/difference.cc ${oracle}/random_commands.cc ${oracle}/reference_machine.cc
   ${oracle}/reference_condition.cc ${oracle}/reference_range.cc ${scenario}/checker.cc ${scenario}/memory_disk.cc)
 target_link_libraries(sim PUBLIC kvbus_node_simulated kvbus_client_core_simulated linearizability
                           PRIVATE CLI11::CLI11 fmt::fmt)
 target_include_directories(sim PUBLIC ${PROJECT_SOURCE_DIR}/tests)
 
+# Runs as a person sees them. It links nothing of src, so that kvlab can link it beside the client library.
+find_package(nlohmann_json REQUIRED)
+add_library(recording STATIC recording/link_sentences.cc recording/narrator.cc recording/output.cc recording/tail.cc)
+target_link_libraries(recording PUBLIC kvbus_options PRIVATE fmt::fmt nlohmann_json::nlohmann_json)
+target_include_directories(recording PUBLIC ${PROJECT_SOURCE_DIR}/tests)
+
+file(GLOB_RECURSE with_mutants RELATIVE ${PROJECT_SOURCE_DIR} CONFIGURE_DEPENDS
+     ${PROJECT_SOURCE_DIR}/src/*.cc ${PROJECT_SOURCE_DIR}/src/*.h)
+list(APPEND with_mutants tests/sim/disk.cc)
+list(JOIN with_mutants "|" joined)
+list(TRANSFORM with_mutants PREPEND ${PROJECT_SOURCE_DIR}/)
+set(sites ${PROJECT_BINARY_DIR}/generated/sim/mutant_sites.cc)
+add_custom_command(OUTPUT ${sites} DEPENDS mutant_sites.cmake ${with_mutants} VERBATIM
+  COMMAND ${CMAKE_COMMAND} -DROOT=${PROJECT_SOURCE_DIR} -DOUTPUT=${sites} -DSOURCES=${joined}
+          -P ${CMAKE_CURRENT_SOURCE_DIR}/mutant_sites.cmake)
+
+set_source_files_properties(${sites} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+add_library(story STATIC
+  story/act_sentences.cc story/apart.cc story/commands.cc story/condition.cc story/hunt.cc story/labels.cc
+  story/node_view.cc story/recorder.cc story/script.cc story/small_plans.cc story/story.cc story/tell.cc ${sites})
+target_link_libraries(story PUBLIC sim recording PRIVATE fmt::fmt)
+foreach(library recording story)
+  target_compile_options(${library} PRIVATE ${quick_to_compile})
+  set_target_properties(${library} PROPERTIES UNITY_BUILD_BATCH_SIZE 16)
+endforeach()
+
 add_executable(kvsim main.cc)
-target_link_libraries(kvsim PRIVATE sim)
+target_link_libraries(kvsim PRIVATE story)
+if(NOT KVBUS_TESTS)
+  return()
+endif()
 add_dependencies(tests_sim kvsim)
 
 # Fresh seeds come with tools/test. These are the same each time: a few for the quick gate, and the plans of what was
@@ -42,7 +71,7 @@ endforeach()
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${plans})
 
 kvbus_test(sim_tests
-  SOURCES agreement_test.cc campaign_test.cc committed_test.cc disk_test.cc kept_plans_test.cc ledger_leases_test.cc ledger_test.cc network_test.cc
+  SOURCES act_test.cc agreement_test.cc campaign_test.cc committed_test.cc disk_test.cc kept_plans_test.cc ledger_leases_test.cc ledger_test.cc network_test.cc
           number_test.cc options_test.cc plan_test.cc report_test.cc run_test.cc shared_state_test.cc
-          shrink_by_running_test.cc shrink_test.cc watch_check_test.cc
-  LINKS sim)
+          shrink_by_running_test.cc shrink_test.cc watch_check_test.cc story/story_test.cc
+  LINKS story)

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/time.h"
+#include "sim/onlooker.h"
 
 namespace kvbus::sim {
 
@@ -16,6 +17,9 @@ class Agenda {
   public:
     [[nodiscard]] Instant now() const { return now_; }
     [[nodiscard]] std::uint64_t events() const { return events_; }
+
+    void watch(Onlooker* onlooker) { onlooker_ = onlooker; }        // which outlives the last step
+    [[nodiscard]] Onlooker* onlooker() const { return onlooker_; }  // null while nobody watches
 
     void at(Instant due, std::function<void()> action) {
         if (free_.empty()) {
@@ -44,6 +48,7 @@ class Agenda {
         const std::function<void()> action = std::exchange(actions_[entry.place], nullptr);
         free_.push_back(entry.place);
         action();
+        if (onlooker_ != nullptr) onlooker_->stepped();
         return true;
     }
 
@@ -57,6 +62,7 @@ class Agenda {
         return a.due != b.due ? a.due > b.due : a.sequence > b.sequence;
     }
 
+    Onlooker* onlooker_ = nullptr;
     Instant now_{};
     std::uint64_t sequence_ = 0;
     std::uint64_t events_ = 0;

@@ -105,7 +105,7 @@ TEST(TextOfAbort, SaysFirstWhatHasWords) {
 
 simulated::MutantInfo mutant(Mutant which,
                              simulated::MutantStatus status = simulated::MutantStatus::applies) {
-    return {which, "a-mutant", "", status};
+    return {which, "a-mutant", "", "", status};
 }
 
 TEST_F(MutantTrials, DiesWhereThePlanPassesWithoutIt) {

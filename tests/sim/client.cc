@@ -87,13 +87,21 @@ void SimulatedClient::write_once(std::string key, Duration timeout) {
     call(workload_.put(std::move(key)), timeout);
 }
 
-void SimulatedClient::call(const client::Operation& operation, Duration timeout, Candidate::Then then) {
+void SimulatedClient::call_once(const client::Operation& operation, Duration timeout, NodeId only) {
+    const auto nothing = [](const wire::Reply&) {};
+    call(operation, timeout, nothing, only);
+}
+
+void SimulatedClient::call(const client::Operation& operation, Duration timeout, Candidate::Then then,
+                           NodeId only) {
     const std::uint64_t token = ++tokens_;
     const Instant now = agenda_.now();
     const Ledger::Id id = ledger_.begin(now, number_, operation);
-    calls_[token] = {.id = id, .then = std::move(then)};
+    calls_[token] = {.id = id, .only = only, .then = std::move(then)};
+    if (Onlooker* onlooker = agenda_.onlooker()) onlooker->called(number_, token, operation, only);
     if (kind_ == ClientKind::raw) return send_raw(token, operation, timeout);
-    session_.submit(now, token, operation, now + timeout);
+    session_.submit(now, token, operation, now + timeout,
+                    only ? members_of(plan_)[only.value - 1].client_url : "");
     pump();
 }
 
@@ -114,7 +122,7 @@ void SimulatedClient::give_up_raw(std::uint64_t token) {
     const Pending call = std::move(found->second);
     calls_.erase(found);
     ledger_.lost(call.id, agenda_.now());
-    finished(call, {.head = {}, .body = Error{Code::outcome_unknown, "given up"}});
+    finished(token, call, {.head = {}, .body = Error{Code::outcome_unknown, "given up"}});
 }
 
 void SimulatedClient::raw_received(std::string_view frame) {
@@ -137,7 +145,7 @@ void SimulatedClient::pump() {
         for (;;) {
             const std::string_view frame = session_.next_frame(now, client::EndpointId{node});
             if (frame.empty()) break;
-            see_numbers(frame);
+            see_numbers(NodeId{node}, frame);
             connections_.send(NodeId{node}, std::string{frame});
         }
     }
@@ -151,8 +159,14 @@ void SimulatedClient::pump() {
     });
 }
 
-// The session numbers writes in the order in which they were submitted.
-void SimulatedClient::see_numbers(std::string_view frame) {
+// The session numbers writes in the order in which they were submitted, those for this node alone first.
+void SimulatedClient::see_numbers(NodeId to, std::string_view frame) {
+    const auto next_write = [this](NodeId only) {
+        return std::ranges::find_if(calls_, [&](const auto& call) {
+            return call.second.only == only && !call.second.numbered &&
+                   ledger_.operation(call.second.id).is_write();
+        });
+    };
     wire::RequestReader reader(frame);
     while (!reader.done()) {
         const auto decoded = reader.next();
@@ -161,9 +175,8 @@ void SimulatedClient::see_numbers(std::string_view frame) {
         const auto* command = std::get_if<machine::Command>(&request->body);
         if (command == nullptr || command->sequence <= last_sequence_) continue;  // a read, or a retry
         last_sequence_ = command->sequence;
-        const auto call = std::ranges::find_if(calls_, [this](const auto& call) {
-            return !call.second.numbered && ledger_.operation(call.second.id).is_write();
-        });
+        auto call = next_write(to);
+        if (call == calls_.end()) call = next_write(NodeId{});
         KV_CHECK(call != calls_.end(), "a session sends what was submitted");
         call->second.numbered = true;
         ledger_.numbered(call->second.id, *command);
@@ -178,10 +191,11 @@ void SimulatedClient::complete(std::uint64_t token, const wire::Reply& reply) {
     const Pending call = std::move(found->second);
     calls_.erase(found);
     ledger_.end(call.id, agenda_.now(), reply);
-    finished(call, reply);
+    finished(token, call, reply);
 }
 
-void SimulatedClient::finished(const Pending& call, const wire::Reply& reply) {
+void SimulatedClient::finished(std::uint64_t token, const Pending& call, const wire::Reply& reply) {
+    if (Onlooker* onlooker = agenda_.onlooker()) onlooker->returned(number_, token, reply);
     if (stopped_) return;
     if (call.then) return call.then(reply);
     think();

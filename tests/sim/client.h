@@ -31,6 +31,8 @@ class SimulatedClient {
     void add_candidate(std::uint64_t number);
     // A write in the end, to see whether the cluster takes one.
     void write_once(std::string key, Duration timeout);
+    // A call that no other follows. With a node, exactly that one is asked, once.
+    void call_once(const client::Operation& operation, Duration timeout, NodeId only);
     [[nodiscard]] bool is_idle() const { return calls_.empty(); }
     [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }
     [[nodiscard]] ClientConnections& connections() { return connections_; }
@@ -38,18 +40,20 @@ class SimulatedClient {
   private:
     struct Pending {
         Ledger::Id id = 0;
+        NodeId only;
         bool numbered = false;   // a write of which the session has sent a first try
         Candidate::Then then{};  // none: after it comes another call of the workload
     };
     void think();
-    void call(const client::Operation& operation, Duration timeout, Candidate::Then then = {});
+    void call(const client::Operation& operation, Duration timeout, Candidate::Then then = {},
+              NodeId only = {});
     void send_raw(std::uint64_t token, const client::Operation& operation, Duration timeout);
     void give_up_raw(std::uint64_t token);
     void raw_received(std::string_view frame);
     void pump();
-    void see_numbers(std::string_view frame);
+    void see_numbers(NodeId to, std::string_view frame);
     void complete(std::uint64_t token, const wire::Reply& reply);
-    void finished(const Pending& call, const wire::Reply& reply);
+    void finished(std::uint64_t token, const Pending& call, const wire::Reply& reply);
 
     std::uint64_t number_;
     ClientKind kind_;

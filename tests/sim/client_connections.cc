@@ -54,17 +54,20 @@ void ClientConnections::send(NodeId to, std::string frame) {
     Connection& connection = this->connection(to);
     if (connection.number == 0) return;
     const std::string address = std::to_string(client_) + ":" + std::to_string(connection.number);
-    agenda_.at(arrival(connection.last_out),
-               [this, to, number = connection.number, address, frame = std::move(frame)] {
-                   if (this->connection(to).number == number)
-                       replica(to).client_frame(address, single_, frame);
-               });
+    const Instant due = arrival(connection.last_out);
+    if (Onlooker* onlooker = agenda_.onlooker()) onlooker->sent(ClientFrame{client_, to, true, frame, due});
+    agenda_.at(due, [this, to, number = connection.number, address, frame = std::move(frame)] {
+        if (this->connection(to).number == number) replica(to).client_frame(address, single_, frame);
+    });
 }
 
 void ClientConnections::answered(NodeId from, std::uint64_t number, std::string frame) {
     Connection& connection = this->connection(from);
     if (connection.number != number) return;
-    agenda_.at(arrival(connection.last_in), [this, from, number, frame = std::move(frame)] {
+    const Instant due = arrival(connection.last_in);
+    if (Onlooker* onlooker = agenda_.onlooker())
+        onlooker->sent(ClientFrame{client_, from, false, frame, due});
+    agenda_.at(due, [this, from, number, frame = std::move(frame)] {
         if (this->connection(from).number == number) owner_.received(from, frame);
     });
 }

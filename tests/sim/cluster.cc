@@ -111,11 +111,30 @@ bool carries_chunk(std::string_view frame) {
 
 void Cluster::carry(NodeId from, NodeId to, std::string frame, node::Lane lane) {
     note(Noted::sent, from.value * 8 + to.value, frame);
-    if (lane == node::Lane::bulk && onlooker_ && carries_chunk(frame)) onlooker_(from, to);
-    const auto& arrivals = network_.send(agenda_.now(), from, to, lane);
-    for (const Instant arrival : arrivals)
-        agenda_.at(arrival, [this, to, frame] { replica(to).peer_frame(frame); });
+    if (lane == node::Lane::bulk && on_chunk_ && carries_chunk(frame)) on_chunk_(from, to);
+    const std::optional<Verb> trap = traps_.spring(from, to, frame);
+    const PeerMessage message{.from = from, .to = to, .frame = frame, .is_held = trap == Verb::hold};
+    deliver(message, lane, trap == Verb::hold || trap == Verb::lose);
+    if (trap == Verb::repeat) deliver(message, lane);
+    if (trap == Verb::hold) traps_.keep({messages_, from, to, frame, lane});
     if (garbage_.below(1'000'000) < plan_.garbage) add_garbage(to, frame);
+}
+
+void Cluster::deliver(PeerMessage message, node::Lane lane, bool is_trapped) {
+    message.number = ++messages_;
+    if (!is_trapped) message.arrivals = network_.send(agenda_.now(), message.from, message.to, lane);
+    for (const Instant arrival : message.arrivals) {
+        agenda_.at(arrival,
+                   [this, to = message.to, number = message.number, frame = std::string{message.frame}] {
+                       if (!traps_.is_dropped(number)) replica(to).peer_frame(frame);
+                   });
+    }
+    if (Onlooker* onlooker = agenda_.onlooker()) onlooker->sent(message);
+}
+
+void Cluster::release(const Links& links) {
+    for (const Traps::Held& held : traps_.release(links))
+        deliver({.from = held.from, .to = held.to, .frame = held.frame, .resumes = held.number}, held.lane);
 }
 
 // What is torn or was never a message changes nothing.
@@ -130,6 +149,7 @@ void Cluster::ask(NodeId node, const MemberChange& change) {
     constexpr auto timeout_ms = static_cast<std::uint32_t>(to_milliseconds(ask_timeout));
     std::string frame;
     wire::append_request(frame, {.id = ++asked_, .timeout_ms = timeout_ms, .body = change});
+    if (Onlooker* onlooker = agenda_.onlooker()) onlooker->asked(node, change);
     replica(node).client_frame(std::string{nobody}, false, std::move(frame));
 }
 
@@ -158,8 +178,10 @@ void Cluster::crash(NodeId node, Duration down) {
 }
 
 void Cluster::mend() {
+    if (Onlooker* onlooker = agenda_.onlooker()) onlooker->mended();
     mended_ = true;
     network_.heal();
+    traps_.clear();
     for (const auto& client : clients_)
         client->stop();
 }

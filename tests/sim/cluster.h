@@ -21,6 +21,7 @@
 #include "sim/plan.h"
 #include "sim/replica.h"
 #include "sim/step_checker.h"
+#include "sim/traps.h"
 #include "sim/watcher.h"
 
 namespace kvbus::sim {
@@ -34,13 +35,15 @@ class Cluster {
     void start();  // all nodes, and the clients that make the load
     void run_until(Instant end);
 
-    // Told of each part of a snapshot that goes from its holder to who needs it.
-    using Onlooker = std::function<void(NodeId holder, NodeId receiver)>;
     // A change of members, asked of one node, once; nobody waits for the answer.
     static constexpr Duration ask_timeout = std::chrono::seconds{5};
     void ask(NodeId node, const MemberChange& change);
 
-    void watch_transfers(Onlooker onlooker) { onlooker_ = std::move(onlooker); }
+    // Told of each part of a snapshot that goes from its holder to who needs it.
+    using OnChunk = std::function<void(NodeId holder, NodeId receiver)>;
+    void watch_transfers(OnChunk on_chunk) { on_chunk_ = std::move(on_chunk); }
+
+    void release(const Links& links);  // the messages that traps hold there
 
     // Ends a node's process, which is started again after `down`, unless all is mended by then.
     void crash(NodeId node, Duration down);
@@ -56,6 +59,7 @@ class Cluster {
     [[nodiscard]] Agenda& agenda() { return agenda_; }
     [[nodiscard]] const Agenda& agenda() const { return agenda_; }
     [[nodiscard]] Network& network() { return network_; }
+    [[nodiscard]] Traps& traps() { return traps_; }
     [[nodiscard]] const Ledger& ledger() const { return ledger_; }
     [[nodiscard]] const StepChecker& checker() const { return checker_; }
     [[nodiscard]] Replica& replica(NodeId node) { return *replicas_[node.value - 1]; }
@@ -76,6 +80,7 @@ class Cluster {
     void add_watchers();
     [[nodiscard]] ClientConnections& connections_of(std::uint64_t client);
     void carry(NodeId from, NodeId to, std::string frame, node::Lane lane);
+    void deliver(PeerMessage message, node::Lane lane, bool is_trapped = false);
     void reply(NodeId from, std::string_view address, std::string frame);
     void add_garbage(NodeId to, std::string_view frame);
 
@@ -83,13 +88,15 @@ class Cluster {
     Random garbage_;
     Agenda agenda_;
     Network network_;
+    Traps traps_;
     std::vector<scenario::MemoryDisk> images_;
     StepChecker checker_;
     Ledger ledger_;
     std::vector<std::unique_ptr<Replica>> replicas_;
     std::vector<std::unique_ptr<SimulatedClient>> clients_;
     std::vector<std::unique_ptr<SimulatedWatcher>> watchers_;
-    Onlooker onlooker_;
+    OnChunk on_chunk_;
+    std::uint64_t messages_ = 0;
     std::uint64_t crashes_ = 0;
     std::uint64_t trace_ = 0;
     std::uint64_t asked_ = 0;

@@ -84,14 +84,13 @@ void SimulatedDisk::add(Job job) {
 void SimulatedDisk::start_sync() {
     syncing_ = jobs_.size() - forgotten_;
     if (syncing_ == 0) return;
-    const bool slow = agenda_.now() < slow_until_;
-    end_sync_after(slow ? random_.between(slow_us_min, slow_us_max)
-                        : random_.between(sync_us_min_, sync_us_max_));
+    end_sync_after(is_slow() ? random_.between(slow_us_min, slow_us_max)
+                             : random_.between(sync_us_min_, sync_us_max_));
 }
 
 void SimulatedDisk::end_sync_after(std::uint64_t us) {
     after(us, [this, end = ++end_] {
-        if (end == end_) end_sync();
+        if (end == end_ && !is_stalled_) end_sync();
     });
 }
 
@@ -228,6 +227,7 @@ Result<SimulatedDisk::Found> SimulatedDisk::recover() {
 
 void SimulatedDisk::repair() {
     slow_until_ = full_until_ = {};
+    is_stalled_ = false;
     sync_us_max_ = sync_us_min_;
     failure_.reset();
     rots_ = false;
@@ -236,6 +236,7 @@ void SimulatedDisk::repair() {
 
 void SimulatedDisk::crash() {
     ++life_;
+    is_stalled_ = false;
     if (forgotten_ == 0) complete(random_.below(jobs_.size() + 1));
     image_.crash();
     snapshots_.crash(random_);

@@ -65,10 +65,14 @@ class SimulatedDisk final : public node::Disk {
 
     void crash();  // of the process
     void slow_until(Instant until) { slow_until_ = until; }
+    void stall() { is_stalled_ = true; }  // no sync ends until repair(), or a crash
+    [[nodiscard]] bool is_slow() const { return agenda_.now() < slow_until_; }
+    [[nodiscard]] bool is_stalled() const { return is_stalled_; }
     // Has so much room, and from then on again as much as anybody wants. Chunks that come while it has none
     // are lost; what the node needs for itself is there.
     void full_until(Instant until, std::uint64_t free_bytes = 0);
     [[nodiscard]] bool is_full() const { return agenda_.now() < full_until_ && full_bytes_ == 0; }
+    [[nodiscard]] bool lacks_room() const { return agenda_.now() < full_until_; }
     // The process has taken a turn, in which it may have looked. Then it must go by that.
     void looked_at() { known_to_be_full_ = is_full(); }
     [[nodiscard]] bool is_known_to_be_full() const { return is_full() && known_to_be_full_; }
@@ -125,6 +129,7 @@ class SimulatedDisk final : public node::Disk {
     std::uint64_t loading_ = 0;
     std::map<std::uint64_t, wire::SnapshotManifest> loaded_;  // may be installed
     Instant slow_until_{};
+    bool is_stalled_ = false;
     Instant full_until_{};
     std::uint64_t full_bytes_ = 0;  // that are free until then
     bool known_to_be_full_ = false;

@@ -32,6 +32,7 @@ void Faults::schedule() {
 void Faults::inflict(const Fault& fault) {
     if (cluster_.is_mended()) return;
     cluster_.note(Cluster::Noted::fault, static_cast<std::uint64_t>(fault.kind));
+    if (Onlooker* onlooker = cluster_.agenda().onlooker()) onlooker->inflicted(fault.kind);
     Random dice{fault.dice};
     const Instant until = cluster_.agenda().now() + fault.lasts;
     switch (fault.kind) {

@@ -42,10 +42,6 @@ KeptPlan read_kept_plan(const std::string& file) {
 
 }  // namespace
 
-Plan read_plan(const std::string& file) {
-    return plan_in(file, text_of(file));
-}
-
 std::vector<KeptPlan> read_kept_plans(const std::string& directory) {
     namespace fs = std::filesystem;
     if (!fs::is_directory(directory)) throw BadInput{directory + " is no directory"};

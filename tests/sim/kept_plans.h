@@ -14,9 +14,6 @@ struct KeptPlan {
     Plan plan;
 };
 
-// Throws BadInput.
-[[nodiscard]] Plan read_plan(const std::string& file);
-
 // All *.plan of a directory, by name. Throws BadInput, also when one names no mutant.
 [[nodiscard]] std::vector<KeptPlan> read_kept_plans(const std::string& directory);
 

@@ -36,7 +36,6 @@ TEST_F(KeptPlans, AreReadByNameWithTheirMutants) {
     EXPECT_EQ(plans[0].plan.nodes, 5U);
     EXPECT_EQ(plans[1].mutant, "double-vote");
     EXPECT_EQ(plans[1].plan.seed, 7U);
-    EXPECT_EQ(read_plan(plans[1].file), plans[1].plan);
 }
 
 TEST_F(KeptPlans, ThatMakeNoSenseAreNamed) {

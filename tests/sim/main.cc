@@ -15,6 +15,7 @@
 #include "sim/options.h"
 #include "sim/report.h"
 #include "sim/shrink_by_running.h"
+#include "sim/story/commands.h"
 #include "simulated/mutants.h"
 
 namespace {
@@ -58,7 +59,12 @@ Campaign replay(Campaign campaign, const Plan& plan, const SeedRange& seeds) {
     return campaign;
 }
 
-Campaign campaign_of(const Options& options) {
+// The command line, and the story in the file that it names. The story's mutant counts as --mutant.
+struct Job : Options {
+    Story story;
+};
+
+Campaign campaign_of(const Job& options) {
     Campaign campaign{.jobs = options.jobs};
     if (options.replay.empty()) {
         const SeedRange seeds = seeds_of(options);
@@ -69,7 +75,7 @@ Campaign campaign_of(const Options& options) {
         };
         (void)campaign.plan(seeds.first);  // what makes no sense is told here, not by a worker
     } else {
-        const Plan plan = changed(read_plan(options.replay), options.settings);
+        const Plan plan = changed(options.story.plan, options.settings);
         campaign = replay(campaign, plan, options.seeds.value_or(SeedRange{plan.seed, plan.seed}));
     }
     if (campaign.first == campaign.last) campaign.jobs = 1;
@@ -132,7 +138,7 @@ bool is_enough(const Options& options, const CampaignResult& result) {
     return is_enough;
 }
 
-ExitStatus run_plans(const Options& options) {
+ExitStatus run_plans(const Job& options) {
     const Campaign campaign = campaign_of(options);
     const CampaignResult result = run_campaign(campaign);
     const bool fails = !result.failures.empty();
@@ -159,7 +165,7 @@ ExitStatus status_of(Verdict verdict) {
     return ExitStatus::failed;
 }
 
-ExitStatus run_mutant(const Options& options) {
+ExitStatus run_mutant(const Job& options) {
     const MutantTrial trial = try_mutant(campaign_of(options), mutant_of(options));
     std::cout << trials_header() << trial_row(trial);
     if (trial.verdict != Verdict::pending)
@@ -175,7 +181,7 @@ void print_shrunk(const Options& options, const Campaign& campaign, const Campai
               << commented(figures_line(shrunk.run));
 }
 
-ExitStatus shrink_plan(const Options& options) {
+ExitStatus shrink_plan(const Job& options) {
     const Campaign campaign = campaign_of(options);
     const CampaignResult result = run_campaign(campaign);
     if (result.failures.empty()) {
@@ -186,7 +192,7 @@ ExitStatus shrink_plan(const Options& options) {
     return ExitStatus::failed;
 }
 
-ExitStatus shrink_plan_with_mutant(const Options& options) {
+ExitStatus shrink_plan_with_mutant(const Job& options) {
     Campaign campaign = campaign_of(options);
     const MutantTrial trial = try_mutant(campaign, mutant_of(options));
     campaign.mutant = trial.mutant.mutant;
@@ -209,7 +215,7 @@ MutantTrial try_mutant(const Campaign& campaign, const simulated::MutantInfo& mu
     return try_mutant(campaign, mutant);
 }
 
-ExitStatus run_mutants(const Options& options) {
+ExitStatus run_mutants(const Job& options) {
     const Campaign campaign = campaign_of(options);
     const auto kept = options.plans.empty() ? std::vector<KeptPlan>{} : read_kept_plans(options.plans);
     std::vector<MutantTrial> trials;
@@ -230,15 +236,35 @@ ExitStatus print(std::string_view text) {
     return ExitStatus::ok;
 }
 
-ExitStatus print_plan(const Options& options) {
+ExitStatus print_plan(const Job& options) {
     const Campaign campaign = campaign_of(options);
     return print(to_text(campaign.plan(campaign.first)));
 }
 
-ExitStatus run(const Options& options) {
+ExitStatus trace(const Job& options) {
+    const Campaign campaign = campaign_of(options);
+    Story story = options.story;
+    story.plan = campaign.plan(campaign.first);
+    story.mutant = options.mutant;
+    return print_trace(story, options.json);
+}
+
+Job job_of(const Options& options) {
+    Job job{options, {}};
+    if (options.replay.empty()) return job;
+    job.story = read_story(options.replay, options.mutant);
+    job.mutant = job.story.mutant;
+    return job;
+}
+
+ExitStatus run(const Options& given) {
     set_log_level(LogLevel::error);
-    if (!options.help.empty()) return print(options.help);
-    if (options.list_mutants) return print(mutants_list());
+    if (!given.help.empty()) return print(given.help);
+    if (given.list_mutants) return print(given.json ? mutants_json() : mutants_list());
+    if (!given.mutant.empty()) (void)mutant_of(given);  // throws BadInput
+    if (given.hunt) return print_hunt(given);
+    const Job options = job_of(given);
+    if (options.trace) return trace(options);
     if (options.print_plan) return print_plan(options);
     if (options.shrink)
         return options.mutant.empty() ? shrink_plan(options) : shrink_plan_with_mutant(options);

@@ -96,6 +96,10 @@ void Network::clog(NodeId from, NodeId to, Instant until) {
     clogged_until = std::max(clogged_until, until);
 }
 
+void Network::connect(NodeId from, NodeId to) {
+    link(from, to).cut_until = link(from, to).clogged_until = {};
+}
+
 void Network::heal() {
     duplicates_ = replays_ = 0;
     client_us_ = std::min<std::uint64_t>(client_us_, 1000);

@@ -27,8 +27,12 @@ class Network {
     [[nodiscard]] Duration client_delay();
 
     [[nodiscard]] bool is_cut(Instant now, NodeId from, NodeId to) { return now < link(from, to).cut_until; }
+    [[nodiscard]] bool is_clogged(Instant now, NodeId from, NodeId to) {
+        return now < link(from, to).clogged_until;
+    }
     void cut(NodeId from, NodeId to, Instant until);   // what is sent is lost
     void clog(NodeId from, NodeId to, Instant until);  // what is sent waits
+    void connect(NodeId from, NodeId to);              // ends both
     void heal();                                       // for good: nothing is lost or late any more
     [[nodiscard]] Instant last_arrival() const { return last_arrival_; }  // of all that was sent
 

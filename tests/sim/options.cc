@@ -57,6 +57,10 @@ const std::pair<const char*, std::vector<const char*>> not_together[] = {
     {"--mutants", {"--shrink", "--coverage", "--plan"}},
     {"--shrink", {"--plan", "--coverage", "--no-shrink"}},
     {"--plan", {"--coverage", "--no-shrink"}},
+    {"--trace",
+     {"--seeds", "--minutes", "--minimum-sim-hours", "--mutants", "--shrink", "--coverage", "--plan",
+      "--hunt"}},
+    {"--hunt", {"--seed", "--seeds", "--minutes", "--set", "--shrink", "--plan"}},
 };
 
 std::size_t options_given(const CLI::App& app) {
@@ -71,16 +75,20 @@ void forbid_contradictions(const CLI::App& app, const Options& options) {
                 throw BadUsage{std::string{name} + " and " + other + " do not go together"};
     if (!options.history.empty() && options_given(app) > 0)
         throw BadUsage{"'check' takes a file and no option"};
-    if (options.list_mutants && options_given(app) > 1)
-        throw BadUsage{"--list-mutants goes with no other option"};
+    if (options.list_mutants && options_given(app) > 1 + app.count("--json"))
+        throw BadUsage{"--list-mutants goes with no other option than --json"};
 }
 
 void demand_something_to_do(const CLI::App& app, const Options& options) {
     for (const auto& [name, word] : {std::pair{"--replay", &options.replay}, {"--mutant", &options.mutant}})
         if (app.count(name) > 0 && word->empty()) throw BadUsage{std::string{name} + " needs a word"};
     if (app.count("--plans") > 0 && !options.all_mutants) throw BadUsage{"--plans goes with --mutants"};
-    if ((options.shrink || options.print_plan) && options.replay.empty() && app.count("--seed") == 0)
-        throw BadUsage{"--shrink and --plan are about one plan: add --seed or --replay"};
+    if (options.hunt && options.mutant.empty()) throw BadUsage{"--hunt goes with --mutant"};
+    if (options.json && !options.trace && !options.list_mutants)
+        throw BadUsage{"--json goes with --trace or --list-mutants"};
+    if ((options.shrink || options.print_plan || options.trace) && options.replay.empty() &&
+        app.count("--seed") == 0)
+        throw BadUsage{"--shrink, --plan and --trace are about one plan: add --seed or --replay"};
     const bool has_end = options.seeds || options.minutes || options.hours_min || !options.replay.empty() ||
                          !options.mutant.empty() || options.all_mutants || options.list_mutants ||
                          !options.history.empty();
@@ -107,7 +115,7 @@ void add_options(CLI::App& app, Options& options, OptionWords& words) {
         ->type_name("N")
         ->check(length);
     app.add_option("--replay", options.replay,
-                   "Run the plan in this file; with --seeds: once with each of them")
+                   "Run the plan or story in this file; with --seeds: once with each of them")
         ->type_name("FILE");
     app.add_option("--set", words.settings, "Change a field of every plan")
         ->type_name("FIELD=NUMBER")
@@ -124,6 +132,12 @@ void add_options(CLI::App& app, Options& options, OptionWords& words) {
     app.add_flag("--coverage", options.coverage,
                  "Print how often rare states were reached; one that was not is a failure");
     app.add_flag("--plan", options.print_plan, "Print the plan, and do not run it");
+    app.add_flag("--trace", options.trace, "Tell the run in sentences, as kvlab does");
+    app.add_flag(
+        "--hunt", options.hunt,
+        "With --mutant: print a story that shows its bug in few sentences; --replay names a plan to try");
+    app.add_flag("--json", options.json,
+                 "With --trace or --list-mutants: print what the page of kvlab reads");
     options.jobs = std::clamp(std::thread::hardware_concurrency(), 1U, 64U);
     app.add_option("--jobs", options.jobs, "Processes, up to 64")
         ->type_name("N")

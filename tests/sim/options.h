@@ -39,7 +39,7 @@ struct Options {
     std::optional<SeedRange> seeds;
     std::optional<double> minutes;
     std::optional<double> hours_min;
-    std::string replay;  // a file
+    std::string replay;  // a file with a plan or a story; "-": stdin
     std::vector<std::pair<std::string, std::uint64_t>> settings;
     std::string mutant;
     bool all_mutants = false;
@@ -49,6 +49,9 @@ struct Options {
     bool no_shrink = false;
     bool coverage = false;
     bool print_plan = false;
+    bool trace = false;
+    bool hunt = false;
+    bool json = false;
     unsigned jobs = 1;
     std::string history;  // of `check`
     std::string help;     // to be printed instead of anything else

@@ -39,13 +39,18 @@ TEST(Options, WhatGoesTogether) {
          {"--seed 1 --shrink", "--replay F --shrink", "--replay F --mutant M", "--seed 1 --mutant M --shrink",
           "--seeds 1..5 --mutant M", "--mutants --seeds 1..9", "--mutants --minutes 1", "--mutants --plans D",
           "--seed 1 --plan", "--replay F --plan --set nodes=3", "--minutes 1 --coverage",
-          "--minimum-sim-hours 1 --no-shrink", "--list-mutants", "check F"})
+          "--minimum-sim-hours 1 --no-shrink", "--list-mutants", "--list-mutants --json", "--seed 1 --trace",
+          "--replay F --trace --json --mutant M", "--mutant M --hunt --replay F", "check F"})
         EXPECT_NO_THROW((void)parse(line)) << line;
 }
 
 TEST(Options, WhatContradictsItselfOrWouldBeLeftOutInSilence) {
     for (const char* line : {"",
                              "--jobs 1",
+                             "--seeds 1..2 --trace",
+                             "--seed 1 --json",
+                             "--replay F --hunt",
+                             "--mutant M --trace",
                              "--set nodes=3",
                              "--seed 1 --seeds 1..2",
                              "--seed 1 --replay F",

@@ -4,11 +4,11 @@
 #include <array>
 #include <bit>
 #include <chrono>
-#include <iterator>
 #include <optional>
 #include <sstream>
 
 #include "sim/number.h"
+#include "sim/words.h"
 
 namespace kvbus::sim {
 namespace {
@@ -87,6 +87,7 @@ void visit_fields(P& plan, Visitor&& visit) {
     visit("history_bytes_max", plan.history_bytes_max);
     visit("history_revisions_max", plan.history_revisions_max);
     visit("history_age_us_max", plan.history_age_us_max);
+    visit("precautions", plan.precautions);
 }
 
 }  // namespace
@@ -101,7 +102,8 @@ Random stream(std::uint64_t seed, Use use, std::uint64_t which) {
 }
 
 bool changes_members(const Plan& plan) {
-    return std::ranges::find(plan.faults, FaultKind::change_members, &Fault::kind) != plan.faults.end();
+    return std::ranges::find(plan.faults, FaultKind::change_members, &Fault::kind) != plan.faults.end() ||
+           std::ranges::any_of(plan.acts, [](const Act& act) { return changes_members(act); });
 }
 
 bool has_bounded_history(const Plan& plan) {
@@ -136,6 +138,8 @@ std::string to_text(const Plan& plan) {
         text << "fault " << fault.at / microseconds{1} << ' ' << name_of(fault.kind) << ' '
              << fault.lasts / microseconds{1} << ' ' << fault.dice << '\n';
     }
+    for (const Act& act : plan.acts)
+        text << "act " << act.at / microseconds{1} << ' ' << act.text << '\n';
     return text.str();
 }
 
@@ -151,14 +155,7 @@ bool set_field(Plan& plan, std::string_view name, std::uint64_t value) {
 
 namespace {
 
-using Words = std::vector<std::string>;
-
-Words words_of(const std::string& line) {
-    std::istringstream stream{line};
-    return {std::istream_iterator<std::string>{stream}, {}};
-}
-
-constexpr std::uint64_t time_us_max = 1'000'000'000'000;
+using Words = std::vector<std::string_view>;
 
 // The text of what is wrong with a line, or nothing.
 std::string read_fault(const Words& words, Plan& plan) {
@@ -174,6 +171,15 @@ std::string read_fault(const Words& words, Plan& plan) {
     return "";
 }
 
+std::string read_act(std::string_view line, const Words& words, Plan& plan) {
+    const auto at = words.size() > 1 ? number_in(words[1]) : std::nullopt;
+    if (!at || *at > time_us_max) return "not act AT_US VERB …";
+    auto act = parse_act(microseconds{*at}, after(words[1], line));
+    if (!act.ok()) return act.error().message;
+    plan.acts.insert(std::ranges::upper_bound(plan.acts, act->at, {}, &Act::at), std::move(*act));
+    return "";
+}
+
 std::string read_field(const Words& words, Plan& plan) {
     const auto value = words.size() == 2 ? number_in(words[1]) : std::nullopt;
     if (!value || *value > time_us_max) return "not NAME NUMBER";
@@ -182,9 +188,22 @@ std::string read_field(const Words& words, Plan& plan) {
 
 }  // namespace
 
+std::string contradiction_in(const Plan& plan, const Act& act) {
+    const std::string name = "the act '" + act.text + "' ";
+    if (highest_node_in(act) > plan.nodes + plan.spares)
+        return name + "names a node beyond the " + std::to_string(plan.nodes + plan.spares) +
+               " nodes and spares";
+    if (act.client > plan.clients) return name + "needs more clients than " + std::to_string(plan.clients);
+    if (act.ttl > microseconds{plan.ttl_us_max}) return name + "needs a greater ttl_us_max";
+    if (act.at > microseconds{plan.duration_us}) return name + "comes after duration_us";
+    return "";
+}
+
 std::string contradiction_in(const Plan& plan) {
     if (plan.nodes < 1 || plan.nodes > 7) return "nodes: 1 to 7";
     if (plan.spares > 8) return "spares: 0 to 8";
+    if (std::max({plan.clients, plan.raw_clients, plan.calls, plan.watchers, plan.candidates}) > 1000)
+        return "clients, raw_clients, calls, watchers, candidates: at most 1000 each";
     if (plan.keys < 1 || plan.keys > 10'000) return "keys: 1 to 10000";
     if (plan.heartbeat_us == 0 || plan.election_us <= plan.heartbeat_us)
         return "election_us must be greater than heartbeat_us, and that than 0";
@@ -208,7 +227,16 @@ std::string contradiction_in(const Plan& plan) {
                                        plan.removes, plan.ranges, plan.serializable}) {
         if (chance > 1'000'000) return "a chance is over 1000000, which is always";
     }
+    for (const Act& act : plan.acts)
+        if (std::string wrong = contradiction_in(plan, act); !wrong.empty()) return wrong;
     return "";
+}
+
+std::string read_plan_line(std::string_view line, Plan& plan) {
+    const Words words = split(line);
+    if (words.empty() || words[0].starts_with('#')) return "";
+    if (words[0] == "act") return read_act(line, words, plan);
+    return words[0] == "fault" ? read_fault(words, plan) : read_field(words, plan);
 }
 
 Result<Plan> parse_plan(std::string_view text) {
@@ -216,9 +244,7 @@ Result<Plan> parse_plan(std::string_view text) {
     std::istringstream lines{std::string{text}};
     std::string line;
     for (int number = 1; std::getline(lines, line); ++number) {
-        const Words words = words_of(line);
-        if (words.empty() || words[0].starts_with('#')) continue;
-        const std::string wrong = words[0] == "fault" ? read_fault(words, plan) : read_field(words, plan);
+        const std::string wrong = read_plan_line(line, plan);
         if (!wrong.empty())
             return Error{Code::malformed,
                          "line " + std::to_string(number) + ": " + wrong + ": '" + line + "'"};

@@ -15,6 +15,7 @@
 #include "base/random.h"
 #include "base/time.h"
 #include "machine/machine.h"
+#include "sim/act.h"
 
 namespace kvbus::sim {
 
@@ -129,12 +130,16 @@ struct Plan {
     std::uint64_t history_revisions_max = 0;
     std::uint64_t history_age_us_max = 0;
 
+    // 0: the checker lets a broken rule pass, and stops at the damage that follows (scenario/checker.h).
+    std::uint64_t precautions = 1;
+
     std::vector<Fault> faults;
+    std::vector<Act> acts;  // in the order of their times, none after duration_us
 
     friend bool operator==(const Plan&, const Plan&) = default;
 };
 
-// Members change at random: who asks for it may ask for what needs everybody.
+// Members change at random, or by acts: who asks for it may ask for what needs everybody.
 [[nodiscard]] bool changes_members(const Plan& plan);
 
 [[nodiscard]] Plan draw_plan(std::uint64_t seed);
@@ -147,16 +152,21 @@ void fit_changes_to_spares(Plan& plan);
 [[nodiscard]] machine::Limits machine_limits(const Plan& plan);
 [[nodiscard]] std::uint64_t vote_lag_bytes_max(const Plan& plan);  // of node::Config
 
-// One "name value" a line, and one "fault AT_US KIND LASTS_US DICE" for each fault.
+// One "name value" a line, one "fault AT_US KIND LASTS_US DICE" for each fault, and one "act AT_US VERB …"
+// for each act.
 [[nodiscard]] std::string to_text(const Plan& plan);
 // Errors: malformed, with the number of the line.
 [[nodiscard]] Result<Plan> parse_plan(std::string_view text);
+// Takes one line of such a text into the plan. Returns what is wrong with the line, or nothing.
+[[nodiscard]] std::string read_plan_line(std::string_view line, Plan& plan);
+inline constexpr std::uint64_t time_us_max = 1'000'000'000'000;
 
 // Changes one field by its name in the text. False: there is none of that name.
 [[nodiscard]] bool set_field(Plan& plan, std::string_view name, std::uint64_t value);
 
 // What no cluster or load can be made of, in words; nothing of a good plan.
 [[nodiscard]] std::string contradiction_in(const Plan& plan);
+[[nodiscard]] std::string contradiction_in(const Plan& plan, const Act& act);
 
 // What random numbers are for: a stream of its own for each, so that a change in one does not shift the
 // others.

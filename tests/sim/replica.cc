@@ -73,7 +73,6 @@ Instant Replica::clock() const {
     return Instant{} + clock_offset_ + elapsed + elapsed * drift_ppm_ / million;
 }
 
-// When that clock will have reached `local`.
 Instant Replica::when(Instant local) const {
     const Duration left = std::max(Duration{}, local - clock());
     return environment_.agenda.now() + left * million / (million + drift_ppm_) + Duration{1};

@@ -36,6 +36,7 @@ class Replica final : private node::Transport, private node::Replies {
     void kill();
     void crash_in_next_sync(Duration down);
     void pause(Instant until);
+    void resume();
     void repair();  // ends the pause, and what is wrong with the disk
 
     // Inputs, which wait while the process is paused and are lost while there is none.
@@ -45,11 +46,15 @@ class Replica final : private node::Transport, private node::Replies {
 
     [[nodiscard]] NodeId id() const { return id_; }
     [[nodiscard]] bool is_up() const { return node_ != nullptr; }
+    [[nodiscard]] bool is_paused() const { return environment_.agenda.now() < paused_until_; }
+    [[nodiscard]] bool is_removed() const { return removed_; }
     [[nodiscard]] bool is_damaged() const { return damaged_; }
     [[nodiscard]] bool has_joined() const { return has_joined_; }
     void damage() { damaged_ = true; }  // shows at the next start
     [[nodiscard]] const node::Node* node() const { return node_.get(); }
     [[nodiscard]] SimulatedDisk& disk() { return disk_; }
+    // When the node's own clock will have reached `local`.
+    [[nodiscard]] Instant when(Instant local) const;
 
   private:
     void send(NodeId to, std::string frame, node::Lane lane) override;
@@ -63,13 +68,11 @@ class Replica final : private node::Transport, private node::Replies {
     [[nodiscard]] node::Boot boot();
     void crash_in_this_sync(Duration down);
     void see_entries_without_room(const raft::Write& write);
-    void resume();
     void turn();
     [[nodiscard]] Duration time_of_a_turn();
     void plan_turn(Instant due);
     void plan_deadline();
     [[nodiscard]] Instant clock() const;
-    [[nodiscard]] Instant when(Instant local) const;
     [[nodiscard]] node::Config config() const;
 
     NodeId id_;

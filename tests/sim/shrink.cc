@@ -12,7 +12,7 @@ using Fails = std::function<bool(const Plan&)>;
 
 // Keeps `smaller` if it fails too.
 bool keep(Plan& plan, Plan smaller, const Fails& fails) {
-    if (smaller == plan || !fails(smaller)) return false;
+    if (smaller == plan || !contradiction_in(smaller).empty() || !fails(smaller)) return false;
     plan = std::move(smaller);
     return true;
 }
@@ -92,6 +92,9 @@ bool shorten(Plan& plan, const Fails& fails) {
         std::erase_if(shorter.faults, [&](const Fault& fault) {
             return fault.at > std::chrono::microseconds{shorter.duration_us};
         });
+        std::erase_if(shorter.acts, [&](const Act& act) {
+            return act.at > std::chrono::microseconds{shorter.duration_us};
+        });
         if (!keep(plan, std::move(shorter), fails)) continue;
         any = true;
         break;
@@ -99,15 +102,16 @@ bool shorten(Plan& plan, const Fails& fails) {
     return any;
 }
 
-// Runs of faults, long ones first (Zeller's ddmin without the complements).
-bool leave_out_faults(Plan& plan, const Fails& fails) {
+// Runs of faults or of acts, long ones first (Zeller's ddmin without the complements).
+template <class List>
+bool leave_out(Plan& plan, List Plan::*list, const Fails& fails) {
     bool any = false;
-    for (std::size_t size = std::max<std::size_t>(plan.faults.size() / 2, 1); size > 0; size /= 2) {
-        for (std::size_t first = 0; first < plan.faults.size();) {
+    for (std::size_t size = std::max<std::size_t>((plan.*list).size() / 2, 1); size > 0; size /= 2) {
+        for (std::size_t first = 0; first < (plan.*list).size();) {
             Plan without = plan;
-            const auto begin = without.faults.begin() + static_cast<std::ptrdiff_t>(first);
-            const auto left = static_cast<std::size_t>(without.faults.end() - begin);
-            without.faults.erase(begin, begin + static_cast<std::ptrdiff_t>(std::min(size, left)));
+            const auto begin = (without.*list).begin() + static_cast<std::ptrdiff_t>(first);
+            const auto left = static_cast<std::size_t>((without.*list).end() - begin);
+            (without.*list).erase(begin, begin + static_cast<std::ptrdiff_t>(std::min(size, left)));
             if (keep(plan, std::move(without), fails)) {
                 any = true;
             } else {
@@ -136,7 +140,8 @@ Plan shrink(Plan plan, const Fails& fails) {
         smaller = leave_out_kinds(plan, fails);
         smaller |= simplify(plan, fails);
         smaller |= shorten(plan, fails);
-        smaller |= leave_out_faults(plan, fails);
+        smaller |= leave_out(plan, &Plan::faults, fails);
+        smaller |= leave_out(plan, &Plan::acts, fails);
     }
     return plan;
 }

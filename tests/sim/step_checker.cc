@@ -22,7 +22,9 @@ StepChecker::StepChecker(std::span<const scenario::MemoryDisk> disks, const Plan
       bounded_history_(has_bounded_history(plan)),
       vote_lag_bytes_max_(sim::vote_lag_bytes_max(plan)),
       roles_(disks.size()),
-      is_new_(disks.size()) {}
+      is_new_(disks.size()) {
+    if (plan.precautions == 0) checker_.wait_for_damage();
+}
 
 void StepChecker::booted(NodeId id, const node::Node& node, Index base) {
     roles_[id.value - 1] = {};

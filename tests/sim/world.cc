@@ -1,14 +1,32 @@
 #include "sim/world.h"
 
 #include <chrono>
+#include <iterator>
+#include <vector>
 
 #include "sim/liveness.h"
+#include "sim/perform.h"
 
 namespace kvbus::sim {
 
-void World::run() {
+void World::start() {
     cluster_.start();
     faults_.schedule();
+}
+
+void World::perform_acts() {
+    const std::vector<Act>& acts = cluster_.plan().acts;
+    Onlooker* onlooker = cluster_.agenda().onlooker();
+    for (auto act = acts.begin(); act != acts.end(); ++act) {
+        perform(cluster_, *act);
+        const bool ends_instant = std::next(act) == acts.end() || std::next(act)->at > act->at;
+        if (onlooker != nullptr && ends_instant) onlooker->stepped();
+    }
+}
+
+void World::run() {
+    start();
+    perform_acts();
     cluster_.run_until(Instant{} + std::chrono::microseconds{cluster_.plan().duration_us});
     prove_liveness(cluster_);
     prove_expiry(cluster_);

@@ -1,5 +1,5 @@
-// One simulation, from the first event to the last check: a cluster under load, the faults of a plan, and
-// then what must be true of it. The same plan gives the same run: Figures::trace. One thread.
+// One simulation, from the first event to the last check: a cluster under load, the faults and acts of a
+// plan, and then what must be true of it. The same plan gives the same run: Figures::trace. One thread.
 #pragma once
 
 #include <cstdint>
@@ -27,12 +27,16 @@ class World {
   public:
     explicit World(const Plan& plan) : cluster_(plan), faults_(cluster_) {}
 
+    void start();  // the nodes, the load and the faults; for who goes on step by step
     // From the start to the last check. Throws Violation.
     void run();
 
+    [[nodiscard]] Cluster& cluster() { return cluster_; }
     [[nodiscard]] Figures figures() const;
 
   private:
+    void perform_acts();
+
     Cluster cluster_;
     Faults faults_;
 };

@@ -7,7 +7,7 @@ target_include_directories(simulated_hooks PUBLIC ${PROJECT_SOURCE_DIR}/tests)
 target_link_libraries(kvbus_base_simulated INTERFACE simulated_hooks)
 
 # A program that is shipped has none of it. Without optimization the empty functions would remain.
-if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT KVBUS_SANITIZE)
+if(KVBUS_TESTS AND CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT KVBUS_SANITIZE)
   add_library(simulated_sample OBJECT ${PROJECT_SOURCE_DIR}/src/raft/log.cc)
   target_link_libraries(simulated_sample PRIVATE kvbus_options)
   target_compile_definitions(simulated_sample PRIVATE KVBUS_SIMULATED)

@@ -1,0 +1,13 @@
+// Does to a cluster what an act says. One thread.
+#pragma once
+
+#include "sim/act.h"
+#include "sim/cluster.h"
+
+namespace kvbus::sim {
+
+// Runs the cluster up to the time of the act first. The effect lasts until another act ends it, or all is
+// mended. An act that finds nothing to do has no effect. Neither has a `wipe` that would leave no majority.
+void perform(Cluster& cluster, const Act& act);
+
+}  // namespace kvbus::sim
