@@ -146,9 +146,12 @@ build() {
     cmake --build --preset "$preset" -j "$(nproc)" --target "$@"
 }
 
-# build_product: all that is installed, in build/, on a machine that may have nothing yet.
-build_product() {
+# build_without_tests TARGET: in build/, on a machine that may have nothing yet.
+build_without_tests() {
     install_packages "${packages_to_build[@]}"
     [[ -f build/build.ninja ]] || configure release -DKVBUS_TESTS=OFF
-    build release product
+    build release "$1"
 }
+
+# build_product: all that is installed.
+build_product() { build_without_tests product; }

@@ -1,0 +1,44 @@
+// What kvlab answers to each request; README.md has the table. For any thread.
+#pragma once
+
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "kvlab/http_server.h"
+#include "kvlab/live_cluster.h"
+#include "kvlab/simulator.h"
+
+namespace kvbus::lab {
+
+struct LabOptions {
+    std::filesystem::path simulator;
+    std::optional<std::string> replay;  // the text of the file
+    std::string mutant;                 // for that
+    std::vector<std::string> live;      // endpoints
+    unsigned lesson = 1;                // that the page begins with, unless there is one of the above
+};
+
+class Lab {
+  public:
+    explicit Lab(LabOptions options);
+
+    [[nodiscard]] Response answer(const Request& request);
+    [[nodiscard]] Result<std::string> replay();  // the recording of LabOptions::replay
+
+  private:
+    [[nodiscard]] Response get(const std::string& path);
+    [[nodiscard]] Response post(const Request& request);
+    [[nodiscard]] std::string contents() const;
+    [[nodiscard]] Result<std::string> ask_simulator(std::vector<std::string> arguments,
+                                                    std::string_view input);
+    [[nodiscard]] Response hunt(const std::string& mutant);
+
+    LabOptions options_;
+    Simulator simulator_;
+    std::unique_ptr<LiveCluster> live_;
+};
+
+}  // namespace kvbus::lab

@@ -1,0 +1,19 @@
+// Which requests come from kvlab's own page. Any page in the same browser can send requests to loopback, and
+// can have a name of its own point there. Pure functions.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "kvlab/http_server.h"
+
+namespace kvbus::lab {
+
+// localhost, ::1 or 127.x.x.x. A name that only begins like one of these is none.
+[[nodiscard]] bool is_loopback_address(const wire::TcpUrl& url);
+
+// Why the request is refused; nothing when it is not. The port in Host may be any, so that `ssh -L` works.
+// A link from elsewhere may open the page itself.
+[[nodiscard]] std::optional<std::string> foreign_origin_of(const Request& request);
+
+}  // namespace kvbus::lab
