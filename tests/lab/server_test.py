@@ -75,7 +75,7 @@ class Server(unittest.TestCase):
         self.assert_refused(self.lab.ask("/run", STORY, method="PUT"), 405, "POST")
 
     def test_a_run_that_is_too_large_is_ended(self):
-        endless = "nodes 7\nheartbeat_us 10\nelection_us 5000\nclients 0\nduration_us 1000000000000\n"
+        endless = "nodes 7\nvalue_bytes_max 1000000\nwrites 1000000\nthink_us 100\nduration_us 1000000000000\n"
         status, text = self.lab.ask("/run", endless)
         self.assertEqual(status, 422)
         self.assertRegex(text, "too much memory|more than 20 s")

@@ -135,6 +135,7 @@ Error not_of_form(const ActForm& form, std::string_view word) {
 
 Error no_such_verb(std::string_view word) {
     std::vector<std::string_view> names;
+    names.reserve(act_forms.size());
     for (const ActForm& form : act_forms)
         names.push_back(form.name);
     return {Code::malformed, "no act is called '" + std::string{word} + "'" + suggestion(word, names)};

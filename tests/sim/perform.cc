@@ -21,7 +21,7 @@ void for_each_link(Cluster& cluster, const Links& links, Action action) {
 }
 
 void wipe(Cluster& cluster, NodeId node) {
-    if (!cluster.replica(node).has_joined() || !can_do_without(cluster, std::array{node})) return;
+    if (!cluster.replica(node).has_joined()) return;
     cluster.replica(node).damage();
     cluster.crash(node, for_good);
 }
@@ -118,9 +118,18 @@ void carry_out(Cluster& cluster, const Act& act) {
 
 }  // namespace
 
+bool is_refused(Cluster& cluster, const Act& act) {
+    const bool any_is_lost =
+        std::ranges::any_of(cluster.replicas(), [](const auto& each) { return each->is_damaged(); });
+    const bool removes = act.verb == Verb::remove || act.verb == Verb::replace;
+    if (act.verb != Verb::wipe && !(removes && any_is_lost)) return false;
+    const Replica& victim = cluster.replica(act.node);
+    return victim.has_joined() && !victim.is_damaged() && !can_do_without(cluster, std::array{act.node});
+}
+
 void perform(Cluster& cluster, const Act& act) {
     cluster.run_until(Instant{} + act.at);
-    carry_out(cluster, act);
+    if (!is_refused(cluster, act)) carry_out(cluster, act);
     if (Onlooker* onlooker = cluster.agenda().onlooker()) onlooker->acted(act);
 }
 

@@ -7,7 +7,10 @@
 namespace kvbus::sim {
 
 // Runs the cluster up to the time of the act first. The effect lasts until another act ends it, or all is
-// mended. An act that finds nothing to do has no effect. Neither has a `wipe` that would leave no majority.
+// mended. An act that finds nothing to do has no effect, and neither has one that is refused.
 void perform(Cluster& cluster, const Act& act);
+
+// Whether the act would leave no majority of whole disks. No cluster goes on then, and that is no finding.
+[[nodiscard]] bool is_refused(Cluster& cluster, const Act& act);
 
 }  // namespace kvbus::sim

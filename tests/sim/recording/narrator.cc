@@ -123,10 +123,15 @@ void Narrator::tell_election(std::uint64_t node, Known& known, const Node& now) 
     }
     if (is_new_role && now.role == Role::leader)
         say_of(node, "lead", fmt::format("term {}", now.term), "The votes of a majority make a leader. §5.2");
-    if (now.vote != 0 && now.vote != node && (old.vote != now.vote || old.term != now.term)) {
-        say_of(node, "vote", fmt::format("for node {} in term {}", now.vote, now.term),
-               "One vote in a term, and only for a log that is not behind. §5.2, §5.4.1");
-    }
+    if (now.vote != 0 && now.vote != node && (old.vote != now.vote || old.term != now.term))
+        tell_vote(node, now.vote, now.term);
+}
+
+// A vote shows on the voter, or else in its reply: a broken voter may give two in one step.
+void Narrator::tell_vote(std::uint64_t voter, std::uint64_t candidate, std::uint64_t term) {
+    if (!votes_.insert({voter, candidate, term}).second) return;
+    say_of(voter, "vote", fmt::format("for node {} in term {}", candidate, term),
+           "One vote in a term, and only for a log that is not behind. §5.2, §5.4.1");
 }
 
 void Narrator::tell_log(const NodeChange& change, Known& known) {
@@ -179,6 +184,8 @@ void Narrator::tell(const LinkChanges& changes) {
 }
 
 void Narrator::tell(const Message& message) {
+    if (message.agrees == true && message.kind == "vote-reply")
+        tell_vote(message.from, message.to, message.term);
     if (message.agrees != false) return;
     if (message.kind == "vote-reply") {
         say_of(message.from, "refuse", fmt::format("to vote for node {}", message.to),

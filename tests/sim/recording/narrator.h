@@ -5,6 +5,7 @@
 // do the same, one after the other, share it.
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 #include <set>
@@ -44,6 +45,7 @@ class Narrator {
     void tell_process(std::uint64_t node, const Node& old, const Node& now);
     void tell_disk(std::uint64_t node, const Node& old, const Node& now);
     void tell_election(std::uint64_t node, Known& known, const Node& now);
+    void tell_vote(std::uint64_t voter, std::uint64_t candidate, std::uint64_t term);
     void tell_log(const NodeChange& change, Known& known);
     void tell_commit(std::uint64_t node, const Known& known, const Node& now);
 
@@ -54,6 +56,7 @@ class Narrator {
     Microseconds now_ = 0;
     std::map<std::uint64_t, Known> nodes_;
     std::set<std::pair<std::uint64_t, std::uint64_t>> reads_;  // client and call, of those under way
+    std::set<std::array<std::uint64_t, 3>> votes_;             // that were told
     std::vector<Sentence> sentences_;
     std::set<std::uint64_t> subjects_;  // of the last sentence, while further nodes may share it
     std::string predicate_;             // of that one

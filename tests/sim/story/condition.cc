@@ -13,20 +13,23 @@ namespace {
 
 using recording::Node;
 
+constexpr std::array<std::string_view, 5> roles{"follower", "asking", "candidate", "leader",
+                                                "off"};  // as Role, and one more
+
 std::optional<char> name_of_word(std::string_view word) {
     return word.size() == 2 && word[0] == '$' && word[1] >= 'a' && word[1] <= 'z' ? std::optional(word[1])
                                                                                   : std::nullopt;
 }
 
 std::optional<std::string> field_of(std::string_view field, std::uint64_t number, const Node& node) {
-    constexpr std::array roles{"follower", "asking", "candidate", "leader"};
     const std::pair<std::string_view, std::uint64_t> numbers[] = {
         {"node", number},        {"term", node.term},         {"vote", node.vote},
         {"leader", node.leader}, {"last", node.last},         {"durable", node.durable},
         {"commit", node.commit}, {"snapshot", node.snapshot}, {"confirming", node.confirms_reads}};
     for (const auto& [name, value] : numbers)
         if (name == field) return std::to_string(value);
-    if (field == "role") return node.is_up() ? roles.at(static_cast<std::size_t>(node.role)) : "off";
+    if (field == "role")
+        return std::string{node.is_up() ? roles.at(static_cast<std::size_t>(node.role)) : roles.back()};
     if (field == "voters") return fmt::format("{}", fmt::join(node.voters, ","));
     if (field == "outgoing") return fmt::format("{}", fmt::join(node.outgoing, ","));
     if (field != "keys") return std::nullopt;
@@ -51,6 +54,8 @@ Result<bool> field_fits(std::string_view word, std::uint64_t number, const Node&
     if (const auto name = name_of_word(asked); name && word[sign] == '=') names.values.emplace(*name, *value);
     const auto wanted = names.fill(asked);
     if (!wanted.ok()) return wanted.error();
+    if (word.starts_with("role=") && std::ranges::count(roles, *wanted) == 0)
+        return Error{Code::malformed, fmt::format("the roles are {}", fmt::join(roles, ", "))};
     if (word[sign] == '=') return *value == *wanted;
     const auto is = number_in(*value), bound = number_in(*wanted);
     if (!is || !bound) return Error{Code::malformed, fmt::format("'{}' compares what is no number", word)};

@@ -9,6 +9,7 @@
 #include "scenario/violation.h"
 #include "sim/members.h"
 #include "sim/number.h"
+#include "sim/perform.h"
 #include "sim/recording/narrator.h"
 #include "sim/story/act_sentences.h"
 #include "sim/story/labels.h"
@@ -49,9 +50,9 @@ class Recorder final : public Onlooker {
     void acted(const Act& act) override {
         say(sentence_of(act));
         if (act.verb == Verb::drop) add(recording::Drop{act.message});
-        if (act.verb == Verb::wipe && !cluster_.replica(act.node).is_damaged())
+        if (is_refused(cluster_, act))
             say("Node " + std::to_string(act.node.value) +
-                " keeps its disk: the cluster could not go on without it");
+                " is spared: too few whole disks would be left for a majority");
         look_at_nodes();
     }
     void inflicted(FaultKind kind) override { say(sentence_of(kind)); }

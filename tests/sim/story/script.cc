@@ -137,7 +137,9 @@ Result<bool> ScriptPlayer::holds(ScriptWords words, std::string_view text) {
     if (words.front() == "held" && words.size() == 1) return has_held_;
     if (words.front() == "answer") {
         const auto client = words.size() > 1 ? number_in(words[1]) : std::nullopt;
-        if (!client) return Error{Code::malformed, "not wait answer CLIENT [WORDS]"};
+        if (!client || !calls_.contains(*client))
+            return Error{Code::malformed,
+                         "not wait answer CLIENT [WORDS], of a client that has asked for something"};
         const std::optional<std::string>& answer = calls_[*client].answer;
         return answer && answer->starts_with(after(words[1], text));
     }

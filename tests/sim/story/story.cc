@@ -142,8 +142,11 @@ Error wrong_line(int number, std::string_view what, std::string_view line) {
 Result<Story> parse_story(std::string_view bytes) {
     if (bytes.size() > story_bytes_max)
         return Error{Code::too_large, fmt::format("a story has at most {} MiB", story_bytes_max >> 20)};
-    const auto text = decode_saved_text(bytes);
+    auto text = decode_saved_text(bytes);
     if (!text.ok()) return text.error();
+    constexpr std::string_view no_break_space = "\u00a0";  // of a story that was copied from a page or a mail
+    for (auto at = text->find(no_break_space); at != std::string::npos; at = text->find(no_break_space, at))
+        text->replace(at, no_break_space.size(), " ");
     if (text->find_first_not_of(" \t\r\n") == std::string::npos)
         return Error{Code::malformed, "it is empty; a story begins with a line like 'nodes 3'"};
     const char line_end = text->find('\n') == std::string::npos ? '\r' : '\n';

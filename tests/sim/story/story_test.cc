@@ -136,7 +136,8 @@ TEST(Condition, ANewNameIsAnotherNodeAndKeepsItsValue) {
     EXPECT_FALSE(matched("$a last>1", first));
     EXPECT_TRUE(matched("all term=4", first));
     EXPECT_FALSE(matched("all last=2", first));
-    for (const char* text : {"4 term=1", "$a color=red", "$a term", "$a role>1", "$a term>$z"})
+    for (const char* text :
+         {"4 term=1", "$a color=red", "$a term", "$a role>1", "$a term>$z", "$a role=boss"})
         EXPECT_FALSE(match(split(text), nodes, first).ok()) << text;
 }
 
@@ -165,12 +166,14 @@ TEST(Recording, ShowsWhatTrapsDoToAMessage) {
     EXPECT_THAT(texts_of(record_acts(put + drop)), Not(Contains("Nodes 1 and 2 get x = 1")));
 }
 
-TEST(Recording, NoWipeTakesTheMajority) {
-    const auto recording = record_acts("act 2000000 wipe 1\nact 2000000 wipe 2\n");
-    EXPECT_THAT(texts_of(recording),
-                IsSupersetOf({"The disk of node 1 is lost for good",
-                              "Node 2 keeps its disk: the cluster could not go on without it"}));
-    EXPECT_EQ(recording.finding, "");
+TEST(Recording, NoActTakesTheMajorityOfDisks) {
+    for (const std::string second : {"wipe 2", "remove 2"}) {
+        const auto recording = record_acts("act 2000000 wipe 1\nact 2000000 " + second);
+        EXPECT_THAT(texts_of(recording),
+                    IsSupersetOf({"The disk of node 1 is lost for good",
+                                  "Node 2 is spared: too few whole disks would be left for a majority"}));
+        EXPECT_EQ(recording.finding, "");
+    }
 }
 
 TEST(Recording, OfDrawnPlansHasTheTraceOfARunThatNobodyWatches) {

@@ -28,6 +28,6 @@ wait $b role=asking
 do release $a>$b
 fails drops the committed entry
 say The old message wins
-| Node $b is in term 2 and should have refused a message of term 1. It replaces a committed entry by one that never counted.
-> The message of the old color.
+| Node $b is in term 2 and should have refused a message of term 1. It is about to replace a committed entry by one that never counted.
+> The third block of node $b. The checker stops the run before it goes.
 = A message of an older term is refused · §5.1

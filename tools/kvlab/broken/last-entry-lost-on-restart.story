@@ -17,7 +17,7 @@ wait answer 1 done
 say All by the rules
 | Nodes $a and $b have x = 1 on their disks, or so the disks said. The client hears "done".
 > Two copies of three.
-= Committed means: on a majority · §5.3
+= A majority commits · §5.3
 do crash $a
 do crash $b
 after 200

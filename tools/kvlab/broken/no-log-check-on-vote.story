@@ -15,7 +15,7 @@ wait answer 1 done
 say Committed without node $c
 | Nodes $a and $b have x = 1, and the client hears "done". Node $c has missed it.
 > One log is shorter.
-= Committed means: on a majority · §5.3
+= A majority commits · §5.3
 do crash $a
 wait $c role=candidate
 say The one that is behind stands for election

@@ -24,6 +24,6 @@ say Entry 4 is on its way to node $a
 = The consistency check · §5.3
 fails holds another entry
 say Equal ends, different logs
-| Node $a puts entry 4 behind its own entry 3. From here on all will believe that the logs are equal, and node $a will apply x = 1, which nobody else has.
-> The third column never heals.
+| Node $a is about to put entry 4 behind its own entry 3. All would then believe that the logs are equal, and node $a would apply x = 1, which nobody else has.
+> The third column, which would never heal.
 = Log matching · §5.3

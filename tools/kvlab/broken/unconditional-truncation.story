@@ -26,7 +26,7 @@ say Node $b has both entries
 = Entries go only where they conflict · Figure 2
 do release $a>$b
 fails drops the committed entry
-say A committed entry goes
-| Node $b takes the old message for the end of the log. Only node $a has x = 1 now; if it fails, the write is lost.
-> The log of node $b.
+say Committed entries are about to go
+| Node $b cuts its log where the old message begins, and would put only y = 0 back. Node $a alone would have x = 1 then; if it fails, the write is lost.
+> The last two blocks of node $b. The checker stops the run before they go.
 = Committed entries stay · §5.4

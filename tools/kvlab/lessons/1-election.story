@@ -10,7 +10,7 @@ say Nobody leads
 wait $a role=asking
 after 1
 say Node $a has waited long enough
-| No leader has spoken, so node $a asks the others: if I stood for election, would you vote for me? This question changes nothing yet, so a node with a bad connection cannot disturb a cluster that works.
+| No leader has spoken, so node $a asks the others: if I stood for election, would you vote for me? This question changes nothing yet, so a node with a bad connection cannot raise the term, and depose a leader that works.
 > Four small messages leave node $a. Its term has not moved.
 = PreVote · thesis §9.6
 wait $a role=candidate term=$t

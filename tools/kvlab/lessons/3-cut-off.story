@@ -10,7 +10,7 @@ wait answer 1 done
 wait all keys=x=1
 after 30
 say All is well
-| Node $a leads. Client 1 has stored x = 1. It was told "done" as soon as three of the five disks had the entry: that is what committed means.
+| Node $a leads. Client 1 has stored x = 1. It was told "done" as soon as three of the five disks had the entry. An entry of the leader's own term is committed then; lesson 4 tells of older ones.
 > The same full blocks in every log.
 = Log replication · §5.3
 do cut $a-*
@@ -19,7 +19,7 @@ wait $a durable=4
 say Node $a is alone, and does not know it
 | Its cable is out, but client 1 still reaches it and writes x = 2. Node $a takes the write into its log and sends it to the others. Every message is lost, so there is no majority, and no "done".
 > One log is longer than the others. Its last block stays light: stored, but not committed.
-= Committed means: on a majority · §5.3
+= No commit without a majority · §5.3
 wait $a role=follower
 wait answer 1 outcome unknown
 say Node $a gives up by itself
@@ -28,7 +28,7 @@ say Node $a gives up by itself
 = A leader needs to hear a majority · thesis §6.2
 wait $b role=leader term=$u
 say The others elect node $b
-| Four nodes heard nothing from their leader and moved on to term $u. Two nodes can believe at once that they lead, but never in the same term. The old one could do no harm: it cannot get anything onto three disks.
+| Four nodes heard nothing from their leader and moved on to term $u. Node $a had given up before. A slower node might still believe that it leads, but never in the same term, and it could do no harm: it cannot get anything onto three disks.
 > The new color. It means term $u, and spreads with each message.
 = One leader in a term · §5.2
 do put x 3 by=2 at=$b
