@@ -12,7 +12,7 @@ namespace {
 
 constexpr Duration ask_again_after = std::chrono::milliseconds{200};
 constexpr std::uint64_t number_bytes_max = 9;       // of any integer in msgpack
-constexpr std::uint64_t scan_cost_per_turn = 8192;  // keys; about a millisecond
+constexpr std::uint64_t scan_cost_per_turn = 4096;  // keys: one part of a large read
 constexpr std::uint64_t reads_per_removal = 4;      // of keys, in the same time
 
 bool is_scan(const Reads::Query& query) {

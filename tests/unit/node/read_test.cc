@@ -90,7 +90,7 @@ class Scans : public ReadTransactions {
   protected:
     Scans() {
         for (const auto* key : {"big/1", "big/2"})
-            cluster.request(1, "filler", put(1, key, std::string(1 << 20, 'v')));
+            cluster.request(1, "filler", put(1, key, std::string(1 << 19, 'v')));
         cluster.settle();
     }
     void ask(std::uint64_t id, std::uint32_t timeout_ms = 0) {
