@@ -44,6 +44,10 @@ class ResultFile {
     std::unique_ptr<std::FILE, int (*)(std::FILE*)> file_;
 };
 
+Error too_much_memory() {
+    return {Code::too_large, "the run takes too much memory; make it shorter, or its load smaller"};
+}
+
 // A number that the parent still reads after the end of the child.
 std::shared_ptr<std::uint64_t> shared_count() {
     void* memory =
@@ -63,8 +67,7 @@ Result<std::string> work_apart(Mutant mutant, Duration at_most,
         try {
             file.write(work());
         } catch (const std::bad_alloc&) {
-            file.write(Error{Code::too_large,
-                             "the run takes too much memory; make it shorter, or its load smaller"});
+            file.write(too_much_memory());
         }
     });
     const Instant end = monotonic_now() + at_most;
@@ -76,8 +79,9 @@ Result<std::string> work_apart(Mutant mutant, Duration at_most,
                          fmt::format("the run has no end after {} s", to_milliseconds(at_most) / 1000)};
         workers.wait(left, [&](std::size_t /*worker*/, bool orderly) { is_orderly = orderly; });
     }
-    if (!is_orderly) return Error{Code::internal, text_of_abort(workers.printed(0))};
-    return file.read();
+    if (is_orderly) return file.read();
+    const std::string last_words = text_of_abort(workers.printed(0));
+    return last_words.ends_with("out of memory") ? too_much_memory() : Error{Code::internal, last_words};
 }
 
 // The same plan takes the same steps, so a second run can stop right before the step that aborts.
