@@ -41,6 +41,7 @@ bool simplify(Plan& plan, const Fails& fails) {
         {&Plan::calls, {1, 2}},
         {&Plan::watchers, {0, 1}},
         {&Plan::candidates, {0, 2}},
+        {&Plan::users, {0, 1}},
         {&Plan::increments, {0}},
         {&Plan::appends, {0}},
         {&Plan::edits, {0}},
@@ -87,14 +88,7 @@ bool simplify(Plan& plan, const Fails& fails) {
 bool shorten(Plan& plan, const Fails& fails) {
     bool any = false;
     for (const std::uint64_t tenths : {1, 3, 5, 7, 9}) {
-        Plan shorter = plan;
-        shorter.duration_us = plan.duration_us * tenths / 10;
-        std::erase_if(shorter.faults, [&](const Fault& fault) {
-            return fault.at > std::chrono::microseconds{shorter.duration_us};
-        });
-        std::erase_if(shorter.acts, [&](const Act& act) {
-            return act.at > std::chrono::microseconds{shorter.duration_us};
-        });
+        Plan shorter = ending_at(plan, std::chrono::microseconds{plan.duration_us * tenths / 10});
         if (!keep(plan, std::move(shorter), fails)) continue;
         any = true;
         break;
@@ -132,6 +126,13 @@ std::string way_it_fails(std::string_view failure) {
         way += (way.empty() ? "" : " ") + word;
     }
     return way;
+}
+
+Plan ending_at(Plan plan, Duration end) {
+    plan.duration_us = std::min(plan.duration_us, static_cast<std::uint64_t>(to_microseconds(end)));
+    std::erase_if(plan.faults, [&](const Fault& fault) { return fault.at > end; });
+    std::erase_if(plan.acts, [&](const Act& act) { return act.at > end; });
+    return plan;
 }
 
 Plan shrink(Plan plan, const Fails& fails) {

@@ -15,6 +15,9 @@ namespace kvbus::sim {
 // differ from plan to plan also where the same thing goes wrong.
 [[nodiscard]] std::string way_it_fails(std::string_view failure);
 
+// Without all that comes after this time.
+[[nodiscard]] Plan ending_at(Plan plan, Duration end);
+
 // `fails` is asked many times, and must be true of `plan`.
 [[nodiscard]] Plan shrink(Plan plan, const std::function<bool(const Plan&)>& fails);
 

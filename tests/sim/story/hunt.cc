@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "sim/campaign.h"
+#include "sim/shrink.h"
 #include "sim/story/apart.h"
 #include "sim/story/small_plans.h"
 

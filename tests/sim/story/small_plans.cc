@@ -89,13 +89,6 @@ void vary_a_field(Random& dice, Plan& plan) {
 
 }  // namespace
 
-Plan ending_at(Plan plan, Duration end) {
-    plan.duration_us = std::min(plan.duration_us, static_cast<std::uint64_t>(to_microseconds(end)));
-    std::erase_if(plan.faults, [&](const Fault& fault) { return fault.at > end; });
-    std::erase_if(plan.acts, [&](const Act& act) { return act.at > end; });
-    return plan;
-}
-
 Plan draw_small_plan(std::uint64_t seed) {
     Plan plan = draw_plan(seed);
     Random dice = stream(seed, Use::plan, 2);

@@ -13,7 +13,4 @@ namespace kvbus::sim {
 // The plan with a few changes, most of which make it smaller. The seed decides which.
 [[nodiscard]] Plan vary(Plan plan, std::uint64_t seed);
 
-// Without all that comes after this time.
-[[nodiscard]] Plan ending_at(Plan plan, Duration end);
-
 }  // namespace kvbus::sim
