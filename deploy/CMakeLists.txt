@@ -8,7 +8,7 @@ foreach(unit kvd.service kvd@.service)
 endforeach()
 install(FILES systemd/sysusers.conf DESTINATION lib/sysusers.d RENAME kvbus.conf)
 
-install(FILES README.md CONFIGURATION.md LIMITS.md ${PROJECT_SOURCE_DIR}/LICENSE ${PROJECT_SOURCE_DIR}/src/wire/PROTOCOL.md
+install(FILES README.md CONFIGURATION.md LIMITS.md SECURITY.md ${PROJECT_SOURCE_DIR}/LICENSE ${PROJECT_SOURCE_DIR}/src/wire/PROTOCOL.md
         DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES kvd.toml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 

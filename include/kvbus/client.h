@@ -32,6 +32,7 @@
 #include <string_view>
 #include <vector>
 
+#include <kvbus/auth.h>
 #include <kvbus/backup.h>
 #include <kvbus/error.h>
 #include <kvbus/members.h>
@@ -43,9 +44,9 @@
 namespace kvbus {
 
 struct ClientOptions {
-    // tcp://HOST:PORT of any nodes of one cluster; at least one. The client finds the leader from there, and
-    // the other nodes too. While nodes of two clusters answer there at first, calls fail with
-    // Code::wrong_cluster.
+    // tcp://HOST:PORT of any nodes of one cluster; at least one, unless `keys` names some. The client finds
+    // the leader from there, and the other nodes too. While nodes of two clusters answer there at first,
+    // calls fail with Code::wrong_cluster.
     std::vector<std::string> endpoints;
     // How long a call may take in all, retries included; at most one minute.
     std::chrono::milliseconds timeout{5000};
@@ -57,6 +58,11 @@ struct ClientOptions {
     // How long a call waits while no endpoint can be connected to, before it fails with Code::connection;
     // when not set, as long as `timeout`.
     std::optional<std::chrono::milliseconds> connect_timeout{};
+    // The path of a key file, for a cluster with keys: as 'kvctl user add' writes it. Calls fail with
+    // Code::unauthenticated while the nodes do not know its key, and the client knocks again each second.
+    std::string keys{};
+    // From password.h: calls are then those of that user, and no longer of the key's.
+    std::string token{};
 };
 
 struct MemberList {
@@ -78,8 +84,8 @@ class Client {
 
     // Errors of all calls: invalid_argument (an empty key, options that contradict each other), too_large (a
     // key over 32 KiB, a value over 1 MiB, a result over 16 MiB), overloaded, unavailable, no_space,
-    // wrong_cluster, connection, timeout (reads), outcome_unknown (writes), closed. Further ones stand at the
-    // call.
+    // wrong_cluster, connection, timeout (reads), outcome_unknown (writes), closed; with keys,
+    // unauthenticated and permission_denied. Further ones stand at the call.
 
     // Errors: key_not_found (ignore_value, ignore_lease), lease_not_found.
     Result<PutResult> put(std::string_view key, std::string_view value, const PutOptions& options = {});
@@ -181,6 +187,14 @@ class Client {
     void status_async(const std::string& endpoint, OnStatus done);
     void members_async(OnMembers done);
     void change_members_async(const MemberChange& change, OnMembers done);
+
+    // Users, roles and the keys of nodes: see auth.h. Both need a key. The secret and all changes but that of
+    // one's own password need the role root. Errors: name_not_found, name_exists, still_needed.
+    Result<AuthResult> auth(bool with_cluster_secret = false);
+    Result<Done> change_auth(const AuthChange& change);
+    using OnAuth = std::function<void(Result<AuthResult>)>;
+    void auth_async(bool with_cluster_secret, OnAuth done);
+    void change_auth_async(const AuthChange& change, OnDone done);
 
     // The steps of a backup; most programs want save_backup() instead. Each asks exactly this endpoint, once,
     // since a snapshot belongs to one node. The snapshot has every write that was acknowledged before;

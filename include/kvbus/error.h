@@ -46,6 +46,12 @@ enum class Code : std::uint8_t {
     member_exists = 30,     // the name, the address or the id is another member's
     quorum_at_risk = 31,    // too few of the voters that would be left can be heard
     not_caught_up = 32,     // a learner that is to vote still lacks entries
+    // Users and roles; nothing was applied.
+    unauthenticated = 33,    // the node does not know the client's key, token or password
+    permission_denied = 34,  // the message names the user, the access and the range
+    name_not_found = 35,     // there is no such user, role, permission or key
+    name_exists = 36,        // there is such a user, role or key already
+    still_needed = 37,       // the last root user, a role in use, the key of a member
 };
 
 // The name of a code as scripts see it, e.g. "outcome_unknown".
@@ -61,7 +67,7 @@ enum class Category : std::uint8_t {
     overloaded,        // refused for want of room, nothing was applied: retry later, with less at once
     unavailable,       // no node could answer, nothing was applied: the same call may be made again
     outcome_unknown,   // a write may or may not have been applied: read its keys, then decide
-    fault,             // something is broken or set up wrongly: a person has to look
+    fault,             // something is broken or set up wrongly, or not allowed: a person has to look
 };
 [[nodiscard]] Category category_of(Code code);
 [[nodiscard]] std::string_view name_of(Category category);  // e.g. "condition_failed"

@@ -48,6 +48,15 @@ struct EndpointStatus {
     // back to a release that does not read the cluster's level.
     std::uint64_t level = 1, reads_level = 1;
     bool is_learner = false;  // the node gets all entries and has no vote
+
+    bool has_keys = false;
+    bool is_open_to_network = false;  // a port without keys listens beyond loopback
+    // Since the node started: of unknown keys, and for lack of a key or a permission.
+    std::uint64_t refused_connections = 0, refused_requests = 0;
+    // Of the port that a node with keys keeps for clients without (kvd --listen-plain); 0 when there is none.
+    std::uint64_t plain_connections = 0;  // open now
+    std::uint64_t plain_idle_ms = 0;      // since its last request, or since the start
+    std::string plain_client;             // the address that sent that request
 };
 
 }  // namespace kvbus

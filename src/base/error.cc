@@ -70,6 +70,16 @@ std::string_view name_of(Code code) {
             return "quorum_at_risk";
         case Code::not_caught_up:
             return "not_caught_up";
+        case Code::unauthenticated:
+            return "unauthenticated";
+        case Code::permission_denied:
+            return "permission_denied";
+        case Code::name_not_found:
+            return "name_not_found";
+        case Code::name_exists:
+            return "name_exists";
+        case Code::still_needed:
+            return "still_needed";
     }
     return "unknown";
 }
@@ -81,6 +91,7 @@ Category category_of(Code code) {
         case Code::key_not_found:
         case Code::lease_not_found:
         case Code::member_not_found:
+        case Code::name_not_found:
         case Code::compacted:
         case Code::future_revision:
             return Category::not_found;
@@ -89,6 +100,8 @@ Category category_of(Code code) {
         case Code::member_exists:
         case Code::quorum_at_risk:
         case Code::not_caught_up:
+        case Code::name_exists:
+        case Code::still_needed:
         case Code::not_first:
         case Code::place_lost:
             return Category::condition_failed;
@@ -111,6 +124,8 @@ Category category_of(Code code) {
         case Code::stale_request:
         case Code::closed:
             return Category::outcome_unknown;
+        case Code::unauthenticated:
+        case Code::permission_denied:
         case Code::wrong_cluster:
         case Code::io:
         case Code::in_use:

@@ -26,12 +26,14 @@ static_assert(wire::limits::client_frame_bytes_max < waiting_limits.sender_bytes
 
 ClientEndpoint::ClientEndpoint(LoopStats& stats) : stats_(stats), intake_(waiting_limits) {}
 
-Result<void> ClientEndpoint::listen(const zmq::Context& context, const TcpUrl& url) {
+Result<void> ClientEndpoint::listen(const zmq::Context& context, const TcpUrl& url,
+                                    const std::string& secret_key) {
     const Listener::Options options{.name = "client",
                                     .socket = {.type = zmq::Type::router,
                                                .frame_bytes_max = wire::limits::client_frame_bytes_max,
                                                .sent_max = 1000,
-                                               .linger_ms = 200},  // the last answers of a node that stops
+                                               .linger_ms = 200,  // the last answers of a node that stops
+                                               .curve = {secret_key}},
                                     .descriptors_kept = 256,
                                     .counts = {stats_.client_connections, stats_.client_handshakes}};
     auto listener = Listener::open(context, url, options);
@@ -59,12 +61,12 @@ void ClientEndpoint::turn(Instant now, const PollSet& polled, Handler& handler) 
                 break;
         }
     });
-    if (listener_->look_after(now, polled))
+    if (listener_->look_after(now, polled, handler))
         std::erase_if(unsent_, [](const auto& each) { return each.second->bytes == 0; });
 }
 
 void ClientEndpoint::take(Instant now, std::string_view body, Handler& handler) {
-    const node::Route from = route();
+    const node::Route from = listener_->route(envelope_.address(), envelope_.has_delimiter());
     switch (intake_.offer(from, body)) {
         case Intake::Verdict::now:
             ++stats_.client_frames_in;
@@ -80,13 +82,8 @@ void ClientEndpoint::take(Instant now, std::string_view body, Handler& handler) 
     }
 }
 
-node::Route ClientEndpoint::route() {
-    if (address_.view() != envelope_.address()) address_ = Blob::copy_of(envelope_.address());
-    return {address_, envelope_.has_delimiter()};
-}
-
 const std::shared_ptr<zmq::Unsent>& ClientEndpoint::unsent_of(const node::Route& route) {
-    auto address = route.address.view();
+    auto address = route.envelope();
     auto& unsent = unsent_[std::string(take_part(address))];
     if (!unsent) unsent.reset(new zmq::Unsent{.total = all_unsent_});
     return unsent;
@@ -95,14 +92,14 @@ const std::shared_ptr<zmq::Unsent>& ClientEndpoint::unsent_of(const node::Route&
 bool ClientEndpoint::has_room(const node::Route& route, std::size_t bytes) const {
     if (unsent_.empty()) return true;
     if (bytes > little_bytes && all_unsent_->bytes + bytes > unsent_bytes_of_all) return false;
-    auto address = route.address.view();
+    auto address = route.envelope();
     const auto unsent = unsent_.find(std::string(take_part(address)));
     return unsent == unsent_.end() || unsent->second->bytes < unsent_bytes_of_one;
 }
 
 void ClientEndpoint::send(const node::Route& route, std::string body) {
     zmq::Socket& socket = listener_->socket();
-    auto address = route.address.view();
+    auto address = route.envelope();
     const auto unsent = zmq::Socket::is_copied(body.size()) ? nullptr : unsent_of(route);
     const bool is_lost = unsent && unsent->bytes > unsent_bytes_lost_above;
     // The routing id decides whether the client is there and has room; the other parts follow it

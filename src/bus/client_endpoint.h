@@ -21,11 +21,14 @@ namespace kvbus::bus {
 class ClientEndpoint final : public node::Replies {
   public:
     explicit ClientEndpoint(LoopStats& stats);  // counts into `stats`
-    // Before all else. Errors: in_use, io.
-    [[nodiscard]] Result<void> listen(const zmq::Context& context, const TcpUrl& url);
+    // Before all else. With a secret key the port speaks CURVE. Errors: in_use, io.
+    [[nodiscard]] Result<void> listen(const zmq::Context& context, const TcpUrl& url,
+                                      const std::string& secret_key);
 
     void send(const node::Route& route, std::string body) override;
     [[nodiscard]] bool has_room(const node::Route& route, std::size_t bytes) const override;
+
+    [[nodiscard]] std::size_t connections() const { return listener_->connections().count(); }
 
     void poll_for(PollSet& polled) const { listener_->poll_for(polled); }
     [[nodiscard]] Instant deadline() { return intake_.empty() ? listener_->deadline() : at_once; }
@@ -33,14 +36,12 @@ class ClientEndpoint final : public node::Replies {
 
   private:
     void take(Instant now, std::string_view body, Handler& handler);
-    [[nodiscard]] node::Route route();
     [[nodiscard]] const std::shared_ptr<zmq::Unsent>& unsent_of(const node::Route& route);
 
     std::unique_ptr<Listener> listener_;
     LoopStats& stats_;
     Intake intake_;
     EnvelopeReader envelope_;
-    Blob address_;  // of the last frame: a client that sends many shares one
     // Large answers on their way, by the client's routing id; all of them together.
     std::unordered_map<std::string, std::shared_ptr<zmq::Unsent>> unsent_;
     std::shared_ptr<zmq::Unsent> all_unsent_ = std::make_shared<zmq::Unsent>();

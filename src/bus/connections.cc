@@ -74,12 +74,14 @@ void Connections::log_refused_frame(Instant now, std::string_view reason) {
     log_refusal(frames_gate_, now, port_, "frame", reason);
 }
 
-void Connections::heard(int descriptor) {
+void Connections::heard(int descriptor, std::string_view key) {
     const auto at = static_cast<std::size_t>(descriptor);
-    if (at < by_descriptor_.size()) by_descriptor_[at].was_heard = true;
+    if (at >= by_descriptor_.size()) return;
+    by_descriptor_[at].was_heard = true;
+    if (by_descriptor_[at].key != key) by_descriptor_[at].key = key;
 }
 
-void Connections::end_endless(Instant now) {
+void Connections::end_unwanted(Instant now, const std::function<bool(std::string_view key)>& is_refused) {
     update(now);  // a descriptor may be another connection's by now
     std::size_t looks = 0;
     for (std::size_t left = by_descriptor_.size(); left > 0 && looks < looks_max; --left) {
@@ -88,6 +90,11 @@ void Connections::end_endless(Instant now) {
         if (!connection.is_open) continue;
         ++looks;
         const int descriptor = static_cast<int>(next_);
+        if (!connection.key.empty() && is_refused(connection.key)) {
+            connection.key.clear();
+            end(descriptor);
+            continue;
+        }
         const auto received = received_by(descriptor);
         if (!received) continue;
         if (std::exchange(connection.was_heard, false)) connection.received_at_heard = *received;

@@ -2,11 +2,14 @@
 //
 // libzmq shows a message only once its last part has come, keeps the parts until then, and bounds neither
 // their number nor their sum. So it is watched here what each connection receives while none of its messages
-// comes through, and one that receives more than any message may have is ended.
+// comes through, and one that receives more than any message may have is ended. So is one whose key was
+// removed.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -29,10 +32,11 @@ class Connections {
     void update(Instant now);  // when the socket has events
 
     // A message came through.
-    void heard(int descriptor);
+    void heard(int descriptor, std::string_view key);
     // Now and then, when all messages that came through have been heard.
-    void end_endless(Instant now);
+    void end_unwanted(Instant now, const std::function<bool(std::string_view key)>& is_refused);
     [[nodiscard]] bool any() const { return open_ > 0; }
+    [[nodiscard]] std::size_t count() const { return open_; }
     [[nodiscard]] bool has_refused_handshake() const { return has_refused_handshake_; }
 
     void log_refused_frame(Instant now, std::string_view reason);  // at debug, once a second at most
@@ -44,6 +48,7 @@ class Connections {
         bool is_open = false;
         bool was_heard = false;               // since it was looked at
         std::uint64_t received_at_heard = 0;  // bytes, or a little later
+        std::string key{};                    // known from its first message on
     };
 
     void ended(Instant now, Connection& connection);

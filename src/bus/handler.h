@@ -2,6 +2,8 @@
 // loop thread.
 #pragma once
 
+#include <span>
+#include <string>
 #include <string_view>
 
 #include "base/time.h"
@@ -17,7 +19,7 @@ class Handler {
     virtual void client_frame(Instant now, const node::Route& route, std::string_view body) = 0;
     // The same, but there is no time for it: too much waits already, of this client or of all.
     virtual void surplus_client_frame(Instant now, const node::Route& route, std::string_view body) = 0;
-    virtual void peer_frame(Instant now, std::string_view frame) = 0;
+    virtual void peer_frame(Instant now, std::string_view frame, std::string_view key) = 0;  // the sender's
     // A message that did not even have the shape of a frame; it was dropped.
     virtual void bad_client_frame() = 0;
     virtual void bad_peer_frame() = 0;
@@ -25,6 +27,15 @@ class Handler {
     // The process of a peer that was connected is gone: its port refuses connections. Once for each time it
     // goes.
     virtual void peer_lost(Instant now, NodeId peer) = 0;
+
+    // Of a node with keys only. The first is also asked now and then about each open connection.
+    [[nodiscard]] virtual node::Admission admission(node::Port /*port*/, std::string_view /*key*/) const {
+        return node::Admission::refused;
+    }
+    virtual void refused_connection(Instant /*now*/, node::Port /*port*/, std::string_view /*key*/,
+                                    std::string_view /*host*/) {}
+    // The public keys that other nodes may have as the cluster's, beside this node's own.
+    [[nodiscard]] virtual std::span<const std::string> cluster_keys() const { return {}; }
 
     // Once after each round of events, and at deadline() at the latest.
     virtual void turn(Instant now) = 0;

@@ -4,7 +4,11 @@
 // ZMQ_ROUTER_HANDOVER leaks descriptors instead, and ZMQ_ROUTER_RAW cannot answer a REQ socket. So
 // identity_filter.cc takes the place of recv(), and renames the property "Identity" in the handshake.
 //
-// Always: no byte after the first frame of a connection is changed.
+// Under CURVE the property is encrypted. So identity_filter.cc also takes the place of the function of
+// libsodium that decrypts it. Else a user could claim the identity of another that has just gone, and get its
+// replies. The two frames of that handshake come from anybody, so a large one ends its connection.
+//
+// Always: no byte after the handshake of a connection is changed.
 #pragma once
 
 #include <cstddef>
@@ -18,15 +22,20 @@ class IdentityFilter {
     // Takes the next bytes of one connection, in pieces of any size.
     void apply(std::span<char> bytes);
     [[nodiscard]] bool is_done() const { return field_ == Field::rest; }
+    [[nodiscard]] bool is_oversized() const { return is_oversized_; }
 
   private:
     enum class Field : std::uint8_t { greeting, flags, size, body, rest };  // of ZMTP 3, in their order
 
     void take(char& byte);
+    void end_frame();
 
     Field field_ = Field::greeting;
     std::uint64_t left_ = 64;  // bytes of the field
     std::uint64_t body_bytes_ = 0;
+    bool is_curve_ = false;  // and its first frame has not ended
+    bool bounds_frames_ = false;
+    bool is_oversized_ = false;
     std::size_t matched_ = 0;  // bytes of the property's name
 };
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "bus/zap_handler.h"
 
 namespace kvbus::bus {
 namespace {
@@ -14,8 +15,9 @@ constexpr Duration look_interval = std::chrono::milliseconds{100};
 
 Result<std::unique_ptr<Listener>> Listener::open(const zmq::Context& context, const TcpUrl& url,
                                                  const Options& options, const Listener* beside) {
-    auto socket =
-        zmq::Socket::listen(context, text_of(url), options.socket, beside ? beside->descriptor_ : -1);
+    zmq::Options of_socket = options.socket;
+    if (!of_socket.curve.secret_key.empty()) of_socket.zap_domain = ZapHandler::domain_of(options.port);
+    auto socket = zmq::Socket::listen(context, text_of(url), of_socket, beside ? beside->descriptor_ : -1);
     if (!socket) return socket.error();
     const auto event = socket->next_event();
     KV_CHECK(event && event->kind == zmq::Event::Kind::listening, "libzmq reports it before bind() returns");
@@ -25,6 +27,8 @@ Result<std::unique_ptr<Listener>> Listener::open(const zmq::Context& context, co
 Listener::Listener(zmq::Socket socket, int descriptor, const Options& options)
     : socket_(std::move(socket)),
       descriptor_(descriptor),
+      port_(options.port),
+      has_keys_(!options.socket.curve.secret_key.empty()),
       connections_(socket_, options.name, options.socket.frame_bytes_max, options.counts),
       door_(descriptor, options.descriptors_kept) {}
 
@@ -39,11 +43,20 @@ Instant Listener::deadline() {
     return connections_.any() ? next_look_ : never;
 }
 
-bool Listener::look_after(Instant now, const PollSet& polled) {
+node::Route Listener::route(std::string_view envelope, bool single) {
+    const std::string_view last = address_.view();
+    if (!last.starts_with(user_id_) || last.substr(user_id_.size()) != envelope)
+        address_ = Blob::copy_of(std::string(user_id_).append(envelope));
+    return {address_, single, static_cast<std::uint8_t>(key().size()),
+            static_cast<std::uint8_t>(user_id_.size() - key().size())};
+}
+
+bool Listener::look_after(Instant now, const PollSet& polled, const Handler& handler) {
     if (polled.is_ready(socket_.events_fd())) connections_.update(now);
     if (!is_drained_ || now < next_look_) return false;
     next_look_ = now + look_interval;
-    connections_.end_endless(now);
+    connections_.end_unwanted(
+        now, [&](std::string_view key) { return handler.admission(port_, key) == node::Admission::refused; });
     door_.look_after();
     return true;
 }

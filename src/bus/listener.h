@@ -9,8 +9,10 @@
 #include "base/time.h"
 #include "bus/connections.h"
 #include "bus/door.h"
+#include "bus/handler.h"
 #include "bus/poll_set.h"
 #include "bus/url.h"
+#include "wire/auth.h"
 #include "zmq/socket.h"
 
 namespace kvbus::bus {
@@ -19,7 +21,8 @@ class Listener {
   public:
     struct Options {
         std::string_view name;  // of the port, for the log; a literal
-        zmq::Options socket;
+        node::Port port = node::Port::clients;
+        zmq::Options socket;       // but for its ZAP domain
         int descriptors_kept = 0;  // for all that are not connections of this listener
         Connections::Counts counts;
     };
@@ -39,13 +42,22 @@ class Listener {
             const auto part = socket_.receive();
             is_drained_ = !part;
             if (!part) return;
-            if (!part->more) connections_.heard(socket_.source());
+            if (!part->more) {
+                user_id_ = socket_.user_id();
+                connections_.heard(socket_.source(), key());
+            }
             on_part(*part);
         }
     }
 
+    // Of the message whose last part on_part() has: its sender's key and host, and the envelope behind them.
+    [[nodiscard]] std::string_view key() const {
+        return user_id_.substr(0, has_keys_ ? wire::key_text_bytes : 0);
+    }
+    [[nodiscard]] node::Route route(std::string_view envelope, bool single);
+
     // Once per turn, after drain(). Returns whether the periodic checks were due.
-    bool look_after(Instant now, const PollSet& polled);
+    bool look_after(Instant now, const PollSet& polled, const Handler& handler);
 
     [[nodiscard]] zmq::Socket& socket() { return socket_; }
     [[nodiscard]] Connections& connections() { return connections_; }
@@ -58,6 +70,10 @@ class Listener {
 
     zmq::Socket socket_;
     int descriptor_;
+    node::Port port_;
+    bool has_keys_;
+    std::string_view user_id_;  // see zap_handler.h
+    Blob address_;              // of the last route: a sender of many frames shares one
     Connections connections_;
     Door door_;
     bool is_drained_ = true;

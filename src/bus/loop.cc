@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "bus/client_endpoint.h"
 #include "bus/peer_mesh.h"
+#include "bus/zap_handler.h"
 
 namespace kvbus::bus {
 namespace {
@@ -46,15 +47,26 @@ struct Source {
 
 }  // namespace
 
-struct Loop::State {
+struct Loop::State final : node::Replies {
     State(const zmq::Context& context, const BusOptions& options)
         : clients(stats), peers(context, options, stats) {}
+
+    [[nodiscard]] Result<void> listen(const zmq::Context& context, const BusOptions& options);
+    void send(const node::Route& route, std::string body) override {
+        (is_plain(route) ? *plain : clients).send(route, std::move(body));
+    }
+    [[nodiscard]] bool has_room(const node::Route& route, std::size_t bytes) const override {
+        return (is_plain(route) ? *plain : clients).has_room(route, bytes);
+    }
+    [[nodiscard]] bool is_plain(const node::Route& route) const { return plain && route.key_bytes == 0; }
 
     void wait(Instant from, Instant deadline);
     void dispatch(Handler& handler);
 
     LoopStats stats;
+    std::optional<ZapHandler> zap;  // with keys
     ClientEndpoint clients;
+    std::unique_ptr<ClientEndpoint> plain;  // with keys, if it was asked for
     PeerMesh peers;
     std::vector<Source> sources;
     PollSet polled;
@@ -63,14 +75,26 @@ struct Loop::State {
     BusyGauge gauge{now};
 };
 
+Result<void> Loop::State::listen(const zmq::Context& context, const BusOptions& options) {
+    if (options.keys) {
+        auto handler = ZapHandler::open(context);
+        if (!handler) return handler.error();
+        zap = std::move(*handler);
+    }
+    const std::string secret = options.keys ? options.keys->server_secret_key : "";
+    Result<void> listening = clients.listen(context, options.listen_client, secret);
+    if (listening) listening = peers.listen();
+    if (!listening || !options.listen_plain) return listening;
+    plain = std::make_unique<ClientEndpoint>(stats);
+    return plain->listen(context, *options.listen_plain, "");
+}
+
 Result<std::unique_ptr<Loop>> Loop::open(const BusOptions& options) {
     KV_CHECK(options.io_threads >= 1);
     const auto context = zmq::make_context(options.io_threads);
     if (!context) return context.error();
     auto state = std::make_unique<State>(*context, options);
-    auto listening = state->clients.listen(*context, options.listen_client);
-    if (listening) listening = state->peers.listen();
-    if (!listening) return listening.error();
+    if (const Result<void> listening = state->listen(*context, options); !listening) return listening.error();
     return std::unique_ptr<Loop>(new Loop(std::move(state)));
 }
 
@@ -81,7 +105,7 @@ node::Transport& Loop::transport() {
     return state_->peers;
 }
 node::Replies& Loop::replies() {
-    return state_->clients;
+    return *state_;
 }
 
 void Loop::change_over() {
@@ -121,6 +145,14 @@ void Loop::State::wait(Instant from, Instant deadline) {
     polled.clear();
     clients.poll_for(polled);
     peers.poll_for(polled);
+    if (zap) {
+        zap->poll_for(polled);
+        deadline = std::min(deadline, zap->deadline());
+    }
+    if (plain) {
+        plain->poll_for(polled);
+        deadline = std::min(deadline, plain->deadline());
+    }
     for (const Source& source : sources)
         polled.add(source.fd);
     polled.wait(std::min({deadline, clients.deadline(), peers.deadline()}) - from);
@@ -129,12 +161,15 @@ void Loop::State::wait(Instant from, Instant deadline) {
 void Loop::State::dispatch(Handler& handler) {
     peers.turn(now, polled, handler);
     clients.turn(now, polled, handler);
+    if (plain) plain->turn(now, polled, handler);
+    if (zap) zap->turn(now, polled, handler);
     for (const Source& source : sources)
         if (polled.is_ready(source.fd)) source.readable();
 }
 
 LoopStats Loop::stats() const {
     LoopStats stats = state_->stats;
+    if (state_->plain) stats.plain_connections = state_->plain->connections();
     stats.busy = state_->gauge.total();
     stats.busy_share = state_->gauge.share();
     return stats;

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 
 #include <kvbus/error.h>
 #include <kvbus/types.h>
@@ -14,6 +15,7 @@
 #include "bus/handler.h"
 #include "bus/peer_sockets.h"
 #include "node/ports.h"
+#include "wire/key_file.h"
 #include "wire/tcp_url.h"
 
 namespace kvbus::bus {
@@ -23,6 +25,8 @@ struct BusOptions {
     wire::TcpUrl listen_peer;
     int io_threads = 1;  // libzmq's; from 2 on peers and clients have one each
     PeerSockets peer_sockets = PeerSockets::dealer_router;
+    std::optional<wire::KeyFile> keys{};         // of a node: both ports then speak CURVE
+    std::optional<wire::TcpUrl> listen_plain{};  // with keys: a third port, for clients without
 };
 
 // Counts since open().
@@ -38,9 +42,11 @@ struct LoopStats {
     std::uint64_t client_handshakes = 0;    // of them turned out to speak ZMTP 3
     std::uint64_t peer_connections = 0;
     std::uint64_t peer_handshakes = 0;
-    std::uint64_t peers_connected = 0;  // now
-    Duration busy{};                    // not waiting
-    double busy_share = 0;              // of the last second or more; 1 is saturated
+    std::uint64_t peers_connected = 0;    // now
+    std::uint64_t peers_refusing = 0;     // this node's key, now
+    std::uint64_t plain_connections = 0;  // now
+    Duration busy{};                      // not waiting
+    double busy_share = 0;                // of the last second or more; 1 is saturated
 };
 
 class Loop {

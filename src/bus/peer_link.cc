@@ -1,7 +1,9 @@
 #include "bus/peer_link.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
+#include <vector>
 
 #include "base/random.h"
 
@@ -14,6 +16,7 @@ constexpr Duration reconnect_pause = 20ms;
 constexpr Duration failure_pause = 200ms;
 constexpr Duration change_over_pause = 500ms;  // for the peer to reach the level, too
 constexpr int dealers_refused_to_warn = 5;
+constexpr int handshakes_failed_to_warn = 10;
 constexpr Duration replaced_stays = 1s;
 
 // A process that is killed takes up to tens of milliseconds to free its memory, and its sockets outlive that:
@@ -29,15 +32,18 @@ Duration probe_interval(Duration since_end) {
 
 }  // namespace
 
-PeerLink::PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane lane, const TcpUrl& address)
+PeerLink::PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane lane, const TcpUrl& address,
+                   const zmq::Curve& curve)
     : context_(std::move(context)),
       options_{.frame_bytes_max = 1 << 10,  // the peer sends nothing back
                .received_max = 1,
                // Frames. The bytes are bounded by Raft's window, or by the chunks that the peer asked for.
                .sent_max = lane == node::Lane::bulk ? 4 : 64,
-               .io_thread = io_thread},
+               .io_thread = io_thread,
+               .curve = curve},
       peer_(std::move(peer)),
       url_(text_of(address)),
+      own_server_key_(curve.server_key),
       probed_(lane == node::Lane::control ? socket_address(address) : std::nullopt) {}
 
 bool PeerLink::send(std::string frame) {
@@ -61,15 +67,21 @@ void PeerLink::turn(Instant now, const PollSet& polled, PeerSockets own, Handler
     if (next_probe_ != never) probe(now, handler);
     if (own == PeerSockets::dealer_router && is_connected_by_push() && !connecting_)
         next_connect_ = std::min(next_connect_, now + change_over_pause);
-    if (now >= next_connect_) connect(now, own);
+    if (now >= next_connect_) connect(now, own, handler);
     if (now >= replaced_until_) {
         replaced_.reset();
         replaced_until_ = never;
     }
 }
 
-void PeerLink::connect(Instant now, PeerSockets own) {
-    const bool pushes = (own == PeerSockets::push_pull) != tries_other_type_;
+void PeerLink::connect(Instant now, PeerSockets own, const Handler& handler) {
+    const bool has_keys = !own_server_key_.empty();
+    if (has_keys) {
+        std::vector<std::string> keys{own_server_key_};
+        std::ranges::remove_copy(handler.cluster_keys(), std::back_inserter(keys), own_server_key_);
+        options_.curve.server_key = keys[server_keys_tried_ % keys.size()];
+    }
+    const bool pushes = !has_keys && (own == PeerSockets::push_pull) != tries_other_type_;
     options_.type = pushes ? zmq::Type::push : zmq::Type::dealer;
     options_.routing_id = pushes ? "" : std::to_string(random_seed());
     auto socket = zmq::Socket::connect(context_, url_, options_);
@@ -84,6 +96,9 @@ void PeerLink::connect(Instant now, PeerSockets own) {
 void PeerLink::read_connecting(Instant now) {
     using Kind = zmq::Event::Kind;
     while (const auto event = connecting_ ? connecting_->next_event() : std::nullopt) {
+        if (event->kind == Kind::handshake_failed) failure_ = event->failure;
+        if (event->kind == Kind::connect_failed) is_refused_ = false;
+        if (event->kind == Kind::ended) handshake_failed(now, std::exchange(failure_, {}));
         // A port that has closed may come back with either type, so the tries begin anew.
         if (event->kind == Kind::ended || (event->kind == Kind::connect_failed && tries_other_type_))
             return retry(now);
@@ -92,7 +107,8 @@ void PeerLink::read_connecting(Instant now) {
         replaced_ = std::exchange(connected_, std::exchange(connecting_, std::nullopt));
         connected_type_ = options_.type;
         tries_other_type_ = false;
-        dealers_refused_ = 0;
+        dealers_refused_ = handshakes_failed_ = 0;
+        is_refused_ = false;
         probe_.cancel();
         next_probe_ = never;
         return read_connected(now);
@@ -107,6 +123,20 @@ void PeerLink::read_connected(Instant now) {
         next_connect_ = now + reconnect_pause;
         if (probed_) next_probe_ = ended_at_ = now;
     }
+}
+
+void PeerLink::handshake_failed(Instant now, zmq::Event::Failure failure) {
+    using Failure = zmq::Event::Failure;
+    is_refused_ = failure == Failure::refused;
+    if (!is_refused_) ++server_keys_tried_;
+    const bool has_keys = !own_server_key_.empty();
+    if (!has_keys && failure != Failure::mechanism) return;
+    if (!probed_ || is_refused_ || ++handshakes_failed_ < handshakes_failed_to_warn || !gate_.pass(now))
+        return;
+    log_warn("node " + peer_.name + " at " + url_ +
+             (has_keys ? " ends each handshake: it has no keys, those of another cluster, or does not know "
+                         "this node's yet"
+                       : " has keys, and this node has none: start it with its kvd.key"));
 }
 
 void PeerLink::retry(Instant now) {

@@ -4,6 +4,9 @@
 // this node's own port, and the other one after a failed handshake. At the change-over, PUSH carries the
 // frames until a DEALER is connected, so that none is lost.
 //
+// With keys there are no older releases. After a failed handshake the link then tries the next of the
+// cluster's public keys: while that key is renewed, the peer may have either.
+//
 // Each connection has a new socket, since libzmq gives up for good after a protocol error, and a random
 // routing id, so that it shares none with a connection that the peer still believes alive.
 //
@@ -33,7 +36,8 @@ namespace kvbus::bus {
 class PeerLink {
   public:
     // The host of `address` is no name. The first turn() connects.
-    PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane lane, const TcpUrl& address);
+    PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane lane, const TcpUrl& address,
+             const zmq::Curve& curve);
 
     [[nodiscard]] bool send(std::string frame);  // false: dropped
 
@@ -42,12 +46,14 @@ class PeerLink {
     void turn(Instant now, const PollSet& polled, PeerSockets own, Handler& handler);
 
     [[nodiscard]] bool is_connected() const { return connected_.has_value(); }
+    [[nodiscard]] bool is_refused() const { return is_refused_; }  // the peer does not know this node's key
     [[nodiscard]] bool is_connected_by_push() const {
         return connected_ && connected_type_ == zmq::Type::push;
     }
 
   private:
-    void connect(Instant now, PeerSockets own);
+    void connect(Instant now, PeerSockets own, const Handler& handler);
+    void handshake_failed(Instant now, zmq::Event::Failure failure);
     void read_connecting(Instant now);
     void read_connected(Instant now);
     void retry(Instant now);
@@ -64,6 +70,11 @@ class PeerLink {
     std::optional<zmq::Socket> replaced_;  // sends the rest of its queue
     zmq::Type connected_type_{};
     bool tries_other_type_ = false;
+    std::string own_server_key_;  // empty: without keys
+    std::size_t server_keys_tried_ = 0;
+    int handshakes_failed_ = 0;      // in a row
+    zmq::Event::Failure failure_{};  // of the handshake that is about to end
+    bool is_refused_ = false;
     int dealers_refused_ = 0;  // while connected by PUSH
     Instant next_connect_ = at_once;
     Instant replaced_until_ = never;

@@ -12,9 +12,13 @@ constexpr Duration look_up_interval = std::chrono::seconds{1};
 PeerMesh::PeerMesh(const zmq::Context& context, const BusOptions& options, LoopStats& stats)
     : context_(context),
       io_thread_(options.io_threads > 1 ? 1 : 0),
+      curve_(options.keys
+                 ? zmq::Curve{options.keys->secret_key, options.keys->public_key, options.keys->server_key}
+                 : zmq::Curve{}),
       stats_(stats),
       sockets_(options.peer_sockets),
-      port_(context, options.listen_peer, io_thread_, stats) {}
+      port_(context, options.listen_peer, io_thread_, options.keys ? options.keys->server_secret_key : "",
+            stats) {}
 
 void PeerMesh::send(NodeId to, std::string frame, node::Lane lane) {
     const auto peer = std::ranges::find(peers_, to, [](const Peer& each) { return each.node.id; });
@@ -56,12 +60,13 @@ Instant PeerMesh::deadline() {
 void PeerMesh::turn(Instant now, const PollSet& polled, Handler& handler) {
     port_.turn(now, polled, handler);
     bool may_have_older_peer = port_.has_refused_handshake();
-    stats_.peers_connected = 0;
+    stats_.peers_connected = stats_.peers_refusing = 0;
     for (const Peer& peer : peers_) {
         if (!peer.control) continue;
         peer.control->turn(now, polled, sockets_, handler);
         peer.bulk->turn(now, polled, sockets_, handler);
         if (peer.control->is_connected()) ++stats_.peers_connected;
+        if (peer.control->is_refused()) ++stats_.peers_refusing;
         if (peer.control->is_connected_by_push()) may_have_older_peer = true;
     }
     if (sockets_ == PeerSockets::tentative && may_have_older_peer) {
@@ -109,8 +114,10 @@ void PeerMesh::take_addresses(Instant now) {
 void PeerMesh::open_links(Peer& peer, const TcpUrl& address) {
     if (address == peer.address) return;
     peer.address = address;
-    peer.control = std::make_unique<PeerLink>(context_, io_thread_, peer.node, node::Lane::control, address);
-    peer.bulk = std::make_unique<PeerLink>(context_, io_thread_, peer.node, node::Lane::bulk, address);
+    peer.control =
+        std::make_unique<PeerLink>(context_, io_thread_, peer.node, node::Lane::control, address, curve_);
+    peer.bulk =
+        std::make_unique<PeerLink>(context_, io_thread_, peer.node, node::Lane::bulk, address, curve_);
 }
 
 }  // namespace kvbus::bus

@@ -66,6 +66,7 @@ class PeerMesh final : public node::Transport {
 
     zmq::Context context_;
     int io_thread_;
+    zmq::Curve curve_;
     LoopStats& stats_;
     PeerSockets sockets_;
     PeerPort port_;

@@ -8,16 +8,22 @@
 
 namespace kvbus::bus {
 
-PeerPort::PeerPort(zmq::Context context, TcpUrl url, int io_thread, LoopStats& stats)
-    : context_(std::move(context)), url_(std::move(url)), io_thread_(io_thread), stats_(stats) {}
+PeerPort::PeerPort(zmq::Context context, TcpUrl url, int io_thread, std::string secret_key, LoopStats& stats)
+    : context_(std::move(context)),
+      url_(std::move(url)),
+      io_thread_(io_thread),
+      secret_key_(std::move(secret_key)),
+      stats_(stats) {}
 
 Result<void> PeerPort::use(PeerSockets sockets) {
     const zmq::Type type = sockets == PeerSockets::push_pull ? zmq::Type::pull : zmq::Type::router;
     if (std::ranges::find(receivers_, type, &Receiver::type) == receivers_.end()) {
         const Listener::Options options{.name = "peer",
+                                        .port = node::Port::nodes,
                                         .socket = {.type = type,
                                                    .frame_bytes_max = wire::limits::peer_frame_bytes_max,
-                                                   .io_thread = io_thread_},
+                                                   .io_thread = io_thread_,
+                                                   .curve = {secret_key_}},
                                         .descriptors_kept = 128,
                                         .counts = {stats_.peer_connections, stats_.peer_handshakes}};
         const Listener* beside = receivers_.empty() ? nullptr : receivers_.front().listener.get();
@@ -49,12 +55,12 @@ void PeerPort::turn(Instant now, const PollSet& polled, Handler& handler) {
     intake_.begin_turn();
     while (const auto frame = intake_.next()) {
         ++stats_.peer_frames_in;
-        handler.peer_frame(now, frame->body);
+        handler.peer_frame(now, frame->body, frame->route.key());
     }
     // The replaced socket first: it has the older frames.
     for (auto receiver = receivers_.rbegin(); receiver != receivers_.rend(); ++receiver) {
         receiver->listener->drain(polled, [&](zmq::Part part) { take(now, *receiver, part, handler); });
-        receiver->listener->look_after(now, polled);
+        receiver->listener->look_after(now, polled, handler);
     }
     if (is_changing_over_ && !receivers_.back().listener->connections().any()) {
         is_changing_over_ = false;
@@ -71,10 +77,11 @@ void PeerPort::take(Instant now, Receiver& receiver, zmq::Part part, Handler& ha
         connections.log_refused_frame(now, "it has more than one part");
         return handler.bad_peer_frame();
     }
-    const Intake::Verdict verdict = intake_.offer({}, part.bytes);
+    const node::Route from = receiver.listener->route({}, false);
+    const Intake::Verdict verdict = intake_.offer(from, part.bytes);
     if (verdict == Intake::Verdict::now) {
         ++stats_.peer_frames_in;
-        handler.peer_frame(now, part.bytes);
+        handler.peer_frame(now, part.bytes, from.key());
     } else if (verdict == Intake::Verdict::refused) {
         ++stats_.peer_frames_dropped;
         connections.log_refused_frame(now, "too many bytes wait already");

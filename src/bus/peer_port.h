@@ -19,7 +19,7 @@ namespace kvbus::bus {
 class PeerPort {
   public:
     // Counts into `stats`. Listens from the first use() on.
-    PeerPort(zmq::Context context, TcpUrl url, int io_thread, LoopStats& stats);
+    PeerPort(zmq::Context context, TcpUrl url, int io_thread, std::string secret_key, LoopStats& stats);
 
     // Errors, after which nothing has changed: in_use, io.
     [[nodiscard]] Result<void> use(PeerSockets sockets);
@@ -41,6 +41,7 @@ class PeerPort {
     zmq::Context context_;
     TcpUrl url_;
     int io_thread_;
+    std::string secret_key_;  // empty: without keys
     LoopStats& stats_;
     std::vector<Receiver> receivers_;  // one of each type at most; the first accepts
     Intake intake_{{.sender_bytes = 96 << 20, .bytes = 96 << 20}};

@@ -6,10 +6,13 @@ kvbus_library(client_core SIMULATED
 
 kvbus_library(client
   SOURCES backup.cc callbacks.cc client.cc client_impl.cc client_options.cc conditional_put.cc connection.cc election.cc
-          endpoint_url.cc fork_detector.cc keep_alive.cc lock.cc lock_monitor.cc lock_state.cc loop.cc loop_gate.cc
-          operations.cc part_file.cc scan.cc watch_impl.cc watcher.cc
+          endpoint_url.cc fork_detector.cc keep_alive.cc key_files.cc lock.cc lock_monitor.cc lock_state.cc loop.cc loop_gate.cc
+          operations.cc part_file.cc password.cc scan.cc watch_impl.cc watcher.cc
   DEPENDS kvbus_client_core
   PRIVATE_DEPENDS kvbus_zmq)
+
+# A program that has no use for passwords need not link libsodium.
+set_source_files_properties(password.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 # What is installed for other programs: the client with all that it stands on in one archive, so that they need not
 # know our folders. It does not log, so it does not need spdlog either.
@@ -28,4 +31,4 @@ endforeach()
 target_link_options(kvbus INTERFACE LINKER:-z,nodelete)
 target_compile_features(kvbus INTERFACE cxx_std_20)
 target_include_directories(kvbus INTERFACE $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
-target_link_libraries(kvbus INTERFACE zmq Threads::Threads)
+target_link_libraries(kvbus INTERFACE zmq sodium Threads::Threads)

@@ -15,6 +15,10 @@ machine::Command command(machine::Change change) {
     return machine::without_session(std::move(change));
 }
 
+machine::Command command(const AuthChange& change) {
+    return command(machine::ChangeAuth{std::make_shared<const AuthChange>(change)});
+}
+
 wire::RangeRequest range(std::string_view key, const GetOptions& options) {
     return {client::query_of(key, options), options.serializable, options.with_ttl};
 }
@@ -178,6 +182,22 @@ Result<MemberList> Client::change_members(const MemberChange& change) {
 }
 void Client::change_members_async(const MemberChange& change, OnMembers done) {
     impl_->submit(change, std::move(done));
+}
+
+Result<AuthResult> Client::auth(bool with_cluster_secret) {
+    return impl_->ask<AuthResult>(wire::AuthRequest{with_cluster_secret});
+}
+
+void Client::auth_async(bool with_cluster_secret, OnAuth done) {
+    impl_->submit(wire::AuthRequest{with_cluster_secret}, std::move(done));
+}
+
+Result<Done> Client::change_auth(const AuthChange& change) {
+    return impl_->ask<Done>(command(change));
+}
+
+void Client::change_auth_async(const AuthChange& change, OnDone done) {
+    impl_->submit(command(change), std::move(done));
 }
 
 }  // namespace kvbus

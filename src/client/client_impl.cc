@@ -2,11 +2,17 @@
 
 #include "base/random.h"
 #include "client/client_options.h"
+#include "client/key_files.h"
 
 namespace kvbus {
 namespace {
 
-Result<std::unique_ptr<client::Loop>> start_loop(const ClientOptions& options) {
+// The key file may fill in `endpoints`.
+Result<std::unique_ptr<client::Loop>> start_loop(ClientOptions options, std::vector<std::string>& endpoints) {
+    const Result<wire::KeyFile> keys =
+        options.keys.empty() ? wire::KeyFile{} : client::read_key_file(options.keys);
+    if (!keys) return keys.error();
+    if (endpoints.empty()) options.endpoints = endpoints = keys->endpoints;
     if (Result<void> valid = client::validate(options); !valid.ok()) return valid.error();
     client::SessionOptions session;
     session.endpoints = options.endpoints;
@@ -15,17 +21,21 @@ Result<std::unique_ptr<client::Loop>> start_loop(const ClientOptions& options) {
     session.calls_max = options.in_flight_max;
     session.connect_timeout = options.connect_timeout.value_or(options.timeout);
     session.watches_max = client::watches_max + client::lock_watches_max;
+    session.token = options.token;
+    for (const std::string& key : {keys->server_key, keys->next_server_key})
+        if (!key.empty()) session.cluster_keys.push_back(key);
     session.seed = random_seed();
     while (!session.client)
         session.client = ClientId{random_seed()};
-    return client::Loop::start(std::move(session), options.timeout);
+    return client::Loop::start(std::move(session), options.timeout,
+                               {options.keys, keys->public_key, keys->secret_key});
 }
 
 }  // namespace
 
 Client::Impl::Impl(const ClientOptions& options)
     : endpoints_(options.endpoints),
-      loop_(start_loop(options)),
+      loop_(start_loop(options, endpoints_)),
       gate_(std::make_shared<client::LoopGate>(loop())) {}
 
 Client::Impl::~Impl() {

@@ -2,6 +2,7 @@
 
 #include "client/endpoint_url.h"
 #include "machine/machine.h"
+#include "wire/auth.h"
 #include "wire/limits.h"
 
 namespace kvbus::client {
@@ -27,6 +28,9 @@ Result<void> validate(const ClientOptions& options) {
     for (const std::string& url : options.endpoints) {
         if (Result<void> valid = validate_endpoint_url(url); !valid.ok()) return valid;
     }
+    if (!options.token.empty() && (options.keys.empty() || options.token.size() > wire::token_bytes_max))
+        return Error{Code::invalid_argument,
+                     "token: must be one that log_in() gave, beside a key file in `keys`"};
     if (Result<void> valid = validate_timeout("timeout", options.timeout); !valid.ok()) return valid;
     if (options.connect_timeout) {
         if (Result<void> valid = validate_timeout("connect_timeout", *options.connect_timeout); !valid.ok())

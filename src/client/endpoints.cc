@@ -57,7 +57,7 @@ std::optional<EndpointId> Endpoints::pin(const std::string& url) {
 
 void Endpoints::connected(EndpointId id) {
     at(id).connected = true;
-    at(id).foreign = false;
+    at(id).foreign = at(id).refuses = false;
     at(id).reads_addressee = true;
     at(id).suspect_until = {};
     place_leader();
@@ -192,6 +192,16 @@ bool Endpoints::any_usable() const {
 bool Endpoints::all_foreign() const {
     return std::ranges::all_of(
         endpoints_, [](const Endpoint& endpoint) { return !endpoint.general || endpoint.foreign; });
+}
+
+bool Endpoints::any_refuses() const {
+    return std::ranges::any_of(endpoints_,
+                               [](const Endpoint& endpoint) { return endpoint.general && endpoint.refuses; });
+}
+
+bool Endpoints::all_refuse() const {
+    return std::ranges::all_of(
+        endpoints_, [](const Endpoint& endpoint) { return !endpoint.general || endpoint.refuses; });
 }
 
 std::string Endpoints::reasons() const {

@@ -38,8 +38,9 @@ class Endpoints {
     [[nodiscard]] std::uint64_t leader_term() const { return leader_term_; }
 
     void connected(EndpointId id);
-    void disconnected(EndpointId id, std::string_view reason);  // or not connected in the first place
-    void suspect(EndpointId id, Instant until);                 // it did not answer, or could not serve
+    void disconnected(EndpointId id, std::string_view reason);         // or not connected in the first place
+    void refuses(EndpointId id, bool does) { at(id).refuses = does; }  // the client's key, or one without
+    void suspect(EndpointId id, Instant until);  // it did not answer, or could not serve
 
     // What an answer's header tells. False when it comes from another cluster than the first answer did: then
     // the endpoint is not used any more, unless it is connected to anew. So it is when it says so itself. Any
@@ -62,6 +63,9 @@ class Endpoints {
 
     [[nodiscard]] bool any_usable() const;
     [[nodiscard]] bool all_foreign() const;
+    [[nodiscard]] bool refuses(EndpointId id) const { return at(id).refuses; }
+    [[nodiscard]] bool any_refuses() const;
+    [[nodiscard]] bool all_refuse() const;
     // A leader is known, but not where it is.
     [[nodiscard]] bool leader_unplaced() const { return leader_ && !leader_endpoint_; }
     [[nodiscard]] const std::string& reason(EndpointId id) const {
@@ -78,7 +82,8 @@ class Endpoints {
         bool pinned = false;   // calls asked for it by name
         bool connected = false;
         bool foreign = false;  // of another cluster
-        bool free = false;     // another one may take the place
+        bool refuses = false;
+        bool free = false;  // another one may take the place
         bool reads_addressee = true;
         NodeId node;  // that answers there, once known
         Instant suspect_until{};

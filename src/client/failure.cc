@@ -3,6 +3,8 @@
 namespace kvbus::client {
 namespace {
 
+constexpr const char* name_the_key = "; name the right key file (--keys), or ask root for one";
+
 std::string after_tries(const Call& call) {
     return call.tries <= 1 ? "" : " (" + std::to_string(call.tries) + " tries)";
 }
@@ -39,6 +41,7 @@ Error failure_at_deadline(const Call& call, const Endpoints& endpoints) {
     }
     if (call.only && !endpoints.is_connected(call.only)) return failure_to_reach(call.only, endpoints);
     if (call.only) return {Code::timeout, silence + "; is it a client endpoint?"};
+    if (!endpoints.any_usable() && endpoints.any_refuses()) return failure_to_get_in(endpoints);
     if (call.tries == 0 || !endpoints.any_usable()) {
         return {Code::connection, "cannot reach any of " + endpoints.reasons() +
                                       "; check that the nodes run and that the endpoints are right"};
@@ -47,7 +50,14 @@ Error failure_at_deadline(const Call& call, const Endpoints& endpoints) {
             silence + "; the node may be overloaded or stopped: try again, or ask another endpoint"};
 }
 
+Error failure_to_get_in(const Endpoints& endpoints) {
+    return {Code::unauthenticated, "not let in by " + endpoints.reasons() + name_the_key};
+}
+
 Error failure_to_reach(EndpointId endpoint, const Endpoints& endpoints) {
+    if (endpoints.refuses(endpoint))
+        return {Code::unauthenticated,
+                endpoints.url(endpoint) + ": " + endpoints.reason(endpoint) + name_the_key};
     return {Code::connection, endpoints.url(endpoint) + ": " + endpoints.reason(endpoint) +
                                   "; check that the node runs and that the endpoint is right"};
 }

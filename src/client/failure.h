@@ -14,6 +14,9 @@ namespace kvbus::client {
 // The one endpoint that the call asks cannot be reached.
 [[nodiscard]] Error failure_to_reach(EndpointId endpoint, const Endpoints& endpoints);
 
+// The endpoints that can be reached do not let the client in.
+[[nodiscard]] Error failure_to_get_in(const Endpoints& endpoints);
+
 // An answer that settles the call, when it is certain that no earlier try was applied; otherwise it is
 // unknown.
 [[nodiscard]] Error failure_from_answer(const Call& call, const Error& answer);

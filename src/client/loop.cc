@@ -23,6 +23,8 @@ constexpr std::size_t fds_per_link = 2;
 // libzmq connects again by itself, but not to what has once spoken something else; and a name may stand for
 // another address by now.
 constexpr Duration renewal_interval = std::chrono::seconds{5};
+constexpr Duration knock_interval = std::chrono::seconds{1};  // after a refusal: the key may have been added
+constexpr Duration other_key_pause = std::chrono::milliseconds{50};
 constexpr Duration look_up_interval = std::chrono::seconds{1};
 
 // poll() does not count the time that the machine sleeps, in which a lease may end. Who keeps one alive looks
@@ -38,10 +40,10 @@ int poll_timeout(Instant now, Instant deadline) {
 
 }  // namespace
 
-Result<std::unique_ptr<Loop>> Loop::start(SessionOptions options, Duration timeout) {
+Result<std::unique_ptr<Loop>> Loop::start(SessionOptions options, Duration timeout, OwnKey key) {
     Result<zmq::Context> context = zmq::make_context();
     if (!context.ok()) return context.error();
-    std::unique_ptr<Loop> loop(new Loop(std::move(options), timeout, std::move(*context)));
+    std::unique_ptr<Loop> loop(new Loop(std::move(options), timeout, std::move(*context), std::move(key)));
     try {
         loop->thread_ = std::thread([&loop = *loop] { loop.run(); });
     } catch (const std::system_error& error) {
@@ -50,11 +52,12 @@ Result<std::unique_ptr<Loop>> Loop::start(SessionOptions options, Duration timeo
     return loop;
 }
 
-Loop::Loop(SessionOptions options, Duration timeout, zmq::Context context)
+Loop::Loop(SessionOptions options, Duration timeout, zmq::Context context, OwnKey key)
     : timeout_(timeout),
       waiting_max_(options.calls_max),
       mailbox_(SIZE_MAX),  // bounded by waiting_max_, and by what sends in the background
       context_(std::move(context)),
+      key_(std::move(key)),
       session_(std::move(options)) {}
 
 Loop::~Loop() {
@@ -170,8 +173,15 @@ void Loop::take_events(EndpointId endpoint, Link& link) {
     while (const std::optional<LinkEvent> event = link.connection->next_event()) {
         if (event->up) {
             session_.connected(now_, endpoint);
+        } else if (event->is_refused) {
+            link.next_try = now_ + knock_interval;
+            session_.refused_by(endpoint, event->reason);
         } else {
-            link.next_try = now_ + renewal_interval;
+            if (event->is_handshake_failed && link.cluster_key == cluster_key_for(link))
+                ++link.handshakes_failed;
+            const bool is_outdated = event->is_handshake_failed && link.cluster_key != cluster_key_for(link);
+            link.next_try =
+                is_outdated ? std::min(link.next_try, now_ + other_key_pause) : now_ + renewal_interval;
             session_.disconnected(endpoint, event->reason);
         }
     }
@@ -240,8 +250,14 @@ void Loop::take_addresses() {
     }
 }
 
+std::string Loop::cluster_key_for(const Link& link) const {
+    const std::vector<std::string>& keys = session_.cluster_keys();
+    return keys.empty() ? "" : keys[link.handshakes_failed % keys.size()];
+}
+
 void Loop::open(std::size_t link, const std::string& url) {
-    Result<Connection> connection = Connection::open(context_, url);
+    links_[link].cluster_key = cluster_key_for(links_[link]);
+    Result<Connection> connection = Connection::open(context_, url, key_, links_[link].cluster_key);
     if (connection.ok()) {
         links_[link].connection.emplace(std::move(*connection));
         links_[link].events_pending = true;

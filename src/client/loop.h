@@ -40,7 +40,8 @@ struct Route {
 class Loop {
   public:
     // Fails when the machine has no threads or file descriptors left.
-    [[nodiscard]] static Result<std::unique_ptr<Loop>> start(SessionOptions options, Duration timeout);
+    [[nodiscard]] static Result<std::unique_ptr<Loop>> start(SessionOptions options, Duration timeout,
+                                                             OwnKey key = {});
     ~Loop();  // calls under way get Code::closed; not on the loop thread
     Loop(const Loop&) = delete;
     Loop& operator=(const Loop&) = delete;
@@ -67,7 +68,9 @@ class Loop {
         // A ZeroMQ file descriptor signals edges: more may be there than it shows.
         bool frames_pending = false;
         bool events_pending = false;
-        Instant next_try;  // to connect anew, while it is down
+        Instant next_try;                   // to connect anew, while it is down
+        std::string cluster_key;            // that the connection expects
+        std::size_t handshakes_failed = 0;  // chooses among the cluster's keys
 
         // Another endpoint may take its place.
         void close() {
@@ -77,7 +80,7 @@ class Loop {
         }
     };
 
-    Loop(SessionOptions options, Duration timeout, zmq::Context context);
+    Loop(SessionOptions options, Duration timeout, zmq::Context context, OwnKey key);
 
     void run();
     void wait();
@@ -89,6 +92,7 @@ class Loop {
     [[nodiscard]] bool is_down(std::size_t link) const;
     void connect(std::size_t link);
     void open(std::size_t link, const std::string& url);
+    [[nodiscard]] std::string cluster_key_for(const Link& link) const;
     void take_addresses();
     [[nodiscard]] Instant next_try() const;
     void send();
@@ -101,6 +105,7 @@ class Loop {
     std::atomic<bool> stopping_ = false;
 
     zmq::Context context_;
+    OwnKey key_;
     Session session_;
     Callbacks callbacks_;
     Timers timers_;

@@ -58,6 +58,7 @@ void Session::submit_stored(Instant now, Token token, StoredOperation& operation
     if (endpoints_.all_foreign()) {
         return refuse(token, {Code::wrong_cluster, "no endpoint of one cluster: " + endpoints_.reasons()});
     }
+    if (endpoints_.all_refuse()) return refuse(token, failure_to_get_in(endpoints_));
     start(now, token, operation, deadline, {}, false);
 }
 
@@ -128,6 +129,11 @@ std::string_view Session::next_frame(Instant now, EndpointId endpoint) {
         wire::append_request(frame_, {.id = no_call, .body = wire::Addressee{cluster, members_as_of_}});
         ++frame_requests_;
     }
+    if (!options_.token.empty()) {
+        wire::append_request(frame_, {.id = no_call, .body = wire::Bearer{options_.token}});
+        ++frame_requests_;
+    }
+    const std::size_t preamble = frame_requests_;
     if (!queued_.empty() && check_.has_question_for(endpoint)) {
         wire::append_request(frame_, {.id = no_call, .body = wire::MembersRequest{}});
         ++frame_requests_;
@@ -138,7 +144,7 @@ std::string_view Session::next_frame(Instant now, EndpointId endpoint) {
     if (room && check_.has_passed() && endpoints_.target(now) == endpoint && pack_held(now, endpoint)) {
         (void)pack_all(now, endpoint, queued_);
     }
-    const bool has_calls = frame_requests_ > (cluster ? 1 : 0);
+    const bool has_calls = frame_requests_ > preamble;
     return has_calls ? std::string_view(frame_) : std::string_view();
 }
 

@@ -61,7 +61,9 @@ struct SessionOptions {
     Duration backoff_min = std::chrono::milliseconds{4};  // before the next try of what was refused; doubles,
     Duration backoff_max = std::chrono::milliseconds{250};  // up to this
     Duration probe_after = std::chrono::milliseconds{100};  // then a call is overdue (session_probe.cc)
-    bool compare_clusters = false;  // of the endpoints, before the first call (cluster_check.h)
+    bool compare_clusters = false;            // of the endpoints, before the first call (cluster_check.h)
+    std::vector<std::string> cluster_keys{};  // public; none: the client has no key
+    std::string token{};
 };
 
 // The end of a call. An Error in the body may be the session's own; then the head says nothing.
@@ -93,6 +95,11 @@ class Session {
     // Lost, or not to be had; the reason is for a person. What was outstanding there is sent elsewhere at
     // once.
     void disconnected(EndpointId endpoint, std::string_view reason);
+    // The endpoint does not let the client in. When none does, calls fail at once.
+    void refused_by(EndpointId endpoint, std::string_view reason);
+    [[nodiscard]] const std::vector<std::string>& cluster_keys() const {
+        return options_.cluster_keys;
+    }  // the latest
     void received(Instant now, EndpointId endpoint, std::string_view body);
 
     // --- time
@@ -139,6 +146,7 @@ class Session {
     // session_retry.cc: what a reply, a lost connection or the passage of time means for it
     void answered(Instant now, EndpointId from, wire::Reply reply);
     void refused(Instant now, Slot slot, Error error);
+    void leave(EndpointId endpoint, std::string_view reason);
     void unanswered(Slot slot);
     void try_again(Slot slot);
     void try_later(Instant now, Slot slot);
@@ -185,6 +193,7 @@ class Session {
 
     Instant foreign_until_{};  // when all endpoints are of other clusters: they are asked again then
     Index members_as_of_;      // the log index of the last members reply
+    Index cluster_keys_as_of_;
     bool refreshing_ = false;  // the members are being fetched
     Instant refreshed_at_{};   // the last time that was begun
     Instant refresh_at_{};

@@ -12,7 +12,8 @@ constexpr Duration refresh_interval_max = std::chrono::minutes{1};
 }  // namespace
 
 bool Session::may_refresh() const {
-    return !options_.stay_on_endpoints && !refreshing_ && endpoints_.any_usable();
+    const bool learns_keys = !options_.cluster_keys.empty();
+    return (!options_.stay_on_endpoints || learns_keys) && !refreshing_ && endpoints_.any_usable();
 }
 
 void Session::refresh_members(Instant now) {
@@ -29,6 +30,11 @@ void Session::refresh_members_soon() {
 }
 
 void Session::learn_members(Instant now, const wire::MembersReply& reply) {
+    // A node that is behind must not take back the next key.
+    if (!reply.cluster_keys.empty() && reply.as_of >= cluster_keys_as_of_) {
+        options_.cluster_keys = reply.cluster_keys;
+        cluster_keys_as_of_ = reply.as_of;
+    }
     members_as_of_ = reply.as_of;
     const bool all_are_placed = endpoints_.learn(reply.members);
     for (EndpointId id{1}; id.value <= endpoints_.count(); ++id.value) {

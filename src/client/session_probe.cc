@@ -46,7 +46,9 @@ bool Session::has_probe_for(EndpointId endpoint) {
 }
 
 void Session::append_probe() {
-    const wire::RangeRequest read{{.key = "probe", .count_only = true}};
+    wire::RequestBody read = wire::RangeRequest{{.key = "probe", .count_only = true}};
+    if (!options_.cluster_keys.empty())
+        read = wire::LeaseStatusRequest{LeaseId{1}};  // which every user may ask
     wire::append_request(frame_, {.id = no_call, .timeout_ms = probe_interval.count(), .body = read});
     ++frame_requests_;
     probe_about_ = {};

@@ -25,6 +25,11 @@ void Session::connected(Instant now, EndpointId endpoint) {
 }
 
 void Session::disconnected(EndpointId endpoint, std::string_view reason) {
+    endpoints_.refuses(endpoint, false);
+    leave(endpoint, reason);
+}
+
+void Session::leave(EndpointId endpoint, std::string_view reason) {
     // Its machine may have been replaced. Once all that the session knows are, nobody is left to ask.
     if (endpoints_.is_connected(endpoint)) refresh_members_soon();
     endpoints_.disconnected(endpoint, reason);
@@ -33,6 +38,12 @@ void Session::disconnected(EndpointId endpoint, std::string_view reason) {
         unanswered(slot);
     for (const Slot slot : calls_.take_all(lists(endpoint).pinned))
         fail(slot, failure_to_reach(endpoint, endpoints_));
+}
+
+void Session::refused_by(EndpointId endpoint, std::string_view reason) {
+    endpoints_.refuses(endpoint, true);
+    leave(endpoint, reason);
+    if (endpoints_.all_refuse()) fail_unsent(failure_to_get_in(endpoints_));
 }
 
 void Session::received(Instant now, EndpointId endpoint, std::string_view body) {
@@ -80,7 +91,9 @@ void Session::answered(Instant now, EndpointId from, wire::Reply reply) {
 
 // What a node makes of the addressee of a frame, or of a probe.
 void Session::heard_unasked(Instant now, EndpointId from, const wire::Reply& reply) {
-    if (reply.head.type == wire::RequestType::range) return leave_deposed(now, reply.head.header);
+    const bool is_probe =
+        reply.head.type == wire::RequestType::range || reply.head.type == wire::RequestType::lease_status;
+    if (is_probe) return leave_deposed(now, reply.head.header);
     const auto* members = std::get_if<wire::MembersReply>(&reply.body);
     if (members != nullptr) learn_members(now, *members);
     const auto* error = std::get_if<Error>(&reply.body);

@@ -20,6 +20,7 @@
 #include "kvd/config_text.h"
 #include "kvd/environment.h"
 #include "kvd/exit_status.h"
+#include "kvd/keys.h"
 
 namespace kvbus::kvd {
 namespace {
@@ -38,6 +39,18 @@ constexpr FlagText flag_texts[] = {
     {"listen-peer", &Flags::listen_peer, "Where other nodes connect"},
     {"listen-http", &Flags::listen_http,
      "Where GET /health and GET /version are answered, HOST:PORT (default: nowhere)"},
+    {"keys", &Flags::keys,
+     "This node's key file, from 'kvctl keys' (default: the systemd credential kvd.key, or FILE.key beside "
+     "--config FILE.toml)"},
+    {"require-keys", &Flags::require_keys, "Refuse to listen beyond loopback without keys", true},
+    {"replace-keys", &Flags::replace_keys,
+     "The fingerprint of keys in the cluster's data that the key file is to replace; kvd tells it"},
+    {"listen-plain", &Flags::listen_plain,
+     "With keys: where clients without a key connect, and may do all but change users (default: nowhere)"},
+    {"audit", &Flags::audit,
+     "What the audit log has: off; changes (of users, keys and members, and refusals); or also writes"},
+    {"audit-file", &Flags::audit_file,
+     "Where the audit log is appended (default: the node's log, at level info)"},
     {"advertise-client", &Flags::advertise_client,
      "What clients are told to connect to (default: --listen-client)"},
     {"advertise-peer", &Flags::advertise_peer, "What other nodes connect to (default: --listen-peer)"},
@@ -78,7 +91,7 @@ constexpr FlagText flag_texts[] = {
     {"snapshot-log-kept", &Flags::snapshot_log_kept,
      "Log to keep behind a snapshot, for nodes that are not far behind"},
     {"max-txn-ops", &Flags::max_txn_ops, "Comparisons or operations in one list of a transaction"},
-    {"io-threads", &Flags::io_threads, "ZeroMQ I/O threads"},
+    {"io-threads", &Flags::io_threads, "ZeroMQ I/O threads (default: 1, or 2 with keys)"},
     {"log-level", &Flags::log_level, "debug, info, warn or error"},
 };
 
@@ -137,7 +150,7 @@ void read_file(CLI::App& app, const std::string& path) {
     }
 }
 
-// Of the program and of its commands, whose flags differ in no kind.
+// Of the program, or else of one of its commands.
 FlagKind kind_of(const CLI::App& app, const std::string& flag) {
     if (const CLI::Option* option = app.get_option_no_throw(flag))
         return option->get_items_expected_min() > 0 ? FlagKind::takes_value : FlagKind::toggle;
@@ -175,6 +188,8 @@ Result<void> check_empty(const CLI::App& app, const Flags& flags) {
     };
     if (is_empty("--data-dir", flags.data_dir))
         return Error{Code::invalid_argument, "--data-dir: is empty; leave it out for NAME.kvbus"};
+    if (is_empty("--keys", flags.keys))
+        return Error{Code::invalid_argument, "--keys: is empty; name this node's key file, or leave it out"};
     if (is_empty("--initial-cluster", flags.initial_cluster) && flags.join.empty())
         return Error{Code::invalid_argument,
                      "--initial-cluster: is empty; leave it out for a cluster of this node alone"};
@@ -236,6 +251,8 @@ std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* 
     dev->add_option("--data-dir", line.dev.data_dir,
                     "Keep the data here (default: temporary, removed at the end)");
 
+    dev->add_flag("--keys", line.dev.has_keys,
+                  "With keys and the user root; the files stand beside the data");
     auto* recover = app.add_subcommand("recover", "What 'kvctl cluster recover' runs");
     recover->add_option("--data-dir", line.recover.data_dir, "Of a node of the lost cluster")->required();
     recover->add_option("--bump-revision", line.recover.bump, "Go on from so many revisions later");
@@ -246,8 +263,10 @@ std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* 
     auto unknown = check_environment();
     if (!unknown.ok()) return refuse(unknown.error().message);
     line.unknown_variables = std::move(*unknown);
-    auto words = separate_values({argv + std::min(argc, 1), argv + argc},
-                                 [&](const std::string& flag) { return kind_of(app, flag); });
+    const bool is_dev = argc > 1 && argv[1] == dev->get_name();  // whose --keys takes no value
+    auto words = separate_values({argv + std::min(argc, 1), argv + argc}, [&](const std::string& flag) {
+        return kind_of(is_dev && kind_of(*dev, flag) != FlagKind::unknown ? *dev : app, flag);
+    });
     if (!words.ok()) return refuse(words.error().message);
     try {
         std::ranges::reverse(*words);  // the parser takes the last one first
@@ -264,6 +283,7 @@ std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* 
     }
     if (const auto checked = check_empty(app, line.flags); !checked.ok())
         return refuse(checked.error().message);
+    if (line.flags.keys.empty()) line.flags.keys = find_key_file(config_path);
     if (dev->parsed()) line.task = Task::dev;
     if (recover->parsed()) line.task = Task::recover;
     if (check_only) line.task = Task::check_config;

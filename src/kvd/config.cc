@@ -11,6 +11,7 @@
 
 #include "base/hash.h"
 #include "bus/url.h"
+#include "kvd/keys.h"
 #include "kvd/machine_memory.h"
 #include "wire/limits.h"
 #include "wire/members.h"
@@ -128,6 +129,31 @@ Result<void> check_listening(const Flags& flags, Config& config) {
         return bad("listen-http", flags.listen_http, "free: --listen-peer takes that port");
     config.listen_http = http;
     return {};
+}
+
+Result<void> check_plain_port(const Flags& flags, Config& config) {
+    if (flags.listen_plain.empty()) return {};
+    const auto plain = listen_url("listen-plain", flags.listen_plain);
+    if (!plain) return plain.error();
+    if (collide(*plain, config.listen_client) || collide(*plain, config.listen_peer))
+        return bad("listen-plain", flags.listen_plain,
+                   "free: give --listen-client and --listen-peer other ports");
+    config.listen_plain = *plain;
+    return {};
+}
+
+Result<void> check_security(const Flags& flags, Config& config) {
+    if (auto plain = check_plain_port(flags, config); !plain) return plain;
+    if (flags.require_keys != "true" && flags.require_keys != "false")
+        return bad("require-keys", flags.require_keys, "true or false");
+    config.replaced_keys = flags.replace_keys;
+    config.requires_keys = flags.require_keys == "true";
+    constexpr std::string_view levels[] = {"off", "changes", "writes"};
+    const auto* level = std::ranges::find(levels, flags.audit);
+    if (level == std::end(levels)) return bad("audit", flags.audit, "one of off, changes, writes");
+    config.audit = static_cast<AuditLevel>(level - levels);
+    config.audit_file = flags.audit_file;
+    return check_keys(flags, config);
 }
 
 // The URL that others connect to. It stays as it was written, since the cluster's id is derived from the
@@ -353,6 +379,7 @@ Result<Config> check(const Flags& flags) {
     config.data_dir = flags.data_dir.empty() ? flags.name + ".kvbus" : flags.data_dir;
     if (auto checked = check_listening(flags, config); !checked.ok()) return checked.error();
 
+    if (auto checked = check_security(flags, config); !checked.ok()) return checked.error();
     auto client_url =
         advertised("advertise-client", flags.advertise_client, flags.listen_client, config.listen_client);
     if (!client_url.ok()) return client_url.error();
@@ -393,7 +420,10 @@ Result<Config> check(const Flags& flags) {
         number_of<std::size_t>("max-txn-ops", flags.max_txn_ops, 1, wire::limits::txn_parts_max);
     if (!operations.ok()) return operations.error();
     config.txn_operations_max = *operations;
-    const auto threads = number_of<int>("io-threads", flags.io_threads, 1, 8);
+    // With two, handshakes at the clients' port delay no heartbeat.
+    const int usual_threads = config.keys ? 2 : 1;
+    const auto threads =
+        flags.io_threads.empty() ? usual_threads : number_of<int>("io-threads", flags.io_threads, 1, 8);
     if (!threads.ok()) return threads.error();
     config.io_threads = *threads;
     const auto level = parse_log_level(flags.log_level);

@@ -19,12 +19,21 @@
 
 namespace kvbus::kvd {
 
+enum class AuditLevel : std::uint8_t { off, changes, writes };
+
 struct Config {
     std::string name;
     std::filesystem::path data_dir;
     wire::TcpUrl listen_client;
     wire::TcpUrl listen_peer;
     std::optional<wire::TcpUrl> listen_http;
+    std::optional<wire::TcpUrl> listen_plain;
+    std::string key_file;  // empty: there are no keys
+    std::optional<wire::KeyFile> keys;
+    bool requires_keys = false;
+    std::string replaced_keys;
+    AuditLevel audit = AuditLevel::changes;
+    std::string audit_file;
     std::string advertise_client;
     std::string advertise_peer;
     std::vector<Member> members;  // of --initial-cluster, sorted by name; ids derived from it
@@ -59,7 +68,13 @@ struct Flags {
     std::string data_dir;  // default: NAME.kvbus
     std::string listen_client = "tcp://127.0.0.1:4370";
     std::string listen_peer = "tcp://127.0.0.1:4371";
-    std::string listen_http;       // HOST:PORT; default: none
+    std::string listen_http;   // HOST:PORT; default: none
+    std::string listen_plain;  // default: none
+    std::string keys;          // default: kvd/keys.h
+    std::string require_keys = "false";
+    std::string replace_keys;  // default: none
+    std::string audit = "changes";
+    std::string audit_file;        // default: the node's log
     std::string advertise_client;  // default: what it listens on
     std::string advertise_peer;
     std::string initial_cluster;  // default: this node alone
@@ -80,7 +95,7 @@ struct Flags {
     std::string snapshot_log_percent = std::to_string(node::SnapshotPolicy{}.log_percent);
     std::string snapshot_log_kept = bytes_text(node::SnapshotPolicy{}.log_bytes_kept);
     std::string max_txn_ops = std::to_string(node::Config{}.txn_operations_max);
-    std::string io_threads = "1";
+    std::string io_threads;  // default: 1, or 2 with keys
     std::string log_level = "info";
 };
 

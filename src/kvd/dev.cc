@@ -17,6 +17,7 @@
 
 #include "base/clock.h"
 #include "base/write_within.h"
+#include "client/key_files.h"
 #include "kvd/exit_status.h"
 #include "storage/mark.h"
 
@@ -51,6 +52,27 @@ std::string url(int port) {
     return "tcp://127.0.0.1:" + std::to_string(port);
 }
 
+std::string key_path(const std::filesystem::path& data_dir, const std::string& name) {
+    return std::filesystem::absolute(data_dir / (name + ".key"));
+}
+
+// Root's comes last: with it there, all are.
+Result<void> write_keys(const DevOptions& options, const std::filesystem::path& data_dir) {
+    std::error_code ignored;
+    if (std::filesystem::exists(key_path(data_dir, "root"), ignored)) return {};
+    std::vector<std::string> names, endpoints;
+    for (int i = 0; i < options.nodes; ++i) {
+        names.push_back("n" + std::to_string(i + 1));
+        endpoints.push_back(url(options.base_port + 10 * i));
+    }
+    client::ClusterKeys keys = client::make_cluster_keys(names, endpoints);
+    keys.nodes.push_back(keys.root);
+    for (const wire::KeyFile& file : keys.nodes)
+        if (Result<void> written = client::write_key_file(key_path(data_dir, file.name), file); !written)
+            return written;
+    return {};
+}
+
 std::vector<Child> plan(const DevOptions& options, const std::filesystem::path& data_dir) {
     std::string cluster;
     for (int i = 0; i < options.nodes; ++i) {
@@ -65,6 +87,7 @@ std::vector<Child> plan(const DevOptions& options, const std::filesystem::path& 
              data_dir / name,
              {"kvd", "--name", name, "--data-dir", data_dir / name, "--listen-client", url(port),
               "--listen-peer", url(port + 1), "--initial-cluster", cluster, "--log-level", "warn"}});
+        if (options.has_keys) children.back().arguments.push_back("--keys=" + key_path(data_dir, name));
     }
     return children;
 }
@@ -100,6 +123,7 @@ void introduce(const std::vector<Child>& children, const DevOptions& options,
         text +=
             "  " + children[i].name + "  " + client_url + "  pid " + std::to_string(children[i].pid) + "\n";
     }
+    if (options.has_keys) endpoints += " KVCTL_KEYS=" + key_path(data_dir, "root");
     tell(text + "Try:   export KVCTL_ENDPOINTS=" + endpoints +
          "\n"
          "       kvctl put greeting hello && kvctl get greeting && kvctl endpoint status --cluster -w table\n"
@@ -189,6 +213,11 @@ std::optional<std::filesystem::path> make_data_dir(const DevOptions& options) {
 int run_dev(const DevOptions& options) {
     const auto data_dir = make_data_dir(options);
     if (!data_dir) return exit_error;
+    if (const Result<void> written = options.has_keys ? write_keys(options, *data_dir) : Result<void>{};
+        !written) {
+        fail(written.error().message);
+        return exit_error;
+    }
 
     sigset_t handled;
     sigemptyset(&handled);

@@ -34,7 +34,7 @@ Error cannot_join(const Config& config, const Error& why) {
 }
 
 Client client_of(const Config& config, std::chrono::milliseconds timeout) {
-    return Client({.endpoints = config.join, .timeout = timeout});
+    return Client({.endpoints = config.join, .timeout = timeout, .keys = config.key_file});
 }
 
 Error other_cluster(const Config& config) {

@@ -17,10 +17,13 @@
 #include "base/clock.h"
 #include "base/random.h"
 #include "bus/loop.h"
+#include "kvd/audit_log.h"
 #include "kvd/exit_status.h"
 #include "kvd/join.h"
+#include "kvd/keys.h"
 #include "kvd/machine_name.h"
 #include "kvd/open_files.h"
+#include "machine/auth.h"
 #include "node/apply.h"
 #include "node/node.h"
 #include "storage/disk_thread.h"
@@ -39,6 +42,7 @@ void add_process_figures(wire::NodeStatus& status, const bus::LoopStats& bus) {
     status.wake_ups = static_cast<std::uint64_t>(usage.ru_nvcsw);
     status.bad_client_connections = bus.client_connections - bus.client_handshakes;
     status.bad_peer_connections = bus.peer_connections - bus.peer_handshakes;
+    status.plain_connections = bus.plain_connections;
     status.frames_dropped = bus.client_frames_dropped + bus.peer_frames_dropped;
     status.loop_busy_permille = static_cast<std::uint64_t>(bus.busy_share * 1000);
 }
@@ -49,7 +53,16 @@ Duration lone_wait(const Config& config) {
     return peer_url && wire::is_loopback(*peer_url) ? Duration{} : std::chrono::seconds{1};
 }
 
-node::Config node_config(const Config& config, const wire::Identity& identity, const bus::Loop& bus) {
+// At the host that clients are told for the other port.
+std::string plain_url(const Config& config) {
+    auto url = wire::tcp_url_of(config.advertise_client);
+    if (!url || !config.listen_plain) return "";
+    url->port = config.listen_plain->port;
+    return text_of(wire::is_loopback(*config.listen_plain) ? *config.listen_plain : *url);
+}
+
+node::Config node_config(const Config& config, const wire::Identity& identity, const bus::Loop& bus,
+                         AuditLog& audit) {
     node::Config node;
     node.cluster = identity.cluster;
     node.self = identity.node;
@@ -66,7 +79,16 @@ node::Config node_config(const Config& config, const wire::Identity& identity, c
     node.machine.history = config.history;
     node.snapshots = config.snapshots;
     node.txn_operations_max = config.txn_operations_max;
-    node.add_process_figures = [&bus](wire::NodeStatus& status) { add_process_figures(status, bus.stats()); };
+    node.keys = config.keys;
+    node.replaced_keys = config.replaced_keys;
+    node.plain_url = plain_url(config);
+    if (config.audit != AuditLevel::off)
+        node.audit = [&audit](const node::AuditRecord& record) { audit.write(record); };
+    node.audits_writes = config.audit == AuditLevel::writes;
+    node.add_process_figures = [&bus, is_open = !open_port_of(config).empty()](wire::NodeStatus& status) {
+        add_process_figures(status, bus.stats());
+        status.is_open_to_network = is_open;
+    };
     node.raft.self = identity.node;
     node.raft.heartbeat_interval = config.heartbeat_interval;
     node.raft.election_timeout_min = config.election_timeout;
@@ -145,7 +167,8 @@ class Served final : public bus::Handler {
           disk_(disk),
           published_(published),
           name_(config.name),
-          data_dir_(config.data_dir) {}
+          data_dir_(config.data_dir),
+          key_file_(config.key_file) {}
 
     void client_frame(Instant now, const node::Route& route, std::string_view body) override {
         end_after_standstill(now);
@@ -154,9 +177,19 @@ class Served final : public bus::Handler {
     void surplus_client_frame(Instant /*now*/, const node::Route& route, std::string_view body) override {
         node_.surplus_client_frame(route, body);
     }
-    void peer_frame(Instant now, std::string_view frame) override {
+    void peer_frame(Instant now, std::string_view frame, std::string_view key) override {
         end_after_standstill(now);
-        node_.peer_frame(now, frame);
+        node_.peer_frame(now, frame, key);
+    }
+    [[nodiscard]] node::Admission admission(node::Port port, std::string_view key) const override {
+        return node_.admission(port, key);
+    }
+    void refused_connection(Instant now, node::Port port, std::string_view key,
+                            std::string_view host) override {
+        node_.refused_connection(now, port, key, host);
+    }
+    [[nodiscard]] std::span<const std::string> cluster_keys() const override {
+        return node_.machine().auth().state().cluster_keys;
     }
     void bad_client_frame() override { node_.count_bad_client_frame(); }
     void bad_peer_frame() override { node_.count_bad_peer_frame(); }
@@ -165,6 +198,8 @@ class Served final : public bus::Handler {
         end_after_standstill(now);  // what piled up may come only after this turn
         node_.turn(now);
         if (node_.is_removed()) end_as_removed();
+        if (!key_file_.empty()) end_when_refused(now);
+        if (!node_.foreign_keys().empty()) end_with_foreign_keys();
         if (node_.machine().level() >= machine::level_dealer_router) bus_.change_over();
         if (node_.machine().level() >= machine::level_wal_only) disk_.upgrade();
         if (const auto health = node_.health(); health != published_.health.load(std::memory_order_relaxed))
@@ -187,14 +222,39 @@ class Served final : public bus::Handler {
                           "cluster remembers of them; it ends, to be started again"});
     }
 
+    // A node whose key is gone cannot be dismissed. Its directory gets no mark, since the file may be the
+    // wrong one.
+    void end_when_refused(Instant now) {
+        const bus::LoopStats stats = bus_.stats();
+        if (stats.peers_refusing == 0 || stats.peers_connected > 0) admitted_at_ = now;
+        if (now - admitted_at_ < std::chrono::seconds{3}) return;
+        end_for_configuration(
+            "no other node knows the key of " + key_file_ + ": node " + name_ +
+            " was removed from its cluster, or its key was renewed. Give it the newest file, or a new one "
+            "by 'kvctl keys renew " +
+            name_ + "'; 'kvctl keys add' lets a removed node come back");
+    }
+
+    [[noreturn]] void end_with_foreign_keys() const {
+        end_for_configuration(key_file_ + " is outdated or another cluster's: the data of node " + name_ +
+                              " has other keys. Give each node its newest file. If the keys of all nodes and "
+                              "of root are to be replaced, "
+                              "put this line into each kvd.toml: replace-keys = \"" +
+                              std::string(node_.foreign_keys()) + "\"");
+    }
+
+    [[noreturn]] static void end_for_configuration(const std::string& why) {
+        log_error(why);
+        finish_log();
+        std::_Exit(exit_configuration);
+    }
+
     [[noreturn]] void end_as_removed() const {
         const Error error = removed(name_, data_dir_);
         if (const auto marked = storage::write_mark(data_dir_, storage::Mark::removed, error.message);
             !marked.ok())
             log_warn(marked.error().message);
-        log_error(error.message);
-        finish_log();
-        std::_Exit(exit_configuration);
+        end_for_configuration(error.message);
     }
 
     node::Node& node_;
@@ -203,6 +263,8 @@ class Served final : public bus::Handler {
     admin::Published& published_;
     std::string name_;
     std::filesystem::path data_dir_;
+    std::string key_file_;
+    Instant admitted_at_ = monotonic_now();
     bool ready_ = false;
 };
 
@@ -214,6 +276,15 @@ void tell_memory_limit(const Config& config) {
     log_warn(
         "--memory-limit is not above --history-bytes: at the limit, removals make room only once they are "
         "compacted; raise it, or lower --history-bytes");
+}
+
+void warn_of_open_port(const Config& config) {
+    const std::string port = open_port_of(config);
+    if (port.empty()) return;
+    log_warn(port +
+             " is open to the network without keys: whoever reaches it can read and change everything. " +
+             (config.keys ? "Leave it out once 'kvctl keys list' shows that nobody uses it"
+                          : "'kvctl keys create --from-cluster' makes keys"));
 }
 
 node::Boot boot_of(storage::Recovered recovered) {
@@ -275,6 +346,7 @@ Error nothing_moved(const Config& config) {
 }
 
 bus::PeerSockets first_peer_sockets(const Config& config, const storage::LogStore::Opened& opened) {
+    if (config.keys) return bus::PeerSockets::dealer_router;
     if (opened.is_new && config.join.empty()) return bus::PeerSockets::tentative;
     const machine::Level level = opened.is_new ? level_to_join(config) : opened.recovered.machine.level();
     return level < machine::level_dealer_router ? bus::PeerSockets::push_pull
@@ -297,6 +369,8 @@ Result<void> serve(const Config& config) {
     // It answers from now on. When it cannot, what is wrong with the data directory is told first: a node
     // that is started twice meets both.
     const auto http = open_http(config, published);
+    const auto audit = AuditLog::open(config.audit_file, config.name);
+    if (!audit.ok()) return audit.error();
     const auto gone = storage::read_mark(config.data_dir, storage::Mark::removed);
     if (!gone.ok()) return gone.error();
     if (*gone) return removed(config.name, config.data_dir);
@@ -308,10 +382,13 @@ Result<void> serve(const Config& config) {
     auto corrupt = storage::read_mark(config.data_dir, storage::Mark::corrupt);
     if (!corrupt.ok()) return corrupt.error();
     tell_memory_limit(config);
+    warn_of_open_port(config);
     auto loop = bus::Loop::open({.listen_client = config.listen_client,
                                  .listen_peer = config.listen_peer,
                                  .io_threads = config.io_threads,
-                                 .peer_sockets = first_peer_sockets(config, *recovered)});
+                                 .peer_sockets = first_peer_sockets(config, *recovered),
+                                 .keys = config.keys,
+                                 .listen_plain = config.listen_plain});
     if (!loop.ok()) return given_up(*recovered, loop.error());
     const auto joined = join_if_told(config, *recovered, stop_signal.fd());
     if (!joined.ok() && joined.error().code == Code::member_exists)
@@ -324,13 +401,14 @@ Result<void> serve(const Config& config) {
                              stop_at_once);
     node::Boot boot = boot_of(std::move(recovered->recovered));
     boot.corrupt = std::move(*corrupt);
-    node::Node node(node_config(config, recovered->identity, bus), std::move(boot),
+    node::Node node(node_config(config, recovered->identity, bus, **audit), std::move(boot),
                     {bus.transport(), disk, bus.replies()}, monotonic_now());
     Served served(node, bus, disk, published, config);
     bus.add_source(disk.completions_fd(), [&] { complete(disk, node); });
     bus.add_source(stop_signal.fd(), [&] { bus.stop(); });
     log_info("node " + config.name + " listens to clients on " + text_of(config.listen_client) +
-             " and to nodes on " + text_of(config.listen_peer));
+             " and to nodes on " + text_of(config.listen_peer) +
+             (config.keys ? ", with the keys of " + config.key_file : ""));
     bus.run(served);
     published.health = node::Health::stopping;
     sd_notify(0, "STOPPING=1");

@@ -11,6 +11,7 @@
 #include <variant>
 #include <vector>
 
+#include <kvbus/auth.h>
 #include <kvbus/error.h>
 #include <kvbus/types.h>
 
@@ -137,16 +138,27 @@ struct Compact {
     Revision revision;
 };
 
+// Changes users, roles or keys. The node that a client asks fills in user and host, for the audit log of all
+// nodes.
+struct ChangeAuth {
+    static constexpr Level level = level_auth;
+    std::shared_ptr<const AuthChange> change =
+        std::make_shared<const AuthChange>();  // too large for a Change
+    std::string_view user{};
+    std::string_view host{};
+};
+
 // Each names the level that a cluster needs for it. That of a Put or a Txn depends on its content:
 // level_of().
 using Change = std::variant<Put, Delete, Append, Increment, Txn, LeaseGrant, LeaseRevoke, LeaseKeepAlive,
-                            Compact, Campaign>;
+                            Compact, Campaign, ChangeAuth>;
 
 struct Command {
     ClientId client;            // none: no session, a retry is applied again
     Sequence sequence;          // of this client, from 1
     Sequence first_unanswered;  // the lowest sequence whose answer the client still waits for; <= sequence
     Change operation;
+    CredentialId by{};  // whose permissions count when it is applied; none: it needs none
 };
 [[nodiscard]] inline Command without_session(Change operation) {
     return {{}, {}, {}, std::move(operation)};
@@ -205,13 +217,15 @@ struct Answer {
 // Whether the machine has looked at what was asked, and not only at the session: a retry gets the same.
 [[nodiscard]] constexpr bool is_evaluated(Code code) {
     return code == Code::ok || code == Code::too_large ||
-           (code >= Code::compacted && code <= Code::duplicate_key);
+           (code >= Code::compacted && code <= Code::duplicate_key) ||
+           (code >= Code::permission_denied && code <= Code::still_needed);
 }
 
 // What a command came to; kept per session, so that a retry gets the same one.
 struct Outcome {
     // ok, stale_request, overloaded (too many sessions, or too much unanswered in one), key_not_found,
-    // lease_not_found, lease_exists, wrong_type, overflow, compacted, future_revision, too_large (an answer).
+    // lease_not_found, lease_exists, wrong_type, overflow, compacted, future_revision, too_large (an answer),
+    // permission_denied, and the refusals of auth_change.h.
     // With any but ok nothing was applied.
     Code code = Code::ok;
     Revision revision;          // of the write itself; of the map when nothing changed

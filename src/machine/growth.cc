@@ -59,8 +59,9 @@ Level level_of(const Change& change) {
 bool may_grow(const Change& change) {
     return std::visit(
         Overloaded{[](const Delete&) { return false; }, [](const Compact&) { return false; },
-                   [](const LeaseRevoke&) { return false; }, [](const LeaseKeepAlive&) { return false; },
-                   [](const Txn& txn) { return may_grow(txn); }, [](const auto&) { return true; }},
+                   [](const ChangeAuth&) { return false; }, [](const LeaseRevoke&) { return false; },
+                   [](const LeaseKeepAlive&) { return false; }, [](const Txn& txn) { return may_grow(txn); },
+                   [](const auto&) { return true; }},
         change);
 }
 

@@ -122,12 +122,29 @@ Result<void> ImageBuilder::change(const Record& record) {
 
 // --- what keys live by ---
 
-Result<void> ImageBuilder::lease(LeaseId lease, std::chrono::milliseconds ttl, ClusterTime deadline) {
+Result<void> ImageBuilder::lease(LeaseId lease, std::chrono::milliseconds ttl, ClusterTime deadline,
+                                 CredentialId owner) {
     Leases& leases = state_->to.contents.leases;
     if (!lease || ttl.count() < 0 || deadline < ClusterTime::zero())
         return damaged(lease, "it makes no sense");
     if (leases.find(lease) != nullptr) return damaged(lease, "it is there already");
     leases.restore(lease, ttl, deadline);
+    if (owner) leases.give(lease, owner);
+    return {};
+}
+
+Result<void> ImageBuilder::auth(AuthState state) {
+    const auto ascends = [](const auto& named) {
+        return std::ranges::adjacent_find(
+                   named, [](const auto& a, const auto& b) { return a.name >= b.name; }) == named.end();
+    };
+    const bool has_keys =
+        std::ranges::none_of(state.nodes, [](const NodeKeys& node) { return node.keys.empty(); });
+    if (state.revision == 0 || !has_keys || !ascends(state.users) || !ascends(state.roles) ||
+        !ascends(state.nodes))
+        return damaged("its users and roles make no sense");
+    if (state_->to.auth.state().revision != 0) return damaged("its users and roles are there twice");
+    state_->to.auth = Auth(std::move(state));
     return {};
 }
 

@@ -19,7 +19,7 @@ std::uint64_t hash_of(LeaseId id, const Lease& lease) {
         for (int shift = 0; shift < 64; shift += 8)
             *to++ = static_cast<char>(number >> shift);
     }
-    return hash_bytes({bytes.data(), bytes.size()});
+    return hash_bytes({bytes.data(), bytes.size()}, lease.owner.value);
 }
 
 }  // namespace
@@ -44,6 +44,13 @@ void Leases::restore(LeaseId id, std::chrono::milliseconds ttl, ClusterTime dead
 const Lease* Leases::find(LeaseId id) const {
     const auto found = by_id_.find(id);
     return found == by_id_.end() ? nullptr : &found->second;
+}
+
+void Leases::give(LeaseId id, CredentialId owner) {
+    Lease& lease = at(id);
+    hash_ -= hash_of(id, lease);
+    lease.owner = owner;
+    hash_ += hash_of(id, lease);
 }
 
 void Leases::keep_alive(LeaseId id, ClusterTime now) {
@@ -107,7 +114,7 @@ void Leases::continue_image(std::size_t& parts) {
 
 void Leases::tell_once(LeaseId id, Lease& lease) {
     if (!telling_.waits_for(lease.mark)) return;
-    telling_.sink().lease(id, lease.ttl, lease.deadline);
+    telling_.sink().lease(id, lease.ttl, lease.deadline, lease.owner);
     lease.mark = telling_.mark();
 }
 

@@ -1,7 +1,7 @@
 // Leases and the keys that end with them. Owned by the machine.
 //
 // Always true: both indexes hold the same leases; attached() is the number of keys of all of them; hash() is
-// the sum of the hashes of (id, ttl, deadline).
+// the sum of the hashes of (id, ttl, deadline, owner).
 #pragma once
 
 #include <chrono>
@@ -28,6 +28,7 @@ struct Lease {
     ClusterTime deadline{};
     Keys keys;               // those of a removed range stay until they are swept
     Telling::Mark mark = 0;  // of images
+    CredentialId owner{};    // the user who granted it, if any
 };
 
 class Leases {
@@ -39,6 +40,7 @@ class Leases {
     // Valid until the next change; nullptr when there is none.
     [[nodiscard]] const Lease* find(LeaseId id) const;
     // For these the lease must be there.
+    void give(LeaseId id, CredentialId owner);  // right after it was granted or restored
     void keep_alive(LeaseId id, ClusterTime now);
     Lease end(LeaseId id);  // what it was; its keys are the caller's to remove
     void attach(LeaseId id, std::string_view key);

@@ -15,6 +15,7 @@ constexpr Level level_many_sessions{2};  // Limits::sessions_max_later
 constexpr Level level_of_trials{3};      // Put::is_level_trial
 constexpr Level level_dealer_router{4};  // between nodes, in place of PUSH and PULL: bus/peer_sockets.h
 constexpr Level level_wal_only{5};       // the format of a data directory: storage/log_store.h
-constexpr Level level_newest = level_wal_only;
+constexpr Level level_auth{6};           // ChangeAuth, Command::by, and both in images
+constexpr Level level_newest = level_auth;
 
 }  // namespace kvbus::machine

@@ -7,9 +7,11 @@
 #include "base/mutant.h"
 #include "base/sometimes.h"
 #include "machine/answers.h"
+#include "machine/auth_change.h"
 #include "machine/expiry.h"
 #include "machine/line.h"
 #include "machine/machine_state.h"
+#include "machine/permissions.h"
 #include "machine/range_scan.h"
 #include "machine/transaction.h"
 
@@ -112,8 +114,22 @@ Outcome Machine::State::write(const Compact& compact) {
     return {Code::ok, contents.revision, 0};
 }
 
+template <>
+Outcome Machine::State::write(const ChangeAuth& command) {
+    Result<Auth> next = changed(auth, *command.change);
+    if (!next) return refuse(next.error().code);
+    auth = std::move(*next);
+    return {Code::ok, contents.revision, 0};
+}
+
 Outcome Machine::State::write(const Command& command) {
-    return std::visit([this](const auto& operation) { return write(operation); }, command.operation);
+    if (command.by && !check_command(auth, contents, command)) return refuse(Code::permission_denied);
+    Outcome outcome =
+        std::visit([this](const auto& operation) { return write(operation); }, command.operation);
+    const auto* grant = command.by ? std::get_if<LeaseGrant>(&command.operation) : nullptr;
+    if (grant != nullptr && outcome.code == Code::ok)
+        contents.leases.give(grant->lease, auth.find(command.by)->id);
+    return outcome;
 }
 
 Outcome Machine::State::write_once(Session& session, const Command& command) {
@@ -185,6 +201,22 @@ Outcome Machine::apply(const Command& command) {
     state_->history_bounds.enforce(contents.keys, contents.revision);
     contents.keys.release_some(events_released_per_command);
     return outcome;
+}
+
+Result<void> Machine::check_permission(const Command& command) const {
+    return check_command(state_->auth, state_->contents, command);
+}
+
+Result<void> Machine::check_lease_keys(CredentialId by, LeaseId lease) const {
+    return machine::check_lease_keys(state_->auth, state_->contents, by, Access::read, lease);
+}
+
+const Auth& Machine::auth() const {
+    return state_->auth;
+}
+
+void Machine::change_members(std::span<const std::string> names) {
+    if (auto next = with_members(state_->auth, names)) state_->auth = std::move(*next);
 }
 
 void Machine::sweep() {
@@ -297,7 +329,8 @@ std::uint64_t Machine::keys_visited() const {
 
 std::uint64_t Machine::state_hash() const {
     const Contents& contents = state_->contents;
-    return contents.keys.content_hash() + hash_of_revision(contents.revision) + contents.leases.hash();
+    return contents.keys.content_hash() + hash_of_revision(contents.revision) + contents.leases.hash() +
+           state_->auth.hash();
 }
 
 std::uint64_t Machine::replica_hash() const {

@@ -4,8 +4,8 @@
 //
 // Always true: the hash index and the ordered index hold the same records; compacted() <= revision(), and
 // revision() >= every mod_revision; a key with a lease is among that lease's keys, and the other way round;
-// state_hash() depends on the live keys, the leases, the deadlines of keys and the revision only, not on the
-// way there.
+// state_hash() depends on the live keys, the leases, the deadlines of keys, the users and the revision only,
+// not on the way there.
 #pragma once
 
 #include <cstdint>
@@ -57,6 +57,7 @@ struct Limits {
     std::uint32_t keys_per_part = 1024;
 };
 
+class Auth;       // machine/auth.h
 class ImageSink;  // machine/image.h
 struct ImageHeader;
 class RangeScan;  // machine/range_scan.h
@@ -125,7 +126,15 @@ class Machine {
     // And when it has a session to forget, which nobody but memory waits for.
     [[nodiscard]] ClusterTime next_session_end() const;
 
+    // With these names of members from now on: a node that has left loses its keys.
+    void change_members(std::span<const std::string> names);
+
     Outcome apply(const Command& command);
+    // Errors: permission_denied, with which apply() would refuse the command.
+    [[nodiscard]] Result<void> check_permission(const Command& command) const;
+    [[nodiscard]] Result<void> check_lease_keys(CredentialId by,
+                                                LeaseId lease) const;  // that they may be read
+    [[nodiscard]] const Auth& auth() const;
 
     // Does one part of the work that large removals have left. It changes no answer, hash or figure, so each
     // node sweeps at its own pace.
@@ -196,8 +205,8 @@ class Machine {
     std::unique_ptr<State> state_;
 };
 
-// Whether a change can make the state larger: all but removals, compactions, and what is about leases that
-// are there already.
+// Whether a change can make the state larger: all but removals, compactions, what is about leases that
+// are there already, and changes of users, which have a bound of their own and must pass on a full disk.
 [[nodiscard]] bool may_grow(const Change& change);
 
 // Whether the answer may hold records, and so be large.

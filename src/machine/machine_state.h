@@ -1,6 +1,7 @@
 // What a machine is made of; for machine.cc, and for what tells it and builds it as an image.
 #pragma once
 
+#include "machine/auth.h"
 #include "machine/history_bounds.h"
 #include "machine/machine.h"
 #include "machine/sessions.h"
@@ -30,6 +31,7 @@ struct Machine::State {
     Limits limits;
     Level level = level_first;
     Contents contents;
+    Auth auth;
     Sessions sessions;
     HistoryBounds history_bounds;
 };

@@ -1,5 +1,6 @@
 kvbus_library(node SIMULATED
-  SOURCES answers.cc apply.cc frames.cc node.cc promises.cc status.cc
+  SOURCES answers.cc apply.cc callers.cc frames.cc node.cc promises.cc status.cc
+          auth/audit.cc auth/gate.cc auth/logins.cc
           writes/writes.cc writes/forwarding.cc writes/proposals.cc writes/repeats.cc
           reads/reads.cc reads/range_reads.cc reads/lock_queues.cc reads/watches.cc reads/watch_set.cc
           reads/history_scan.cc

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/sometimes.h"
+#include "machine/auth_change.h"
 #include "wire/limits.h"
 
 namespace kvbus::node {
@@ -38,6 +39,8 @@ std::string_view explain(Code code) {
             return "revision: not reached yet";
         case Code::too_large:
             return "the answer would be too large; ask for less of it";
+        case Code::permission_denied:
+            return "the user was not allowed to do that when it was first asked for";
         default:
             return name_of(code);
     }
@@ -55,6 +58,8 @@ std::string explain_revision(Code code, const machine::Machine& machine, Revisio
 // Of answers that are kept until the end of the turn.
 constexpr std::size_t gathered_bytes_max = 1 << 20;
 constexpr std::size_t body_bytes_full = 256 << 10;  // a fuller frame would only make the client wait
+// A frame for a client with a key goes at this size. It is encrypted and decrypted while the next is made.
+constexpr std::size_t encrypted_body_bytes_full = 32 << 10;
 
 }  // namespace
 
@@ -63,6 +68,16 @@ std::string explain_write(Code code, const machine::Machine& machine, const mach
         return "session: the cluster remembers " + std::to_string(machine.sessions_max()) +
                " clients that wrote within ten minutes, and takes up no further one before some of them were "
                "idle for so long; write more with each client";
+    if (code == Code::ok) return {};
+    if (code == Code::permission_denied) {
+        const Result<void> allowed = machine.check_permission(command);
+        return allowed ? "" : allowed.error().message;
+    }
+    if (const auto* auth = std::get_if<machine::ChangeAuth>(&command.operation);
+        auth && machine::is_evaluated(code)) {
+        const auto next = machine::changed(machine.auth(), *auth->change);
+        return next ? "" : next.error().message;
+    }
     if (code != Code::future_revision && code != Code::compacted) return {};
     const auto* compaction = std::get_if<machine::Compact>(&command.operation);
     return compaction == nullptr ? std::string{} : explain_revision(code, machine, compaction->revision);
@@ -78,6 +93,10 @@ std::string explain_range(Code code, const machine::Machine& machine, const mach
 bool Answers::admit_request(const Asker& asker, std::size_t bytes) {
     if (requests_left_ == 0 || bytes > request_bytes_left_) {
         overloaded(asker, "the node has too many requests under way; try again later");
+        return false;
+    }
+    if (!shares_.take(asker.by, bytes)) {
+        overloaded(asker, "this user has too many requests under way at the node; try again later");
         return false;
     }
     --requests_left_;
@@ -110,7 +129,9 @@ std::string& Answers::open(const Route& route) {
 
 void Answers::appended(std::size_t bytes) {
     bytes_ += bytes;
-    if (bytes_ >= gathered_bytes_max) frames_ = flush();
+    const Body& latest = bodies_[latest_];
+    const bool is_due = !latest.route.key().empty() && latest.bytes.size() >= encrypted_body_bytes_full;
+    if (is_due || bytes_ >= gathered_bytes_max) frames_ = flush();
 }
 
 std::size_t Answers::flush() {
@@ -141,6 +162,8 @@ void Answers::error(const Asker& asker, Code code, std::string_view message, Rev
     if (asker.forwarded_by) {
         add_forwarded(asker, {asker.id, {code, {}, 0, {}}, std::string(message)});
     } else {
+        if (on_denial_ && (code == Code::permission_denied || code == Code::unauthenticated))
+            on_denial_(asker, code, message);
         wire::append_error_reply(open(asker.route), head(asker), code, message, first_revision);
     }
 }

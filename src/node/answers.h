@@ -5,6 +5,7 @@
 // refused, rather than answered into memory.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -14,6 +15,7 @@
 #include <kvbus/types.h>
 
 #include "machine/machine.h"
+#include "node/auth/shares.h"
 #include "node/pending.h"
 #include "wire/client_frames.h"
 #include "wire/peer_frames.h"
@@ -29,17 +31,25 @@ namespace kvbus::node {
 class Answers {
   public:
     Answers(Replies& replies, std::uint64_t in_flight_requests_max, std::uint64_t in_flight_bytes_max)
-        : port_(replies), requests_left_(in_flight_requests_max), request_bytes_left_(in_flight_bytes_max) {}
+        : port_(replies),
+          requests_left_(in_flight_requests_max),
+          request_bytes_left_(in_flight_bytes_max),
+          shares_(in_flight_requests_max, in_flight_bytes_max) {}
+
+    // Told of each client that is refused for lack of a key or a permission.
+    using OnDenial = std::function<void(const Asker&, Code, std::string_view message)>;
+    void on_denial(OnDenial tell) { on_denial_ = std::move(tell); }
 
     // Counts a request as in flight until release() or fail(). False: there are too many, and it was refused.
     [[nodiscard]] bool admit_request(const Asker& asker, std::size_t bytes);
-    void release(std::size_t bytes) {
+    void release(const Asker& asker, std::size_t bytes) {
+        shares_.give_back(asker.by, bytes);
         ++requests_left_;
         request_bytes_left_ += bytes;
     }
     void fail(const auto& pending, Code code, std::string_view message) {
         error(pending.asker, code, message);
-        release(pending.bytes);
+        release(pending.asker, pending.bytes);
     }
 
     // What the replies say about this node from now on.
@@ -91,6 +101,8 @@ class Answers {
     Replies& port_;
     std::uint64_t requests_left_;  // that may still be admitted
     std::uint64_t request_bytes_left_;
+    Shares shares_;
+    OnDenial on_denial_;
     Header header_;
     std::vector<Body> bodies_;
     std::unordered_map<std::string_view, std::size_t> open_;  // by address: the body that still takes replies

@@ -5,8 +5,12 @@
 #include <string>
 #include <string_view>
 #include <variant>
+#include <vector>
 
+#include "machine/auth.h"
+#include "raft/membership.h"
 #include "wire/batch.h"
+#include "wire/members.h"
 
 namespace kvbus::node {
 namespace {
@@ -23,9 +27,21 @@ std::string_view key_of(const machine::Command& command) {
         command.operation);
 }
 
+void apply_members(machine::Machine& machine, const raft::Entry& entry) {
+    if (machine.auth().state().nodes.empty()) return;
+    const auto membership = wire::checked_membership(entry.data.view());
+    if (!membership) return;
+    const auto directory = wire::decode_directory(membership->directory.view());
+    std::vector<std::string> names;
+    for (const wire::MemberRecord& record : *directory)
+        if (raft::is_member(*membership, record.id)) names.push_back(record.name);
+    machine.change_members(names);
+}
+
 }  // namespace
 
 Result<void> apply_entry(machine::Machine& machine, const raft::Entry& entry, const OnOutcome& on_outcome) {
+    if (entry.type == raft::EntryType::membership) apply_members(machine, entry);
     if (entry.type != raft::EntryType::commands) return {};
     wire::BatchReader batch(entry.data.view());
     if (batch.ok()) {

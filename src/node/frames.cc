@@ -35,6 +35,8 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
         ++node.counters.bad_client_frames;
         node.refuse(now, {.route = route, .id = id, .type = type}, why);
     };
+    if (node.config.keys) node.note_arrival(now, route);
+    Result<CredentialId> caller = node.caller_of(route, {});  // of the following requests
     wire::RequestReader reader(body);
     if (reader.done()) return refuse(0, {}, {Code::malformed, "the message has no request in it"});
     bool is_ours = true;  // whether the following requests are for this cluster
@@ -50,16 +52,22 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
         }
         auto& request = std::get<wire::Request>(decoded);
         Asker asker{.route = route, .id = request.id, .type = type_of(request)};
+        if (caller) asker.by = *caller;
         const auto* addressee = std::get_if<wire::Addressee>(&request.body);
-        if (addressee != nullptr && !reader.done()) {
+        const auto* bearer = std::get_if<wire::Bearer>(&request.body);
+        if (bearer != nullptr && !reader.done()) {
+            caller = node.caller_of(route, bearer->token);
+        } else if (addressee != nullptr && !reader.done()) {
             is_ours = addressee->cluster == node.config.cluster;
             const Index known = addressee->members_as_of;
-            if (is_ours && !route.single && known && known < node.membership.as_of())
+            if (caller && is_ours && !route.single && known && known < node.membership.as_of())
                 node.membership.serve({.route = route, .id = request.id, .type = wire::RequestType::members});
         } else if (route.single && !reader.done()) {
             return refuse(
                 asker.id, asker.type,
                 {Code::malformed, "a REQ socket sends one request per message; several go through a DEALER"});
+        } else if (!caller) {
+            node.answers.error(asker, caller.error());
         } else if (is_ours || is_about_the_node(request)) {
             node.serve(now, std::move(asker), request);
         } else {
@@ -74,6 +82,8 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
 }
 
 void Node::State::serve(Instant now, Asker asker, wire::Request& request) {
+    if (const Result<void> allowed = check_at_intake(asker); !allowed)
+        return answers.error(asker, allowed.error());
     if (!alarms.is_trusted() && !is_about_the_node(request))
         return answers.error(asker, Code::unavailable, alarms.message(AlarmType::corrupt));
     if (const auto refusal = health.refusal_alone(now); refusal && asker.type != wire::RequestType::status)
@@ -84,16 +94,27 @@ void Node::State::serve(Instant now, Asker asker, wire::Request& request) {
     const Duration timeout = std::chrono::milliseconds{request.timeout_ms};
     const Instant deadline = config.deadline(now, request.timeout_ms > 0 ? timeout : config.request_timeout);
     const Overloaded to_its_part{
-        [&](machine::Command& command) { writes.serve(now, std::move(asker), deadline, command); },
+        [&](machine::Command& command) {
+            if (asker.by) sign(asker, command);
+            writes.serve(now, std::move(asker), deadline, command);
+        },
         [&](wire::RangeRequest& range) { reads.serve_read(std::move(asker), deadline, range); },
         [&](wire::LeaseStatusRequest& lease) { reads.serve_read(std::move(asker), deadline, lease); },
         [&](wire::LeasesRequest& leases) { reads.serve_read(std::move(asker), deadline, leases); },
+        [&](wire::AuthRequest& auth) { reads.serve_read(std::move(asker), deadline, auth); },
+        [&](wire::LoginRequest& login) { reads.serve_read(std::move(asker), deadline, login); },
         [&](wire::WatchRequest& watch) { reads.serve_watch(std::move(asker), deadline, watch); },
-        [&](wire::SnapshotRequest& snapshot) { reads.serve_snapshot(std::move(asker), deadline, snapshot); },
+        [&](wire::SnapshotRequest& snapshot) {
+            if (config.keys) audit.answered(asker, "snapshot save");
+            reads.serve_snapshot(std::move(asker), deadline, snapshot);
+        },
         [&](wire::SnapshotChunkRequest& wanted) { snapshots.serve_chunk(now, asker, wanted.chunk); },
         [&](MemberChange& change) { member_changes.serve(asker, deadline, change); },
         [&](wire::MembersRequest&) { membership.serve(asker); },
         [&](wire::StatusRequest&) { answers.reply(asker, wire::append_status_reply, status(now)); },
+        [&](wire::Bearer&) {
+            refuse(now, asker, {Code::malformed, "no request follows the bearer"});
+        },
         [&](wire::Addressee&) {
             refuse(now, asker, {Code::malformed, "no request follows the addressee"});
         }};
@@ -112,23 +133,29 @@ void Node::surplus_client_frame(const Route& route, std::string_view body) {
     for (std::size_t count = 0; !reader.done() && count < wire::limits::requests_per_frame_max; ++count) {
         const auto decoded = reader.next();
         const auto* request = std::get_if<wire::Request>(&decoded);
-        if (request == nullptr || std::holds_alternative<wire::Addressee>(request->body)) continue;
+        if (request == nullptr || std::holds_alternative<wire::Addressee>(request->body) ||
+            std::holds_alternative<wire::Bearer>(request->body))
+            continue;
         node.answers.error({.route = route, .id = request->id, .type = type_of(*request)}, Code::overloaded,
                            "the node gets more requests than it has time for; try again later");
     }
 }
 
-void Node::peer_frame(Instant now, std::string_view bytes) {
+void Node::peer_frame(Instant now, std::string_view bytes, std::string_view key) {
     State& node = *state_;
     ++node.counters.peer_frames_in;
     auto frame = wire::decode_peer_frame(bytes);
-    const std::string_view flaw = frame.ok() ? flaw_of(frame->header, node.config) : frame.error().message;
-    if (frame.ok() && flaw.empty()) return node.deliver(now, frame->header.from, frame->body);
+    std::string_view flaw = frame.ok() ? flaw_of(frame->header, node.config) : frame.error().message;
+    if (flaw.empty() && node.config.keys) flaw = node.flaw_of_key(frame->header.from, key);
+    const auto* greeting = frame.ok() ? std::get_if<wire::Greeting>(&frame->body) : nullptr;
+    if (frame.ok() && flaw.empty()) {
+        if (greeting != nullptr && node.config.keys) node.gate.on_greeting(key, *greeting);
+        return node.deliver(now, frame->header.from, frame->body);
+    }
 
     sometimes(Sometimes::bad_peer_frame);
     ++node.counters.bad_peer_frames;
     node.peer_refusals.add(now, flaw);
-    const auto* greeting = frame.ok() ? std::get_if<wire::Greeting>(&frame->body) : nullptr;
     if (greeting != nullptr && frame->header.cluster != node.config.cluster)
         node.health.on_foreign_greeting(now, frame->header.from, *greeting);
 }

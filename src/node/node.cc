@@ -51,12 +51,15 @@ Node::State::State(Config settings, Boot boot, Ports outside, Instant now)
       snapshots(config, replica, ports.disk, peers, answers, boot.snapshot ? &*boot.snapshot : nullptr,
                 boot.log_bytes),
       started(now) {
+    answers.on_denial(
+        [this](const Asker& asker, Code code, std::string_view why) { audit.refused(asker, code, why); });
     update_reply_header();
 }
 
 void Node::State::turn(Instant now) {
     ++counters.loop_turns;
     last_turn = now;
+    audit.set_time(now);
     replica.core.tick(now);
     membership.turn(now);
     full_disk.turn(now);
@@ -126,11 +129,14 @@ void Node::State::apply(Instant now, const raft::Entry& entry) {
     const machine::Machine& machine = replica.machine;
     const std::uint64_t visited_before = machine.keys_visited();
     const machine::Level level_before = machine.level();
+    const std::size_t cluster_keys_before = machine.auth().state().cluster_keys.size();
     counters.writes_applied += writes.apply(now, entry);
     if (mutated(Mutant::state_differs_on_one_node)) differ_on_purpose(config.self, replica);
     health.verifier().applied(entry.id.index, machine.replica_hash());
     snapshots.applied(entry, machine.keys_visited() - visited_before);
     if (entry.type == raft::EntryType::membership) membership.on_members_applied();
+    if (machine.auth().state().cluster_keys.size() != cluster_keys_before)
+        membership.on_cluster_keys_changed();
     if (machine.level() == level_before) return;
     log_info("node " + config.name + ": the cluster is at level " + std::to_string(machine.level().value) +
              " now, and its nodes cannot go back to a release that does not know it");

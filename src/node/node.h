@@ -6,7 +6,8 @@
 // proposes the open batch, takes the core's Ready once, and hands out what came of it. Batching falls out of
 // that; there are no timers for it.
 //
-// The work is done by five parts, a folder each: membership, snapshots, health, reads and writes (state.h).
+// The work is done by six parts, a folder each: auth, membership, snapshots, health, reads and writes
+// (state.h).
 #pragma once
 
 #include <algorithm>
@@ -27,9 +28,20 @@
 #include "node/snapshot_policy.h"
 #include "raft/core.h"
 #include "wire/client_frames.h"
+#include "wire/key_file.h"
 #include "wire/limits.h"
 
 namespace kvbus::node {
+
+// One line of the audit log. The views last for the call.
+struct AuditRecord {
+    std::string_view user{};  // empty: a client without a key, or the leader
+    std::string_view host{};
+    std::string_view action{};
+    std::string target{};
+    Code result = Code::ok;
+    std::uint64_t left_out = 0;  // refusals before this one
+};
 
 struct Config {
     ClusterId cluster;
@@ -40,6 +52,11 @@ struct Config {
     std::string peer_url;       // advertised to other nodes
     std::string machine_name;   // for people who look for this process
     std::vector<Member> moved;  // names and peer URLs of members that are elsewhere than the log says
+    std::optional<wire::KeyFile> keys;
+    std::string replaced_keys;  // the fingerprint of other keys in the state, which `keys` may replace
+    std::string plain_url;      // advertised to clients without a key, by a node with keys
+    std::function<void(const AuditRecord&)> audit;  // optional
+    bool audits_writes = false;
     raft::Config raft;
     machine::Limits machine;
     std::size_t txn_operations_max =
@@ -95,7 +112,8 @@ class Node {
     void client_frame(Instant now, const Route& route, std::string_view body);
     // Refuses all that is asked for in a frame that there is no time for.
     void surplus_client_frame(const Route& route, std::string_view body);
-    void peer_frame(Instant now, std::string_view bytes);
+    void peer_frame(Instant now, std::string_view bytes,
+                    std::string_view key = {});  // that its sender has proved
     void persisted(Instant now, raft::WriteId through);
     void fetched(Instant now, const raft::LogFetch& fetch, std::vector<raft::Entry> entries);
     void peer_lost(Instant now, NodeId peer);
@@ -118,6 +136,11 @@ class Node {
     // Whether this node was a member of the cluster, and is none any more: its process must end, and what it
     // holds is of no use to anybody.
     [[nodiscard]] bool is_removed() const;
+
+    [[nodiscard]] Admission admission(Port port, std::string_view key) const;
+    // The fingerprint of other keys that this node found in the state as a leader; it serves nobody then.
+    [[nodiscard]] std::string_view foreign_keys() const;
+    void refused_connection(Instant now, Port port, std::string_view key, std::string_view host);
 
     // True once the node has a leader and has applied what was committed when it learned of it.
     [[nodiscard]] bool serving() const;

@@ -17,6 +17,7 @@ struct Asker {
     std::uint64_t id = 0;  // the client's request id, or the forwarding node's own
     wire::RequestType type = wire::RequestType::put;
     bool asks_once = false;  // forwarded, and no repeated frame asks for the same again
+    CredentialId by{};       // none: it came through a port without keys
 };
 
 struct PendingWrite {

@@ -6,6 +6,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 
 #include <kvbus/types.h>
 
@@ -16,10 +17,29 @@
 
 namespace kvbus::node {
 
-// Where an answer to a client goes: made by the client endpoint, opaque to the node.
+// Where a frame came from, and where an answer to a client goes.
 struct Route {
-    Blob address;
+    Blob address;         // the sender's key, its host, and an envelope that is opaque to the node
     bool single = false;  // one reply per frame (a REQ socket); otherwise replies may share a frame
+    std::uint8_t key_bytes = 0;
+    std::uint8_t host_bytes = 0;
+
+    // Empty at a port without keys.
+    [[nodiscard]] std::string_view key() const {
+        return key_bytes == 0 ? "" : address.view().substr(0, key_bytes);
+    }
+    // Empty at a node without keys.
+    [[nodiscard]] std::string_view host() const { return address.view().substr(key_bytes, host_bytes); }
+    [[nodiscard]] std::string_view envelope() const { return address.view().substr(key_bytes + host_bytes); }
+};
+
+enum class Port : std::uint8_t { clients, nodes };
+
+// What becomes of a connection that has proved its key.
+enum class Admission : std::uint8_t {
+    admitted,
+    not_yet,  // the node may be behind, and the other side tries again
+    refused,
 };
 
 // Bulk goes beside everything else, so that it delays no heartbeat.

@@ -1,5 +1,6 @@
 // The parts of a Node, for Node's own files: node.cc (the turn), frames.cc (which part gets which request or
-// message) and status.cc. No part sees this struct. Each owns its data, and uses only parts above it.
+// message), callers.cc (who sent it) and status.cc. No part sees this struct. Each owns its data, and uses
+// only parts above it.
 #pragma once
 
 #include <string_view>
@@ -16,6 +17,13 @@ namespace kvbus::node {
 
 struct Node::State {
     State(Config settings, Boot boot, Ports outside, Instant now);
+
+    // callers.cc
+    void note_arrival(Instant now, const Route& route);
+    [[nodiscard]] Result<CredentialId> caller_of(const Route& route, std::string_view token) const;
+    [[nodiscard]] Result<void> check_at_intake(const Asker& asker) const;
+    void sign(const Asker& asker, machine::Command& command);
+    [[nodiscard]] std::string_view flaw_of_key(NodeId from, std::string_view key) const;
 
     // frames.cc
     void serve(Instant now, Asker asker, wire::Request& request);
@@ -35,6 +43,8 @@ struct Node::State {
 
     // status.cc
     [[nodiscard]] wire::NodeStatus status(Instant now) const;
+    [[nodiscard]] bool is_serving() const;
+    [[nodiscard]] bool knows_all_keys() const { return is_serving() && gate.has_taken_up_keys(); }
 
     const Config config;
     const Ports ports;
@@ -44,8 +54,11 @@ struct Node::State {
     Peers peers{config, ports.transport, counters};
     Answers answers{ports.replies, config.in_flight_requests_max, config.in_flight_bytes_max};
 
-    Membership membership{config, replica, peers, ports.transport, answers};
-    MemberChanges member_changes{config, replica, membership, peers, answers};
+    Gate gate{config, replica};
+    Audit audit{config, replica, counters};
+    Logins logins{config, replica, answers, audit};
+    Membership membership{config, replica, gate, peers, ports.transport, answers};
+    MemberChanges member_changes{config, replica, membership, peers, answers, audit};
     Newcomer newcomer;
 
     Alarms alarms{config.name, {config.disk_free_bytes_min, config.memory_limit_bytes}};
@@ -53,14 +66,16 @@ struct Node::State {
     HealthMonitor health;
 
     Snapshots snapshots;
-    Reads reads{config, replica, alarms, snapshots, answers, counters};
-    Writes writes{config, replica, membership.members(), alarms, full_disk, reads, peers, answers};
+    Reads reads{config, replica, alarms, snapshots, logins, answers, counters};
+    Writes writes{config, replica, membership.members(), alarms, full_disk, reads, gate, audit,
+                  peers,  answers};
 
     RefusalLog client_refusals{"node " + config.name + " refuses a client's request"};
     RefusalLog peer_refusals{"node " + config.name + " drops a frame at its peer port"};
     Instant next_expiry = never;
     Instant started;
     Instant last_turn = started;
+    Instant last_plain_request = started;  // at the port without keys of a node with keys
 };
 
 }  // namespace kvbus::node

@@ -15,6 +15,9 @@ wire::NodeStatus Node::State::status(Instant now) const {
     status.uptime_ms = static_cast<std::uint64_t>(to_milliseconds(now - started));
     status.reads_level = config.reads.value;
     status.memory_limit_bytes = config.memory_limit_bytes;
+    status.has_keys = config.keys.has_value();
+    if (!config.plain_url.empty())
+        status.plain_idle_ms = 1 + static_cast<std::uint64_t>(to_milliseconds(now - last_plain_request));
     status.alarms = alarms.list(now);
     status.watches = reads.watches().size();
     status.campaigns = reads.lock_queues().size();
@@ -60,10 +63,12 @@ Health Node::health() const {
     return Health::good;
 }
 
+bool Node::State::is_serving() const {
+    return reads.has_caught_up() && replica.role.leader && alarms.is_trusted() && !membership.is_removed();
+}
+
 bool Node::serving() const {
-    const State& node = *state_;
-    return node.reads.has_caught_up() && node.replica.role.leader && node.alarms.is_trusted() &&
-           !is_removed();
+    return state_->config.keys ? state_->knows_all_keys() : state_->is_serving();
 }
 bool Node::is_removed() const {
     return state_->membership.is_removed();

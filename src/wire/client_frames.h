@@ -47,6 +47,10 @@ enum class RequestType : std::uint8_t {
     snapshot_chunk = 18,
     member_change = 19,
     addressee = 20,
+    auth_change = 21,
+    auth = 22,
+    login = 23,
+    bearer = 24,
 };
 constexpr RequestType unknown_type{};  // in a reply to a request whose type could not be read
 
@@ -101,9 +105,26 @@ struct Addressee {
     Index members_as_of{};  // a log index, as a members reply names it; none: it is not to tell
 };
 
+struct AuthRequest {  // linearizable, as LoginRequest
+    bool with_cluster_secret = false;
+};
+
+// Without a proof it asks how to make one.
+struct LoginRequest {
+    std::string name;
+    std::string proof{};   // the result of Argon2id
+    bool by_name = false;  // of a gateway, which needs no proof
+};
+
+// The requests after it in the message are those of the token's user; it has no answer of its own.
+struct Bearer {
+    std::string_view token;  // empty: they are those of the connection's key again
+};
+
 using RequestBody =
     std::variant<machine::Command, RangeRequest, StatusRequest, MembersRequest, LeaseStatusRequest,
-                 LeasesRequest, WatchRequest, SnapshotRequest, SnapshotChunkRequest, MemberChange, Addressee>;
+                 LeasesRequest, WatchRequest, SnapshotRequest, SnapshotChunkRequest, MemberChange, Addressee,
+                 AuthRequest, LoginRequest, Bearer>;
 
 struct Request {
     std::uint64_t id = 0;          // chosen by the client, echoed in the reply
@@ -118,6 +139,7 @@ struct BadRequest {
     Error error;
 };
 
+[[nodiscard]] std::string_view name_of(RequestType type);  // "lease_grant"
 [[nodiscard]] RequestType type_of(const RequestBody& body);
 [[nodiscard]] inline RequestType type_of(const Request& request) {
     return type_of(request.body);
@@ -202,7 +224,10 @@ void append_leases_reply(std::string& out, const ReplyHead& head, std::span<cons
 void append_status_reply(std::string& out, const ReplyHead& head, const NodeStatus& status);
 // Also to a change of members.
 void append_members_reply(std::string& out, const ReplyHead& head, const std::vector<Member>& members,
-                          Index as_of = {});
+                          Index as_of = {}, const std::vector<std::string>& cluster_keys = {});
+void append_auth_reply(std::string& out, const ReplyHead& head, const AuthResult& result);
+struct LoginReply;
+void append_login_reply(std::string& out, const ReplyHead& head, const LoginReply& reply);
 
 // Without a manifest: there is no snapshot yet.
 void append_snapshot_reply(std::string& out, const ReplyHead& head, Index at_least,
@@ -238,6 +263,12 @@ class WatchReplyBuilder {
 struct MembersReply {
     std::vector<Member> members;
     Index as_of;  // the members are at least those of this log index; none: of an older release
+    std::vector<std::string> cluster_keys{};  // public, for a client with a key
+};
+
+struct LoginReply {
+    std::string token;      // empty when the request had no proof
+    PasswordHash recipe{};  // without its verifier
 };
 
 struct LeaseStatusReply {
@@ -274,7 +305,7 @@ struct WatchReply {
 struct Reply {
     ReplyHead head;
     std::variant<Error, machine::Outcome, machine::RangeAnswer, NodeStatus, MembersReply, LeaseStatusReply,
-                 std::vector<LeaseId>, WatchReply, SnapshotReply, SnapshotChunkReply>
+                 std::vector<LeaseId>, WatchReply, SnapshotReply, SnapshotChunkReply, AuthResult, LoginReply>
         body;
 };
 

@@ -151,8 +151,16 @@ void append_snapshot_chunk_reply(std::string& out, const ReplyHead& head, const 
 }
 
 void append_members_reply(std::string& out, const ReplyHead& head, const std::vector<Member>& members,
-                          Index as_of) {
-    append_reply(out, head, MembersReply{members, as_of});
+                          Index as_of, const std::vector<std::string>& cluster_keys) {
+    append_reply(out, head, MembersReply{members, as_of, cluster_keys});
+}
+
+void append_auth_reply(std::string& out, const ReplyHead& head, const AuthResult& result) {
+    append_reply(out, head, result);
+}
+
+void append_login_reply(std::string& out, const ReplyHead& head, const LoginReply& reply) {
+    append_reply(out, head, reply);
 }
 
 std::size_t answer_bytes_max(const machine::Answer& answer) {

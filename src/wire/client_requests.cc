@@ -15,13 +15,18 @@ void own_fields(auto& io, Of<RequestBody> auto& body) {
     command != nullptr ? chosen_fields(io, command->operation) : chosen_fields(io, body);
 }
 
-Error unknown_request_type(std::uint64_t type) {
-    static const std::string known = [] {
+const std::vector<Kind>& request_kinds() {
+    static const std::vector<Kind> all = [] {
         std::vector<Kind> kinds;
         std::ranges::copy(kinds_in(machine::Change{}), std::back_inserter(kinds));
         std::ranges::copy(kinds_in(RequestBody{}), std::back_inserter(kinds));
-        return listed(kinds, " and ");
+        return kinds;
     }();
+    return all;
+}
+
+Error unknown_request_type(std::uint64_t type) {
+    static const std::string known = listed(request_kinds(), " and ");
     return {Code::unsupported, "type: " + std::to_string(type) + ", this node knows " + known};
 }
 
@@ -56,6 +61,11 @@ std::string_view after_one_array(std::string_view bytes) {
 }
 
 }  // namespace
+
+std::string_view name_of(RequestType type) {
+    const auto found = std::ranges::find(request_kinds(), static_cast<std::uint64_t>(type), &Kind::number);
+    return found == request_kinds().end() ? "" : found->name;
+}
 
 RequestType type_of(const RequestBody& body) {
     const auto* command = std::get_if<machine::Command>(&body);

@@ -34,7 +34,10 @@ struct ImageReader::State {
         waiting.push_back(part.record);
         return waiting.size() < waiting_max ? Result<void>{} : add_waiting(section_of<Part>);
     }
-    Result<void> add(const ImageLease& part) { return builder.lease(part.lease, part.ttl, part.deadline); }
+    Result<void> add(const ImageLease& part) {
+        return builder.lease(part.lease, part.ttl, part.deadline, part.owner);
+    }
+    Result<void> add(const ImageAuth& part) { return builder.auth(part.state); }
     Result<void> add(const ImageDeadline& part) { return builder.deadline(part.key, part.deadline); }
     Result<void> add(const machine::ImageSession& part) { return builder.session(part); }
     Result<void> add(const ImageOutcome& part) {

@@ -39,8 +39,13 @@ void ImageWriter::change(const machine::Record& record) {
     add(ImageChange{record});
 }
 
-void ImageWriter::lease(LeaseId lease, std::chrono::milliseconds ttl, machine::ClusterTime deadline) {
-    add(ImageLease{lease, ttl, deadline});
+void ImageWriter::lease(LeaseId lease, std::chrono::milliseconds ttl, machine::ClusterTime deadline,
+                        CredentialId owner) {
+    add(ImageLease{lease, ttl, deadline, owner});
+}
+
+void ImageWriter::auth(const AuthState& state) {
+    add(ImageAuth{state});
 }
 
 void ImageWriter::deadline(std::string_view key, machine::ClusterTime deadline) {

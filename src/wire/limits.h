@@ -16,6 +16,7 @@ constexpr std::size_t reply_bytes_max = 16 << 20;  // one reply; a larger range 
 constexpr std::size_t envelope_frames_max = 4;     // routing frames before the body
 constexpr std::size_t url_bytes_max = 256;
 constexpr std::size_t name_bytes_max = 64;
+constexpr std::size_t user_name_bytes_max = 256;  // of a user or a role
 constexpr std::size_t members_max = 64;
 constexpr std::size_t removed_members_max = 64;  // that are remembered, to tell them
 constexpr std::size_t directory_members_max = members_max + removed_members_max;

@@ -25,7 +25,7 @@ void Packer::boolean(bool value) {
     value ? Msgpack(*this).pack_true() : Msgpack(*this).pack_false();
 }
 // flatten: once inlined, the size of each write is a constant.
-[[gnu::flatten]] void Packer::uint(std::uint64_t number) {
+[[gnu::flatten]] void Packer::wide_uint(std::uint64_t number) {
     Msgpack(*this).pack_uint64(number);
 }
 [[gnu::flatten]] void Packer::integer(std::int64_t number) {

@@ -15,7 +15,10 @@ class Packer {
 
     void nil();
     void boolean(bool value);
-    void uint(std::uint64_t number);
+    // Most numbers are their own byte.
+    void uint(std::uint64_t number) {
+        number < 128 ? out_.push_back(static_cast<char>(number)) : wide_uint(number);
+    }
     void integer(std::int64_t number);
     void int64(std::int64_t number);  // nine bytes, always
     void bytes(std::string_view content);
@@ -29,6 +32,8 @@ class Packer {
     void write(const char* data, std::size_t size) { size == 1 ? out_ += *data : out_.append(data, size); }
 
   private:
+    void wide_uint(std::uint64_t number);
+
     std::string& out_;
 };
 

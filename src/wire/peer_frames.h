@@ -36,6 +36,10 @@ struct Greeting {
     machine::Level reads = machine::level_first;  // entries, images and frames up to this level
     std::uint64_t process = 0;                    // random; 0: of a release that names none
     std::string machine{};                        // as its people call it
+    // Of a node with keys. A node that is behind lets in the nodes that a member it knows vouches for.
+    std::uint64_t auth_revision = 0;
+    std::vector<NamedKey> node_keys{};
+    std::string plain_url{};  // for clients without a key
 };
 
 // Writes that arrived at a node that does not lead.
@@ -94,6 +98,7 @@ struct ForwardedChange {
     std::uint64_t id = 0;
     std::uint32_t timeout_ms = 0;  // what is left of it
     MemberChange change;
+    CredentialId by{};
 };
 struct ChangeReply {
     std::uint64_t id = 0;

@@ -73,8 +73,8 @@ class Reader : public Checker {
             value = source_.integer();
         } else if constexpr (Of<T, Code>) {  // a code of a later release is an error still
             const std::uint64_t number = source_.uint();
-            value = number <= static_cast<std::uint64_t>(Code::not_caught_up) ? static_cast<Code>(number)
-                                                                              : Code::internal;
+            value = number <= static_cast<std::uint64_t>(Code::still_needed) ? static_cast<Code>(number)
+                                                                             : Code::internal;
         } else if constexpr (std::is_enum_v<T>) {  // the field's rule refuses an unknown number
             value = static_cast<T>(std::min<std::uint64_t>(source_.uint(), 0xff));
         } else if constexpr (Of<T, std::string, std::string_view>) {

@@ -20,7 +20,7 @@
 namespace kvbus::wire {
 
 enum class SnapshotSection : std::uint8_t {
-    state = 0,    // bases, leases, deadlines, sessions
+    state = 0,    // bases, leases, deadlines, sessions, users
     changes = 1,  // the history; to be read after all of `state`
 };
 inline constexpr std::size_t snapshot_sections = 2;
@@ -65,7 +65,9 @@ class ImageWriter final : public machine::ImageSink {
 
     void base(const machine::Record& record) override;
     void change(const machine::Record& record) override;
-    void lease(LeaseId lease, std::chrono::milliseconds ttl, machine::ClusterTime deadline) override;
+    void lease(LeaseId lease, std::chrono::milliseconds ttl, machine::ClusterTime deadline,
+               CredentialId owner) override;
+    void auth(const AuthState& state) override;
     void deadline(std::string_view key, machine::ClusterTime deadline) override;
     void session(const machine::ImageSession& session) override;
     void outcome(Sequence sequence, const machine::Outcome& outcome) override;

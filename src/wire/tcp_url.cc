@@ -57,7 +57,9 @@ bool is_reachable(const TcpUrl& url) {
 }
 
 bool is_loopback(const TcpUrl& url) {
-    return url.host.starts_with("127.") || url.host == "::1" || url.host == "localhost";
+    const bool is_ipv4 = url.host.find_first_not_of("0123456789.") == std::string::npos;
+    return (is_ipv4 && url.host.starts_with("127.")) || url.host == "lo" || url.host == "::1" ||
+           url.host == "localhost";
 }
 
 }  // namespace kvbus::wire

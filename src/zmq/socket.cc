@@ -33,6 +33,15 @@ constexpr std::pair<int, Event::Kind> event_kinds[] = {
     {ZMQ_EVENT_DISCONNECTED, Event::Kind::ended},
 };
 
+constexpr int zap_enforce_domain = 93;  // only zmq_draft.h names this option, but every build takes it
+
+Event::Failure failure_of(int event, int value) {
+    if (event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH && value == 400) return Event::Failure::refused;
+    const bool is_mismatch =
+        event == ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL && value == ZMQ_PROTOCOL_ERROR_ZMTP_MECHANISM_MISMATCH;
+    return is_mismatch ? Event::Failure::mechanism : Event::Failure::other;
+}
+
 // A signal interrupts even calls that do not block. Any other failure of `call` is a bug of ours.
 template <class Call>
 auto uninterrupted(Call call) {
@@ -181,7 +190,14 @@ Result<Socket> Socket::listen(const Context& context, const std::string& url, co
     socket.set(option::backlog, 4096);
     // With a domain and no ZAP handler, libzmq accepts ZMTP 3 only. Older versions have so little of a
     // greeting that random bytes pass for messages.
-    socket.set(option::zap_domain, "kvbus");
+    socket.set(option::zap_domain, options.zap_domain);
+    if (!options.curve.secret_key.empty()) {
+        socket.set(option::curve_server, true);
+        socket.set(option::curve_secretkey, options.curve.secret_key);
+        // Without this, CURVE admits everybody while there is no ZAP handler.
+        const int on = 1;
+        if (zmq_setsockopt(socket.handle(), zap_enforce_domain, &on, sizeof on) != 0) throw error_t();
+    }
     if (shared_port >= 0) {
         const int copy = fcntl(shared_port, F_DUPFD_CLOEXEC, 0);
         if (copy < 0) throw error_t();
@@ -200,6 +216,11 @@ Result<Socket> Socket::connect(const Context& context, const std::string& url, c
     if (!options.routing_id.empty()) socket.set(option::routing_id, options.routing_id);
     socket.set(option::immediate,
                true);  // without a connection a send fails, rather than queue a stale frame
+    if (!options.curve.secret_key.empty()) {
+        socket.set(option::curve_serverkey, options.curve.server_key);
+        socket.set(option::curve_publickey, options.curve.public_key);
+        socket.set(option::curve_secretkey, options.curve.secret_key);
+    }
     socket.set(option::connect_timeout, 1000);
     socket.set(option::reconnect_ivl, 20);
     socket.set(option::reconnect_ivl_max, options.reconnect_ms_max);
@@ -223,6 +244,11 @@ std::optional<Part> Socket::receive() {
 
 int Socket::source() const {
     return zmq_msg_get(state_->received.handle(), ZMQ_SRCFD);  // message_t::get() would throw when unknown
+}
+
+std::string_view Socket::user_id() const {
+    const char* id = zmq_msg_gets(state_->received.handle(), "User-Id");
+    return id == nullptr ? "" : id;
 }
 
 bool Socket::send_copy(std::string_view bytes, bool more) {
@@ -266,7 +292,7 @@ std::optional<Event> Socket::next_event() {
         std::memcpy(&number, head.data(), sizeof number);
         std::memcpy(&value, head.data<char>() + sizeof number, sizeof value);
         for (const auto& [event, kind] : event_kinds)
-            if (event == number) return Event{kind, value};
+            if (event == number) return Event{kind, value, failure_of(event, value)};
     }
     return std::nullopt;
 }

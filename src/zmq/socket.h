@@ -26,6 +26,16 @@ using Context = std::shared_ptr<::zmq::context_t>;
 
 enum class Type : std::uint8_t { dealer, router, push, pull };
 
+// The ZAP domain of a listener without keys.
+inline constexpr std::string_view plain_domain = "kvbus";
+
+// In Z85. A listener has the secret key alone, and its context must have a ZAP handler: else nobody gets in.
+struct Curve {
+    std::string secret_key{};  // empty: nothing is encrypted
+    std::string public_key{};
+    std::string server_key{};
+};
+
 struct Options {
     Type type = Type::dealer;
     std::size_t frame_bytes_max = 0;  // a larger frame from outside ends its connection
@@ -35,6 +45,8 @@ struct Options {
     int io_thread = 0;  // of the context, from 0
     int reconnect_ms_max = 200;
     std::string routing_id{};  // empty: the ROUTER assigns one
+    Curve curve{};
+    std::string_view zap_domain = plain_domain;
 };
 
 // One part of a received message, valid until the next receive().
@@ -52,8 +64,14 @@ struct Event {
         handshake_failed,  // `ended` follows. Two socket types that do not match may show as `ended` alone
         ended,             // established or not. After a protocol error libzmq never connects again
     };
+    enum class Failure : std::uint8_t {
+        other,      // so it looks when the listener has another key than the one that was named for it
+        refused,    // by the listener's ZAP handler, for good; libzmq never connects again
+        mechanism,  // one side has keys, and the other has none
+    };
     Kind kind;
-    int descriptor = -1;  // meaningful for listening, accepted and ended
+    int descriptor = -1;               // meaningful for listening, accepted and ended
+    Failure failure = Failure::other;  // of a handshake
 };
 
 // Counts the bytes of large messages that libzmq has taken over and not sent yet. Any thread.
@@ -78,6 +96,7 @@ class Socket {
 
     [[nodiscard]] std::optional<Part> receive();
     [[nodiscard]] int source() const;  // the descriptor that the last part came through; -1 when unknown
+    [[nodiscard]] std::string_view user_id() const;  // that the ZAP handler gave its connection; or empty
 
     // False, and the bytes are dropped: the queue is full, or the addressee is not connected.
     [[nodiscard]] bool send_copy(std::string_view bytes, bool more = false);

@@ -18,7 +18,7 @@ class Echo final : public kvbus::bus::Handler {
         replies_.send(route, std::string(body));
     }
     void surplus_client_frame(kvbus::Instant, const kvbus::node::Route&, std::string_view) override {}
-    void peer_frame(kvbus::Instant, std::string_view) override {}
+    void peer_frame(kvbus::Instant, std::string_view, std::string_view) override {}
     void bad_client_frame() override {}
     void bad_peer_frame() override {}
     void peer_lost(kvbus::Instant, kvbus::NodeId) override {}

@@ -61,7 +61,7 @@ TEST(Loop, CallsASourceWhileItIsReadable) {
     struct Idle final : Handler {
         void client_frame(Instant, const node::Route&, std::string_view) override {}
         void surplus_client_frame(Instant, const node::Route&, std::string_view) override {}
-        void peer_frame(Instant, std::string_view) override {}
+        void peer_frame(Instant, std::string_view, std::string_view) override {}
         void bad_client_frame() override {}
         void bad_peer_frame() override {}
         void peer_lost(Instant, NodeId) override {}

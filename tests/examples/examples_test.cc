@@ -73,7 +73,7 @@ TEST(ExamplesInHeaders, AreThoseThatAreRun) {
             ++count;
         }
     }
-    EXPECT_EQ(count, 7U);
+    EXPECT_EQ(count, 8U);
 }
 
 }  // namespace

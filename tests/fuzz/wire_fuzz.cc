@@ -10,6 +10,7 @@
 #include "wire/backup.h"
 #include "wire/batch.h"
 #include "wire/client_frames.h"
+#include "wire/key_file.h"
 #include "wire/peer_frames.h"
 #include "wire/snapshot.h"
 
@@ -133,6 +134,13 @@ void read_backup(std::string_view bytes) {
     KV_CHECK(reader.offset() <= bytes.size());
 }
 
+void read_key_file(std::string_view bytes) {
+    const auto file = parse_key_file(bytes);
+    if (!file.ok() || file->name.empty()) return;
+    const auto again = parse_key_file(text_of(*file));
+    KV_CHECK(again.ok() && *again == *file);
+}
+
 }  // namespace
 }  // namespace kvbus::wire
 
@@ -145,5 +153,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     kvbus::wire::read_manifest(bytes);
     kvbus::wire::read_chunk(bytes);
     kvbus::wire::read_backup(bytes);
+    kvbus::wire::read_key_file(bytes);
     return 0;
 }

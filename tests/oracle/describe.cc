@@ -75,6 +75,12 @@ std::string operation_text(const machine::Compact& compact) {
     return "compact " + number(compact.revision.value);
 }
 
+std::string operation_text(const machine::ChangeAuth& command) {
+    const AuthChange& change = *command.change;
+    return "auth change " + std::to_string(static_cast<int>(change.kind)) + " " + change.name + " " +
+           change.role;
+}
+
 std::string operation_text(const machine::Campaign& campaign) {
     return "campaign for " + describe_bytes(campaign.name) + " with " + describe_bytes(campaign.value) +
            " lease=" + number(campaign.lease.value);

@@ -23,6 +23,7 @@
 
 #include "machine/command.h"
 #include "machine/machine.h"
+#include "oracle/reference_auth.h"
 
 namespace kvbus::oracle {
 
@@ -79,6 +80,7 @@ class ReferenceMachine {
     // Of a key with a time to live of its own.
     [[nodiscard]] std::optional<machine::ClusterTime> deadline_of(const std::string& key) const;
 
+    [[nodiscard]] const ReferenceAuth& auth() const { return auth_; }
     [[nodiscard]] Revision revision() const { return revision_; }
     [[nodiscard]] Revision compacted() const { return compacted_; }
     [[nodiscard]] machine::ClusterTime time() const { return time_; }
@@ -92,6 +94,7 @@ class ReferenceMachine {
     struct Lease {
         std::chrono::milliseconds granted;
         machine::ClusterTime deadline;
+        CredentialId owner{};
     };
     struct Session {
         machine::ClusterTime last_use;
@@ -134,12 +137,17 @@ class ReferenceMachine {
     void record(const std::string& key, std::optional<KeyValue> version);
     void finish_revision();
 
+    template <class Operation>
+    [[nodiscard]] bool is_allowed(CredentialId by, const Operation& operation) const;
     machine::Outcome evaluate(const machine::Command& command);
     template <class Operation>
     machine::Outcome write(const Operation& operation);
     machine::Outcome write(const machine::LeaseGrant& grant);
     machine::Outcome write(const machine::LeaseRevoke& revoke);
     machine::Outcome write(const machine::LeaseKeepAlive& keep_alive);
+    machine::Outcome write(const machine::ChangeAuth& command) {
+        return refusal(auth_.change(*command.change));
+    }
     machine::Outcome write(const machine::Compact& compact);
     machine::Outcome write(const machine::Campaign& campaign);
     [[nodiscard]] machine::Outcome refusal(Code code) const { return {code, revision_, 0, nullptr}; }
@@ -150,6 +158,7 @@ class ReferenceMachine {
     void end_keys(std::uint64_t removals_max, Expired& expired);
 
     machine::Limits limits_;
+    ReferenceAuth auth_;
     machine::ClusterTime time_{};
     Revision revision_{1};
     Revision compacted_{};

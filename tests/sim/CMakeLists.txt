@@ -6,8 +6,9 @@ set(scenario ${PROJECT_SOURCE_DIR}/tests/scenario)
 add_library(sim STATIC
   act.cc agreement.cc campaign.cc candidate.cc client.cc client_connections.cc cluster.cc committed.cc disk.cc draw_plan.cc faults.cc
   kept_plans.cc ledger.cc ledger_locks.cc ledger_reads.cc ledger_time.cc ledger_writes.cc liveness.cc lost_member.cc mutant_trial.cc network.cc options.cc perform.cc plan.cc progress.cc
-  replica.cc report.cc run.cc shared_state.cc shrink.cc shrink_by_running.cc snapshot_store.cc step_checker.cc traps.cc watch_check.cc watcher.cc workers.cc workload.cc
-  world.cc ${oracle}/describe.cc ${oracle}/difference.cc ${oracle}/random_commands.cc ${oracle}/reference_machine.cc
+  replica.cc report.cc run.cc shared_state.cc shrink.cc shrink_by_running.cc snapshot_store.cc step_checker.cc traps.cc users.cc watch_check.cc watcher.cc workers.cc workload.cc
+  world.cc ${oracle}/describe.cc ${oracle}/difference.cc ${oracle}/random_auth.cc ${oracle}/random_commands.cc
+  ${oracle}/reference_auth.cc ${oracle}/reference_machine.cc
   ${oracle}/reference_condition.cc ${oracle}/reference_range.cc ${scenario}/checker.cc ${scenario}/memory_disk.cc)
 target_link_libraries(sim PUBLIC kvbus_node_simulated kvbus_client_core_simulated linearizability
                           PRIVATE CLI11::CLI11 fmt::fmt)
@@ -51,7 +52,8 @@ add_dependencies(tests_sim kvsim)
 # pass, and fail with the mutant in its line "# mutant NAME", which puts the bug back: else it proves nothing any more.
 if(NOT KVBUS_SANITIZE)  # there tools/test runs them, and compares their traces
   add_test(NAME sim_seeds COMMAND kvsim --seeds 1..100)
-  set_tests_properties(sim_seeds PROPERTIES LABELS sim TIMEOUT 600)
+  add_test(NAME sim_users COMMAND kvsim --seeds 1..20 --set users=4)
+  set_tests_properties(sim_seeds sim_users PROPERTIES LABELS sim TIMEOUT 600)
 endif()
 file(GLOB plans CONFIGURE_DEPENDS plans/*.plan)
 foreach(plan ${plans})

@@ -156,6 +156,7 @@ void Cluster::ask(NodeId node, const MemberChange& change) {
 void Cluster::reply(NodeId from, std::string_view address, std::string frame) {
     note(Noted::replied, from.value, frame);
     if (address == nobody) return;
+    if (address == users_address) return on_users_reply_(std::move(frame));
     const ClientConnections::Address parsed = ClientConnections::parse(address);
     connections_of(parsed.client).answered(from, parsed.connection, std::move(frame));
 }

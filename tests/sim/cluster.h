@@ -43,6 +43,12 @@ class Cluster {
     using OnChunk = std::function<void(NodeId holder, NodeId receiver)>;
     void watch_transfers(OnChunk on_chunk) { on_chunk_ = std::move(on_chunk); }
 
+    // Gets the frames that nodes send to this address.
+    static constexpr std::string_view users_address = "users";
+    void listen_for_users(std::function<void(std::string frame)> heard) {
+        on_users_reply_ = std::move(heard);
+    }
+
     void release(const Links& links);  // the messages that traps hold there
 
     // Ends a node's process, which is started again after `down`, unless all is mended by then.
@@ -96,6 +102,7 @@ class Cluster {
     std::vector<std::unique_ptr<SimulatedClient>> clients_;
     std::vector<std::unique_ptr<SimulatedWatcher>> watchers_;
     OnChunk on_chunk_;
+    std::function<void(std::string)> on_users_reply_;
     std::uint64_t messages_ = 0;
     std::uint64_t crashes_ = 0;
     std::uint64_t trace_ = 0;

@@ -74,6 +74,8 @@ void Committed::apply(const machine::Command& command, Index index, std::size_t 
         if (reference_.revision() == before && outcome == known->outcome) return;
         throw Violation(describe_number(command.client, command.sequence) + " was applied twice");
     }
+    if (outcome.code == Code::ok && std::holds_alternative<machine::ChangeAuth>(command.operation))
+        auth_states_.push_back({before, reference_.auth()});
     const bool wrote = reference_.revision() != before;
     if (command.client) numbered_[{command.client, command.sequence}] = commands_.size();
     commands_.push_back({command.client, command.sequence, index, position, wrote, outcome});

@@ -54,6 +54,13 @@ class Committed {
     [[nodiscard]] std::string text_of(const Applied& applied) const;
     [[nodiscard]] std::uint64_t retries_met() const { return retries_met_; }  // copies of what was applied
 
+    // Users and roles as they were from each of their changes on; the first is that of no change.
+    struct AuthSince {
+        Revision revision;
+        oracle::ReferenceAuth auth;
+    };
+    [[nodiscard]] const std::vector<AuthSince>& auth_states() const { return auth_states_; }
+
     struct LeaseLife {
         LeaseId lease;
         std::chrono::milliseconds granted{};
@@ -95,6 +102,7 @@ class Committed {
     void compare_point_read(const machine::Machine& machine, std::string_view key) const;
 
     oracle::ReferenceMachine reference_;
+    std::vector<AuthSince> auth_states_{{}};
     std::vector<raft::Entry> entries_;
     std::vector<Revision> revisions_{Revision{1}};  // after each entry
     std::vector<Instant> known_at_{{}, {}};         // by revision

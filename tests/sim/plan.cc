@@ -79,6 +79,7 @@ void visit_fields(P& plan, Visitor&& visit) {
     visit("compactions", plan.compactions);
     visit("watchers", plan.watchers);
     visit("candidates", plan.candidates);
+    visit("users", plan.users);
     visit("lease_ttl_us_min", plan.lease_ttl_us_min);
     visit("ttl_us_max", plan.ttl_us_max);
     visit("grown_value_bytes_max", plan.grown_value_bytes_max);
@@ -202,8 +203,9 @@ std::string contradiction_in(const Plan& plan, const Act& act) {
 std::string contradiction_in(const Plan& plan) {
     if (plan.nodes < 1 || plan.nodes > 7) return "nodes: 1 to 7";
     if (plan.spares > 8) return "spares: 0 to 8";
-    if (std::max({plan.clients, plan.raw_clients, plan.calls, plan.watchers, plan.candidates}) > 1000)
-        return "clients, raw_clients, calls, watchers, candidates: at most 1000 each";
+    if (std::max({plan.clients, plan.raw_clients, plan.calls, plan.watchers, plan.candidates, plan.users}) >
+        1000)
+        return "clients, raw_clients, calls, watchers, candidates, users: at most 1000 each";
     if (plan.keys < 1 || plan.keys > 10'000) return "keys: 1 to 10000";
     if (plan.heartbeat_us == 0 || plan.election_us <= plan.heartbeat_us)
         return "election_us must be greater than heartbeat_us, and that than 0";

@@ -120,6 +120,7 @@ struct Plan {
 
     std::uint64_t watchers = 0;
     std::uint64_t candidates = 0;  // for locks; there must be clients that ask for them
+    std::uint64_t users = 0;       // clients with keys (sim/users.h); with any, the nodes have keys too
 
     std::uint64_t lease_ttl_us_min = 2'000'000;  // machine::Limits
     std::uint64_t ttl_us_max = 10'000'000;       // of leases and keys
@@ -183,7 +184,8 @@ enum class Use : std::uint8_t {
     commands,
     thinking,
     watcher,
-    candidate
+    candidate,
+    users
 };
 [[nodiscard]] Random stream(std::uint64_t seed, Use use, std::uint64_t which = 0);
 

@@ -6,9 +6,11 @@
 
 #include "base/check.h"
 #include "node/apply.h"
+#include "oracle/random_auth.h"
 #include "raft/state.h"
 #include "scenario/violation.h"
 #include "sim/members.h"
+#include "wire/reader.h"
 
 namespace kvbus::sim {
 namespace {
@@ -20,6 +22,23 @@ constexpr std::int64_t million = 1'000'000;
 
 // What a node appended as a leader may be stored when it leads no more; that is not often.
 constexpr std::uint64_t writes_without_room_max = 3;
+
+std::string key_of_node(std::uint64_t node) {
+    return oracle::made_up_key(1000 + node);
+}
+
+// The file names the spares too, and counts for ever. So nobody has to invite them.
+wire::KeyFile key_file_of(NodeId self, const std::vector<Member>& members) {
+    wire::KeyFile file{.name = members.at(self.value - 1).name,
+                       .public_key = key_of_node(self.value),
+                       .server_key = key_of_node(0),
+                       .server_secret_key = key_of_node(0),
+                       .auth_revision = ~std::uint64_t{0},
+                       .root_key = oracle::made_up_key(oracle::RandomAuth::root_key)};
+    for (const Member& member : members)
+        file.nodes.push_back({member.name, key_of_node(member.id.value)});
+    return file;
+}
 
 }  // namespace
 
@@ -89,6 +108,11 @@ node::Config Replica::config() const {
     config.client_url = self.client_url;
     config.peer_url = self.peer_url;
     config.reads = reads_;
+    if (plan.users > 0) {
+        config.keys = key_file_of(id_, environment_.members);
+        config.keys->cluster = config.cluster;
+        config.plain_url = self.client_url;
+    }
     config.vote_lag_bytes_max = vote_lag_bytes_max(plan);
     config.raft.self = id_;
     config.raft.heartbeat_interval = microseconds{plan.heartbeat_us};
@@ -120,7 +144,8 @@ void Replica::start() {
     const bool is_founder = id_.value <= environment_.plan.nodes;
     const bool is_upgraded =
         environment_.agenda.now() - Instant{} >= microseconds{environment_.plan.upgrade_us};
-    reads_ = is_founder && !is_upgraded ? machine::level_first : machine::level_newest;
+    reads_ = is_founder && !is_upgraded && environment_.plan.users == 0 ? machine::level_first
+                                                                        : machine::level_newest;
     connected_.clear();
     node::Boot boot = this->boot();
     const Index base = boot.raft.base.index;
@@ -235,7 +260,11 @@ Duration Replica::time_of_a_turn() {
 }
 
 void Replica::peer_frame(std::string frame) {
-    give([this, frame = std::move(frame)] { node_->peer_frame(clock(), frame); });
+    give([this, frame = std::move(frame)] {
+        constexpr std::size_t from_field = 3;
+        const bool has_keys = environment_.plan.users > 0;
+        node_->peer_frame(clock(), frame, has_keys ? key_of_node(wire::peek_number(frame, from_field)) : "");
+    });
 }
 
 void Replica::loaded(const wire::SnapshotManifest& manifest, Result<machine::Machine> machine) {
@@ -245,9 +274,10 @@ void Replica::loaded(const wire::SnapshotManifest& manifest, Result<machine::Mac
     });
 }
 
-void Replica::client_frame(std::string connection, bool single, std::string frame) {
-    give([this, single, connection = std::move(connection), frame = std::move(frame)] {
-        node_->client_frame(clock(), {Blob::copy_of(connection), single}, frame);
+void Replica::client_frame(std::string connection, bool single, std::string frame, const std::string& key) {
+    give([this, single, key_bytes = static_cast<std::uint8_t>(key.size()),
+          connection = key + std::move(connection), frame = std::move(frame)] {
+        node_->client_frame(clock(), {Blob::copy_of(connection), single, key_bytes}, frame);
     });
 }
 
@@ -301,7 +331,7 @@ void Replica::send(NodeId to, std::string frame, node::Lane lane) {
 }
 
 void Replica::send(const node::Route& route, std::string body) {
-    environment_.reply(id_, route.address.view(), std::move(body));
+    environment_.reply(id_, route.envelope(), std::move(body));
 }
 
 }  // namespace kvbus::sim

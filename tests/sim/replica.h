@@ -41,7 +41,7 @@ class Replica final : private node::Transport, private node::Replies {
 
     // Inputs, which wait while the process is paused and are lost while there is none.
     void peer_frame(std::string frame);
-    void client_frame(std::string connection, bool single, std::string frame);
+    void client_frame(std::string connection, bool single, std::string frame, const std::string& key = {});
     void peer_lost(NodeId peer);
 
     [[nodiscard]] NodeId id() const { return id_; }

@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 
 #include "base/log.h"
+#include "sim/world.h"
 #include "simulated/mutants.h"
 
 namespace kvbus::sim {
@@ -27,6 +28,15 @@ Plan short_plan(std::uint64_t seed) {
     plan.duration_us = 8'000'000;
     std::erase_if(plan.faults, [](const Fault& fault) { return fault.at >= 8s; });
     return plan;
+}
+
+TEST_F(Run, UsersAreBothServedAndDenied) {
+    Plan plan = short_plan(1);
+    plan.users = 4;
+    World world(plan);
+    world.run();
+    EXPECT_GT(world.users().allowed(), 10U);
+    EXPECT_GT(world.users().denied(), 10U);
 }
 
 TEST_F(Run, TheSameSeedGivesTheSameTraceTwice) {

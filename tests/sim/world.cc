@@ -12,6 +12,7 @@ namespace kvbus::sim {
 void World::start() {
     cluster_.start();
     faults_.schedule();
+    users_.start();
 }
 
 void World::perform_acts() {

@@ -7,6 +7,7 @@
 #include "sim/cluster.h"
 #include "sim/faults.h"
 #include "sim/plan.h"
+#include "sim/users.h"
 
 namespace kvbus::sim {
 
@@ -25,13 +26,14 @@ struct Figures {
 
 class World {
   public:
-    explicit World(const Plan& plan) : cluster_(plan), faults_(cluster_) {}
+    explicit World(const Plan& plan) : cluster_(plan), faults_(cluster_), users_(cluster_) {}
 
     void start();  // the nodes, the load and the faults; for who goes on step by step
     // From the start to the last check. Throws Violation.
     void run();
 
     [[nodiscard]] Cluster& cluster() { return cluster_; }
+    [[nodiscard]] const Users& users() const { return users_; }
     [[nodiscard]] Figures figures() const;
 
   private:
@@ -39,6 +41,7 @@ class World {
 
     Cluster cluster_;
     Faults faults_;
+    Users users_;
 };
 
 }  // namespace kvbus::sim

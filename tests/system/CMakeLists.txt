@@ -119,6 +119,14 @@ add_test(NAME everyday_test
 set_tests_properties(everyday_test PROPERTIES LABELS system TIMEOUT 300 DEPENDS beside_etcd_test
                      ENVIRONMENT KVBUS_TEST_BUILD=${PROJECT_BINARY_DIR})
 
+# After releases_test, which builds the older release that one of these tests begins with.
+foreach(part keys renewal strangers)
+  add_test(NAME security_${part} COMMAND ${debian_python} -B -m unittest security.${part}_test
+           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set_tests_properties(security_${part} PROPERTIES LABELS system TIMEOUT 300 DEPENDS releases_test
+                       ENVIRONMENT "KVBUS_TEST_BUILD=${PROJECT_BINARY_DIR};KVBUS_TEST_PAUSE_MAX=10")
+endforeach()
+
 # The tests that the table of etcd's requests names are there, and the table of limits is true.
 add_test(NAME etcd_table
          COMMAND ${debian_python} ${PROJECT_SOURCE_DIR}/tests/etcd_table.py ${PROJECT_SOURCE_DIR}/tests/ETCD.md)

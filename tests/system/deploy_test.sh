@@ -23,12 +23,14 @@ test_install() {
 /usr/bin/kvbench
 /usr/bin/kvctl
 /usr/bin/kvd
+/usr/include/kvbus/auth.h
 /usr/include/kvbus/backup.h
 /usr/include/kvbus/client.h
 /usr/include/kvbus/error.h
 /usr/include/kvbus/lock.h
 /usr/include/kvbus/members.h
 /usr/include/kvbus/operations.h
+/usr/include/kvbus/password.h
 /usr/include/kvbus/status.h
 /usr/include/kvbus/types.h
 /usr/include/kvbus/watch.h
@@ -49,6 +51,7 @@ LIBDIR/pkgconfig/kvbus.pc
 /usr/share/doc/kvbus/LIMITS.md
 /usr/share/doc/kvbus/PROTOCOL.md
 /usr/share/doc/kvbus/README.md
+/usr/share/doc/kvbus/SECURITY.md
 /usr/share/doc/kvbus/examples/kvd.toml'
     install_stage
     local libdir
@@ -106,7 +109,8 @@ test_config() {
 
     local everything=$scratch/everything.toml
     sed -E 's/^#([a-z][a-z-]* = )/\1/' "$example" >"$everything"
-    "$build/bin/kvd" --config "$everything" --check-config >/dev/null || fail 'kvd refuses the example with every line in force'
+    HOME=$scratch "$build/bin/kvctl" keys create n1=10.0.0.1 --dir "$scratch" >/dev/null
+    "$build/bin/kvd" --config "$everything" --keys "$scratch/n1/kvd.key" --check-config >/dev/null || fail 'kvd refuses the example with every line in force'
 
     local flag name
     while read -r flag; do

@@ -34,9 +34,9 @@ Result<MemberList> members_with_leader(Client& client) {
 
 }  // namespace
 
-Result<Cluster> Cluster::find(const std::vector<std::string>& endpoints) {
+Result<Cluster> Cluster::find(const std::vector<std::string>& endpoints, const std::string& key_file) {
     Cluster cluster;
-    cluster.client_ = std::make_unique<Client>(ClientOptions{.endpoints = endpoints});
+    cluster.client_ = std::make_unique<Client>(ClientOptions{.endpoints = endpoints, .keys = key_file});
     const auto list = members_with_leader(*cluster.client_);
     if (!list.ok()) return list.error();
 

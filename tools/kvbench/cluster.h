@@ -13,7 +13,8 @@ class Cluster {
   public:
     // Asks for the members, and waits a little for a leader. Members that do not answer are named on stderr
     // and left out of everything that follows.
-    [[nodiscard]] static Result<Cluster> find(const std::vector<std::string>& endpoints);
+    [[nodiscard]] static Result<Cluster> find(const std::vector<std::string>& endpoints,
+                                              const std::string& key_file);
 
     [[nodiscard]] const std::vector<std::string>& urls() const { return urls_; }  // never empty
     [[nodiscard]] std::size_t leader() const { return leader_; }                  // index into urls()

@@ -47,7 +47,7 @@ void warn_of_backlog(const Options& options, const Run& run) {
 using OnRun = std::function<void(const Run&)>;
 
 Result<void> bench_cluster(const Options& options, const OnRun& ended) {
-    auto cluster = Cluster::find(options.endpoints);
+    auto cluster = Cluster::find(options.endpoints, options.key_file);
     if (!cluster.ok()) return cluster.error();
     if (options.preload)
         if (auto loaded = preload(*cluster, options); !loaded.ok()) return loaded;

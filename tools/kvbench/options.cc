@@ -112,6 +112,7 @@ struct Words {
     std::string endpoints = "tcp://127.0.0.1:4370";
     std::string fault = "kill";
     bool no_preload = false;
+    bool has_endpoints_variable = false;
 };
 
 void add_common_flags(CLI::App& app, Options& options, Words& words) {
@@ -120,6 +121,7 @@ void add_common_flags(CLI::App& app, Options& options, Words& words) {
         ->check(CLI::IsMember(workloads).description(""));
     app.add_option("--endpoints", words.endpoints,
                    "Client URLs of any nodes, comma-separated; or KVCTL_ENDPOINTS");
+    app.add_option("--key-file", options.key_file, "For a cluster with keys, as kvctl --keys; or KVCTL_KEYS");
     app.add_option("--target", words.target,
                    "Nodes to load: leader | all (default: all for sget, else leader)")
         ->check(CLI::IsMember(targets).description(""));
@@ -174,7 +176,9 @@ Options settle(Options options, const Words& words, const CLI::App& app) {
     const Workload workload = options.workload = workloads.at(words.workload);
     options.target = words.target.empty() ? (workload == Workload::sget ? Target::all : Target::leader)
                                           : targets.at(words.target);
-    options.endpoints = CLI::detail::split(words.endpoints, ',');
+    const bool are_in_file =
+        !options.key_file.empty() && absent("--endpoints") && !words.has_endpoints_variable;
+    if (!are_in_file) options.endpoints = CLI::detail::split(words.endpoints, ',');
     options.fault = words.fault == name_of(Fault::kill) ? Fault::kill : Fault::stop;
     options.preload = !words.no_preload && workload != Workload::load && workload != Workload::watch &&
                       workload != Workload::lock;
@@ -224,8 +228,11 @@ std::variant<Options, int> parse_options(int argc, const char* const* argv) {
     Options options;
     Words words;
     // The parser would count the variable as a given flag, which failover refuses.
-    if (const char* endpoints = std::getenv("KVCTL_ENDPOINTS"); endpoints != nullptr && *endpoints != '\0')
+    if (const char* endpoints = std::getenv("KVCTL_ENDPOINTS"); endpoints != nullptr && *endpoints != '\0') {
         words.endpoints = endpoints;
+        words.has_endpoints_variable = true;
+    }
+    if (const char* key_file = std::getenv("KVCTL_KEYS")) options.key_file = key_file;
 
     CLI::App app{
         "Loads a kvbus cluster. In a closed loop, each operation that ends starts the next.\n"

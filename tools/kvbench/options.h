@@ -21,7 +21,8 @@ enum class Fault { kill, stop };  // SIGKILL closes the leader's connections; af
 
 struct Options {
     Workload workload = Workload::put;
-    std::vector<std::string> endpoints;
+    std::vector<std::string> endpoints;  // empty: those of the key file
+    std::string key_file;
     Target target = Target::leader;
     std::uint32_t clients = 64;     // operations in flight, over all connections; at least one each
     std::uint32_t connections = 0;  // 0: one to each target

@@ -67,8 +67,11 @@ void await_events(const Watchers& watchers, std::uint64_t puts, Progress& progre
     }
 }
 
-ClientOptions connection_to(const std::string& url) {
-    return {.endpoints = {url}, .in_flight_max = connection_clients_max, .stay_on_endpoints = true};
+ClientOptions connection_to(const std::string& url, const Options& options) {
+    return {.endpoints = {url},
+            .in_flight_max = connection_clients_max,
+            .stay_on_endpoints = true,
+            .keys = options.key_file};
 }
 
 Plan plan_for(const Cluster& cluster, const Options& options) {
@@ -79,7 +82,7 @@ Plan plan_for(const Cluster& cluster, const Options& options) {
                                  : std::min(static_cast<std::uint32_t>(targets.size()), options.clients);
     Plan plan = plan_of(options);
     for (std::uint32_t i = 0; i < connections; ++i)
-        plan.connections.push_back(connection_to(targets[i % targets.size()]));
+        plan.connections.push_back(connection_to(targets[i % targets.size()], options));
     return plan;
 }
 
@@ -153,7 +156,7 @@ Result<void> preload(Cluster& cluster, const Options& options) {
     if (*there) return {};
 
     Plan plan{.workload = Workload::load,
-              .connections = {connection_to(cluster.urls()[cluster.leader()])},
+              .connections = {connection_to(cluster.urls()[cluster.leader()], options)},
               .clients = static_cast<std::uint32_t>(
                   std::min<std::uint64_t>(preload_clients, preload_bytes / (options.value_size + 1))),
               .prefix = options.prefix,

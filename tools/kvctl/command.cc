@@ -33,6 +33,10 @@ Globals with_calls_within(Globals globals, Duration timeout) {
 
 Result<void> await_connection(const Globals& globals) {
     if (!globals.dial_chosen) return {};
+    if (!globals.keys.empty()) {  // a read may not be allowed
+        const auto members = connect(globals).members();
+        return members || members.error().code != Code::connection ? Result<void>{} : members.error();
+    }
     const auto answer = connect(globals).get("health", {.serializable = true, .count_only = true});
     if (!answer.ok() && answer.error().code == Code::connection) return answer.error();
     return {};

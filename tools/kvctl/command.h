@@ -28,6 +28,9 @@ struct Globals {
     Session* session = nullptr;
     bool dial_chosen = false;     // dial_timeout is the user's
     bool ends_literally = false;  // the last argument stands right behind --
+    std::string keys{};           // the path of the key file; empty: none
+    std::string user{};           // of --user
+    std::string token{};          // that the user has logged in for
 };
 
 // How a command ended. Errors go to stderr, each as one line "Error: …".

@@ -10,6 +10,7 @@
 #include "kvctl/each_endpoint.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
+#include "kvctl/output.h"
 #include "kvctl/text_forms.h"
 
 namespace kvbus::kvctl {
@@ -41,6 +42,10 @@ std::string described(const std::vector<Alarm>& alarms) {
     return text;
 }
 
+std::string error_in(const auto& read) {
+    return read.ok() || read.error().code == Code::lease_not_found ? "" : read.error().message;
+}
+
 // Healthy is a node without alarms, for which it would refuse work, through which a linearizable read
 // succeeds: it has a leader, and that a quorum. Asking for the status first finds a node that is not there at
 // once, where the read would wait for it.
@@ -50,9 +55,14 @@ Health check_health(const Globals& globals, const std::string& endpoint) {
     if (!status.ok()) return {endpoint, {}, status.error().message};
     const ClusterId cluster = status->header.cluster;
     if (!status->alarms.empty()) return {endpoint, {}, described(status->alarms), cluster};
+    if (status->is_open_to_network)
+        write_warning(status->name +
+                      " has a port that is open to the network without keys; see 'kvctl keys --help'");
     const Instant start = monotonic_now();
-    const auto result = client.get("health", {.count_only = true});
-    return {endpoint, monotonic_now() - start, result.ok() ? "" : result.error().message, cluster};
+    const std::string error = globals.keys.empty()
+                                  ? error_in(client.get("health", {.count_only = true}))
+                                  : error_in(client.lease_status(LeaseId{1}));  // any user may
+    return {endpoint, monotonic_now() - start, error, cluster};
 }
 
 Finish health(const Globals& globals, bool whole_cluster) {

@@ -30,6 +30,11 @@ int exit_status_of(Code code) {
         case Code::member_exists:
         case Code::quorum_at_risk:
         case Code::not_caught_up:
+        case Code::unauthenticated:
+        case Code::permission_denied:
+        case Code::name_not_found:
+        case Code::name_exists:
+        case Code::still_needed:
         case Code::wrong_type:
         case Code::overflow:
         case Code::place_lost:

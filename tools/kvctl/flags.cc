@@ -19,6 +19,11 @@ void add_optional(CLI::App& app, const std::string& name, std::optional<std::str
     app.add_option(name, target, help);
 }
 
+void add_optional(CLI::App& app, const std::string& name, std::vector<std::string>& target,
+                  const std::string& help) {
+    app.add_option(name, target, help);
+}
+
 void add_switch(CLI::App& app, const std::string& name, bool& target, const std::string& help) {
     app.add_flag(name, target, help);
 }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace CLI {
 class App;
@@ -16,6 +17,8 @@ namespace kvbus::kvctl {
 void add_required(CLI::App& app, const std::string& name, std::string& target, const std::string& help);
 void add_optional(CLI::App& app, const std::string& name, std::string& target, const std::string& help);
 void add_optional(CLI::App& app, const std::string& name, std::optional<std::string>& target,
+                  const std::string& help);
+void add_optional(CLI::App& app, const std::string& name, std::vector<std::string>& target,
                   const std::string& help);
 void add_switch(CLI::App& app, const std::string& name, bool& target, const std::string& help);
 

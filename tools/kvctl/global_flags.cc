@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "base/nearest_name.h"
+#include "kvctl/credentials.h"
 #include "kvctl/go_duration.h"
 #include "kvctl/output.h"
 
@@ -62,6 +63,19 @@ void add_global_flags(CLI::App& app, GlobalFlags& flags) {
         ->capture_default_str()
         ->take_last()
         ->group(global_group);
+    app.add_option("--keys", flags.keys,
+                   "Key file, which also names endpoints (default: ~/.config/kvbus/kvctl.key)")
+        ->envname("KVCTL_KEYS")
+        ->take_last()
+        ->group(global_group);
+    app.add_option("--user", flags.user, "Log in as NAME[:PASSWORD], through the connection of --keys")
+        ->envname("KVCTL_USER")
+        ->take_last()
+        ->group(global_group);
+    app.add_option("--password", flags.password, "Of --user (default: it is asked for)")
+        ->envname("KVCTL_PASSWORD")
+        ->take_last()
+        ->group(global_group);
     app.add_option("--dial-timeout", flags.dial_timeout,
                    "How long to wait for a first connection, 1ms to 60s")
         ->envname("KVCTL_DIAL_TIMEOUT")
@@ -92,9 +106,9 @@ void add_global_flags(CLI::App& app, GlobalFlags& flags) {
 
 std::vector<std::string> misspelt_variables() {
     constexpr std::string_view prefix = "KVCTL_";
-    constexpr std::array<std::string_view, 8> names{"ENDPOINTS", "DIAL_TIMEOUT",   "COMMAND_TIMEOUT",
-                                                    "WRITE_OUT", "TEXT",           "HEX",
-                                                    "WATCH_KEY", "WATCH_RANGE_END"};
+    constexpr std::array<std::string_view, 11> names{
+        "ENDPOINTS", "KEYS", "USER", "PASSWORD",  "DIAL_TIMEOUT",   "COMMAND_TIMEOUT",
+        "WRITE_OUT", "TEXT", "HEX",  "WATCH_KEY", "WATCH_RANGE_END"};
     std::vector<std::string> warnings;
     for (char** entry = environ; *entry != nullptr; ++entry) {
         const std::string_view variable = *entry;
@@ -115,6 +129,8 @@ std::vector<std::string> global_words(const Globals& globals) {
     std::vector<std::string> words{"--endpoints", endpoints,
 
                                    "--command-timeout", format_duration(globals.timeout)};
+    if (!globals.keys.empty()) words.push_back("--keys=" + globals.keys);
+    if (!globals.user.empty()) words.push_back("--user=" + globals.user);
     if (globals.dial_chosen)
         words.insert(words.end(), {"--dial-timeout", format_duration(globals.dial_timeout)});
     if (globals.print.chosen)
@@ -124,9 +140,20 @@ std::vector<std::string> global_words(const Globals& globals) {
     return words;
 }
 
+std::optional<std::string> password_of(const GlobalFlags& flags) {
+    if (const auto colon = flags.user.find(':'); colon != std::string::npos)
+        return flags.user.substr(colon + 1);
+    return flags.password.empty() ? std::nullopt : std::optional(flags.password);
+}
+
 Result<Globals> check(const GlobalFlags& flags, const CLI::App& parsed) {
     Globals globals;
     globals.endpoints = split_endpoints(flags.endpoints);
+    globals.keys = flags.keys;
+    choose_keys(globals, parsed.count("--endpoints") > 0);
+    globals.user = flags.user.substr(0, flags.user.find(':'));
+    if (globals.user.empty() && password_of(flags))
+        return Error{Code::invalid_argument, "there is a password and no user; name one with --user"};
     const Result<Duration> dial_timeout =
         timeout_of(flags.dial_timeout, "--dial-timeout", "KVCTL_DIAL_TIMEOUT");
     if (!dial_timeout.ok()) return dial_timeout.error();

@@ -1,6 +1,7 @@
 // The flags that stand before or after any command, and the environment that stands in for them.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -15,6 +16,9 @@ struct GlobalFlags {
     std::string dial_timeout = "2s";
     std::string command_timeout = "5s";
     std::string write_out = "simple";
+    std::string keys;
+    std::string user;  // NAME, or NAME:PASSWORD
+    std::string password;
     bool hex = false;
     bool text = false;
 };
@@ -26,6 +30,9 @@ void add_global_flags(CLI::App& app, GlobalFlags& flags);
 
 // The error names the flag, or the variable, and what it takes.
 [[nodiscard]] Result<Globals> check(const GlobalFlags& flags, const CLI::App& parsed);
+
+// Of --user or --password; none: it is to be asked for.
+[[nodiscard]] std::optional<std::string> password_of(const GlobalFlags& flags);
 
 // A warning for each variable of the environment that is nearly one of kvctl's.
 [[nodiscard]] std::vector<std::string> misspelt_variables();

@@ -30,7 +30,7 @@ std::string full_name(const CLI::App& app) {
 
 // What the parser could not make sense of, in the words of a person.
 std::string explain(const CLI::App& app, const CLI::ParseError& error, const std::string& first_word) {
-    // A command may have been found behind an unknown one, as in "user get".
+    // A command may have been found behind an unknown one, as in "usr get".
     const bool is_astray = !first_word.starts_with('-') && named_command(app, {first_word}).app == &app;
     const CLI::App& command = is_astray ? app : innermost(app);
     const std::string help = "; see " + full_name(command) + " --help";
@@ -113,6 +113,11 @@ Finish run_words(std::vector<std::string> words, Session& session, const std::ve
     globals->print.demanded = format_demanded;
     globals->ends_literally = ends_literally;
     globals->session = &session;
+    if (!globals->user.empty()) {
+        const Result<std::string> token = session.log_in(*globals, password_of(flags));
+        if (!token.ok()) return fail(token.error());
+        globals->token = *token;
+    }
     return chosen(*globals);
 }
 

@@ -4,6 +4,7 @@
 
 #include <istream>
 #include <memory>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -25,8 +26,11 @@ class Session {
     // `values` outlives it.
     explicit Session(std::istream& values) : values_(&values) {}
 
-    // The same as last time while endpoints and timeouts are the same.
+    // The same as last time while endpoints, keys and timeouts are the same.
     [[nodiscard]] Client& client(const Globals& globals);
+    // For Globals::user. Without a password it is the token of that user's last login, or one is asked for.
+    [[nodiscard]] Result<std::string> log_in(const Globals& globals, std::optional<std::string> password);
+
     [[nodiscard]] std::istream& values() const { return *values_; }
 
     // Within the REPL stdin is the commands: values do not come from there.
@@ -39,12 +43,13 @@ class Session {
     [[nodiscard]] LineReader& lines_or(LineReader& own) const { return script_ != nullptr ? *script_ : own; }
 
   private:
-    using Target = std::tuple<std::vector<std::string>, Duration, Duration>;
+    using Target = std::tuple<std::vector<std::string>, Duration, Duration, std::string, std::string>;
 
     std::istream* values_;
     LineReader* script_ = nullptr;
     Target target_;
     std::unique_ptr<Client> client_;
+    std::string user_, token_;  // of the last login
     bool in_repl_ = false;
 };
 

@@ -10,9 +10,9 @@ foreach(name zmq edit sodium pgm norm protokit tinfo bsd md)
   list(APPEND archives ${${name}_archive})
 endforeach()
 
-# Whole and first in line, the first two leave no symbol for their shared forms, which --as-needed then drops.
-list(POP_FRONT archives zmq edit)
-target_link_libraries(kvctl PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,${zmq},${edit}>" ${archives} gssapi_krb5)
+# Whole and first in line, the first three leave no symbol for their shared forms, which --as-needed then drops.
+list(POP_FRONT archives zmq edit sodium)
+target_link_libraries(kvctl PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,${zmq},${edit},${sodium}>" ${archives} gssapi_krb5)
 target_link_options(kvctl PRIVATE -static-libstdc++ -static-libgcc LINKER:--as-needed LINKER:--exclude-libs,ALL)
 set_target_properties(kvctl PROPERTIES LINKS_ARCHIVES ON)  # for tests/system/deploy.cmake
 

@@ -21,10 +21,8 @@ constexpr WordAdvice etcdctl_words[] = {
     {" defrag --auto-defrag ",
      "kvbus has nothing to defragment: compaction frees memory, and snapshots free the disk"},
     {" disarm ", "alarms go by themselves when their cause is gone; kvctl alarm list names it"},
-    {" auth user role --user --password ",
-     "kvbus has no users yet: keep its ports inside a network that you trust"},
     {" --cacert --cert --key --insecure-transport --insecure-skip-tls-verify ",
-     "kvbus has no TLS yet: leave it out, and keep the ports inside a network that you trust"},
+     "kvbus has no TLS, but keys of its own: leave it out, and name a key file with --keys"},
     {" -d --discovery-srv --discovery-srv-name ",
      "kvbus reads no SRV records: name the nodes with --endpoints"},
     {" make-mirror migrate ", "keys are copied with kvctl export and kvctl import"},
@@ -38,7 +36,7 @@ constexpr WordAdvice etcdctl_words[] = {
 
 // Words of other tools. One counts where the first word of its text is known.
 constexpr WordAdvice synonyms[] = {
-    {" ls list keys scan ", "get --prefix --keys-only"},
+    {" ls list scan ", "get --prefix --keys-only"},
     {" ls ", "list"},
     {" set mk update write ", "put"},
     {" cat read ", "get"},

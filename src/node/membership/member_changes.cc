@@ -6,6 +6,7 @@
 
 #include "base/mutant.h"
 #include "base/sometimes.h"
+#include "machine/permissions.h"
 #include "node/membership/member_plan.h"
 
 namespace kvbus::node {
@@ -40,7 +41,10 @@ void MemberChanges::on_forwarded_change(Instant now, NodeId from, const wire::Fo
         return pending.asker.forwarded_by == from && pending.asker.id == forwarded.id;
     };
     if (pending_.size() >= pending_max || std::ranges::any_of(pending_, is_known)) return;
-    serve({.forwarded_by = from, .id = forwarded.id, .type = wire::RequestType::member_change},
+    serve({.forwarded_by = from,
+           .id = forwarded.id,
+           .type = wire::RequestType::member_change,
+           .by = forwarded.by},
           config_.deadline(now, std::chrono::milliseconds{forwarded.timeout_ms}), forwarded.change);
 }
 
@@ -79,8 +83,11 @@ void MemberChanges::submit(Instant now) {
 
 void MemberChanges::try_change(Instant now, Pending& pending) {
     if (replica_.leads()) {
-        const auto tried = pending.change.kind == MemberChangeKind::lead ? hand_over(now, pending)
-                                                                         : reconfigure(now, pending);
+        Result<void> tried =
+            machine::check_root(replica_.machine.auth(), pending.asker.by, "change the members");
+        if (tried)
+            tried = pending.change.kind == MemberChangeKind::lead ? hand_over(now, pending)
+                                                                  : reconfigure(now, pending);
         if (tried.ok()) return;
         pending.obstacle = tried.error();
         pending.next_try = tried.error().code == Code::unavailable ? now + try_again_after : never;
@@ -93,8 +100,8 @@ void MemberChanges::try_change(Instant now, Pending& pending) {
     pending.obstacle = {Code::timeout,
                         "the change of members is not complete yet, and goes on if the leader took it up; "
                         "'kvctl member list' shows how far it is"};
-    peers_.send(replica_.role.leader,
-                wire::ForwardedChange{pending.id, static_cast<std::uint32_t>(left), pending.change});
+    peers_.send(replica_.role.leader, wire::ForwardedChange{pending.id, static_cast<std::uint32_t>(left),
+                                                            pending.change, pending.asker.by});
 }
 
 Result<void> MemberChanges::hand_over(Instant now, Pending& pending) {
@@ -161,6 +168,7 @@ void MemberChanges::answer(Instant now) {
         const auto result = result_of(now, pending);
         if (!result) return false;
         const Asker& asker = pending.asker;
+        if (config_.keys && !asker.forwarded_by) audit_.answered(asker, pending.change, result->code);
         if (asker.forwarded_by) {
             peers_.send(asker.forwarded_by,
                         wire::ChangeReply{asker.id, result->code, result->message, replica_.applied.index});

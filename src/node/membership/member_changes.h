@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "node/answers.h"
+#include "node/auth/audit.h"
 #include "node/membership/catch_up.h"
 #include "node/membership/membership.h"
 
@@ -15,8 +16,13 @@ namespace kvbus::node {
 class MemberChanges {
   public:
     MemberChanges(const Config& config, Replica& replica, const Membership& membership, Peers& peers,
-                  Answers& answers)
-        : config_(config), replica_(replica), membership_(membership), peers_(peers), answers_(answers) {}
+                  Answers& answers, Audit& audit)
+        : config_(config),
+          replica_(replica),
+          membership_(membership),
+          peers_(peers),
+          answers_(answers),
+          audit_(audit) {}
 
     void serve(const Asker& asker, Instant deadline, const MemberChange& change);
     void on_forwarded_change(Instant now, NodeId from, const wire::ForwardedChange& forwarded);
@@ -55,6 +61,7 @@ class MemberChanges {
     const Membership& membership_;
     Peers& peers_;
     Answers& answers_;
+    Audit& audit_;
 
     std::vector<Pending> pending_;
     std::uint64_t next_id_ = config_.session.value >> 1;  // a reply to the previous process must not match

@@ -9,10 +9,11 @@
 
 namespace kvbus::node {
 
-Membership::Membership(const Config& config, const Replica& replica, Peers& peers, Transport& transport,
-                       Answers& answers)
+Membership::Membership(const Config& config, const Replica& replica, const Gate& gate, Peers& peers,
+                       Transport& transport, Answers& answers)
     : config_(config),
       replica_(replica),
+      gate_(gate),
       peers_(peers),
       transport_(transport),
       answers_(answers),
@@ -26,7 +27,18 @@ Membership::Membership(const Config& config, const Replica& replica, Peers& peer
 }
 
 void Membership::serve(const Asker& asker) const {
-    answers_.reply(asker, wire::append_members_reply, members_.list(), as_of_);
+    std::vector<Member> members = members_.list();
+    std::vector<std::string> cluster_keys;
+    if (!asker.route.key().empty()) {
+        cluster_keys = replica_.machine.auth().state().cluster_keys;
+    } else if (config_.keys) {
+        for (Member& member : members) {
+            const auto plain = plain_urls_.find(member.id);
+            member.client_url = plain == plain_urls_.end() ? "" : plain->second;
+            if (member.id == config_.self) member.client_url = config_.plain_url;
+        }
+    }
+    answers_.reply(asker, wire::append_members_reply, members, as_of_, cluster_keys);
 }
 
 void Membership::turn(Instant now) {
@@ -40,14 +52,17 @@ void Membership::connect() {
 }
 
 void Membership::greet(NodeId to, bool reply_wanted) {
-    peers_.send(
-        to, wire::Greeting{config_.name, config_.client_url, KVBUS_VERSION, reply_wanted, config_.peer_url,
-                           config_.reads, config_.session.value, config_.machine_name});
+    wire::Greeting greeting{config_.name,          config_.client_url,  KVBUS_VERSION,
+                            reply_wanted,          config_.peer_url,    config_.reads,
+                            config_.session.value, config_.machine_name};
+    gate_.add_to(greeting);
+    peers_.send(to, std::move(greeting));
 }
 
 void Membership::on_greeting(Instant now, NodeId from, const wire::Greeting& greeting) {
     twins_.greeted(now, from, greeting);
     warn_of(now, from, greeting);
+    if (config_.keys && members_.find(from) != nullptr) plain_urls_[from] = greeting.plain_url;
     if (!twins_.runs_twice(now, from)) members_.greeted(now, from, greeting);
     connect();
     if (!greeting.reply_wanted) return;
@@ -65,6 +80,7 @@ void Membership::warn_of(Instant now, NodeId from, const wire::Greeting& greetin
 
 void Membership::on_new_members(Instant now) {
     members_.changed(now, replica_.core.membership());
+    std::erase_if(plain_urls_, [&](const auto& plain) { return members_.find(plain.first) == nullptr; });
     std::string names;
     for (const Member& member : members_.list())
         names += (names.empty() ? "" : ", ") + member.name + (member.learner ? " (learner)" : "");

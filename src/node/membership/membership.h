@@ -2,8 +2,12 @@
 // ones, and notices its own removal. Changing the members is member_changes.h. Owned by the loop thread.
 #pragma once
 
+#include <map>
+#include <string>
+
 #include "base/log.h"
 #include "node/answers.h"
+#include "node/auth/gate.h"
 #include "node/membership/members.h"
 #include "node/membership/twins.h"
 #include "node/peers.h"
@@ -13,8 +17,8 @@ namespace kvbus::node {
 
 class Membership {
   public:
-    Membership(const Config& config, const Replica& replica, Peers& peers, Transport& transport,
-               Answers& answers);
+    Membership(const Config& config, const Replica& replica, const Gate& gate, Peers& peers,
+               Transport& transport, Answers& answers);
 
     void serve(const Asker& asker) const;  // answers with the list of members
 
@@ -25,6 +29,9 @@ class Membership {
     void on_peer_lost(NodeId peer) { members_.lost(peer); }
     void on_new_members(Instant now);  // in the log; perhaps not committed
     void on_members_applied();         // by the last entry or snapshot
+    void on_cluster_keys_changed() {
+        as_of_ = replica_.applied.index;
+    }  // clients learn them with the members
     void check_own_removal();
     void turn(Instant now);
 
@@ -39,11 +46,13 @@ class Membership {
 
     const Config& config_;
     const Replica& replica_;
+    const Gate& gate_;
     Peers& peers_;
     Transport& transport_;
     Answers& answers_;
 
     Members members_;
+    std::map<NodeId, std::string> plain_urls_;  // of the other members
     Index as_of_;
     Twins twins_;
     LogGate older_release_gate_{std::chrono::minutes{1}};

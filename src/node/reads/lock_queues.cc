@@ -6,6 +6,7 @@
 #include "base/mutant.h"
 #include "base/sometimes.h"
 #include "machine/line.h"
+#include "machine/permissions.h"
 
 namespace kvbus::node {
 namespace {
@@ -105,6 +106,15 @@ void LockQueues::answer(Instant now, const machine::Machine& machine, Answers& a
 
 void LockQueues::enter(Waiters::iterator waiter, const machine::Machine& machine, Answers& answers) {
     const machine::CampaignAnswer& place = waiter->place();
+    if (waiter->asker.by) {
+        const machine::LineRange line = machine::range_of_line(queue_of(place.key));
+        const auto allowed = machine::check_access(machine.auth(), waiter->asker.by, Access::read_write,
+                                                   {line.key, line.range_end});
+        if (!allowed) {
+            answers.error(waiter->asker, allowed.error());
+            return forget(waiter);
+        }
+    }
     if (!holds_place(machine, place)) return lose(waiter, answers);
     const std::string name(queue_of(place.key));
     Queue& queue = queues_[name];

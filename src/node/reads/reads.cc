@@ -6,6 +6,7 @@
 #include "base/mutant.h"
 #include "base/overloaded.h"
 #include "base/sometimes.h"
+#include "machine/permissions.h"
 
 namespace kvbus::node {
 namespace {
@@ -31,10 +32,11 @@ std::pair<std::string_view*, std::string_view*> views_of(Reads::Query& query) {
 }  // namespace
 
 Reads::Reads(const Config& config, Replica& replica, const Alarms& alarms, Snapshots& snapshots,
-             Answers& answers, wire::NodeStatus& counters)
+             Logins& logins, Answers& answers, wire::NodeStatus& counters)
     : replica_(replica),
       alarms_(alarms),
       snapshots_(snapshots),
+      logins_(logins),
       answers_(answers),
       counters_(counters),
       ranges_(replica.machine, answers, reads_per_removal * config.machine.keys_per_part),
@@ -59,7 +61,9 @@ void Reads::serve_txn(Asker asker, Instant deadline, const machine::Command& txn
 
 // A node that is ahead may have served a revision that this map lacks, so such a watch waits for a ReadIndex.
 void Reads::serve_watch(Asker asker, Instant deadline, const wire::WatchRequest& request) {
-    if (!Watches::is_ahead(request, replica_.machine.revision()))
+    // Neither is a watch refused by a state that may lack the grant.
+    if (!Watches::is_ahead(request, replica_.machine.revision()) &&
+        (!asker.by || check_permission(asker.by, request)))
         return begin_watch(asker, deadline, request);
     serve_read(std::move(asker), deadline, request);
 }
@@ -175,6 +179,7 @@ void Reads::refuse_waiting_for_entries(const Error& why) {
 // --- answering ---------------------------------------------------------------------------------------------
 
 void Reads::answer(Instant now) {
+    now_ = now;
     ranges_.advance(now);
     answer_backlog();
     std::erase_if(groups_, [&](Group& group) {
@@ -183,6 +188,11 @@ void Reads::answer(Instant now) {
         return true;
     });
     scan_cost_ = 0;
+    if (const auto revision = replica_.machine.auth().state().revision;
+        std::exchange(auth_revision_, revision) != revision) {
+        watches_.check_again(replica_.machine.revision());
+        lock_queues_.lost_changes();  // each request enters its queue anew, and is checked there
+    }
     watches_.answer(now, replica_.machine, answers_);
     lock_queues_.answer(now, replica_.machine, answers_);
 }
@@ -226,10 +236,36 @@ void Reads::answer_pending(const Pending& read) {
     } else {
         answers_.error(read.asker, Code::unavailable, alarms_.message(AlarmType::corrupt));
     }
-    answers_.release(read.bytes);
+    answers_.release(read.asker, read.bytes);
+}
+
+Result<void> Reads::check_permission(CredentialId by, const Query& query) const {
+    const machine::Machine& machine = replica_.machine;
+    const machine::Auth& auth = machine.auth();
+    const Overloaded check{
+        [&](const wire::RangeRequest& range) {
+            return machine::check_access(auth, by, Access::read, {range.query.key, range.query.range_end});
+        },
+        [&](const wire::WatchRequest& watch) {
+            return machine::check_access(auth, by, Access::read, {watch.key, watch.range_end});
+        },
+        [&](const wire::LeaseStatusRequest& status) {
+            return status.with_keys ? machine.check_lease_keys(by, status.lease)
+                                    : machine::check_user(auth, by);
+        },
+        [&](const wire::SnapshotRequest&) { return machine::check_root(auth, by, "take a backup"); },
+        [&](const Txn& txn) { return machine.check_permission(txn->view()); },
+        [&](const wire::LeasesRequest&) { return machine::check_user(auth, by); },
+        [&](const wire::AuthRequest&) { return machine::check_user(auth, by); },
+        [&](const wire::LoginRequest&) { return machine::check_user(auth, by); }};
+    return std::visit(check, query);
 }
 
 void Reads::answer_read(const Asker& asker, Instant deadline, const Query& query) {
+    if (asker.by) {
+        if (const Result<void> allowed = check_permission(asker.by, query); !allowed)
+            return answers_.error(asker, allowed.error());
+    }
     ++counters_.reads_served;
     const Overloaded answer{
         [&](const wire::RangeRequest& range) {
@@ -237,6 +273,8 @@ void Reads::answer_read(const Asker& asker, Instant deadline, const Query& query
         },
         [&](const wire::LeaseStatusRequest& request) { answer_lease_status(asker, request); },
         [&](const wire::LeasesRequest&) { answer_leases(asker); },
+        [&](const wire::AuthRequest& request) { logins_.answer(asker, request); },
+        [&](const wire::LoginRequest& request) { logins_.answer(now_, asker, request); },
         [&](const wire::WatchRequest& watch) {
             sometimes(Sometimes::watch_from_the_future_waited);
             begin_watch(asker, deadline, watch);

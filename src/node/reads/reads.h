@@ -17,6 +17,7 @@
 #include <variant>
 #include <vector>
 
+#include "node/auth/logins.h"
 #include "node/health/alarms.h"
 #include "node/reads/lock_queues.h"
 #include "node/reads/range_reads.h"
@@ -30,10 +31,11 @@ namespace kvbus::node {
 class Reads {
   public:
     using Txn = std::shared_ptr<const wire::OwnedCommand>;  // that changes nothing
-    using Query = std::variant<wire::RangeRequest, wire::LeaseStatusRequest, wire::LeasesRequest,
-                               wire::WatchRequest, wire::SnapshotRequest, Txn>;
+    using Query =
+        std::variant<wire::RangeRequest, wire::LeaseStatusRequest, wire::LeasesRequest, wire::WatchRequest,
+                     wire::SnapshotRequest, wire::AuthRequest, wire::LoginRequest, Txn>;
 
-    Reads(const Config& config, Replica& replica, const Alarms& alarms, Snapshots& snapshots,
+    Reads(const Config& config, Replica& replica, const Alarms& alarms, Snapshots& snapshots, Logins& logins,
           Answers& answers, wire::NodeStatus& counters);
 
     void serve_read(Asker asker, Instant deadline, const Query& query);
@@ -94,6 +96,7 @@ class Reads {
     void answer_backlog();
     void answer_pending(const Pending& read);
     void answer_read(const Asker& asker, Instant deadline, const Query& query);
+    [[nodiscard]] Result<void> check_permission(CredentialId by, const Query& query) const;
     void answer_txn(const Asker& asker, const machine::Txn& txn);
     void answer_lease_status(const Asker& asker, const wire::LeaseStatusRequest& request);
     void answer_leases(const Asker& asker);
@@ -103,13 +106,16 @@ class Reads {
     Replica& replica_;
     const Alarms& alarms_;
     Snapshots& snapshots_;
+    Logins& logins_;
     Answers& answers_;
     wire::NodeStatus& counters_;
 
     Group gathering_;
     std::deque<Group> groups_;
-    std::deque<Group> backlog_;    // one scan each
-    std::uint64_t scan_cost_ = 0;  // in this turn, in keys
+    std::deque<Group> backlog_;        // one scan each
+    std::uint64_t scan_cost_ = 0;      // in this turn, in keys
+    Instant now_{};                    // of this turn
+    std::uint64_t auth_revision_ = 0;  // at which the requests that wait were last checked
     bool has_probed_ = false;
     bool has_caught_up_ = false;
     RangeReads ranges_;

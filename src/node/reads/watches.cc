@@ -6,6 +6,7 @@
 
 #include "base/mutant.h"
 #include "base/sometimes.h"
+#include "machine/permissions.h"
 #include "wire/limits.h"
 
 namespace kvbus::node {
@@ -36,7 +37,8 @@ bool Watches::is_ahead(const wire::WatchRequest& request, Revision revision) {
 
 bool Watches::add(Asker asker, Instant deadline, const wire::WatchRequest& request) {
     const std::uint64_t bytes = request.key.size() + request.range_end.size();
-    if (size_ >= limits_.requests || bytes_ + bytes > limits_.bytes) return false;
+    if (size_ >= limits_.requests || bytes_ + bytes > limits_.bytes || !shares_.take(asker.by, bytes))
+        return false;
     ++size_;
     bytes_ += bytes;
     arrivals_.push_back({.key = std::string(request.key),
@@ -94,23 +96,48 @@ void Watches::answer(Instant now, const machine::Machine& machine, Answers& answ
     const std::uint64_t written =
         revision.value - std::min(revision, std::exchange(last_turn_, revision)).value;
     if (size_ == 0) return;
-    sort_arrivals(revision, machine.unswept_through());
+    sort_arrivals(machine, answers);
     complete_caught_up(now, revision);
-    send(outbox_, machine.compacted(), answers);
+    send(outbox_, machine, answers);
 
     // A scan has to be faster than the writes, so a turn that applied many gives it more.
     const std::uint64_t stages = 1 + std::min<std::uint64_t>(written / 1'000, 2);
     for (HistoryScan* scan : {&recent_, &distant_}) {
         scan->advance(machine, budget(stages), caught_up_);
-        send(scan->outbox(), machine.compacted(), answers);
+        send(scan->outbox(), machine, answers);
     }
     on_change_budget_ = budget(3);
 }
 
-void Watches::sort_arrivals(Revision revision, Revision unswept_through) {
-    const WatchPosition end = WatchPosition::after(revision);
+bool Watches::refuse_unless_allowed(const WatchGroup& group, const Asker& asker,
+                                    const machine::Machine& machine, Answers& answers) {
+    if (!asker.by) return false;
+    const Result<void> allowed = machine::check_access(machine.auth(), asker.by, Access::read, group.range());
+    if (!allowed) answers.error(asker, allowed.error());
+    return !allowed;
+}
+
+void Watches::forget(const WatchGroup& group, const Asker& asker) {
+    const std::uint64_t bytes = group.key.size() + group.range_end.size();
+    --size_;
+    bytes_ -= bytes;
+    shares_.give_back(asker.by, bytes);
+}
+
+void Watches::sort_arrivals(const machine::Machine& machine, Answers& answers) {
+    const Revision unswept_through = machine.unswept_through();
+    const WatchPosition end = WatchPosition::after(machine.revision());
     for (WatchBudget left = budget(); !left.is_spent() && !arrivals_.empty(); left.spend(watch_cost::move)) {
         const auto group = arrivals_.begin();
+        std::erase_if(group->askers, [&](const auto& waiting) {
+            const bool is_refused = refuse_unless_allowed(*group, waiting.second, machine, answers);
+            if (is_refused) forget(*group, waiting.second);
+            return is_refused;
+        });
+        if (group->askers.empty()) {
+            arrivals_.erase(group);
+            continue;
+        }
         WatchPosition& position = group->position;
         if (position < end) {
             sometimes(Sometimes::watch_served_from_the_past);
@@ -144,13 +171,16 @@ void Watches::complete_caught_up(Instant now, Revision revision) {
 
 // Round robin, so that a group of thousands does not hold up the others. A refusal costs no bytes: spread
 // over many turns, refusals would take a frame each and overflow the queue of a client that is slow already.
-void Watches::send(WatchOutbox& outbox, Revision compacted, Answers& answers) {
+void Watches::send(WatchOutbox& outbox, const machine::Machine& machine, Answers& answers) {
+    const Revision compacted = machine.compacted();
     wire::WatchReplyBuilder scratch;
     for (WatchBudget left = budget(); !left.is_spent() && !outbox.groups.empty();) {
         WatchGroup& group = outbox.groups.front();
         const auto [next, offset] = group.position;
         const Asker& asker = group.askers.begin()->second;
-        if (group.events.empty() && next <= compacted) {
+        if (refuse_unless_allowed(group, asker, machine, answers)) {
+            // It gets none of the events, not even those from before it lost the permission.
+        } else if (group.events.empty() && next <= compacted) {
             refuse_as_compacted(asker, next, compacted, answers);
         } else if (answers.admit_reply(asker, group.events.bytes())) {
             if (offset > 0) sometimes(Sometimes::watch_reply_split_a_revision);
@@ -158,8 +188,7 @@ void Watches::send(WatchOutbox& outbox, Revision compacted, Answers& answers) {
             left.spend(watch_cost::copy(group.events.bytes()));
         }
         left.spend(watch_cost::reply);
-        --size_;
-        bytes_ -= group.key.size() + group.range_end.size();
+        forget(group, asker);
         group.askers.erase(group.askers.begin());
         if (group.askers.empty()) {
             outbox.bytes -= group.events.bytes();
@@ -184,6 +213,7 @@ void Watches::refuse_all(const Error& error, Answers& answers) {
         *outbox = {};
     }
     size_ = bytes_ = 0;
+    shares_.clear();
 }
 
 Instant Watches::deadline() const {

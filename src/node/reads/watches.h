@@ -40,6 +40,9 @@ class Watches {
     // Changes were applied and are compacted already, those of revision `first` among them.
     void lost_changes(Revision first);
 
+    // Permissions have changed, and the map is at this revision. Each request is checked when it arrives and
+    // before it is answered, so those that wait arrive again.
+    void check_again(Revision revision) { lost_changes(WatchPosition::after(revision).revision); }
     // The map is not to be believed any more.
     void refuse_all(const Error& error, Answers& answers);
 
@@ -55,14 +58,18 @@ class Watches {
   private:
     void fall_behind(WatchGroups taken);
     void fall_behind(WatchSet::Group group, WatchPosition position);
-    void sort_arrivals(Revision revision, Revision unswept_through);
+    void sort_arrivals(const machine::Machine& machine, Answers& answers);
+    [[nodiscard]] static bool refuse_unless_allowed(const WatchGroup& group, const Asker& asker,
+                                                    const machine::Machine& machine, Answers& answers);
+    void forget(const WatchGroup& group, const Asker& asker);
     void complete_caught_up(Instant now, Revision revision);
-    void send(WatchOutbox& outbox, Revision compacted, Answers& answers);
+    void send(WatchOutbox& outbox, const machine::Machine& machine, Answers& answers);
     [[nodiscard]] WatchBudget budget(std::uint64_t stages = 1) const {
         return WatchBudget(stages * limits_.pace.work_per_stage);
     }
 
     Limits limits_;
+    Shares shares_{limits_.requests, limits_.bytes};
     std::size_t size_ = 0;
     std::uint64_t bytes_ = 0;  // of the keys of all
 

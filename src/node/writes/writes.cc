@@ -92,7 +92,7 @@ void Writes::on_forward(Instant now, NodeId from, wire::Forward& forward) {
         replica_.leads() && alarms_.is_trusted() && (!names_term || forward.term == replica_.role.term);
     for (auto& [id, timeout_ms, command] : forward.commands) {
         // A former leader of that term may have taken up this very copy, so its refusal is not for good.
-        Asker asker{.forwarded_by = from, .id = id, .asks_once = names_term && is_for_this};
+        Asker asker{.forwarded_by = from, .id = id, .asks_once = names_term && is_for_this, .by = command.by};
         if (!is_for_this) {
             sometimes(Sometimes::forward_to_no_leader);
             answers_.error(asker, Code::unavailable, "the node that it was forwarded to does not lead");
@@ -108,32 +108,55 @@ void Writes::on_forward(Instant now, NodeId from, wire::Forward& forward) {
 void Writes::propose(Instant now) {
     for (auto& held : forwarding_.take_all())
         proposals_.add(held.command.view(), std::move(held.write), clock_.at(now));
-    if (deadline() <= now) {
+    if (time_deadline() <= now) {
         history_bytes_tried_ = replica_.machine.history_bytes();
         proposals_.add_time(clock_.at(now));
     }
     raise_level(now);
+    if (config_.keys) propose_keys(now);
     proposals_.propose(now, replica_.core, clock_.at(now));
     if (const auto refusal = full_disk_.refusal_of_unproposed_writes(now))
         refuse_unproposed(proposals_.take_unproposed(), *refusal);
 }
 
-// From then on no member can go back to a release that reads less.
+// From then on no member can go back to a release that reads less. Whoever can talk to a node with keys
+// reads their level, so its leader need not wait for the word of a member that is down.
 void Writes::raise_level(Instant now) {
-    const std::pair next{replica_.role.term, members_.read_by_all(now)};
+    const machine::Level implied = config_.keys ? machine::level_auth : machine::Level{};
+    const std::pair next{replica_.role.term, std::max(implied, members_.read_by_all(now))};
     const machine::Level level = next.second;
     if (level <= replica_.machine.level() || next == level_proposed_) return;
     level_proposed_ = next;
     proposals_.raise_level(level, clock_.at(now));
 }
 
+// Whether this node leads, and has applied all that earlier leaders committed.
+bool Writes::is_settled() const {
+    return replica_.leads() && clock_term_ == replica_.role.term;
+}
+
+void Writes::propose_keys(Instant now) {
+    if (!is_settled()) return;
+    auto change = gate_.take_change(now, members_);
+    if (!change) return;
+    const machine::ChangeAuth command{std::make_shared<const AuthChange>(std::move(*change))};
+    proposals_.add(machine::without_session(command), {.asker = {}, .deadline = never, .answered = true},
+                   clock_.at(now));
+}
+
+Instant Writes::deadline() const {
+    if (!config_.keys || !is_settled()) return time_deadline();
+    return std::min(time_deadline(), gate_.deadline(members_));
+}
+
 // Leases and keys expire when an entry records their time. An idle leader also commits the time now and then
 // before: time that no entry records is lost at a change of leader, and many changes would keep a lease alive
 // for ever.
-Instant Writes::deadline() const {
-    if (!replica_.leads() || clock_term_ != replica_.role.term || !proposals_.empty()) return never;
+Instant Writes::time_deadline() const {
+    if (!is_settled() || !proposals_.empty()) return never;
     const machine::Machine& machine = replica_.machine;
     machine::ClusterTime end = machine.next_expiry();
+    if (config_.keys) end = std::min(end, machine.time() + Logins::token_life);
     // Without memory no client may write, yet only entries release compacted history and end idle sessions.
     if (alarms_.is_raised(AlarmType::memory)) {
         const bool last_entry_helped = machine.history_bytes() != history_bytes_tried_;
@@ -178,15 +201,22 @@ std::size_t Writes::apply(Instant now, const raft::Entry& entry) {
     machine::Machine& machine = replica_.machine;
     const auto writes = proposals_.take_applied(entry.id);
     std::size_t commands = 0;
+    std::uint64_t auth_revision = machine.auth().state().revision;
     // Replies to the commands of one entry name the revision that the map has after each of them.
     const auto on_outcome = [&](const machine::Command& command, const machine::Outcome& outcome) {
         reads_.notify();
+        const auto* auth = std::get_if<machine::ChangeAuth>(&command.operation);
+        if (auth != nullptr && auth_revision != machine.auth().state().revision) {  // and no retry
+            auth_revision = machine.auth().state().revision;
+            audit_.applied(*auth);
+        }
         const std::size_t position = commands++;
         if (position >= writes.size()) return;
         const PendingWrite& write = writes[position];
         if (write.answered) return sometimes(Sometimes::expired_write_applied_after_all);
+        if (audit_.tells_writes()) audit_.answered(write.asker, command, outcome);
         answer_applied(write, outcome, explain_write(outcome.code, machine, command));
-        answers_.release(write.bytes);
+        answers_.release(write.asker, write.bytes);
     };
     const auto result = apply_entry(machine, entry, on_outcome);
     KV_CHECK(result.ok(), result.error().message);
@@ -233,8 +263,9 @@ void Writes::on_forward_reply(Instant now, const wire::ForwardReply& reply) {
         if (machine::is_evaluated(outcome.code) || outcome.code == Code::stale_request) {
             const auto held = forwarding_.answered(id);
             if (!held) continue;
+            if (audit_.tells_writes()) audit_.answered(held->write.asker, held->command.view(), outcome);
             answer_or_wait(held->write, outcome, message);
-            answers_.release(held->write.bytes);
+            answers_.release(held->write.asker, held->write.bytes);
             continue;
         }
         const bool is_unknown = outcome.code == Code::outcome_unknown;

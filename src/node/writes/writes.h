@@ -1,6 +1,7 @@
 // A write from its admission to its answer. A leader proposes it (proposals.h); any other node forwards it to
-// the leader (forwarding.h). A leader also proposes entries of its own, for the time and the cluster's level.
-// Commands are opaque here, but for three that need the node's help in serve(). Owned by the loop thread.
+// the leader (forwarding.h). A leader also proposes entries of its own, for the time, the cluster's level and
+// keys. Commands are opaque here, but for three that need the node's help in serve(). Owned by the loop
+// thread.
 //
 // Always true: an admitted write is answered once, and is refused only when no copy of it can be applied.
 #pragma once
@@ -9,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "node/auth/gate.h"
 #include "node/health/full_disk.h"
 #include "node/reads/reads.h"
 #include "node/writes/cluster_clock.h"
@@ -21,13 +23,15 @@ namespace kvbus::node {
 class Writes {
   public:
     Writes(const Config& config, Replica& replica, const Members& members, const Alarms& alarms,
-           FullDisk& full_disk, Reads& reads, Peers& peers, Answers& answers)
+           FullDisk& full_disk, Reads& reads, Gate& gate, Audit& audit, Peers& peers, Answers& answers)
         : config_(config),
           replica_(replica),
           members_(members),
           alarms_(alarms),
           full_disk_(full_disk),
           reads_(reads),
+          gate_(gate),
+          audit_(audit),
           peers_(peers),
           answers_(answers) {}
 
@@ -45,7 +49,7 @@ class Writes {
     void began_leading(Instant now);
 
     [[nodiscard]] bool any_pending() const { return !proposals_.empty() || !forwarding_.empty(); }
-    [[nodiscard]] Instant deadline() const;  // when this leader must commit the time, though no client writes
+    [[nodiscard]] Instant deadline() const;  // when this leader has an entry of its own to propose
 
   private:
     [[nodiscard]] std::optional<Error> refusal_by_level(Instant now, const Asker& asker,
@@ -53,6 +57,9 @@ class Writes {
     [[nodiscard]] LeaseId draw_lease(Instant now);
     void propose(Instant now);
     void raise_level(Instant now);
+    void propose_keys(Instant now);
+    [[nodiscard]] bool is_settled() const;
+    [[nodiscard]] Instant time_deadline() const;
     void answer_applied(const PendingWrite& write, const machine::Outcome& outcome,
                         std::string_view explanation);
     void answer_or_wait(const PendingWrite& write, const machine::Outcome& outcome,
@@ -65,6 +72,8 @@ class Writes {
     const Alarms& alarms_;
     FullDisk& full_disk_;
     Reads& reads_;
+    Gate& gate_;
+    Audit& audit_;
     Peers& peers_;
     Answers& answers_;
 

@@ -15,6 +15,7 @@ struct ImageLease {
     LeaseId lease;
     std::chrono::milliseconds ttl{};
     machine::ClusterTime deadline{};
+    CredentialId owner{};
 };
 struct ImageDeadline {
     std::string_view key;
@@ -23,8 +24,11 @@ struct ImageDeadline {
 struct ImageOutcome {
     ForwardedOutcome kept;  // its id is the sequence
 };
-using ImagePart =
-    std::variant<ImageBase, ImageChange, ImageLease, ImageDeadline, machine::ImageSession, ImageOutcome>;
+struct ImageAuth {
+    AuthState state;
+};
+using ImagePart = std::variant<ImageBase, ImageChange, ImageLease, ImageDeadline, machine::ImageSession,
+                               ImageOutcome, ImageAuth>;
 
 template <class Part>
 constexpr SnapshotSection section_of =
@@ -46,6 +50,7 @@ void fields(auto& io, Of<ImageLease> auto& part) {
     io("lease", part.lease);
     io("ttl_ms", part.ttl);
     io("deadline_ns", part.deadline);
+    if (io.rare(part.owner.value != 0)) io("owner", part.owner);
 }
 
 template <>
@@ -67,6 +72,12 @@ template <>
 inline constexpr Kind kind_of<ImageOutcome>{6, "outcome"};
 void fields(auto& io, Of<ImageOutcome> auto& part) {
     io("outcome", part.kept);
+}
+
+template <>
+inline constexpr Kind kind_of<ImageAuth>{7, "auth"};
+void fields(auto& io, Of<ImageAuth> auto& part) {
+    io("state", part.state);
 }
 
 }  // namespace kvbus::wire

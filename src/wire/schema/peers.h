@@ -201,6 +201,10 @@ void fields(auto& io, Of<Greeting> auto& greeting) {
     io("reads_level", greeting.reads);
     io("process", greeting.process);
     io("machine", text(greeting.machine), name_size);
+    if (!io.rare(greeting.auth_revision != 0 || !greeting.plain_url.empty())) return;
+    io("auth_revision", greeting.auth_revision);
+    io("node_keys", list(greeting.node_keys, 2 * machine::node_keys_max));
+    io("plain_url", text(greeting.plain_url), url_size);
 }
 
 template <>
@@ -209,6 +213,7 @@ void fields(auto& io, Of<ForwardedChange> auto& forwarded) {
     io("id", forwarded.id);
     io("timeout_ms", forwarded.timeout_ms);
     fields(io, forwarded.change);
+    if (io.rare(forwarded.by.value != 0)) io("credential", forwarded.by);
 }
 
 template <>

@@ -169,6 +169,18 @@ void fields(auto& io, Of<MembersReply> auto& reply) {
     io("members", list(reply.members, limits::members_max, Excess::skipped));
     io.optional();
     io("as_of", reply.as_of);
+    if (io.rare(!reply.cluster_keys.empty())) cluster_keys_field(io, reply.cluster_keys);
+}
+
+void fields(auto& io, Of<AuthResult> auto& result) {
+    io("caller", text(result.caller));
+    io("state", result.state);
+    io("cluster_secret", text(result.cluster_secret));
+}
+
+void fields(auto& io, Of<LoginReply> auto& reply) {
+    io("token", text(reply.token), Size{token_bytes_max});
+    io("recipe", reply.recipe);
 }
 
 void fields(auto& io, Of<SnapshotReply> auto& reply) {

@@ -4,6 +4,7 @@
 
 #include "wire/client_frames.h"
 #include "wire/rules.h"
+#include "wire/schema/auth.h"
 
 namespace kvbus::wire {
 
@@ -60,7 +61,16 @@ inline constexpr AnsweredBy<void> kind_of<machine::Command>{unknown_type, {}};
 // In a log entry, or forwarded. A command must mean the same on every node.
 void fields(auto& io, Of<machine::Command> auto& command) {
     io.exactly();
-    kind_field(io, command.operation, "kind: no command");
+    // That of a user begins with two more fields, so that any other has the bytes of older releases.
+    constexpr auto by_user = static_cast<std::uint64_t>(RequestType::bearer);
+    std::uint64_t kind = command.by ? by_user : kind_number(command.operation);
+    io("kind", kind);
+    if (kind == by_user) {
+        io("credential", command.by, NotZero{"name a key or a password"});
+        kind = kind_number(command.operation);
+        io("kind", kind);
+    }
+    io.require(choose(command.operation, kind), "kind: no command");
     session_fields(io, command);
     chosen_fields(io, command.operation);
 }
@@ -136,6 +146,15 @@ void fields(auto& io, Of<machine::Campaign> auto& campaign) {
     io("name", campaign.name, Size{.bytes_max = limits::name_of_line_bytes_max, .may_be_empty = false});
     io("value", campaign.value, value_size);
     io("lease", campaign.lease, names_a_lease);
+}
+
+template <>
+inline constexpr AnsweredBy<void> kind_of<machine::ChangeAuth>{RequestType::auth_change, "auth_change"};
+void fields(auto& io, Of<machine::ChangeAuth> auto& command) {
+    fields(io, content(command.change));
+    if (!io.rare(!command.user.empty() || !command.host.empty())) return;
+    io("user", command.user, user_name_size);
+    io("host", command.host, url_size);
 }
 
 // --- reads -------------------------------------------------------------------------------------------------
@@ -283,6 +302,30 @@ void fields(auto& io, Of<Addressee> auto& addressee) {
     io("cluster", addressee.cluster);
     io.optional();
     io("members_as_of", addressee.members_as_of);
+}
+
+// --- users -------------------------------------------------------------------------------------------------
+
+template <>
+inline constexpr AnsweredBy<AuthResult> kind_of<AuthRequest>{RequestType::auth, "auth"};
+void fields(auto& io, Of<AuthRequest> auto& request) {
+    io.optional();
+    io("options", options(&request.with_cluster_secret));
+}
+
+template <>
+inline constexpr AnsweredBy<LoginReply> kind_of<LoginRequest>{RequestType::login, "login"};
+void fields(auto& io, Of<LoginRequest> auto& request) {
+    io("name", text(request.name), user_name_size);
+    io.optional();
+    io("proof", request.proof, Size{password_proof_bytes});
+    io("options", options(&request.by_name));
+}
+
+template <>
+inline constexpr AnsweredBy<void> kind_of<Bearer>{RequestType::bearer, "bearer"};
+void fields(auto& io, Of<Bearer> auto& bearer) {
+    io("token", bearer.token, Size{token_bytes_max});
 }
 
 }  // namespace kvbus::wire

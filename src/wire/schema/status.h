@@ -64,6 +64,13 @@ void fields(auto& io, Of<EndpointStatus> auto& status) {
     io("level", status.level);
     io("reads_level", status.reads_level);
     io("is_learner", status.is_learner);
+    io("has_keys", status.has_keys);
+    io("is_open_to_network", status.is_open_to_network);
+    io("refused_connections", status.refused_connections);
+    io("refused_requests", status.refused_requests);
+    io("plain_connections", status.plain_connections);
+    io("plain_idle_ms", status.plain_idle_ms);
+    io("plain_client", text(status.plain_client));
 }
 
 }  // namespace kvbus::wire

@@ -27,7 +27,7 @@ class TestNode::Recorder final : public Handler {
         loop_.replies().send(route, "surplus");
         change([](Record& record) { ++record.surplus_client_frames; });
     }
-    void peer_frame(Instant, std::string_view frame) override {
+    void peer_frame(Instant, std::string_view frame, std::string_view /*key*/) override {
         change([&](Record& record) {
             record.peer_frames.emplace_back(frame);
             ++record.inputs_since_turn;

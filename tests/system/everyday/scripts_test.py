@@ -150,7 +150,8 @@ class Words(KvctlCase):
     def test_words_of_etcdctl(self):
         self.sh("kvctl --keepalive-time=2s get k --keepalive-timeout 6s --debug")
         for line, reason in [("defrag", "nothing to defragment"), ("alarm disarm", "go by themselves"),
-                             ("--user=root:secret get k", "--user; kvbus has no users"), ("user get root", "no users"),
                              ("get k --cacert ca.pem", "no TLS")]:
             with self.subTest(line):
                 self.says("kvctl " + line, 128, reason)
+        for line in ("--user=root:secret get k", "user get root"):
+            self.says("kvctl " + line, 4, "users and roles need keys")

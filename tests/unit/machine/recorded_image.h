@@ -21,10 +21,14 @@ class RecordedImage final : public ImageSink {
         changes_.push_back({"change " + text(record),
                             [kv = owned(record)](ImageBuilder& to) { return to.change(viewed(kv)); }});
     }
-    void lease(LeaseId lease, std::chrono::milliseconds ttl, ClusterTime deadline) override {
+    void lease(LeaseId lease, std::chrono::milliseconds ttl, ClusterTime deadline,
+               CredentialId owner) override {
         add("lease " + std::to_string(lease.value) + " " + std::to_string(ttl.count()) + "ms until " +
                 std::to_string(deadline.count()),
-            [=](ImageBuilder& to) { return to.lease(lease, ttl, deadline); });
+            [=](ImageBuilder& to) { return to.lease(lease, ttl, deadline, owner); });
+    }
+    void auth(const AuthState& state) override {
+        add("auth " + std::to_string(state.revision), [state](ImageBuilder& to) { return to.auth(state); });
     }
     void deadline(std::string_view key, ClusterTime deadline) override {
         add("deadline " + std::string(key) + " " + std::to_string(deadline.count()),

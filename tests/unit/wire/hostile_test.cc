@@ -8,8 +8,10 @@
 #include <gtest/gtest.h>
 
 #include "base/random.h"
+#include "unit/wire/auth_samples.h"
 #include "wire/batch.h"
 #include "wire/client_frames.h"
+#include "wire/key_file.h"
 #include "wire/peer_frames.h"
 
 namespace {
@@ -58,6 +60,7 @@ void read_everything_as_each(std::string_view bytes) {
     for (BatchReader reader(bytes); reader.next();) {
     }
     (void)decode_peer_frame(bytes);
+    (void)parse_key_file(bytes);
 }
 
 // A copy that ends where its allocation ends, so that AddressSanitizer sees one byte too far.
@@ -199,6 +202,8 @@ std::vector<std::string> valid_messages() {
     add([&](std::string& out) {
         out = encode_peer_frame(header, ChunkReply{chunk, true, "manifest", value, 70'000});
     });
+    for (auto& [name, bytes] : auth_samples())
+        messages.push_back(std::move(bytes));
     return messages;
 }
 

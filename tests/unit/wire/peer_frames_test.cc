@@ -68,8 +68,8 @@ std::vector<FrameExample> frame_examples() {
         {message(raft::HeartbeatReply{22, Index{23}, raft::Room::scarce}), "6 21 22 23 2"},
         {message(raft::ReadRequest{raft::ReadId{22}}), "7 21 22"},
         {message(raft::ReadReply{raft::ReadId{22}, Index{23}}), "8 21 22 23"},
-        {Greeting{"n1", "tcp://c", "0.1.0", true, "tcp://p", machine::Level{23}, 24, "m"},
-         "9 \"n1\" \"tcp://c\" \"0.1.0\" true \"tcp://p\" 23 24 \"m\""},
+        {Greeting{"n1", "tcp://c", "0.1.0", true, "tcp://p", machine::Level{23}, 24, "m", 25, {}, "tcp://o"},
+         "9 \"n1\" \"tcp://c\" \"0.1.0\" true \"tcp://p\" 23 24 \"m\" 25 [] \"tcp://o\""},
         {two_commands(), "10 [[41 42 [1 43 45 44 'k' 'v']] [51 52 [2 0 0 0 'a' 'b']]] 53 54"},
         {two_outcomes(), "11 [[61 0 62 63 \"\"] [64 6 65 0 \"gone\"]] true"},
         {message(raft::InstallSnapshot{some_snapshot()}),
@@ -130,8 +130,8 @@ TEST(PeerFrames, EveryTruncationIsRefused) {
 TEST(PeerFrames, FieldsOfALaterVersionAreSkipped) {
     for (const FrameExample& example : frame_examples()) {
         std::string bytes = encode_peer_frame(header, example.body);
-        ASSERT_LT(static_cast<unsigned char>(bytes[0]), 0x9f);
-        bytes[0] = static_cast<char>(bytes[0] + 1);  // one element more
+        ASSERT_NE(bytes[0], '\x9f');          // the longest array with a head of one byte
+        ++bytes[bytes[0] == '\xdc' ? 2 : 0];  // one element more
         bytes += oracle::write([](auto& packer) { packer.pack("new"); });
         const auto frame = decode_peer_frame(bytes);
         ASSERT_TRUE(frame.ok()) << example.wire;

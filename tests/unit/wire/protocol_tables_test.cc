@@ -146,6 +146,14 @@ TEST(ProtocolTables, PartsOfRequestsAndReplies) {
     expect_table("answer", answers);
 }
 
+TEST(ProtocolTables, UsersAndKeys) {
+    expect_table(
+        "part of auth",
+        {"permission | " + cell_of<Permission>(), "password | " + cell_of<PasswordHash>(),
+         "named key | " + cell_of<NamedKey>(), "state | " + cell_of<AuthState>(), "user | " + cell_of<User>(),
+         "role | " + cell_of<Role>(), "node | " + cell_of<NodeKeys>(), "key | " + cell_of<PublicKey>()});
+}
+
 TEST(ProtocolTables, Status) {
     NodeStatus status;
     expect_table("figure", described_by([&](auto& io) { fields(io, status); }));

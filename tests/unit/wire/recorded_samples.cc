@@ -2,6 +2,7 @@
 #include "unit/wire/recorded_samples.h"
 
 #include "raft/membership.h"
+#include "unit/wire/auth_samples.h"
 #include "wire/backup.h"
 #include "wire/batch.h"
 #include "wire/client_frames.h"
@@ -171,7 +172,7 @@ void add_stored(RecordedSamples& all) {
     });
     image.base(record);
     image.change(record);
-    image.lease(LeaseId{7}, 8s, 9s);
+    image.lease(LeaseId{7}, 8s, 9s, {});
     image.deadline("k", 9s);
     image.session({ClientId{7}, 8s, Sequence{9}});
     image.outcome(Sequence{7}, {Code::key_not_found, Revision{8}, 9});
@@ -190,6 +191,8 @@ RecordedSamples recorded_samples() {
     samples::add_other_replies(all);
     samples::add_peer_frames(all);
     samples::add_stored(all);
+    for (auto& sample : auth_samples())
+        all.push_back(std::move(sample));
     return all;
 }
 

@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/secrets.h"
 #include "unit/wire/recorded_samples.h"
 #include "wire/cursor.h"
 
@@ -35,9 +36,11 @@ std::string without_figure_count(std::string_view reply) {
 TEST(Recorded, EveryMessageAndRecordKeepsItsBytes) {
     const auto recorded = recordings();
     const auto samples = recorded_samples();
-    ASSERT_EQ(samples.size(), recorded.size());
+    EXPECT_EQ(samples.size(), recorded.size());
     for (const auto& [name, bytes] : samples) {
-        if (name == "reply.status") {  // it grows at its end with each new figure
+        if (!recorded.contains(name)) {
+            ADD_FAILURE() << "recorded.hex lacks the line: " << name << ' ' << to_hex(bytes);
+        } else if (name == "reply.status") {  // it grows at its end with each new figure
             EXPECT_TRUE(without_figure_count(bytes).starts_with(without_figure_count(recorded.at(name))));
         } else {
             EXPECT_EQ(bytes, recorded.at(name)) << name;

@@ -118,11 +118,12 @@ TEST(Replies, OnTheWire) {
               "[1 3 7 0 11 12 13 14 15 5 true [['a' '1' 21 22 23 24] ['b' '2' 31 32 33 0]]]");
     EXPECT_EQ(oracle::read(range_reply(two_records, true, false)),
               "[1 3 7 0 11 12 13 14 15 5 false [['a' '' 21 22 23 24] ['b' '' 31 32 33 0]]]");
-    EXPECT_EQ(oracle::read(status_reply()),
-              "[1 4 7 0 11 12 13 14 15 [\"n1\" \"0.1.0\" \"leader\" 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 "
-              "17 18 19 20 "
-              "21 22 23 24 25 26 27 28 29 30 31 32 33 34 35 36 37 38 39 40 41 "
-              "[[\"MEMORY\" 42 \"too much\"] [\"CORRUPT\" 43 \"differs\"]] 44 45 true]]");
+    EXPECT_EQ(
+        oracle::read(status_reply()),
+        "[1 4 7 0 11 12 13 14 15 [\"n1\" \"0.1.0\" \"leader\" 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 "
+        "17 18 19 20 "
+        "21 22 23 24 25 26 27 28 29 30 31 32 33 34 35 36 37 38 39 40 41 "
+        "[[\"MEMORY\" 42 \"too much\"] [\"CORRUPT\" 43 \"differs\"]] 44 45 true false false 0 0 0 0 \"\"]]");
     EXPECT_EQ(oracle::read(
                   members_reply({{NodeId{1}, "n1", "tcp://p", "tcp://c"}, {NodeId{2}, "n2", "tcp://q", ""}})),
               "[1 5 7 0 11 12 13 14 15 [[1 \"n1\" \"tcp://p\" \"tcp://c\" false] [2 \"n2\" \"tcp://q\" \"\" "
@@ -160,9 +161,10 @@ TEST(Replies, BodiesReadBack) {
     EXPECT_EQ(range.kvs[0].lease, LeaseId{24});
     EXPECT_EQ(range.kvs[1].lease, LeaseId{});
 
-    const auto [members, as_of] =
+    const auto [members, as_of, cluster_keys] =
         std::get<MembersReply>(read(members_reply({{NodeId{1}, "n", "p", "c"}})).body);
     EXPECT_EQ(as_of, Index{16});
+    EXPECT_TRUE(cluster_keys.empty());
     ASSERT_EQ(members.size(), 1U);
     EXPECT_EQ(members[0].id, NodeId{1});
     EXPECT_EQ(members[0].name + members[0].peer_url + members[0].client_url, "npc");

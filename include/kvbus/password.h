@@ -1,0 +1,29 @@
+// Passwords, for people and for gateways. A client needs a key in any case; a token then makes it act as
+// another user.
+//
+//     auto token = kvbus::log_in(client, "carol", password);
+//     if (!token.ok()) return fail(token.error());
+//     kvbus::Client as_carol({.keys = options.keys, .token = *token});
+//
+// The slow part, Argon2id with 19 MiB, runs here and takes some 20 ms. A program that calls these functions
+// links libsodium.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include <kvbus/client.h>
+
+namespace kvbus {
+
+// For an AuthChange. Errors: invalid_argument (it is empty), io (no memory).
+[[nodiscard]] Result<PasswordHash> hash_password(std::string_view password);
+
+// A token lasts 12 hours of cluster time. It ends earlier with its user, the password or the cluster's key.
+// Errors: unauthenticated (name or password is wrong), overloaded (after five wrong ones: one try a second).
+[[nodiscard]] Result<std::string> log_in(Client& client, std::string_view name, std::string_view password);
+
+// For a client with the role gateway, which has made sure who that is. Errors: permission_denied.
+[[nodiscard]] Result<std::string> log_in_by_name(Client& client, std::string_view name);
+
+}  // namespace kvbus

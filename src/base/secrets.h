@@ -1,0 +1,28 @@
+// Cryptography for passwords and tokens, by libsodium. Any thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace kvbus {
+
+[[nodiscard]] std::string secret_random(std::size_t bytes);
+
+// BLAKE2b of 16 to 64 bytes. The key is empty, or has 16 to 64 bytes.
+[[nodiscard]] std::string secure_hash(std::string_view text, std::size_t bytes, std::string_view key = {});
+
+// Argon2id, with a salt of 16 bytes. Nothing when there is not so much memory.
+[[nodiscard]] std::optional<std::string> stretch_password(std::string_view password, std::string_view salt,
+                                                          std::uint32_t memory_kib, std::uint32_t passes,
+                                                          std::size_t bytes);
+
+// Takes the same time wherever they differ.
+[[nodiscard]] bool is_same_secret(std::string_view one, std::string_view other);
+
+[[nodiscard]] std::string to_hex(std::string_view bytes);
+[[nodiscard]] std::optional<std::string> from_hex(std::string_view digits);
+
+}  // namespace kvbus

@@ -1,0 +1,62 @@
+#include "kvd/audit_log.h"
+
+#include <cerrno>
+#include <system_error>
+
+#include <fcntl.h>
+#include <fmt/chrono.h>
+#include <fmt/format.h>
+#include <nlohmann/json.hpp>
+
+#include "base/log.h"
+#include "base/write_within.h"
+
+namespace kvbus::kvd {
+
+std::string audit_line(const node::AuditRecord& record, std::string_view node,
+                       std::chrono::system_clock::time_point time) {
+    const auto milliseconds =
+        std::chrono::floor<std::chrono::milliseconds>(time.time_since_epoch()).count() % 1000;
+    nlohmann::ordered_json line{
+        {"time", fmt::format("{:%FT%T}.{:03}Z", fmt::gmtime(std::chrono::system_clock::to_time_t(time)),
+                             milliseconds)},
+        {"node", node},
+        {"user", record.user},
+        {"address", record.host},
+        {"action", record.action},
+        {"target", record.target},
+        {"result", name_of(record.result)}};
+    if (record.left_out > 0) line["left_out"] = record.left_out;
+    return line.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+}
+
+Result<std::unique_ptr<AuditLog>> AuditLog::open(const std::string& path, const std::string& node) {
+    auto log = std::make_unique<AuditLog>();
+    log->node_ = node;
+    if (path.empty()) return log;
+    // The writer needs the descriptor for as long as the process lasts. A pipe without a reader is refused.
+    const int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NONBLOCK, 0600);
+    if (fd < 0)
+        return Error{Code::invalid_argument, "--audit-file: cannot open " + path + ": " +
+                                                 std::generic_category().message(errno) +
+                                                 "; name a file in a directory that kvd may write"};
+    const auto lost_line = [node](std::uint64_t lost) {
+        const node::AuditRecord gap{
+            .action = "audit", .target = "lines were lost", .result = Code::io, .left_out = lost};
+        return audit_line(gap, node, std::chrono::system_clock::now()) + "\n";
+    };
+    log->file_ = std::make_unique<LogWriter>(fd, LogWriter::Options{.lost_line = lost_line});
+    return log;
+}
+
+AuditLog::~AuditLog() {
+    if (file_) file_->finish(last_words_max);
+}
+
+void AuditLog::write(const node::AuditRecord& record) {
+    const std::string line = audit_line(record, node_, std::chrono::system_clock::now());
+    if (file_) return file_->write(line + "\n");
+    log_info("audit " + line);
+}
+
+}  // namespace kvbus::kvd

@@ -1,0 +1,78 @@
+#include "kvd/keys.h"
+
+#include <cstdint>
+#include <cstdlib>
+#include <filesystem>
+#include <string_view>
+#include <system_error>
+
+#include "client/key_files.h"
+
+namespace kvbus::kvd {
+namespace {
+
+// The units set the credential to this word, so that a node without a key file starts too.
+constexpr std::string_view no_credential = "none";
+
+Error wrong_keys(const std::string& message) {
+    return {Code::invalid_argument, message};
+}
+
+Result<wire::KeyFile> read_node_keys(const std::string& path, const std::string& name) {
+    auto file = client::read_key_file(path);
+    if (!file) return file;
+    if (!file->is_of_node())
+        return wrong_keys("key file " + path + ": it is that of user " + file->name +
+                          "; a node needs its kvd.key, from 'kvctl keys create' or 'kvctl keys add'");
+    if (file->name != name)
+        return wrong_keys("key file " + path + ": it is that of node " + file->name + ", and this node is " +
+                          name + " (--name); each node needs its own");
+    return file;
+}
+
+}  // namespace
+
+std::string find_key_file(const std::string& config_path) {
+    namespace fs = std::filesystem;
+    std::error_code error;
+    if (const char* credentials = std::getenv("CREDENTIALS_DIRECTORY")) {
+        const fs::path credential = fs::path(credentials) / "kvd.key";
+        const std::uintmax_t bytes = fs::file_size(credential, error);
+        if (!error) return bytes == no_credential.size() ? "" : credential.native();
+    }
+    if (config_path.empty()) return "";
+    // A link that leads nowhere counts, or the node would start without keys.
+    const fs::path beside = fs::path(config_path).replace_extension(".key");
+    return fs::exists(fs::symlink_status(beside, error)) ? beside.native() : "";
+}
+
+Result<void> check_keys(const Flags& flags, Config& config) {
+    if (!flags.keys.empty()) {
+        auto file = read_node_keys(flags.keys, config.name);
+        if (!file) return file.error();
+        config.keys = std::move(*file);
+        config.key_file = flags.keys;
+        return {};
+    }
+    if (config.listen_plain)
+        return wrong_keys(
+            "--listen-plain: is for a node with keys, and there are none; put its kvd.key beside the "
+            "file of --config, or name it with --keys");
+    const std::string open_port = open_port_of(config);
+    if (!config.requires_keys || open_port.empty()) return {};
+    return wrong_keys(open_port +
+                      " is open to the network, and there are no keys: make some with 'kvctl keys "
+                      "create', and put this node's kvd.key beside the file of --config");
+}
+
+std::string open_port_of(const Config& config) {
+    const auto unless_loopback = [](const char* flag, const wire::TcpUrl& url) {
+        return wire::is_loopback(url) ? "" : flag + (" " + text_of(url));
+    };
+    if (config.keys)
+        return config.listen_plain ? unless_loopback("--listen-plain", *config.listen_plain) : "";
+    const std::string client = unless_loopback("--listen-client", config.listen_client);
+    return client.empty() ? unless_loopback("--listen-peer", config.listen_peer) : client;
+}
+
+}  // namespace kvbus::kvd

@@ -1,0 +1,23 @@
+// Where a node finds its key file, and which ports it may open with or without one.
+#pragma once
+
+#include <string>
+
+#include <kvbus/error.h>
+
+#include "kvd/config.h"
+
+namespace kvbus::kvd {
+
+// Without --keys: the systemd credential kvd.key, else the file beside the configuration that ends in .key.
+// Empty: there is none.
+[[nodiscard]] std::string find_key_file(const std::string& config_path);
+
+// Reads the key file, and checks the settings that depend on it. The ports of `config` are known. Errors:
+// invalid_argument.
+[[nodiscard]] Result<void> check_keys(const Flags& flags, Config& config);
+
+// "--listen-client tcp://10.0.0.1:4370": the first port without keys that other machines can reach; or empty.
+[[nodiscard]] std::string open_port_of(const Config& config);
+
+}  // namespace kvbus::kvd

@@ -1,0 +1,65 @@
+// Users, roles and the keys of nodes, indexed for the questions that each request brings. Immutable: a change
+// makes a new one (auth_change.h). Pure.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
+#include <kvbus/auth.h>
+
+#include "machine/key_cover.h"
+
+namespace kvbus::machine {
+
+// A user or a node.
+struct Principal {
+    std::string_view name;
+    CredentialId id;  // the user's; none for a node
+    bool is_root = false;
+    bool is_gateway = false;
+    std::vector<const KeyCover*> readable{}, writable{};  // by its roles
+
+    [[nodiscard]] bool is_node() const { return !id; }
+};
+
+class Auth {
+  public:
+    explicit Auth(AuthState state = {});
+    Auth(Auth&&) = default;  // the indexes point into vectors, whose elements stay where they are
+    Auth& operator=(Auth&&) = default;
+
+    [[nodiscard]] const AuthState& state() const { return state_; }
+    [[nodiscard]] std::uint64_t hash() const { return hash_; }    // 0 at revision 0
+    [[nodiscard]] std::uint64_t bytes() const { return bytes_; }  // no less than the state takes when encoded
+
+    // Whose key or password this is; null when it was removed. A user's own id stands for a login by name,
+    // which no user with the role root has.
+    [[nodiscard]] const Principal* find(CredentialId credential) const;
+    [[nodiscard]] CredentialId credential_of(std::string_view public_key) const;  // none: it is nobody's
+    [[nodiscard]] const User* user(std::string_view name) const;
+    [[nodiscard]] const Role* role(std::string_view name) const;
+    [[nodiscard]] const NodeKeys* node(std::string_view name) const;
+
+    [[nodiscard]] bool may_do_all(const Principal& who) const { return who.is_root || !state_.is_enabled; }
+    [[nodiscard]] bool may(const Principal& who, Access access, KeySpan span) const;
+
+  private:
+    void index(const User& user);
+    void index(const std::vector<PublicKey>& keys);  // of the last principal
+
+    AuthState state_;
+    std::uint64_t hash_ = 0;
+    std::uint64_t bytes_ = 0;
+    std::vector<KeyCover> readable_, writable_;  // by role
+    std::vector<Principal> principals_;
+    std::unordered_map<CredentialId, const Principal*> by_credential_;
+    std::unordered_map<std::string_view, CredentialId> by_key_;
+};
+
+[[nodiscard]] constexpr bool includes(Access granted, Access wanted) {
+    return (static_cast<unsigned>(granted) & static_cast<unsigned>(wanted)) == static_cast<unsigned>(wanted);
+}
+
+}  // namespace kvbus::machine

@@ -1,0 +1,170 @@
+#include "machine/permissions.h"
+
+#include <algorithm>
+#include <variant>
+
+#include "machine/line.h"
+#include "machine/writes.h"
+
+namespace kvbus::machine {
+namespace {
+
+std::string quoted_key(std::string_view key) {
+    constexpr std::size_t shown_max = 100;
+    constexpr std::string_view digits = "0123456789abcdef";
+    std::string text = "\"";
+    for (const unsigned char byte : key.substr(0, shown_max)) {
+        if (byte >= ' ' && byte <= '~' && byte != '\\' && byte != '"') {
+            text += static_cast<char>(byte);
+        } else {
+            text += {'\\', 'x', digits[byte / 16], digits[byte % 16]};
+        }
+    }
+    return text + (key.size() > shown_max ? "\"..." : "\"");
+}
+
+Error credential_is_gone() {
+    return {Code::permission_denied,
+            "the key or the password of this client was removed; ask root for a new one"};
+}
+
+Error may_not(const Principal& who, std::string_view doing, std::string_view way_out) {
+    return {Code::permission_denied,
+            "user " + std::string(who.name) + " may not " + std::string(doing) + "; " + std::string(way_out)};
+}
+
+constexpr std::string_view by_a_grant = "root grants that with 'kvctl role grant-permission'";
+
+Result<void> check_span(const Auth& auth, const Principal& who, Access access, KeySpan span) {
+    if (auth.may(who, access, span)) return {};
+    const bool lacks_read = includes(access, Access::read) && !auth.may(who, Access::read, span);
+    return may_not(who, (lacks_read ? "read " : "write ") + described(span), by_a_grant);
+}
+
+// Which removed keys a lease still lists depends on how far this node has swept.
+bool all_live_keys(const Contents& contents, const Lease& lease, const auto& holds) {
+    return std::ranges::all_of(
+        lease.keys, [&](const std::string& key) { return holds(key) || !contents.keys.find(key); });
+}
+
+Access write_and_maybe_read(bool reads) {
+    return reads ? Access::read_write : Access::write;
+}
+
+// Checks one kind of command, or of operation in a transaction.
+struct CommandCheck {
+    const Auth& auth;
+    const Contents& contents;
+    CredentialId by;
+    const Principal& who;
+
+    [[nodiscard]] Result<void> need(Access access, KeySpan span) const {
+        return check_span(auth, who, access, span);
+    }
+
+    Result<void> operator()(const Put& put) const {
+        return need(write_and_maybe_read(put.prev_kv), {put.key, {}});
+    }
+    Result<void> operator()(const Delete& remove) const {
+        return need(write_and_maybe_read(remove.prev_kv), {remove.key, remove.range_end});
+    }
+    Result<void> operator()(const Append& append) const { return need(Access::write, {append.key, {}}); }
+    Result<void> operator()(const Increment& increment) const {
+        return need(Access::read_write, {increment.key, {}});
+    }
+    Result<void> operator()(const RangeQuery& query) const {
+        return need(Access::read, {query.key, query.range_end});
+    }
+    Result<void> operator()(const Campaign& campaign) const {
+        const LineRange line = range_of_line(campaign.name);
+        return need(Access::read_write, {line.key, line.range_end});
+    }
+    Result<void> operator()(const LeaseGrant& /*grant*/) const { return {}; }
+    Result<void> operator()(const LeaseKeepAlive& /*keep_alive*/) const { return {}; }
+    Result<void> operator()(const Compact& /*compact*/) const { return check_root(auth, by, "compact"); }
+
+    // Both branches: which one is taken would tell what the comparisons came to.
+    Result<void> operator()(const Txn& txn) const {
+        for (const Compare& compare : txn.compares)
+            if (auto allowed = need(Access::read, {compare.key, compare.range_end}); !allowed) return allowed;
+        for (const auto* branch : {&txn.success, &txn.failure}) {
+            for (const Operation& operation : *branch)
+                if (auto allowed = std::visit(*this, operation.body); !allowed) return allowed;
+        }
+        return {};
+    }
+
+    // Any user can put a key with a lease, so its owner need not be allowed to write them all.
+    Result<void> operator()(const LeaseRevoke& revoke) const {
+        const Lease* lease = contents.leases.find(revoke.lease);
+        if (lease == nullptr || auth.may_do_all(who) || lease->owner == who.id) return {};
+        const bool has_keys = !all_live_keys(contents, *lease, [](const std::string&) { return false; });
+        if (has_keys) return check_lease_keys(auth, contents, by, Access::write, revoke.lease);
+        return may_not(who, "revoke a lease without keys that another has granted", "it ends by itself");
+    }
+
+    Result<void> operator()(const ChangeAuth& command) const {
+        const AuthChange& change = *command.change;
+        if (change.kind >= AuthChangeKind::found)
+            return may_not(who, "make this change", "only a leader does");
+        // A gateway's login by name must not become a login without the gateway.
+        const bool is_own_password =
+            change.kind == AuthChangeKind::set_password && change.name == who.name && by != who.id;
+        return is_own_password ? Result<void>{}
+                               : check_administrator(auth, by, "change users, roles or keys");
+    }
+};
+
+}  // namespace
+
+Result<void> check_user(const Auth& auth, CredentialId by) {
+    if (!by || auth.find(by) != nullptr) return {};
+    return credential_is_gone();
+}
+
+Result<void> check_access(const Auth& auth, CredentialId by, Access access, KeySpan span) {
+    if (!by) return {};
+    const Principal* who = auth.find(by);
+    if (who == nullptr) return credential_is_gone();
+    return check_span(auth, *who, access, span);
+}
+
+Result<void> check_root(const Auth& auth, CredentialId by, std::string_view doing) {
+    return auth.state().is_enabled ? check_administrator(auth, by, doing) : check_user(auth, by);
+}
+
+Result<void> check_administrator(const Auth& auth, CredentialId by, std::string_view doing) {
+    if (!by) return {};
+    const Principal* who = auth.find(by);
+    if (who == nullptr) return credential_is_gone();
+    return who->is_root ? Result<void>{} : may_not(*who, doing, "that takes the role root");
+}
+
+// The refusal names no key, since the user may not be allowed to know it.
+Result<void> check_lease_keys(const Auth& auth, const Contents& contents, CredentialId by, Access access,
+                              LeaseId lease) {
+    const Principal* who = auth.find(by);
+    const Lease* found = contents.leases.find(lease);
+    if (who == nullptr || found == nullptr || auth.may_do_all(*who)) return check_user(auth, by);
+    const auto is_allowed = [&](const std::string& key) { return auth.may(*who, access, {key, {}}); };
+    if (all_live_keys(contents, *found, is_allowed)) return {};
+    return may_not(*who,
+                   access == Access::read ? "read all keys of the lease" : "write all keys of the lease",
+                   by_a_grant);
+}
+
+Result<void> check_command(const Auth& auth, const Contents& contents, const Command& command) {
+    const Principal* who = auth.find(command.by);
+    if (who == nullptr) return check_user(auth, command.by);
+    return std::visit(CommandCheck{auth, contents, command.by, *who}, command.operation);
+}
+
+std::string described(KeySpan span) {
+    if (span.is_point()) return "the key " + quoted_key(span.key);
+    if (span.is_prefix()) return "the prefix " + quoted_key(span.key);
+    if (span.is_open_ended() && span.key == KeySpan::open_end) return "all keys";
+    const std::string from = "the keys from " + quoted_key(span.key);
+    return span.is_open_ended() ? from + " on" : from + " up to " + quoted_key(span.range_end);
+}
+
+}  // namespace kvbus::machine

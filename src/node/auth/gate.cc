@@ -1,0 +1,133 @@
+#include "node/auth/gate.h"
+
+#include <algorithm>
+#include <array>
+#include <chrono>
+
+#include "base/secrets.h"
+#include "wire/big_endian.h"
+
+namespace kvbus::node {
+namespace {
+
+constexpr Duration change_interval = std::chrono::milliseconds{200};  // longer than most commits take
+
+std::string_view name_with(const std::vector<NamedKey>& nodes, std::string_view key) {
+    const auto found = std::ranges::find(nodes, key, &NamedKey::key);
+    return found == nodes.end() ? std::string_view{} : found->name;
+}
+
+}  // namespace
+
+bool Gate::has_taken_up_keys() const {
+    const std::vector<std::string>& known = auth().state().cluster_keys;
+    return config_.keys && std::ranges::find(known, config_.keys->server_key) != known.end();
+}
+
+CredentialId Gate::client_with(std::string_view key) const {
+    return has_taken_up_keys() ? auth().credential_of(key) : CredentialId{};
+}
+
+std::string_view Gate::known_node_with(std::string_view key) const {
+    if (!config_.keys) return {};
+    const machine::Principal* known = auth().find(client_with(key));
+    if (known != nullptr && known->is_node()) return known->name;
+    const wire::KeyFile& file = *config_.keys;
+    const bool file_is_newer =
+        file.cluster == config_.cluster && auth().state().revision < file.auth_revision;
+    return file_is_newer || !has_taken_up_keys() ? name_with(file.nodes, key) : std::string_view{};
+}
+
+// A word counts only while the key that gave it does, so a stolen key leaves nothing behind.
+std::string_view Gate::node_with(std::string_view key) const {
+    if (const std::string_view name = known_node_with(key); !name.empty()) return name;
+    for (const auto& [voucher, vouched] : vouched_) {
+        if (vouched.auth_revision <= auth().state().revision || known_node_with(voucher).empty()) continue;
+        if (const std::string_view name = name_with(vouched.nodes, key); !name.empty()) return name;
+    }
+    return {};
+}
+
+ClientId Gate::session_of(CredentialId by, ClientId chosen) {
+    const machine::Principal* who = auth().find(by);
+    if (who == nullptr || !chosen) return chosen;
+    if (latest_session_.user != who->id || latest_session_.chosen != chosen) {
+        std::array<char, 16> both{};
+        wire::store_big_endian(both.data(), who->id.value);
+        wire::store_big_endian(both.data() + 8, chosen.value);
+        const std::string hash = secure_hash({both.data(), both.size()}, 16);
+        latest_session_ = {who->id, chosen, ClientId{wire::load_big_endian<std::uint64_t>(hash.data()) | 1}};
+    }
+    return latest_session_.own;
+}
+
+void Gate::add_to(wire::Greeting& greeting) const {
+    greeting.plain_url = config_.plain_url;
+    if (!has_taken_up_keys()) return;
+    greeting.auth_revision = auth().state().revision;
+    for (const NodeKeys& node : auth().state().nodes) {
+        for (const PublicKey& key : node.keys)
+            greeting.node_keys.push_back({node.name, key.key});
+    }
+}
+
+void Gate::on_greeting(std::string_view key, const wire::Greeting& greeting) {
+    std::erase_if(vouched_, [&](const auto& each) { return known_node_with(each.first).empty(); });
+    std::erase_if(used_, [&](const std::string& used) { return known_node_with(used).empty(); });
+    if (known_node_with(key).empty()) return;
+    vouched_.insert_or_assign(std::string(key), Vouched{greeting.auth_revision, greeting.node_keys});
+    used_.emplace(key);
+}
+
+// An entry that changes the members takes the keys along. A restore and a recovery have no such entry.
+std::optional<AuthChange> Gate::match_due(const Members& members) const {
+    const auto is_member = [&](const std::string& name) {
+        return std::ranges::count(members.list(), name, &Member::name) > 0;
+    };
+    const auto is_right = [&](const NodeKeys& node) { return node.has_joined == is_member(node.name); };
+    if (std::ranges::all_of(auth().state().nodes, is_right) || !is_member(config_.keys->name) ||
+        replica_.core.membership() != replica_.core.applied_membership())
+        return std::nullopt;
+    AuthChange change{.kind = AuthChangeKind::match_members};
+    for (const NodeKeys& node : auth().state().nodes)
+        if (is_member(node.name)) change.nodes.push_back({node.name, node.keys.back().key});
+    return change;
+}
+
+std::optional<AuthChange> Gate::change_due(const Members& members) const {
+    if (!config_.keys || !replica_.leads() || replica_.machine.level() < machine::level_auth)
+        return std::nullopt;
+    const wire::KeyFile& own = *config_.keys;
+    if (!has_taken_up_keys()) {
+        return AuthChange{.kind = AuthChangeKind::found,
+                          .public_key = own.server_key,
+                          .nodes = own.nodes,
+                          .root_key = own.root_key};
+    }
+    for (const NodeKeys& node : auth().state().nodes) {
+        if (node.keys.size() < 2) continue;
+        const std::string& newer = node.keys.back().key;
+        if (newer == own.public_key || used_.contains(newer))
+            return AuthChange{.kind = AuthChangeKind::retire_key, .name = node.name, .public_key = newer};
+    }
+    return match_due(members);
+}
+
+std::optional<AuthChange> Gate::take_change(Instant now, const Members& members) {
+    if (now < next_change_) return std::nullopt;
+    std::optional<AuthChange> change = change_due(members);
+    if (!change) return change;
+    next_change_ = now + change_interval;
+    const std::vector<std::string>& present = auth().state().cluster_keys;
+    if (change->kind != AuthChangeKind::found || present.empty()) return change;
+    const std::string fingerprint = to_hex(secure_hash(present.back(), 16)).substr(0, 8);
+    if (fingerprint == config_.replaced_keys) return change;
+    foreign_keys_ = fingerprint;
+    return std::nullopt;
+}
+
+Instant Gate::deadline(const Members& members) const {
+    return change_due(members) ? next_change_ : never;
+}
+
+}  // namespace kvbus::node

@@ -1,0 +1,136 @@
+#include "node/auth/logins.h"
+
+#include <algorithm>
+
+#include "base/secrets.h"
+#include "machine/auth.h"
+#include "machine/permissions.h"
+#include "wire/auth.h"
+#include "wire/big_endian.h"
+
+namespace kvbus::node {
+namespace {
+
+constexpr std::size_t claim_bytes = 16;  // of a token: credential and time
+constexpr std::size_t seal_bytes = 16;
+constexpr std::uint32_t free_guesses = 5;
+constexpr std::size_t guess_counters = 4096;
+static_assert(seal_bytes == wire::password_salt_bytes);
+
+// Without the verifiers. A user that is not root sees itself and its roles.
+AuthState as_seen_by(const machine::Auth& auth, const machine::Principal& who) {
+    AuthState seen{.revision = auth.state().revision, .is_enabled = auth.state().is_enabled};
+    if (who.is_root) {
+        seen = auth.state();
+    } else {
+        seen.users = {*auth.user(who.name)};
+        for (const std::string& name : seen.users.front().roles)
+            if (const Role* role = auth.role(name)) seen.roles.push_back(*role);
+    }
+    for (User& user : seen.users)
+        user.password.verifier.clear();
+    return seen;
+}
+
+}  // namespace
+
+Logins::Logins(const Config& config, const Replica& replica, Answers& answers, Audit& audit)
+    : config_(config), replica_(replica), answers_(answers), audit_(audit) {
+    if (!config.keys) return;
+    // A restored cluster gives the numbers of credentials again, and has another id.
+    sealing_key_ =
+        secure_hash("tokens of " + std::to_string(config.cluster.value), 32, config.keys->server_secret_key);
+    guesses_.resize(guess_counters);
+}
+
+std::string Logins::seal_of(std::string_view purpose, std::string_view text) const {
+    return secure_hash(std::string(purpose).append(":").append(text), seal_bytes, sealing_key_);
+}
+
+// A name without a password gets a salt too, always the same, so the answer tells nobody which names exist.
+PasswordHash Logins::recipe_for(const std::string& name) const {
+    const User* user = replica_.machine.auth().user(name);
+    if (user == nullptr || !user->password_id)
+        return {seal_of("salt", name), wire::password_memory_kib, wire::password_passes};
+    return {user->password.salt, user->password.memory_kib, user->password.passes};
+}
+
+Result<CredentialId> Logins::check_proof(Instant now, const wire::LoginRequest& request) {
+    const auto counter = wire::load_big_endian<std::uint64_t>(seal_of("guesses", request.name).data());
+    Guesses& guesses = guesses_[counter % guesses_.size()];
+    if (now < guesses.next)
+        return Error{Code::overloaded,
+                     "there were too many wrong passwords for that user; try again in a second"};
+    const std::string verifier = secure_hash(request.proof, wire::password_proof_bytes);
+    const User* user = replica_.machine.auth().user(request.name);
+    if (user != nullptr && user->password_id && is_same_secret(verifier, user->password.verifier)) {
+        guesses = {};
+        return user->password_id;
+    }
+    guesses.wrong = std::min(guesses.wrong + 1, free_guesses);
+    if (guesses.wrong == free_guesses) guesses.next = now + std::chrono::seconds{1};
+    return Error{Code::unauthenticated,
+                 "there is no user " + request.name +
+                     " with that password; root sets a new one with 'kvctl user passwd'"};
+}
+
+Result<CredentialId> Logins::check_gateway(CredentialId by, const std::string& name) const {
+    const machine::Auth& auth = replica_.machine.auth();
+    const machine::Principal& who = *auth.find(by);
+    if (!who.is_gateway && !who.is_root)
+        return Error{Code::permission_denied, "user " + std::string(who.name) +
+                                                  " may not log in by name; that takes the role gateway"};
+    const User* user = auth.user(name);
+    if (user != nullptr && auth.find(user->id) != nullptr) return user->id;
+    return Error{Code::unauthenticated, "there is no user " + name +
+                                            " without the role root; root logs in with a key or a password"};
+}
+
+void Logins::answer(Instant now, const Asker& asker, const wire::LoginRequest& request) {
+    if (request.proof.empty() && !request.by_name)
+        return answers_.reply(asker, wire::append_login_reply,
+                              wire::LoginReply{{}, recipe_for(request.name)});
+    const auto credential =
+        request.by_name ? check_gateway(asker.by, request.name) : check_proof(now, request);
+    if (!credential) return answers_.error(asker, credential.error());
+    std::string claim(claim_bytes, '\0');
+    wire::store_big_endian(claim.data(), credential->value);
+    wire::store_big_endian(claim.data() + 8, static_cast<std::uint64_t>(replica_.machine.time().count()));
+    audit_.answered(asker, "login", request.name);
+    answers_.reply(asker, wire::append_login_reply,
+                   wire::LoginReply{to_hex(claim + seal_of("token", claim))});
+}
+
+Result<CredentialId> Logins::bearer_of(std::string_view token) const {
+    const std::string bytes = from_hex(token).value_or("");
+    const std::string_view claim = std::string_view(bytes).substr(0, claim_bytes);
+    if (bytes.size() != claim_bytes + seal_bytes ||
+        !is_same_secret(bytes.substr(claim_bytes), seal_of("token", claim)))
+        return Error{Code::unauthenticated,
+                     "the token is not one of this cluster's present key; log in again"};
+    const CredentialId credential{wire::load_big_endian<std::uint64_t>(claim.data())};
+    const machine::ClusterTime issued(wire::load_big_endian<std::uint64_t>(claim.data() + 8));
+    const machine::Auth& auth = replica_.machine.auth();
+    if (credential > auth.state().last_id)
+        return Error{Code::unavailable, "this node does not know the token's user yet; try again"};
+    if (auth.find(credential) == nullptr || replica_.machine.time() - issued > token_life)
+        return Error{Code::unauthenticated,
+                     "the token has ended, by its age or with its password; log in again"};
+    return credential;
+}
+
+void Logins::answer(const Asker& asker, const wire::AuthRequest& request) {
+    const machine::Auth& auth = replica_.machine.auth();
+    const machine::Principal& who = *auth.find(asker.by);
+    AuthResult result{.header = {}, .caller = std::string(who.name), .state = as_seen_by(auth, who)};
+    if (request.with_cluster_secret) {
+        const Result<void> allowed =
+            machine::check_administrator(auth, asker.by, "make the key file of a node");
+        if (!allowed) return answers_.error(asker, allowed.error());
+        audit_.answered(asker, "read the cluster's secret");
+        result.cluster_secret = config_.keys->server_secret_key;
+    }
+    answers_.large_reply(asker, who.is_root ? auth.bytes() : 0, wire::append_auth_reply, result);
+}
+
+}  // namespace kvbus::node

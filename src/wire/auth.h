@@ -1,0 +1,33 @@
+// The rules for keys, names, passwords and changes of users (kvbus/auth.h), whatever the state. Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include <kvbus/auth.h>
+#include <kvbus/error.h>
+
+namespace kvbus::wire {
+
+constexpr std::size_t key_text_bytes = 40;  // a key of CURVE, in Z85
+constexpr std::size_t password_salt_bytes = 16;
+constexpr std::size_t password_proof_bytes = 32;  // and its verifier
+constexpr std::size_t token_bytes_max = 256;
+
+// Of Argon2id, as OWASP's "Password Storage Cheat Sheet" recommends.
+constexpr std::uint32_t password_memory_kib = 19 << 10;
+constexpr std::uint32_t password_passes = 2;
+
+[[nodiscard]] bool is_key_text(std::string_view text);
+// 1 to 256 bytes of text, without a blank at either end, a control character or a colon.
+[[nodiscard]] bool is_user_name(std::string_view name);
+
+[[nodiscard]] std::optional<Error> check_password_recipe(const PasswordHash& password);  // unless it is none
+[[nodiscard]] std::optional<Error> check_auth_change(const AuthChange& change);
+
+[[nodiscard]] std::string_view name_of(AuthChangeKind kind);  // "user grant-role", as kvctl has it
+[[nodiscard]] std::string_view name_of(Access access);        // "readwrite"
+
+}  // namespace kvbus::wire

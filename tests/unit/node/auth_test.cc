@@ -1,0 +1,304 @@
+// A node with keys: whom it lets in, what waits when a permission goes, sessions, logins and the audit log.
+#include "machine/auth.h"
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "base/secrets.h"
+#include "node/auth/logins.h"
+#include "unit/node/fake_ports.h"
+
+namespace kvbus::node::testing {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using enum AuthChangeKind;
+
+std::string key_named(char letter) {
+    return std::string(40, letter);
+}
+
+Config config_with_keys(std::vector<std::string>* audited = nullptr) {
+    Config config{.in_flight_requests_max = 8};
+    config.keys = {.name = "n1",
+                   .public_key = key_named('1'),
+                   .server_key = key_named('c'),
+                   .server_secret_key = key_named('s'),
+                   .nodes = {{"n1", key_named('1')}, {"n2", key_named('2')}},
+                   .root_key = key_named('r')};
+    config.audits_writes = true;
+    if (audited == nullptr) return config;
+    config.audit = [audited](const AuditRecord& record) {
+        audited->push_back(std::string(record.user) + "@" + std::string(record.host) + " " +
+                           std::string(record.action) + ": " + record.target +
+                           (record.left_out > 0 ? " +" + std::to_string(record.left_out) : ""));
+    };
+    return config;
+}
+
+// Root has the key r. Alice (a) and Bob (b) may read and write "app/".
+class NodeWithUsers : public ::testing::Test {
+  protected:
+    NodeWithUsers() {
+        cluster_.advance(std::chrono::seconds{2});
+        change({.kind = add_role, .role = "app"});
+        change(grant_);
+        for (const auto& [name, letter] : {std::pair{"alice", 'a'}, {"bob", 'b'}}) {
+            change({.kind = add_user, .name = name, .public_key = key_named(letter)});
+            change({.kind = grant_role, .name = name, .role = "app"});
+        }
+        audited_.clear();
+    }
+
+    void send(char who, const wire::RequestBody& body, std::string_view token = {}) {
+        std::string frame;
+        if (!token.empty()) wire::append_request(frame, {.body = wire::Bearer{token}});
+        wire::append_request(frame, {.id = 1, .body = body});
+        cluster_.node(1).client_frame(cluster_.now(), {Blob::copy_of(key_named(who) + "host"), false, 40, 4},
+                                      frame);
+    }
+    std::vector<wire::Reply> replies_to(char who) {
+        cluster_.settle();
+        return cluster_.replies(1, key_named(who) + "host");
+    }
+    wire::Reply ask(char who, const wire::RequestBody& body, std::string_view token = {}) {
+        send(who, body, token);
+        return replies_to(who).at(0);
+    }
+    static Code code_of(const wire::Reply& reply) {
+        return std::holds_alternative<Error>(reply.body) ? std::get<Error>(reply.body).code : Code::ok;
+    }
+    static machine::Command command_of(const AuthChange& change) {
+        return machine::without_session(machine::ChangeAuth{std::make_shared<const AuthChange>(change)});
+    }
+    void change(const AuthChange& change) { ASSERT_EQ(code_of(ask('r', command_of(change))), Code::ok); }
+    AuthChange revocation() const {
+        return {.kind = revoke_permission, .role = "app", .permission = grant_.permission};
+    }
+
+    static PasswordHash hash_of_proof(const std::string& proof) {
+        return {std::string(16, 's'), 8, 1, secure_hash(proof, 32)};
+    }
+    std::string token_of(const wire::LoginRequest& login, char who = 'b') {
+        return std::get<wire::LoginReply>(ask(who, login).body).token;
+    }
+    const AuthState& state() { return cluster_.node(1).machine().auth().state(); }
+
+    const AuthChange grant_{
+        .kind = grant_permission, .role = "app", .permission = {Access::read_write, "app/", "app0"}};
+    const wire::RangeRequest read_{{.key = "app/k"}};
+    std::vector<std::string> audited_;
+    Cluster cluster_{1, config_with_keys(&audited_)};
+};
+
+TEST_F(NodeWithUsers, AWriteThatWasTakenInBeforeARevocationAndComesAfterItIsRefused) {
+    send('r', command_of(revocation()));
+    send('a', put(1, "app/k", "v").body);
+    EXPECT_EQ(code_of(replies_to('a').at(0)), Code::permission_denied);
+    EXPECT_EQ(version_of(cluster_, 1, "app/k"), 0U);
+}
+
+TEST_F(NodeWithUsers, SoIsThatOfARemovedKeyThoughItsUserHasAnother) {
+    change({.kind = add_key, .name = "alice", .public_key = key_named('z')});
+    send('r', command_of({.kind = remove_key, .name = "alice", .public_key = key_named('a')}));
+    send('a', put(1, "app/k", "v").body);
+    EXPECT_EQ(code_of(replies_to('a').at(0)), Code::permission_denied);
+    EXPECT_EQ(code_of(ask('a', wire::StatusRequest{})), Code::unauthenticated);
+    EXPECT_EQ(cluster_.node(1).admission(Port::clients, key_named('a')), Admission::refused);
+    EXPECT_EQ(code_of(ask('z', read_)), Code::ok);
+}
+
+TEST_F(NodeWithUsers, ARetryGetsItsOutcomeAfterTheRevocationAndNobodyElseDoes) {
+    const machine::Command count{ClientId{5}, Sequence{1}, Sequence{1}, machine::Increment{"app/n"}};
+    const auto value_for = [&](char who) {
+        return std::get<machine::IncrementAnswer>(
+                   std::get<machine::Outcome>(ask(who, count).body).answer->body)
+            .value;
+    };
+    EXPECT_EQ(value_for('a'), 1);
+    EXPECT_EQ(value_for('b'), 2);
+    change(revocation());
+    EXPECT_EQ(value_for('a'), 1);
+}
+
+TEST_F(NodeWithUsers, AWatchEndsInTheTurnOfTheRevocationWithoutItsEvents) {
+    const wire::WatchRequest watch{"app/", "app0", Revision{2}};
+    for (const bool with_event : {false, true}) {
+        change(grant_);
+        send('a', watch);
+        ASSERT_TRUE(replies_to('a').empty());
+        send('r', command_of(revocation()));
+        if (with_event) send('r', put(1, "app/k", "secret").body);
+        EXPECT_EQ(code_of(replies_to('a').at(0)), Code::permission_denied);
+        (void)replies_to('r');
+    }
+    EXPECT_EQ(cluster_.node(1).status(cluster_.now()).watches, 0U);
+}
+
+TEST_F(NodeWithUsers, AWatchThatKeepsItsPermissionWaitsOn) {
+    send('a', wire::WatchRequest{"app/", "app0", Revision{2}});
+    change({.kind = delete_user, .name = "bob"});
+    ASSERT_TRUE(replies_to('a').empty());
+    (void)ask('r', put(1, "app/k", "v").body);
+    EXPECT_EQ(std::get<wire::WatchReply>(replies_to('a').at(0).body).events.size(), 1U);
+}
+
+TEST_F(NodeWithUsers, ACandidateThatWaitsIsRefusedToo) {
+    for (const auto& [who, lease] : {std::pair{'a', LeaseId{1}}, {'b', LeaseId{2}}}) {
+        (void)ask(who, machine::without_session(machine::LeaseGrant{lease, std::chrono::minutes{1}}));
+        send(who, machine::without_session(machine::Campaign{"app/lock", "", lease}));
+    }
+    ASSERT_TRUE(replies_to('b').empty());
+    change({.kind = revoke_role, .name = "bob", .role = "app"});
+    EXPECT_EQ(code_of(replies_to('b').at(0)), Code::permission_denied);
+    EXPECT_EQ(code_of(ask('b', wire::LeaseStatusRequest{LeaseId{1}})), Code::ok);
+    EXPECT_EQ(code_of(ask('b', wire::LeaseStatusRequest{LeaseId{1}, true})), Code::permission_denied);
+}
+
+TEST_F(NodeWithUsers, OneUserLeavesRoomForTheOthers) {
+    cluster_.disk(1).held = true;
+    for (int i = 0; i < 8; ++i)
+        send('a', put(1, "app/k", "v").body);
+    send('b', put(1, "app/k", "v").body);
+    EXPECT_EQ(replies_to('a').size(), 2U) << "refused";
+    cluster_.disk(1).held = false;
+    EXPECT_EQ(code_of(replies_to('b').at(0)), Code::ok);
+    EXPECT_EQ(replies_to('a').size(), 6U);
+    EXPECT_EQ(code_of(ask('a', read_)), Code::ok);
+}
+
+TEST_F(NodeWithUsers, DisabledAuthMakesNobodyAnAdministrator) {
+    change({.kind = disable});
+    EXPECT_EQ(code_of(ask('a', put(1, "other", "v").body)), Code::ok);
+    EXPECT_EQ(code_of(ask('a', command_of({.kind = grant_role, .name = "alice", .role = "root"}))),
+              Code::permission_denied);
+    EXPECT_EQ(code_of(ask('a', wire::AuthRequest{true})), Code::permission_denied);
+    EXPECT_EQ(code_of(ask('r', command_of({.kind = found, .public_key = key_named('x')}))),
+              Code::permission_denied);
+}
+
+TEST_F(NodeWithUsers, ATokenEndsWithItsPasswordAndWithItsAge) {
+    const AuthChange password{.kind = set_password, .name = "alice", .password = hash_of_proof("right")};
+    EXPECT_EQ(code_of(ask('b', command_of(password))), Code::permission_denied);
+    EXPECT_EQ(code_of(ask('a', command_of(password))), Code::ok);
+    std::string token = token_of({"alice", "right"});
+    const auto seen = std::get<AuthResult>(ask('b', wire::AuthRequest{}, token).body);
+    EXPECT_EQ(seen.caller, "alice");
+    ASSERT_EQ(seen.state.users.size(), 1U);
+    EXPECT_EQ(seen.state.users[0].password.verifier, "");
+    for (std::size_t at = 0; at < token.size(); ++at) {
+        std::string forged = token;
+        forged[at] = forged[at] == '0' ? '1' : '0';
+        EXPECT_EQ(code_of(ask('b', read_, forged)), Code::unauthenticated) << at;
+    }
+    change(password);
+    EXPECT_EQ(code_of(ask('b', read_, token)), Code::unauthenticated);
+
+    token = token_of({"alice", "right"});
+    auto idle = [&, now = cluster_.now()](Duration time) mutable {
+        for (const Instant end = now + time; now < end; now += std::chrono::seconds{30}) {
+            cluster_.node(1).turn(now);
+            if (!cluster_.disk(1).writes.empty()) cluster_.node(1).persisted(now, cluster_.disk(1).finish());
+        }
+    };
+    const wire::RangeRequest at_once{read_.query, true};
+    idle(Logins::token_life - std::chrono::minutes{10});
+    EXPECT_EQ(code_of(ask('b', at_once, token)), Code::ok);
+    idle(std::chrono::minutes{20});
+    EXPECT_EQ(code_of(ask('b', at_once, token)), Code::unauthenticated);
+}
+
+TEST_F(NodeWithUsers, GuessingIsSlowAndTellsNoNames) {
+    change({.kind = set_password, .name = "alice", .password = hash_of_proof("right")});
+    const auto salt_of = [&](const char* name) {
+        return std::get<wire::LoginReply>(ask('b', wire::LoginRequest{name}).body).recipe.salt;
+    };
+    EXPECT_EQ(salt_of("nobody"), salt_of("nobody"));
+    EXPECT_NE(salt_of("nobody"), salt_of("somebody"));
+    for (const char* name : {"alice", "nobody"}) {
+        for (int i = 0; i < 5; ++i)
+            EXPECT_EQ(code_of(ask('b', wire::LoginRequest{name, "wrong"})), Code::unauthenticated);
+        EXPECT_EQ(code_of(ask('b', wire::LoginRequest{name, "right"})), Code::overloaded);
+    }
+    cluster_.advance(std::chrono::seconds{1});
+    EXPECT_NE(token_of({"alice", "right"}), "");
+}
+
+TEST_F(NodeWithUsers, AGatewayLogsInByNameButNeverAsRoot) {
+    const wire::LoginRequest as_alice{.name = "alice", .by_name = true};
+    EXPECT_EQ(code_of(ask('b', as_alice)), Code::permission_denied);
+    change({.kind = grant_role, .name = "bob", .role = "gateway"});
+    EXPECT_EQ(code_of(ask('b', wire::LoginRequest{.name = "root", .by_name = true})), Code::unauthenticated);
+    const std::string token = token_of(as_alice);
+    EXPECT_EQ(code_of(ask('b', read_, token)), Code::ok);
+    const AuthChange password{.kind = set_password, .name = "alice", .password = hash_of_proof("mine")};
+    EXPECT_EQ(code_of(ask('b', command_of(password), token)), Code::permission_denied);
+    change({.kind = grant_role, .name = "alice", .role = "root"});
+    EXPECT_EQ(code_of(ask('b', read_, token)), Code::unauthenticated);
+}
+
+TEST_F(NodeWithUsers, TheAuditLogHasNoValuesAndBoundsRefusals) {
+    change(revocation());
+    (void)ask('r', machine::without_session(
+                       machine::Txn{{}, {{machine::Put{"k\n", "secret"}}}, {{machine::Delete{"x"}}}}));
+    EXPECT_THAT(audited_, ElementsAre("root@host role revoke-permission: role app, the prefix \"app/\"",
+                                      "root@host txn: the key \"k\\x0a\""));
+    audited_.clear();
+    for (int i = 0; i < 25; ++i)
+        (void)ask('a', read_);
+    cluster_.advance(std::chrono::seconds{1});
+    (void)ask('a', read_);
+    ASSERT_EQ(audited_.size(), 11U);
+    EXPECT_EQ(audited_.back(), "alice@host range: user alice may not read the key \"app/k\" +15");
+    EXPECT_EQ(cluster_.node(1).status(cluster_.now()).refused_requests, 26U);
+}
+
+TEST_F(NodeWithUsers, ANodesOldKeyGoesWhenItsNewOneWasUsed) {
+    change({.kind = renew_node, .name = "n2", .public_key = key_named('3')});
+    const std::string greeting = cluster_.frame(2, 1, wire::Greeting{.name = "n2"});
+    for (const char used : {'2', '3'}) {
+        EXPECT_EQ(state().nodes.at(1).keys.size(), 2U);
+        cluster_.node(1).peer_frame(cluster_.now(), greeting, key_named(used));
+        cluster_.advance(std::chrono::milliseconds{300});
+    }
+    EXPECT_EQ(cluster_.node(1).admission(Port::nodes, key_named('2')), Admission::refused);
+    EXPECT_EQ(cluster_.node(1).admission(Port::nodes, key_named('3')), Admission::admitted);
+    EXPECT_EQ(cluster_.node(1).admission(Port::nodes, key_named('r')), Admission::refused);
+}
+
+TEST_F(NodeWithUsers, ANodesWordForOthersCountsWhileItsOwnKeyDoes) {
+    change({.kind = add_node, .name = "n4", .public_key = key_named('4')});
+    const auto vouch = [&](char by, char key, std::uint64_t revision) {
+        const wire::Greeting greeting{
+            .name = "n4", .auth_revision = revision, .node_keys = {{"n5", key_named(key)}}};
+        cluster_.node(1).peer_frame(cluster_.now(), cluster_.frame(4, 1, greeting), key_named(by));
+        return cluster_.node(1).admission(Port::nodes, key_named(key));
+    };
+    EXPECT_EQ(vouch('4', '5', state().revision), Admission::refused) << "it knows no more than this node";
+    EXPECT_EQ(vouch('4', '5', 1000), Admission::admitted);
+    EXPECT_EQ(vouch('5', '6', 1000), Admission::refused) << "hearsay";
+    EXPECT_EQ(cluster_.node(1).admission(Port::clients, key_named('5')), Admission::refused);
+    change({.kind = remove_node, .name = "n4"});
+    EXPECT_EQ(cluster_.node(1).admission(Port::nodes, key_named('5')), Admission::refused);
+}
+
+TEST(NodeWithKeys, DropsAFrameThatNamesAnotherMemberThanItsKey) {
+    Cluster cluster(3, config_with_keys());
+    Node& node = cluster.node(1);
+    EXPECT_EQ(node.admission(Port::clients, key_named('r')), Admission::not_yet);
+    for (const int from : {2, 3})
+        node.peer_frame(cluster.now(), cluster.frame(from, 1, wire::Greeting{}), key_named('2'));
+    EXPECT_EQ(node.status(cluster.now()).bad_peer_frames, 1U);
+}
+
+TEST(NodeWithoutKeys, HasNoUsers) {
+    Cluster cluster(1);
+    cluster.advance(std::chrono::seconds{2});
+    cluster.request(1, "client", {.id = 1, .body = wire::AuthRequest{true}});
+    cluster.settle();
+    EXPECT_THAT(end_of(cluster, 1, "client").value_or(End{}).message, HasSubstr("kvctl keys create"));
+}
+
+}  // namespace
+}  // namespace kvbus::node::testing
