@@ -23,7 +23,7 @@ Finish changed_as_asked(const Globals& globals, const Done& done, const std::str
 }
 
 std::string range_text(const Permission& permission) {
-    const std::string key = printable(permission.key);
+    std::string key = printable(permission.key);
     if (permission.range_end.empty()) return key;
     if (permission.range_end == std::string(1, '\0'))
         return permission.key == permission.range_end ? "[, <open ended>" : "[" + key + ", <open ended>";

@@ -177,7 +177,7 @@ void note_next_cluster_key(const std::string& path, const std::string& present, 
         write_warning(path + " cannot be changed; add the line next-server-key to it yourself");
 }
 
-Finish renew_cluster_key(const Globals& globals, const AuthState& state, wire::KeyFile shared,
+Finish renew_cluster_key(const Globals& globals, const AuthState& state, const wire::KeyFile& shared,
                          const std::string& dir) {
     std::vector<std::string> names;
     for (const NodeKeys& node : state.nodes)
