@@ -139,6 +139,7 @@ class ReferenceMachine {
 
     template <class Operation>
     [[nodiscard]] bool is_allowed(CredentialId by, const Operation& operation) const;
+    [[nodiscard]] bool is_allowed(const machine::Command& command) const;
     machine::Outcome evaluate(const machine::Command& command);
     template <class Operation>
     machine::Outcome write(const Operation& operation);
