@@ -254,15 +254,21 @@ TEST_F(NodeWithUsers, TheAuditLogHasNoValuesAndBoundsRefusals) {
     EXPECT_EQ(cluster_.node(1).status(cluster_.now()).refused_requests, 26U);
 }
 
+TEST_F(NodeWithUsers, ANodeOfTheKeyFileThatIsNoMemberLosesItsKey) {
+    ASSERT_EQ(state().nodes.size(), 1U);
+    EXPECT_EQ(cluster_.node(1).admission(Port::nodes, key_named('1')), Admission::admitted);
+    EXPECT_EQ(cluster_.node(1).admission(Port::nodes, key_named('2')), Admission::refused);
+}
+
 TEST_F(NodeWithUsers, ANodesOldKeyGoesWhenItsNewOneWasUsed) {
-    change({.kind = renew_node, .name = "n2", .public_key = key_named('3')});
-    const std::string greeting = cluster_.frame(2, 1, wire::Greeting{.name = "n2"});
-    for (const char used : {'2', '3'}) {
-        EXPECT_EQ(state().nodes.at(1).keys.size(), 2U);
+    change({.kind = renew_node, .name = "n1", .public_key = key_named('3')});
+    const std::string greeting = cluster_.frame(2, 1, wire::Greeting{.name = "n1"});
+    for (const char used : {'1', '3'}) {
+        EXPECT_EQ(state().nodes.at(0).keys.size(), 2U);
         cluster_.node(1).peer_frame(cluster_.now(), greeting, key_named(used));
         cluster_.advance(std::chrono::milliseconds{300});
     }
-    EXPECT_EQ(cluster_.node(1).admission(Port::nodes, key_named('2')), Admission::refused);
+    EXPECT_EQ(cluster_.node(1).admission(Port::nodes, key_named('1')), Admission::refused);
     EXPECT_EQ(cluster_.node(1).admission(Port::nodes, key_named('3')), Admission::admitted);
     EXPECT_EQ(cluster_.node(1).admission(Port::nodes, key_named('r')), Admission::refused);
 }
