@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "base/write_and_sync.h"
 #include "zmq/curve.h"
 
 namespace kvbus::client {
@@ -56,15 +57,6 @@ Result<std::string> read_secret(const std::string& path) {
         if (size > 0) bytes.append(block.data(), static_cast<std::size_t>(size));
     }
     return unusable(path, "it is too large to be one");
-}
-
-bool write_and_sync(int fd, std::string_view text) {
-    while (!text.empty()) {
-        const ssize_t size = write(fd, text.data(), text.size());
-        if (size < 0 && errno != EINTR) return false;
-        if (size > 0) text.remove_prefix(static_cast<std::size_t>(size));
-    }
-    return fsync(fd) == 0;
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "base/write_and_sync.h"
 #include "storage/data_dir.h"
 #include "storage/errors.h"
 
@@ -19,16 +20,6 @@ fs::path unfinished(const fs::path& path) {
     return path.native() + ".new";
 }
 
-// False with errno set.
-bool write_all(int fd, std::string_view content) {
-    while (!content.empty()) {
-        const ssize_t written = write(fd, content.data(), content.size());
-        if (written < 0 && errno != EINTR) return false;
-        if (written > 0) content.remove_prefix(static_cast<std::size_t>(written));
-    }
-    return fsync(fd) == 0;
-}
-
 }  // namespace
 
 Result<void> write_durable_file(const fs::path& dir, std::string_view name, std::string_view content) {
@@ -36,7 +27,7 @@ Result<void> write_durable_file(const fs::path& dir, std::string_view name, std:
     const fs::path before = unfinished(path);
     const int fd = ::open(before.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
     if (fd < 0) return system_error(dir, "create " + before.native(), errno);
-    const bool ok = write_all(fd, content);
+    const bool ok = write_and_sync(fd, content);
     const int number = errno;
     close(fd);
     if (!ok) return system_error(dir, "write " + before.native(), number);
