@@ -26,12 +26,12 @@ std::size_t records_of_part(std::span<const machine::Record> records, std::uint6
     return count;
 }
 
-std::vector<wire::RecordWithTtl> with_ttl(const machine::Machine& machine,
+std::vector<wire::RecordWithTtl> with_ttl(const machine::Machine& machine, const TimeLeft& time_left,
                                           std::span<const machine::Record> records, Revision read_at) {
     std::vector<wire::RecordWithTtl> extended;
     extended.reserve(records.size());
     for (const machine::Record& record : records)
-        extended.push_back({record, machine.time_to_live(record.key, read_at)});
+        extended.push_back({record, time_left.now_of(machine.time_to_live(record.key, read_at))});
     return extended;
 }
 
@@ -94,7 +94,8 @@ bool RangeReads::encode_part(Read& read) {
     const auto rest = std::span(result.records).subspan(read.encoded);
     const std::size_t count = records_of_part(rest, keys_per_part_);
     if (read.request.with_ttl) {
-        wire::append_records(read.reply, with_ttl(machine_, rest.first(count), read.scan->revision()));
+        wire::append_records(read.reply,
+                             with_ttl(machine_, time_left_, rest.first(count), read.scan->revision()));
     } else {
         wire::append_records(read.reply, rest.first(count));
     }
@@ -111,7 +112,7 @@ void RangeReads::answer(const Asker& asker, const wire::RangeRequest& request,
                               result.code == Code::compacted ? machine_.compacted() : Revision{});
     if (request.with_ttl)
         return answers_.large_reply(asker, content_bytes(result), wire::append_range_reply_with_ttl, result,
-                                    with_ttl(machine_, result.records, request.query.revision));
+                                    with_ttl(machine_, time_left_, result.records, request.query.revision));
     answers_.large_reply(asker, content_bytes(result), wire::append_range_reply, result,
                          request.query.keys_only);
 }

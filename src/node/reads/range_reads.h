@@ -15,6 +15,7 @@
 #include "machine/machine.h"
 #include "machine/range_scan.h"
 #include "node/answers.h"
+#include "node/reads/time_left.h"
 
 namespace kvbus::node {
 
@@ -22,8 +23,9 @@ class RangeReads {
   public:
     static constexpr std::uint64_t bytes_per_key = 256;  // of a reply, that cost as much as visiting a key
 
-    RangeReads(const machine::Machine& machine, Answers& answers, std::uint64_t keys_per_part)
-        : machine_(machine), answers_(answers), keys_per_part_(keys_per_part) {}
+    RangeReads(const machine::Machine& machine, const TimeLeft& time_left, Answers& answers,
+               std::uint64_t keys_per_part)
+        : machine_(machine), time_left_(time_left), answers_(answers), keys_per_part_(keys_per_part) {}
 
     // Answers, or does the first part. Returns the bytes of a range's records that were sent.
     std::size_t serve(const Asker& asker, Instant deadline, const wire::RangeRequest& request);
@@ -56,6 +58,7 @@ class RangeReads {
     void answer(const Asker& asker, const wire::RangeRequest& request, const machine::RangeResult& result);
 
     const machine::Machine& machine_;
+    const TimeLeft& time_left_;
     Answers& answers_;
     std::uint64_t keys_per_part_;
     std::list<Read> reads_;

@@ -39,7 +39,8 @@ Reads::Reads(const Config& config, Replica& replica, const Alarms& alarms, Snaps
       logins_(logins),
       answers_(answers),
       counters_(counters),
-      ranges_(replica.machine, answers, reads_per_removal * config.machine.keys_per_part),
+      time_left_(replica.machine),
+      ranges_(replica.machine, time_left_, answers, reads_per_removal * config.machine.keys_per_part),
       watches_({config.watches_max, config.watches_bytes_max}),
       lock_queues_(config.campaigns_max) {}
 
@@ -180,6 +181,7 @@ void Reads::refuse_waiting_for_entries(const Error& why) {
 
 void Reads::answer(Instant now) {
     now_ = now;
+    time_left_.turn(now);
     ranges_.advance(now);
     answer_backlog();
     std::erase_if(groups_, [&](Group& group) {
@@ -297,8 +299,9 @@ void Reads::answer_txn(const Asker& asker, const machine::Txn& txn) {
 }
 
 void Reads::answer_lease_status(const Asker& asker, const wire::LeaseStatusRequest& request) {
-    const auto status = replica_.machine.lease(request.lease, request.with_keys);
+    auto status = replica_.machine.lease(request.lease, request.with_keys);
     if (!status) return answers_.outcome(asker, {.code = Code::lease_not_found});
+    status->left = time_left_.now_of(status->left);
     std::size_t bytes = 0;
     for (const std::string_view key : status->keys)
         bytes += key.size() + number_bytes_max;

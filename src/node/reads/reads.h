@@ -118,6 +118,7 @@ class Reads {
     std::uint64_t auth_revision_ = 0;  // at which the requests that wait were last checked
     bool has_probed_ = false;
     bool has_caught_up_ = false;
+    TimeLeft time_left_;
     RangeReads ranges_;
     Watches watches_;
     LockQueues lock_queues_;

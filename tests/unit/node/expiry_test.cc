@@ -156,5 +156,18 @@ TEST_F(Expiry, AStatusOfALeaseIsAnsweredByAnyNode) {
     EXPECT_EQ(std::get<Error>(replies[1].body).code, Code::lease_not_found);
 }
 
+TEST_F(Expiry, TheTimeThatIsLeftGoesDownBetweenEntries) {
+    grant(LeaseId{7}, seconds{30});
+    put("k", {.ttl = seconds{30}});
+    cluster.advance(seconds{3});
+    cluster.request(3, "c", {.id = 5, .body = wire::LeaseStatusRequest{LeaseId{7}}});
+    cluster.request(3, "c", {.id = 6, .body = wire::RangeRequest{.query = {.key = "k"}, .with_ttl = true}});
+    cluster.advance(milliseconds{50});
+    const auto replies = cluster.replies(3, "c");
+    ASSERT_EQ(replies.size(), 2U);
+    EXPECT_NEAR(std::get<wire::LeaseStatusReply>(replies[0].body).left.count(), 27'000, 300);
+    EXPECT_NEAR(std::get<machine::RangeAnswer>(replies[1].body).kvs.at(0).ttl.count(), 27'000, 300);
+}
+
 }  // namespace
 }  // namespace kvbus::node::testing
