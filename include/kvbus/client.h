@@ -63,6 +63,8 @@ struct ClientOptions {
     std::string keys{};
     // From password.h: calls are then those of that user, and no longer of the key's.
     std::string token{};
+    // Watches at once, at most 100,000. Further ones end with Code::overloaded.
+    std::uint32_t watches_max = 8192;
 };
 
 struct MemberList {
@@ -75,6 +77,10 @@ class Client {
     // Connects in the background; an unreachable cluster shows in the calls. An impossible option (no
     // endpoint, a bad URL, a timeout out of range) makes every call fail with Code::invalid_argument.
     explicit Client(ClientOptions options);
+    // For a gateway that serves many users: calls go through the connections and the thread of `shared`,
+    // which has a key and outlives this client, as the user of a token (password.h). It costs no more than a
+    // call does. Its calls and watches count as those of `shared`, and end with that one only.
+    Client(Client& shared, std::string token);
     // Calls under way fail with Code::closed, on the client's thread, before it returns; a write among them
     // may or may not have been applied. Queued requests are still sent if a node is connected, for
     // 200 ms at most. Those callbacks must not start another call. Not to be called in a callback.
@@ -83,7 +89,7 @@ class Client {
     Client& operator=(const Client&) = delete;
 
     // Errors of all calls: invalid_argument (an empty key, options that contradict each other), too_large (a
-    // key over 32 KiB, a value over 1 MiB, a result over 16 MiB), overloaded, unavailable, no_space,
+    // key over 32 KiB, a value over 1.5 MiB, a result over 16 MiB), overloaded, unavailable, no_space,
     // wrong_cluster, connection, timeout (reads), outcome_unknown (writes), closed; with keys,
     // unauthenticated and permission_denied. Further ones stand at the call.
 

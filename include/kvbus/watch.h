@@ -15,8 +15,8 @@
 // A watch goes on through failures of nodes and changes of leaders, without a gap and without a repeated
 // event, for as long as its place in the history is held; it ends with Code::compacted when it is not. It
 // asks for more only once the callback has returned: a slow one delays itself alone, and memory stays
-// bounded. All watches of a client share its connections; it has at most 8,192 at once, which do not count as
-// calls under way.
+// bounded. All watches of a client share its connections; it has at most ClientOptions::watches_max at once,
+// which do not count as calls under way.
 #pragma once
 
 #include <chrono>

@@ -1,21 +1,19 @@
 #include "client/call_table.h"
 
 #include <algorithm>
+#include <bit>
 
 #include "base/check.h"
 
 namespace kvbus::client {
 namespace {
 
-// An id is a counter above the slot: a call is found by its id without searching.
-constexpr unsigned slot_bits = 15;
-constexpr std::uint64_t slot_mask = (std::uint64_t{1} << slot_bits) - 1;
+constexpr unsigned slot_bits_min = 15;
 
 }  // namespace
 
-CallTable::CallTable(std::size_t calls_max) : calls_max_(calls_max) {
-    KV_CHECK(calls_max_ <= slot_mask);
-}
+CallTable::CallTable(std::size_t calls_max)
+    : calls_max_(calls_max), slot_bits_(std::max<unsigned>(slot_bits_min, std::bit_width(calls_max))) {}
 
 Slot CallTable::take() {
     KV_CHECK(!full());
@@ -42,14 +40,14 @@ void CallTable::release(Slot slot) {
 
 std::uint64_t CallTable::next_id(Slot slot) {
     Call& call = calls_[slot];
-    call.id = (++ids_ << slot_bits) | slot;
+    call.id = (++ids_ << slot_bits_) | slot;
     if (call.first_id == 0) call.first_id = call.id;
     ++call.tries;
     return call.id;
 }
 
 Slot CallTable::find(std::uint64_t id) const {
-    const Slot slot = static_cast<Slot>(id & slot_mask);
+    const Slot slot = static_cast<Slot>(id & ((std::uint64_t{1} << slot_bits_) - 1));
     if (slot >= calls_.size()) return no_slot;
     const Call& call = calls_[slot];
     return call.first_id != 0 && id >= call.first_id && id <= call.id ? slot : no_slot;

@@ -64,7 +64,7 @@ struct Call {
 
 class CallTable {
   public:
-    explicit CallTable(std::size_t calls_max);  // at most 32,767
+    explicit CallTable(std::size_t calls_max);
 
     [[nodiscard]] Slot take();  // a free slot, fresh; there must be one
     void release(Slot slot);    // not on a list any more
@@ -88,6 +88,7 @@ class CallTable {
 
   private:
     std::size_t calls_max_;
+    unsigned slot_bits_;  // an id is a counter above the slot: a call is found by its id without searching
     std::size_t in_use_ = 0;
     std::vector<Call> calls_;  // grows up to calls_max_
     std::vector<Slot> free_;

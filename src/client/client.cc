@@ -26,6 +26,8 @@ wire::RangeRequest range(std::string_view key, const GetOptions& options) {
 }  // namespace
 
 Client::Client(ClientOptions options) : impl_(std::make_unique<Impl>(options)) {}
+Client::Client(Client& shared, std::string token)
+    : impl_(std::make_unique<Impl>(*shared.impl_, std::move(token))) {}
 Client::~Client() = default;
 
 // --- keys ------------------------------------------------------------------------------------------------

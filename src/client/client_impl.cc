@@ -3,6 +3,7 @@
 #include "base/random.h"
 #include "client/client_options.h"
 #include "client/key_files.h"
+#include "wire/auth.h"
 
 namespace kvbus {
 namespace {
@@ -20,7 +21,7 @@ Result<std::unique_ptr<client::Loop>> start_loop(ClientOptions options, std::vec
     session.compare_clusters = true;
     session.calls_max = options.in_flight_max;
     session.connect_timeout = options.connect_timeout.value_or(options.timeout);
-    session.watches_max = client::watches_max + client::lock_watches_max;
+    session.watches_max = options.watches_max + client::lock_watches_max;
     session.token = options.token;
     for (const std::string& key : {keys->server_key, keys->next_server_key})
         if (!key.empty()) session.cluster_keys.push_back(key);
@@ -31,22 +32,41 @@ Result<std::unique_ptr<client::Loop>> start_loop(ClientOptions options, std::vec
                                {options.keys, keys->public_key, keys->secret_key});
 }
 
+Result<client::Loop*> kept_in(std::unique_ptr<client::Loop>& owner,
+                              Result<std::unique_ptr<client::Loop>> loop) {
+    if (!loop) return loop.error();
+    owner = std::move(*loop);
+    return owner.get();
+}
+
 }  // namespace
 
 Client::Impl::Impl(const ClientOptions& options)
     : endpoints_(options.endpoints),
-      loop_(start_loop(options, endpoints_)),
-      gate_(std::make_shared<client::LoopGate>(loop())) {}
+      loop_(kept_in(own_loop_, start_loop(options, endpoints_))),
+      gate_(std::make_shared<client::LoopGate>(loop(), options.watches_max)) {}
+
+// A node skips a bearer that it cannot read, and the call would be made as the user before it in the frame.
+Client::Impl::Impl(const Impl& shared, std::string token)
+    : endpoints_(shared.endpoints_), loop_(shared.loop_) {
+    if (shared.loop() == nullptr) loop_ = shared.reason();
+    if (token.empty() || token.size() > wire::token_bytes_max)
+        loop_ = Error{Code::unauthenticated, "the token is not one that log_in() gave; log in again"};
+    gate_ = loop_.ok() ? shared.gate_->as_bearer_of(std::move(token))
+                       : std::make_shared<client::LoopGate>(nullptr);
+}
 
 Client::Impl::~Impl() {
+    if (!own_loop_) return;
     gate_->close();
     // The loop's thread and sockets are the parent's.
-    if (fork_.is_inherited() && loop_.ok()) (void)loop_->release();
+    if (fork_.is_inherited()) (void)own_loop_.release();
 }
 
 void Client::Impl::submit(const client::Operation& operation, client::Callback done, client::Route route) {
     if (loop() == nullptr) return client::deliver(std::move(done), reason());
-    (*loop_)->submit(operation, std::move(done), route);
+    route.token = gate_->token();
+    loop()->submit(operation, std::move(done), route);
 }
 
 Error Client::Impl::waits_for_itself() {

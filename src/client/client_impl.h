@@ -19,6 +19,7 @@ namespace kvbus {
 class Client::Impl {
   public:
     explicit Impl(const ClientOptions& options);
+    Impl(const Impl& shared, std::string token);
     ~Impl();
     [[nodiscard]] static Impl& of(Client& client) { return *client.impl_; }
     [[nodiscard]] const std::vector<std::string>& endpoints() const { return endpoints_; }  // of the options
@@ -34,14 +35,14 @@ class Client::Impl {
             [&](std::function<void(Result<T>)> done) { submit(operation, std::move(done), route); });
     }
 
-    [[nodiscard]] bool on_loop_thread() const { return loop() != nullptr && (*loop_)->on_loop_thread(); }
+    [[nodiscard]] bool on_loop_thread() const { return loop() != nullptr && loop()->on_loop_thread(); }
     [[nodiscard]] static Error waits_for_itself();
 
     // For what may outlive the client.
     [[nodiscard]] const std::shared_ptr<client::LoopGate>& gate() const { return gate_; }
     // For what may not. There is none when the options are impossible, or after a fork.
     [[nodiscard]] client::Loop* loop() const {
-        return loop_.ok() && !fork_.is_inherited() ? loop_->get() : nullptr;
+        return loop_.ok() && !fork_.is_inherited() ? *loop_ : nullptr;
     }
     // Why there is no loop.
     [[nodiscard]] Error reason() const { return loop_.ok() ? client::inherited_error() : loop_.error(); }
@@ -49,7 +50,8 @@ class Client::Impl {
   private:
     client::ForkDetector fork_;
     std::vector<std::string> endpoints_;
-    Result<std::unique_ptr<client::Loop>> loop_;
+    std::unique_ptr<client::Loop> own_loop_;  // none when the loop is another client's
+    Result<client::Loop*> loop_;
     std::shared_ptr<client::LoopGate> gate_;  // closed before the loop goes
 };
 

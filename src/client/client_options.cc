@@ -41,6 +41,11 @@ Result<void> validate(const ClientOptions& options) {
                                                  " is out of range; 1 to " + std::to_string(in_flight_limit) +
                                                  " is possible"};
     }
+    if (options.watches_max > watches_limit) {
+        return Error{Code::invalid_argument, "watches_max: " + std::to_string(options.watches_max) +
+                                                 " is out of range; up to " + std::to_string(watches_limit) +
+                                                 " is possible"};
+    }
     return {};
 }
 

@@ -8,6 +8,7 @@
 namespace kvbus::client {
 
 constexpr std::uint32_t in_flight_limit = 16'384;  // the answers a cluster keeps for one client
+constexpr std::uint32_t watches_limit = 100'000;   // that a node takes
 constexpr std::chrono::milliseconds timeout_limit = std::chrono::minutes{1};
 
 [[nodiscard]] Result<void> validate(const ClientOptions& options);

@@ -70,12 +70,13 @@ Loop::~Loop() {
 
 Result<void> Loop::enqueue(const Operation& operation, Callback& done, const Route& route) {
     const Duration timeout = route.timeout.value_or(timeout_);
-    if (on_loop_thread()) {
+    if (on_loop_thread() && route.token.empty()) {
         session_.submit(now_, callbacks_.add(std::move(done)), operation, now_ + timeout, route.url);
         return {};
     }
     StoredOperation stored;
     if (Result<void> valid = stored.store(operation); !valid.ok()) return valid;
+    stored.token = route.token;
     if (!route.background && waiting_.fetch_add(1, std::memory_order_relaxed) >= waiting_max_) {
         waiting_.fetch_sub(1, std::memory_order_relaxed);
         return Error{Code::overloaded, "this client has " + std::to_string(waiting_max_) +

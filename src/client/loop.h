@@ -35,6 +35,7 @@ struct Route {
     std::optional<Duration> timeout{};  // none: the client's
     // Sent by something that has one call under way at most, so that it needs no other bound on what waits.
     bool background = false;
+    std::string_view token{};  // whose call it is; empty: the client's
 };
 
 class Loop {

@@ -4,22 +4,35 @@
 
 namespace kvbus::client {
 
-Result<void> LoopGate::enqueue(const Operation& operation, Callback& done, const Route& route) {
+LoopGate::LoopGate(Loop* loop, std::size_t watches) : shared_(std::make_shared<Shared>()) {
+    shared_->loop = loop;
+    shared_->watches_max = watches;
+    shared_->watches.left = static_cast<std::ptrdiff_t>(watches);
+}
+
+std::shared_ptr<LoopGate> LoopGate::as_bearer_of(std::string token) const {
+    auto gate = std::make_shared<LoopGate>(*this);
+    gate->token_ = std::move(token);
+    return gate;
+}
+
+Result<void> LoopGate::enqueue(const Operation& operation, Callback& done, Route route) {
+    route.token = token_;
     if (is_inherited()) return inherited_error();
-    const std::lock_guard lock(mutex_);
-    if (loop_ == nullptr) return Error{Code::closed, "the client was closed"};
-    return loop_->enqueue(operation, done, route);
+    const std::lock_guard lock(shared_->mutex);
+    if (shared_->loop == nullptr) return Error{Code::closed, "the client was closed"};
+    return shared_->loop->enqueue(operation, done, route);
 }
 
 void LoopGate::call_at(Instant due, std::function<void()> call) {
-    const std::lock_guard lock(mutex_);
-    if (loop_ != nullptr) loop_->call_at(due, std::move(call));
+    const std::lock_guard lock(shared_->mutex);
+    if (shared_->loop != nullptr) shared_->loop->call_at(due, std::move(call));
 }
 
 void LoopGate::close() {
     if (is_inherited()) return;
-    const std::lock_guard lock(mutex_);
-    loop_ = nullptr;
+    const std::lock_guard lock(shared_->mutex);
+    shared_->loop = nullptr;
 }
 
 }  // namespace kvbus::client

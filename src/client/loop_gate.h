@@ -4,7 +4,9 @@
 #include <atomic>
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <mutex>
+#include <string>
 
 #include <kvbus/error.h>
 
@@ -27,27 +29,37 @@ struct Quota {
 
 class LoopGate {
   public:
-    explicit LoopGate(Loop* loop) : loop_(loop) {}
+    explicit LoopGate(Loop* loop, std::size_t watches = client::watches_max);
+
+    // Another way through this gate, whose calls carry the token.
+    [[nodiscard]] std::shared_ptr<LoopGate> as_bearer_of(std::string token) const;
+    [[nodiscard]] const std::string& token() const { return token_; }
 
     // As Loop::enqueue(); closed once the client is gone.
-    [[nodiscard]] Result<void> enqueue(const Operation& operation, Callback& done, const Route& route = {});
+    [[nodiscard]] Result<void> enqueue(const Operation& operation, Callback& done, Route route = {});
     // On the loop thread only; nothing once the client is gone.
     void call_at(Instant due, std::function<void()> call);
 
     // The loop is about to be destroyed.
     void close();
-    [[nodiscard]] bool is_inherited() const { return fork_.is_inherited(); }
+    [[nodiscard]] bool is_inherited() const { return shared_->fork.is_inherited(); }
 
     // Two quotas, so that locks take no watches from the program.
-    [[nodiscard]] Quota& watches() { return watches_; }
-    [[nodiscard]] Quota& lock_watches() { return lock_watches_; }
+    [[nodiscard]] Quota& watches() { return shared_->watches; }
+    [[nodiscard]] std::size_t watches_max() const { return shared_->watches_max; }
+    [[nodiscard]] Quota& lock_watches() { return shared_->lock_watches; }
 
   private:
-    ForkDetector fork_;
-    std::mutex mutex_;
-    Loop* loop_;
-    Quota watches_{watches_max};
-    Quota lock_watches_{lock_watches_max};
+    struct Shared {
+        ForkDetector fork;
+        std::mutex mutex;
+        Loop* loop = nullptr;
+        std::size_t watches_max = 0;
+        Quota watches{};
+        Quota lock_watches{lock_watches_max};
+    };
+    std::shared_ptr<Shared> shared_;
+    std::string token_;
 };
 
 }  // namespace kvbus::client

@@ -6,12 +6,14 @@
 #include "base/check.h"
 #include "client/failure.h"
 #include "machine/machine.h"
+#include "wire/auth.h"
 #include "wire/limits.h"
 
 namespace kvbus::client {
 namespace {
 
-constexpr std::size_t request_overhead = 128;        // more than the head and the session of a request take
+constexpr std::size_t request_overhead = 128;  // more than the head and the session of a request take
+constexpr std::size_t bearer_bytes_max = request_overhead + wire::token_bytes_max;
 constexpr std::size_t frame_bytes_kept = 256 << 10;  // a larger buffer is given back
 constexpr std::size_t internal_calls = 1;            // the fetch of the members
 
@@ -129,10 +131,8 @@ std::string_view Session::next_frame(Instant now, EndpointId endpoint) {
         wire::append_request(frame_, {.id = no_call, .body = wire::Addressee{cluster, members_as_of_}});
         ++frame_requests_;
     }
-    if (!options_.token.empty()) {
-        wire::append_request(frame_, {.id = no_call, .body = wire::Bearer{options_.token}});
-        ++frame_requests_;
-    }
+    frame_token_.clear();
+    if (!options_.token.empty()) append_bearer({});
     const std::size_t preamble = frame_requests_;
     if (!queued_.empty() && check_.has_question_for(endpoint)) {
         wire::append_request(frame_, {.id = no_call, .body = wire::MembersRequest{}});
@@ -163,8 +163,10 @@ bool Session::pack_held(Instant now, EndpointId endpoint) {
 // Moves a call from its list into the frame; a write for which no sequence number is left is held instead.
 bool Session::pack(Instant now, EndpointId endpoint, Slot slot) {
     Call& call = calls_[slot];
-    const std::size_t bytes = call.operation.bytes() + request_overhead;
-    if (frame_requests_ == wire::limits::requests_per_frame_max) return false;
+    const bool needs_bearer = call.operation.token != frame_token_;
+    const std::size_t bytes =
+        call.operation.bytes() + request_overhead + (needs_bearer ? bearer_bytes_max : 0);
+    if (frame_requests_ + (needs_bearer ? 1 : 0) >= wire::limits::requests_per_frame_max) return false;
     if (frame_requests_ > 0 && frame_.size() + bytes > wire::limits::client_frame_bytes_max) return false;
 
     calls_.remove(slot);
@@ -174,8 +176,17 @@ bool Session::pack(Instant now, EndpointId endpoint, Slot slot) {
         return true;
     }
     if (needs_sequence) call.sequence = sequences_.open();
+    if (needs_bearer) append_bearer(call.operation.token);
     append_request(now, endpoint, slot);
     return true;
+}
+
+// The requests behind it are the token's; without one they are the session's again.
+void Session::append_bearer(const std::string& token) {
+    wire::append_request(frame_,
+                         {.id = no_call, .body = wire::Bearer{token.empty() ? options_.token : token}});
+    ++frame_requests_;
+    frame_token_ = token;
 }
 
 // A node is asked to answer a little before the client stops waiting, so that its word is heard.

@@ -137,6 +137,7 @@ class Session {
     [[nodiscard]] bool pack_held(Instant now, EndpointId endpoint);
     [[nodiscard]] bool pack(Instant now, EndpointId endpoint, Slot slot);
     [[nodiscard]] Patience patience_of(Instant now, const Call& call) const;
+    void append_bearer(const std::string& token);
     void append_request(Instant now, EndpointId endpoint, Slot slot);
     [[nodiscard]] std::optional<Error> too_much_under_way(bool is_watch) const;
     void complete(Slot slot, wire::Reply reply);
@@ -184,6 +185,7 @@ class Session {
     StoredOperation spare_;  // the buffer for the next submit()
     std::string frame_;
     std::size_t frame_requests_ = 0;
+    std::string frame_token_;  // of the last call in the frame
     std::uint64_t bytes_ = 0;
     std::size_t watches_ = 0;  // under way
     std::uint64_t bad_replies_ = 0;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string>
 
 #include <kvbus/error.h>
 
@@ -20,11 +21,17 @@ class StoredOperation : private wire::EncodedRequest {
 
     using EncodedRequest::append_to;
     using EncodedRequest::bytes;
-    using EncodedRequest::clear;
     using EncodedRequest::is_write;
     [[nodiscard]] bool is_watch() const { return type() == wire::RequestType::watch; }
     [[nodiscard]] bool is_campaign() const { return type() == wire::RequestType::campaign; }
     [[nodiscard]] bool is_member_change() const { return type() == wire::RequestType::member_change; }
+
+    void clear() {
+        EncodedRequest::clear();
+        token.clear();
+    }
+
+    std::string token;  // whose call it is; empty: the session's
 
     // Whether the reply can be the answer.
     [[nodiscard]] bool fits(const wire::Reply& reply) const;

@@ -25,7 +25,7 @@ Watch::Impl::~Impl() {
 
 void Watch::Impl::start() {
     if (entered_) return next();
-    tell_(Error{Code::overloaded, "this client has " + std::to_string(client::watches_max) +
+    tell_(Error{Code::overloaded, "this client has " + std::to_string(gate_->watches_max()) +
                                       " watches; destroy some, or use another client"});
 }
 

@@ -26,6 +26,22 @@ TEST_F(SessionTest, SendsToTheFirstEndpointThatConnects) {
     EXPECT_THAT(outcomes(), ElementsAre(Pair(1, Code::ok)));
 }
 
+TEST_F(SessionTest, PutsEachCallBehindItsOwnToken) {
+    start_connected();
+    for (const char* token : {"", "alice", "alice", "bob", ""}) {
+        StoredOperation stored;
+        ASSERT_TRUE(stored.store(wire::LeasesRequest{}).ok());
+        stored.token = token;
+        session->submit_stored(now, ++tokens, stored, now + 5s);
+    }
+    std::string sent;
+    for (const wire::Request& request : sent_to(1)) {
+        const auto* bearer = std::get_if<wire::Bearer>(&request.body);
+        sent += bearer != nullptr ? "(" + std::string(bearer->token) + ")" : "x";
+    }
+    EXPECT_EQ(sent, "x(alice)xx(bob)x()x");
+}
+
 TEST_F(SessionTest, CarriesTheOperationUnchanged) {
     start_connected();
     const std::string binary("\0\xff\n", 3);
@@ -195,7 +211,7 @@ TEST_F(SessionTest, AFrameHoldsNoMoreRequestsThanTheLimit) {
 
 TEST_F(SessionTest, AFrameHoldsNoMoreBytesThanTheLimit) {
     start_connected();
-    const std::string value(wire::limits::value_bytes_max, 'v');
+    const std::string value(wire::limits::client_frame_bytes_max / 4, 'v');
     for (int i = 0; i < 9; ++i)
         put("key", value);
     std::size_t requests = 0;
