@@ -1,6 +1,7 @@
 """What keys and users cost: python3 -B -m security.price [--older KVD], in tests/system.
 
-Clusters of three nodes run side by side, and kvbench loads one after the other. Medians of five.
+Clusters of three nodes run side by side, and kvbench loads one after the other. A shared disk changes its speed
+within seconds, so the rounds are short and many, and a share is the median of each round's own.
 """
 import argparse
 import json
@@ -33,33 +34,37 @@ def start(kind, older):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--older", type=Path, help="a kvd from before keys, as one more column")
-    parser.add_argument("--runs", type=int, default=5)
-    parser.add_argument("--seconds", default="2")
+    parser.add_argument("--runs", type=int, default=30)
+    parser.add_argument("--seconds", default="0.5")
     options = parser.parse_args()
     kinds = (["older"] if options.older else []) + ["no keys", "keys, users off", "keys, users on"]
     clusters, runs = {}, {}
     try:
         for kind in kinds:
             clusters[kind] = start(kind, options.older)
-        for number in range(options.runs):
-            for point in POINTS:
+        for cluster, flags in clusters.values():
+            cluster.sh(f"kvbench load {flags} --prefix app/ --clients 256")
+        for point in POINTS:
+            for number in range(options.runs):
                 for kind in kinds[number % len(kinds):] + kinds[:number % len(kinds)]:
                     cluster, flags = clusters[kind]
                     line = cluster.sh(f"kvbench {point[0]} --clients {point[1]} {flags} --prefix app/ --seconds {options.seconds}"
-                                      " --warmup 0.3 --json")
+                                      " --warmup 0.1 --no-preload --json")
                     runs.setdefault((kind, point), []).append(json.loads(line))
-            print(f"round {number + 1} of {options.runs}", flush=True)
+            print(f"{point[0]}, {point[1]} in flight: done", flush=True)
     finally:
         for cluster, _ in clusters.values():
             cluster.doCleanups()
 
-    print("\n| per second (server CPU, us) | " + " | ".join(kinds) + " |\n|---|" + "--:|" * len(kinds))
+    print("\n| per second (server CPU, us) | " + " | ".join(kinds) + " | on, of off |\n|---|" + "--:|" * (len(kinds) + 1))
     for point in POINTS:
         def median(kind, figure):
             return statistics.median(run[figure] for run in runs[kind, point])
-        cells = [f"{median(kind, 'ops_per_s'):,.0f} = {median(kind, 'ops_per_s') / median('no keys', 'ops_per_s'):.0%}"
+        def share(kind, of="no keys"):
+            return statistics.median(run["ops_per_s"] / other["ops_per_s"] for run, other in zip(runs[kind, point], runs[of, point]))
+        cells = [f"{median(kind, 'ops_per_s'):,.0f} = {share(kind):.0%}"
                  f" ({median(kind, 'server_cpu_us_per_op'):.1f})" for kind in kinds]
-        print(f"| {point[0]}, {point[1]} in flight | " + " | ".join(cells) + " |")
+        print(f"| {point[0]}, {point[1]} in flight | " + " | ".join(cells) + f" | {share('keys, users on', 'keys, users off'):.0%} |")
 
 
 main()
