@@ -1,14 +1,14 @@
 # `cmake --install` puts the programs, their units and their papers where Debian expects them. /etc is the
 # administrator's: the example configuration goes to share/doc.
-install(TARGETS kvd kvctl kvbench RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+install(TARGETS kvd kvetcd kvctl kvbench RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 
-foreach(unit kvd.service kvd@.service)
+foreach(unit kvd.service kvd@.service kvetcd.service)
   configure_file(systemd/${unit}.in ${CMAKE_CURRENT_BINARY_DIR}/${unit} @ONLY)
   install(FILES ${CMAKE_CURRENT_BINARY_DIR}/${unit} DESTINATION lib/systemd/system)
 endforeach()
 install(FILES systemd/sysusers.conf DESTINATION lib/sysusers.d RENAME kvbus.conf)
 
-install(FILES README.md CONFIGURATION.md LIMITS.md SECURITY.md ${PROJECT_SOURCE_DIR}/LICENSE ${PROJECT_SOURCE_DIR}/src/wire/PROTOCOL.md
+install(FILES README.md CONFIGURATION.md ETCD.md LIMITS.md SECURITY.md ${PROJECT_SOURCE_DIR}/LICENSE ${PROJECT_SOURCE_DIR}/src/wire/PROTOCOL.md
         DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES kvd.toml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
 
@@ -26,7 +26,7 @@ endforeach()
 
 # All that is installed, without the tests.
 add_custom_target(product ALL DEPENDS ${completions})
-add_dependencies(product kvd kvctl kvbench kvbus)
+add_dependencies(product kvd kvetcd kvctl kvbench kvbus)
 
 # `cmake --install … --component client`: what a program that uses the client library is built with.
 include(CMakePackageConfigHelpers)
@@ -49,7 +49,7 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/kvbus.pc DESTINATION ${pkgconfig_dir} 
 # The same files as a Debian package: tools/package.
 set(CPACK_GENERATOR DEB)
 set(CPACK_PACKAGE_CONTACT "The kvbus developers")
-set(CPACK_PACKAGE_DESCRIPTION "The node kvd with its systemd units, kvctl, kvbench, and the C++ client library.")
+set(CPACK_PACKAGE_DESCRIPTION "The node kvd and kvetcd with their systemd units, kvctl, kvbench, and the C++ client library.")
 set(CPACK_STRIP_FILES ON)
 set(CPACK_INSTALL_DEFAULT_DIRECTORY_PERMISSIONS
     OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)

@@ -10,7 +10,7 @@ find_package(GTest REQUIRED)
 include(GoogleTest)
 
 # The parts in the order of what they stand on. Each is a label of ctest, and tests_PART builds its programs.
-set(parts unit scenario oracle linearizability sim cost storage bus admin system lab examples install)
+set(parts unit scenario oracle linearizability sim cost storage bus admin etcd system lab examples install)
 foreach(part ${parts} threads)
   add_custom_target(tests_${part})
 endforeach()

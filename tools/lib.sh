@@ -37,9 +37,10 @@ packages_to_build=(
     libzmq3-dev cppzmq-dev libmsgpack-cxx-dev librocksdb-dev libcli11-dev libspdlog-dev libfmt-dev
     libtomlplusplus-dev libabsl-dev robin-map-dev libxxhash-dev libsystemd-dev libmicrohttpd-dev
     nlohmann-json3-dev libedit-dev libisal-dev libsodium-dev
+    libnghttp2-dev libssl-dev libprotobuf-dev protobuf-compiler
 )
 packages_to_test=("${packages_to_build[@]}" libgtest-dev libgmock-dev
-                  python3 python3-zmq python3-msgpack valgrind jq tmux iproute2 tcpdump
+                  python3 python3-zmq python3-msgpack valgrind jq tmux iproute2 tcpdump openssl
                   libcpp-httplib-dev) # of the older release that tests/system/releases builds
 packages_to_check=("${packages_to_test[@]}" clang-format clang-tidy pyflakes3)
 packages_to_compare=(etcd-server etcd-client) # by one test, which does without when it must

@@ -86,7 +86,18 @@ struct Member {
     std::string peer_url;    // where other nodes reach it, tcp://HOST:PORT
     std::string client_url;  // where clients reach it; empty until the answering node has learned it
     bool learner = false;    // receives the log and has no vote yet
+    std::string
+        etcd_urls{};  // of its kvetcd, with commas between; empty also until the node has learned them
     friend bool operator==(const Member&, const Member&) = default;
+
+    // A structured binding of a Member has the five members up to `learner`, whatever is added behind them.
+    template <std::size_t place, class Record>
+    requires std::is_same_v<std::remove_cvref_t<Record>, Member>
+    friend auto&& get(Record&& member) {
+        constexpr std::tuple members{&Member::id, &Member::name, &Member::peer_url, &Member::client_url,
+                                     &Member::learner};
+        return std::forward<Record>(member).*std::get<place>(members);
+    }
 };
 
 // A condition for which a node refuses work, until it is gone: NOSPACE (its disk), MEMORY, or CORRUPT (its
@@ -112,3 +123,9 @@ struct std::tuple_size<kvbus::KeyValue> : std::integral_constant<std::size_t, 6>
 template <std::size_t member>
 struct std::tuple_element<member, kvbus::KeyValue>
     : std::remove_reference<decltype(get<member>(kvbus::KeyValue{}))> {};
+
+template <>
+struct std::tuple_size<kvbus::Member> : std::integral_constant<std::size_t, 5> {};
+template <std::size_t place>
+struct std::tuple_element<place, kvbus::Member>
+    : std::remove_reference<decltype(get<place>(kvbus::Member{}))> {};

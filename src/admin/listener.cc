@@ -21,26 +21,26 @@ constexpr int backlog = 1024;
 
 using Addresses = std::unique_ptr<addrinfo, decltype(&freeaddrinfo)>;
 
-Error because(const wire::TcpUrl& address, Code code, std::string_view reason) {
+Error because(const wire::TcpUrl& address, std::string_view flag, Code code, std::string_view reason) {
     const std::string host = address.ipv6 ? "[" + address.host + "]" : address.host;
-    return {code, "cannot listen on " + host + ":" + std::to_string(address.port) +
-                      " (--listen-http): " + std::string(reason)};
+    return {code, "cannot listen on " + host + ":" + std::to_string(address.port) + " (" + std::string(flag) +
+                      "): " + std::string(reason)};
 }
 
-Error listen_error(const wire::TcpUrl& address, int error) {
+Error listen_error(const wire::TcpUrl& address, std::string_view flag, int error) {
     switch (error) {
         case EADDRINUSE:
-            return because(address, Code::in_use,
+            return because(address, flag, Code::in_use,
                            "another process uses this address; stop it or choose another port");
         case EADDRNOTAVAIL:
         case EAFNOSUPPORT:
             return because(
-                address, Code::io,  // it may come with a network that is still on its way up
+                address, flag, Code::io,  // it may come with a network that is still on its way up
                 "this machine does not have that address now; choose one of its own, or * for all");
         case EACCES:
-            return because(address, Code::io, "not permitted; choose a port above 1023");
+            return because(address, flag, Code::io, "not permitted; choose a port above 1023");
         default:
-            return because(address, Code::io, std::generic_category().message(error));
+            return because(address, flag, Code::io, std::generic_category().message(error));
     }
 }
 
@@ -56,11 +56,11 @@ int listen_on(int fd, const addrinfo& address) {
 
 }  // namespace
 
-Result<Listener> Listener::open(const wire::TcpUrl& address) {
+Result<Listener> Listener::open(const wire::TcpUrl& address, std::string_view flag) {
     if (address.host == "*") {
-        auto both = open({"::", address.port, true});
+        auto both = open({"::", address.port, true}, flag);
         return both.ok() || both.error().code == Code::in_use ? std::move(both)
-                                                              : open({"0.0.0.0", address.port});
+                                                              : open({"0.0.0.0", address.port}, flag);
     }
     addrinfo hints{};
     hints.ai_family = address.ipv6 ? AF_INET6 : AF_UNSPEC;
@@ -70,7 +70,7 @@ Result<Listener> Listener::open(const wire::TcpUrl& address) {
     if (const int unknown =
             getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &found);
         unknown != 0)
-        return because(address, Code::io,
+        return because(address, flag, Code::io,
                        "this machine knows no such address now (" + std::string(gai_strerror(unknown)) +
                            "); choose one of its own, or * for all");
     const Addresses addresses(found, freeaddrinfo);
@@ -87,9 +87,9 @@ Result<Listener> Listener::open(const wire::TcpUrl& address) {
         } else if (fd >= 0) {
             close(fd);
         }
-        if (error == EADDRINUSE) return listen_error(address, error);
+        if (error == EADDRINUSE) return listen_error(address, flag, error);
     }
-    if (listener.fds_.empty()) return listen_error(address, error);
+    if (listener.fds_.empty()) return listen_error(address, flag, error);
     return listener;
 }
 

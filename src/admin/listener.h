@@ -5,6 +5,7 @@
 #pragma once
 
 #include <span>
+#include <string_view>
 #include <vector>
 
 #include <kvbus/error.h>
@@ -17,8 +18,10 @@ class Listener {
   public:
     // On "*" and [::] it takes IPv4 and IPv6. A name is looked up, which may take as long as the name service
     // does, and stands for all of its addresses that this machine has.
-    // Errors: in_use, when any of them is; io, when the machine has none of them, or not yet.
-    [[nodiscard]] static Result<Listener> open(const wire::TcpUrl& address);
+    // Errors: in_use, when any of them is; io, when the machine has none of them, or not yet. They name
+    // `flag`.
+    [[nodiscard]] static Result<Listener> open(const wire::TcpUrl& address,
+                                               std::string_view flag = "--listen-http");
     ~Listener();
     Listener(Listener&& other) noexcept;
     Listener& operator=(Listener&&) = delete;

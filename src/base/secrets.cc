@@ -36,6 +36,12 @@ std::string secure_hash(std::string_view text, std::size_t bytes, std::string_vi
     return hash;
 }
 
+std::string sha256(std::string_view bytes) {
+    std::string hash(crypto_hash_sha256_BYTES, '\0');
+    KV_CHECK(crypto_hash_sha256(raw(hash), raw(bytes), bytes.size()) == 0);
+    return hash;
+}
+
 std::optional<std::string> stretch_password(std::string_view password, std::string_view salt,
                                             std::uint32_t memory_kib, std::uint32_t passes,
                                             std::size_t bytes) {

@@ -5,12 +5,18 @@ find_package(nlohmann_json REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 
+# What kvetcd shares with kvd.
+kvbus_library(daemon
+  SOURCES config_file.cc config_text.cc credential.cc etcd_urls.cc open_files.cc setting_values.cc settings_file.cc
+  DEPENDS kvbus_wire
+  PRIVATE_DEPENDS tomlplusplus::tomlplusplus)
+
 kvbus_library(kvd
-  SOURCES audit_log.cc command_line.cc config.cc config_file.cc config_text.cc dev.cc environment.cc huge_pages.cc join.cc
-          keys.cc machine_memory.cc machine_name.cc open_files.cc recover.cc server.cc
+  SOURCES audit_log.cc command_line.cc config.cc dev.cc environment.cc huge_pages.cc join.cc
+          keys.cc machine_memory.cc machine_name.cc recover.cc server.cc
   DEPENDS kvbus_base kvbus_raft kvbus_machine kvbus_wire kvbus_node kvbus_storage kvbus_bus kvbus_admin
-          kvbus_client
-  PRIVATE_DEPENDS CLI11::CLI11 tomlplusplus::tomlplusplus PkgConfig::SYSTEMD fmt::fmt nlohmann_json::nlohmann_json)
+          kvbus_client kvbus_daemon
+  PRIVATE_DEPENDS CLI11::CLI11 PkgConfig::SYSTEMD fmt::fmt nlohmann_json::nlohmann_json)
 
 add_executable(kvd main.cc)
 target_link_libraries(kvd PRIVATE kvbus_kvd)

@@ -3,12 +3,10 @@
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
-#include <sstream>
 #include <string_view>
 #include <utility>
 
 #include <CLI/CLI.hpp>
-#include <toml++/toml.h>
 #include <unistd.h>
 
 #include "base/flag_words.h"
@@ -16,11 +14,11 @@
 #include "base/nearest_name.h"
 #include "base/version.h"
 #include "base/write_within.h"
-#include "kvd/config_file.h"
-#include "kvd/config_text.h"
 #include "kvd/environment.h"
+#include "kvd/etcd_urls.h"
 #include "kvd/exit_status.h"
 #include "kvd/keys.h"
+#include "kvd/settings_file.h"
 
 namespace kvbus::kvd {
 namespace {
@@ -54,6 +52,9 @@ constexpr FlagText flag_texts[] = {
     {"advertise-client", &Flags::advertise_client,
      "What clients are told to connect to (default: --listen-client)"},
     {"advertise-peer", &Flags::advertise_peer, "What other nodes connect to (default: --listen-peer)"},
+    {"advertise-etcd", &Flags::advertise_etcd,
+     "Where etcd's clients reach this node's kvetcd, URL,… (default: as the section [etcd] of --config "
+     "says)"},
     {"initial-cluster", &Flags::initial_cluster,
      "All nodes, NAME=URL,…, the same text on each (default: this node alone)"},
     {"join", &Flags::join,
@@ -91,7 +92,7 @@ constexpr FlagText flag_texts[] = {
     {"snapshot-log-kept", &Flags::snapshot_log_kept,
      "Log to keep behind a snapshot, for nodes that are not far behind"},
     {"max-txn-ops", &Flags::max_txn_ops, "Comparisons or operations in one list of a transaction"},
-    {"io-threads", &Flags::io_threads, "ZeroMQ I/O threads (default: 1, or 2 with keys)"},
+    {"io-threads", &Flags::io_threads, "ZeroMQ I/O threads"},
     {"log-level", &Flags::log_level, "debug, info, warn or error"},
 };
 
@@ -102,52 +103,30 @@ std::vector<std::string_view> flag_names() {
     return names;
 }
 
-toml::table parse_file(const std::string& path) {
-    const auto read = read_config_file(path);
-    if (!read.ok()) throw CLI::ValidationError("--config", read.error().message);
-    const auto text = config_text(*read);
-    if (!text.ok()) throw CLI::ValidationError("--config", path + ": " + text.error().message);
-    try {
-        return toml::parse(*text);
-    } catch (const toml::parse_error& error) {
-        std::ostringstream what;
-        what << path << ": " << error.description() << " (" << error.source().begin << ")";
-        const bool is_misencoded = error.description().find("utf-8") != std::string_view::npos;
-        const std::string_view advice =
-            is_misencoded ? "save the file as UTF-8" : advice_on_line(*text, error.source().begin.line);
-        if (!advice.empty()) what << "; " << advice;
-        throw CLI::ValidationError("--config", what.str());
-    }
-}
-
 // A flag that neither the command line nor the environment gave takes its value from the file.
-void read_file(CLI::App& app, const std::string& path) {
-    const toml::table table = parse_file(path);
-    if (table.empty()) log_warn(path + " has no settings in it");
-    for (const auto& [key, node] : table) {
-        auto* option = app.get_option_no_throw("--" + std::string(key.str()));
-        const bool known =
-            std::ranges::any_of(flag_texts, [&](const auto& flag) { return key.str() == flag.name; });
-        if (option == nullptr || !known)
-            throw CLI::ValidationError("--config", path + ": unknown key '" + std::string(key.str()) +
+void read_file(CLI::App& app, const std::string& path, Flags& flags) {
+    const auto file = read_settings_file(path);
+    if (!file.ok()) throw CLI::ValidationError("--config", file.error().message);
+    if (file->node.empty() && !file->etcd) log_warn(path + " has no settings in it");
+    for (const auto& [key, value] : file->node) {
+        auto* option = app.get_option_no_throw("--" + key);
+        if (option == nullptr || std::ranges::count(flag_names(), key) == 0)
+            throw CLI::ValidationError("--config", path + ": unknown key '" + key +
                                                        "'; keys are the names of kvd's flags" +
-                                                       suggestion(key.str(), flag_names()));
+                                                       suggestion(key, flag_names()));
         if (option->count() > 0) continue;
-        if (const auto text = node.value<std::string>()) {
-            option->add_result(*text);
-        } else if (const auto on = node.value_exact<bool>()) {
-            option->add_result(*on ? "true" : "false");
-        } else if (const auto number = node.value<std::int64_t>()) {
-            option->add_result(std::to_string(*number));
-        } else {
-            throw CLI::ValidationError(
-                "--config",
-                path + ": '" + std::string(key.str()) + "' takes a string or a number" +
-                    (node.is_array() ? "; several values stand in one string, with commas between them"
-                                     : ""));
-        }
+        if (!value.ok()) throw CLI::ValidationError("--config", value.error().message);
+        option->add_result(*value);
         option->run_callback();
     }
+    if (!file->etcd) return;
+    // A line that was added at the end of the file has come into the section.
+    for (const auto& [key, value] : *file->etcd) {
+        if (std::ranges::count(flag_names(), key) > 0)
+            throw CLI::ValidationError(
+                "--config", path + ": '" + key + "' stands in the section [etcd]; move it above that line");
+    }
+    if (flags.advertise_etcd.empty()) flags.advertise_etcd = etcd_urls_in(*file->etcd);
 }
 
 // Of the program, or else of one of its commands.
@@ -253,6 +232,7 @@ std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* 
 
     dev->add_flag("--keys", line.dev.has_keys,
                   "With keys and the user root; the files stand beside the data");
+    dev->add_flag("--etcd", line.dev.has_etcd, "With a kvetcd for each node, three ports above its first");
     auto* recover = app.add_subcommand("recover", "What 'kvctl cluster recover' runs");
     recover->add_option("--data-dir", line.recover.data_dir, "Of a node of the lost cluster")->required();
     recover->add_option("--bump-revision", line.recover.bump, "Go on from so many revisions later");
@@ -271,7 +251,7 @@ std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* 
     try {
         std::ranges::reverse(*words);  // the parser takes the last one first
         app.parse(std::move(*words));
-        if (!config_path.empty()) read_file(app, config_path);
+        if (!config_path.empty()) read_file(app, config_path, line.flags);
     } catch (const CLI::CallForHelp&) {
         std::fputs(app.help().c_str(), stdout);
         return Exit{exit_ok};

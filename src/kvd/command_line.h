@@ -16,6 +16,7 @@ struct DevOptions {
     int base_port = 4370;  // of the first node; each takes ten ports from there
     std::string data_dir;  // empty: a temporary one, removed at the end
     bool has_keys = false;
+    bool has_etcd = false;
 };
 
 struct RecoverOptions {

@@ -11,6 +11,7 @@
 
 #include "base/hash.h"
 #include "bus/url.h"
+#include "kvd/etcd_urls.h"
 #include "kvd/keys.h"
 #include "kvd/machine_memory.h"
 #include "wire/limits.h"
@@ -23,7 +24,6 @@ namespace {
 constexpr std::uint64_t history_bytes_min = 1 << 20;
 constexpr std::uint64_t snapshot_log_bytes_min = 1 << 20;
 constexpr Duration leader_timeout_default = std::chrono::milliseconds{350};
-constexpr std::uint32_t hours_max = 10 * 366 * 24;  // any more, and nanoseconds would not fit
 
 Error bad(std::string_view flag, std::string_view value, std::string_view wanted) {
     if (value.ends_with('\r')) {
@@ -33,14 +33,6 @@ Error bad(std::string_view flag, std::string_view value, std::string_view wanted
     }
     return {Code::invalid_argument,
             "--" + std::string(flag) + ": '" + std::string(value) + "' is not " + std::string(wanted)};
-}
-
-template <class Number>
-std::optional<std::pair<Number, std::string_view>> leading_number(std::string_view text) {
-    Number number{};
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
-    if (error != std::errc{}) return std::nullopt;
-    return std::pair{number, text.substr(static_cast<std::size_t>(end - text.data()))};
 }
 
 bool is_reachable_url(std::string_view text) {
@@ -53,20 +45,6 @@ std::uint64_t id_from(std::string_view text) {
 }
 
 constexpr std::string_view url_form = "a URL of the form tcp://HOST:PORT";
-
-// The parts between commas, without the blanks and line ends around them.
-std::vector<std::string_view> list_items(std::string_view text) {
-    constexpr std::string_view blanks = " \t\r\n";
-    std::vector<std::string_view> items;
-    for (std::size_t begin = 0; begin <= text.size();) {
-        const auto end = std::min(text.find(',', begin), text.size());
-        auto item = text.substr(begin, end - begin);
-        item.remove_prefix(std::min(item.find_first_not_of(blanks), item.size()));
-        items.push_back(item.substr(0, item.find_last_not_of(blanks) + 1));
-        begin = end + 1;
-    }
-    return items;
-}
 
 // NAME=URL[,NAME=URL…], sorted by name.
 Result<std::vector<Member>> parse_members(std::string_view flag, std::string_view text) {
@@ -328,18 +306,6 @@ std::string bytes_text(std::uint64_t bytes) {
     return bytes % (1 << 20) == 0 ? std::to_string(bytes >> 20) + "MiB" : std::to_string(bytes);
 }
 
-Result<Duration> parse_duration(const std::string& text) {
-    const auto number = leading_number<std::uint32_t>(text);
-    if (number) {
-        if (number->second == "ms") return Duration{std::chrono::milliseconds{number->first}};
-        if (number->second == "s") return Duration{std::chrono::seconds{number->first}};
-        if (number->second == "m") return Duration{std::chrono::minutes{number->first}};
-        if (number->second == "h" && number->first <= hours_max)
-            return Duration{std::chrono::hours{number->first}};
-    }
-    return Error{Code::invalid_argument, "'" + text + "' is not a time such as 50ms, 5s, 2m or 24h"};
-}
-
 Result<std::uint64_t> parse_bytes(const std::string& text) {
     const auto number = leading_number<std::uint64_t>(text);
     if (number && number->first < (std::uint64_t{1} << 32)) {
@@ -387,6 +353,9 @@ Result<Config> check(const Flags& flags) {
     auto peer_url = advertised("advertise-peer", flags.advertise_peer, flags.listen_peer, config.listen_peer);
     if (!peer_url.ok()) return peer_url.error();
     config.advertise_peer = *peer_url;
+    const auto etcd_urls = advertised_etcd_urls(flags.advertise_etcd);
+    if (!etcd_urls.ok()) return etcd_urls.error();
+    config.advertise_etcd = *etcd_urls;
 
     auto members = parse_members("initial-cluster", flags.initial_cluster.empty() || !flags.join.empty()
                                                         ? flags.name + "=" + config.advertise_peer
@@ -420,10 +389,7 @@ Result<Config> check(const Flags& flags) {
         number_of<std::size_t>("max-txn-ops", flags.max_txn_ops, 1, wire::limits::txn_parts_max);
     if (!operations.ok()) return operations.error();
     config.txn_operations_max = *operations;
-    // With two, handshakes at the clients' port delay no heartbeat.
-    const int usual_threads = config.keys ? 2 : 1;
-    const auto threads =
-        flags.io_threads.empty() ? usual_threads : number_of<int>("io-threads", flags.io_threads, 1, 8);
+    const auto threads = flags.io_threads.empty() ? 1 : number_of<int>("io-threads", flags.io_threads, 1, 8);
     if (!threads.ok()) return threads.error();
     config.io_threads = *threads;
     const auto level = parse_log_level(flags.log_level);

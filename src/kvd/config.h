@@ -13,6 +13,7 @@
 
 #include "base/log.h"
 #include "base/time.h"
+#include "kvd/setting_values.h"
 #include "machine/machine.h"
 #include "node/node.h"
 #include "wire/tcp_url.h"
@@ -36,6 +37,7 @@ struct Config {
     std::string audit_file;
     std::string advertise_client;
     std::string advertise_peer;
+    std::string advertise_etcd;
     std::vector<Member> members;  // of --initial-cluster, sorted by name; ids derived from it
     ClusterId
         cluster;  // derived from --initial-cluster and --initial-cluster-token; a restored one has its own
@@ -77,6 +79,7 @@ struct Flags {
     std::string audit_file;        // default: the node's log
     std::string advertise_client;  // default: what it listens on
     std::string advertise_peer;
+    std::string advertise_etcd;   // default: by the file's section [etcd], or none
     std::string initial_cluster;  // default: this node alone
     std::string join;             // URL[,URL…]; default: none
     std::string new_addresses;    // NAME=URL[,…]; default: none
@@ -95,7 +98,7 @@ struct Flags {
     std::string snapshot_log_percent = std::to_string(node::SnapshotPolicy{}.log_percent);
     std::string snapshot_log_kept = bytes_text(node::SnapshotPolicy{}.log_bytes_kept);
     std::string max_txn_ops = std::to_string(node::Config{}.txn_operations_max);
-    std::string io_threads;  // default: 1, or 2 with keys
+    std::string io_threads = "1";
     std::string log_level = "info";
 };
 
@@ -107,8 +110,7 @@ struct Flags {
 // has a line end in it. A directory that exists is accepted, since it may hold data.
 [[nodiscard]] Result<void> check_directory(const std::string& flag, const std::string& path);
 
-// "50ms", "5s", "2m", "24h". "64MiB", "1GiB", plain bytes.
-[[nodiscard]] Result<Duration> parse_duration(const std::string& text);
+// "64MiB", "1GiB", plain bytes.
 [[nodiscard]] Result<std::uint64_t> parse_bytes(const std::string& text);
 // A size, or "75%" of what the machine gives; 0 is none, as is a part of what the system does not tell.
 [[nodiscard]] Result<std::uint64_t> parse_memory_limit(const std::string& text,

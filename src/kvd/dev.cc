@@ -15,6 +15,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <kvbus/client.h>
+
 #include "base/clock.h"
 #include "base/write_within.h"
 #include "client/key_files.h"
@@ -43,6 +45,7 @@ struct Child {
     std::string name;
     std::filesystem::path data_dir;
     std::vector<std::string> arguments;
+    std::filesystem::path program = "/proc/self/exe";
     pid_t pid = 0;  // 0: not running
     Instant start_at{};
     Instant started{};
@@ -50,6 +53,15 @@ struct Child {
 
 std::string url(int port) {
     return "tcp://127.0.0.1:" + std::to_string(port);
+}
+
+std::string etcd_address(const DevOptions& options, int node) {
+    return "127.0.0.1:" + std::to_string(options.base_port + 10 * node + 3);
+}
+
+std::filesystem::path kvetcd_path() {
+    std::error_code ignored;
+    return std::filesystem::read_symlink("/proc/self/exe", ignored).replace_filename("kvetcd");
 }
 
 std::string key_path(const std::filesystem::path& data_dir, const std::string& name) {
@@ -73,6 +85,36 @@ Result<void> write_keys(const DevOptions& options, const std::filesystem::path& 
     return {};
 }
 
+// The user of all kvetcd. The nodes have been started, and the client waits for their leader.
+Result<void> add_gateway_user(const std::filesystem::path& data_dir) {
+    const std::string name = "kvetcd";
+    std::error_code ignored;
+    if (std::filesystem::exists(key_path(data_dir, name), ignored)) return {};
+    const auto root = client::read_key_file(key_path(data_dir, "root"));
+    if (!root) return root.error();
+    const wire::KeyFile file = client::make_key_file(name, *root);
+    Client client({.timeout = std::chrono::seconds{30}, .keys = key_path(data_dir, "root")});
+    for (const AuthChange& change :
+         {AuthChange{.kind = AuthChangeKind::add_user, .name = name, .public_key = file.public_key},
+          AuthChange{.kind = AuthChangeKind::grant_role, .name = name, .role = std::string(gateway_role)}}) {
+        if (const auto changed = client.change_auth(change); !changed) return changed.error();
+    }
+    return client::write_key_file(key_path(data_dir, name), file);
+}
+
+// Each begins with its own node, and knows the others for when that one is down.
+Child plan_kvetcd(const DevOptions& options, const std::filesystem::path& data_dir, int node) {
+    std::string endpoints;
+    for (int i = 0; i < options.nodes; ++i)
+        endpoints += (i == 0 ? "" : ",") + url(options.base_port + 10 * ((node + i) % options.nodes));
+    Child child{.name = "kvetcd of n" + std::to_string(node + 1),
+                .arguments = {"kvetcd", "--listen-client-urls", "http://" + etcd_address(options, node),
+                              "--kvbus-endpoints", endpoints, "--log-level", "warn"},
+                .program = kvetcd_path()};
+    if (options.has_keys) child.arguments.push_back("--gateway-key=" + key_path(data_dir, "kvetcd"));
+    return child;
+}
+
 std::vector<Child> plan(const DevOptions& options, const std::filesystem::path& data_dir) {
     std::string cluster;
     for (int i = 0; i < options.nodes; ++i) {
@@ -88,6 +130,8 @@ std::vector<Child> plan(const DevOptions& options, const std::filesystem::path& 
              {"kvd", "--name", name, "--data-dir", data_dir / name, "--listen-client", url(port),
               "--listen-peer", url(port + 1), "--initial-cluster", cluster, "--log-level", "warn"}});
         if (options.has_keys) children.back().arguments.push_back("--keys=" + key_path(data_dir, name));
+        if (options.has_etcd)
+            children.back().arguments.push_back("--advertise-etcd=http://" + etcd_address(options, i));
     }
     return children;
 }
@@ -108,8 +152,26 @@ void start(Child& child) {
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, nullptr);
     setpgid(0, 0);  // so that Ctrl-C reaches the nodes through us only
-    execv("/proc/self/exe", argv.data());
+    execv(child.program.c_str(), argv.data());
     _exit(exit_error);
+}
+
+Result<void> start_kvetcd(std::vector<Child>& children, const DevOptions& options,
+                          const std::filesystem::path& data_dir) {
+    if (Result<void> added = options.has_keys ? add_gateway_user(data_dir) : Result<void>{}; !added)
+        return added;
+    std::string endpoints, text;
+    for (int i = 0; i < options.nodes; ++i) {
+        Child& child = children.emplace_back(plan_kvetcd(options, data_dir, i));
+        start(child);
+        endpoints += (i == 0 ? "" : ",") + etcd_address(options, i);
+        text += "  " + child.name + "  http://" + etcd_address(options, i) + "  pid " +
+                std::to_string(child.pid) + "\n";
+    }
+    tell("For etcd's clients:\n" + text + "Try:   export ETCDCTL_ENDPOINTS=" + endpoints + "\n" +
+         (options.has_keys ? "       kvctl user passwd root && etcdctl --user root" : "       etcdctl") +
+         " put greeting hello\n");
+    return {};
 }
 
 void introduce(const std::vector<Child>& children, const DevOptions& options,
@@ -132,6 +194,7 @@ void introduce(const std::vector<Child>& children, const DevOptions& options,
 }
 
 bool was_removed(const Child& child) {
+    if (child.data_dir.empty()) return false;
     const auto mark = storage::read_mark(child.data_dir, storage::Mark::removed);
     return mark.ok() && *mark;
 }
@@ -211,6 +274,10 @@ std::optional<std::filesystem::path> make_data_dir(const DevOptions& options) {
 }  // namespace
 
 int run_dev(const DevOptions& options) {
+    if (options.has_etcd && access(kvetcd_path().c_str(), X_OK) != 0) {
+        fail("--etcd: there is no program " + kvetcd_path().native() + "; install it beside kvd");
+        return exit_error;
+    }
     const auto data_dir = make_data_dir(options);
     if (!data_dir) return exit_error;
     if (const Result<void> written = options.has_keys ? write_keys(options, *data_dir) : Result<void>{};
@@ -230,7 +297,10 @@ int run_dev(const DevOptions& options) {
     for (auto& child : children)
         start(child);
     introduce(children, options, *data_dir);
-    const int status = supervise(children, signals);
+    const Result<void> started =
+        options.has_etcd ? start_kvetcd(children, options, *data_dir) : Result<void>{};
+    if (!started) fail(started.error().message);
+    const int status = started ? supervise(children, signals) : exit_error;
     stop(children);
     close(signals);
     if (options.data_dir.empty()) {

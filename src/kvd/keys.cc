@@ -1,18 +1,12 @@
 #include "kvd/keys.h"
 
-#include <cstdint>
-#include <cstdlib>
 #include <filesystem>
-#include <string_view>
-#include <system_error>
 
 #include "client/key_files.h"
+#include "kvd/credential.h"
 
 namespace kvbus::kvd {
 namespace {
-
-// The units set the credential to this word, so that a node without a key file starts too.
-constexpr std::string_view no_credential = "none";
 
 Error wrong_keys(const std::string& message) {
     return {Code::invalid_argument, message};
@@ -33,17 +27,9 @@ Result<wire::KeyFile> read_node_keys(const std::string& path, const std::string&
 }  // namespace
 
 std::string find_key_file(const std::string& config_path) {
-    namespace fs = std::filesystem;
-    std::error_code error;
-    if (const char* credentials = std::getenv("CREDENTIALS_DIRECTORY")) {
-        const fs::path credential = fs::path(credentials) / "kvd.key";
-        const std::uintmax_t bytes = fs::file_size(credential, error);
-        if (!error) return bytes == no_credential.size() ? "" : credential.native();
-    }
-    if (config_path.empty()) return "";
-    // A link that leads nowhere counts, or the node would start without keys.
-    const fs::path beside = fs::path(config_path).replace_extension(".key");
-    return fs::exists(fs::symlink_status(beside, error)) ? beside.native() : "";
+    const std::filesystem::path config = config_path;
+    return find_credential("kvd.key",
+                           config.empty() ? config : std::filesystem::path(config).replace_extension(".key"));
 }
 
 Result<void> check_keys(const Flags& flags, Config& config) {

@@ -82,6 +82,7 @@ node::Config node_config(const Config& config, const wire::Identity& identity, c
     node.keys = config.keys;
     node.replaced_keys = config.replaced_keys;
     node.plain_url = plain_url(config);
+    node.etcd_urls = config.advertise_etcd;
     if (config.audit != AuditLevel::off)
         node.audit = [&audit](const node::AuditRecord& record) { audit.write(record); };
     node.audits_writes = config.audit == AuditLevel::writes;

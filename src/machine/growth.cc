@@ -23,9 +23,28 @@ bool reads(const Operation& operation) {
     return std::holds_alternative<RangeQuery>(operation.body);
 }
 
-bool is_level_trial(const Operation& operation) {
-    const auto* put = std::get_if<Put>(&operation.body);
-    return put != nullptr && put->is_level_trial;
+Level level_of_value(std::string_view value) {
+    return value.size() > early_value_bytes_max ? level_large_commands : level_first;
+}
+
+Level level_of_put(const Put& put) {
+    return std::max(level_of_value(put.value), put.is_level_trial ? level_of_trials : level_first);
+}
+
+Level level_of_txn(const Txn& txn, std::size_t depth) {
+    if (depth > early_txn_depth_max) return level_large_commands;
+    Level level = level_first;
+    for (const Compare& compare : txn.compares)
+        level = std::max(level, level_of_value(compare.value));
+    for (const auto* branch : {&txn.success, &txn.failure}) {
+        for (const Operation& operation : *branch) {
+            if (const auto* put = std::get_if<Put>(&operation.body))
+                level = std::max(level, level_of_put(*put));
+            if (const auto* inner = std::get_if<Txn>(&operation.body))
+                level = std::max(level, level_of_txn(*inner, depth + 1));
+        }
+    }
+    return level;
 }
 
 bool may_grow(const Txn& txn) {
@@ -48,12 +67,10 @@ bool only_reads(const Txn& txn) {
 }
 
 Level level_of(const Change& change) {
-    return std::visit(
-        Overloaded{
-            [](const Put& put) { return put.is_level_trial ? level_of_trials : level_first; },
-            [](const Txn& txn) { return has_any(txn, is_level_trial) ? level_of_trials : level_first; },
-            []<class Other>(const Other&) { return Other::level; }},
-        change);
+    return std::visit(Overloaded{[](const Put& put) { return level_of_put(put); },
+                                 [](const Txn& txn) { return level_of_txn(txn, 1); },
+                                 []<class Other>(const Other&) { return Other::level; }},
+                      change);
 }
 
 bool may_grow(const Change& change) {

@@ -76,6 +76,8 @@ class ImageBuilder {
     // Errors: damaged, when count or hash are not those of the header, or a key names a lease that is not
     // there.
     [[nodiscard]] Result<Machine> finish();
+    // The same for parts that no machine told, so that the header has neither count nor hash.
+    [[nodiscard]] Result<Machine> finish_foreign();
 
   private:
     struct State;

@@ -208,7 +208,7 @@ Result<void> ImageBuilder::outcome(Sequence sequence, const Outcome& outcome) {
     return {};
 }
 
-Result<Machine> ImageBuilder::finish() {
+Result<Machine> ImageBuilder::finish_foreign() {
     State& state = *state_;
     const ImageHeader& header = state.header;
     if (!in_order(header)) return damaged("its revisions or times are out of order");
@@ -221,12 +221,19 @@ Result<Machine> ImageBuilder::finish() {
     state.to.history_bounds.restore(header.marks);
     state.to.sessions.sort();
     state.machine.raise_level(header.level);
-    const Machine& machine = state.machine;
+    return std::move(state.machine);
+}
+
+Result<Machine> ImageBuilder::finish() {
+    Result<Machine> built = finish_foreign();
+    if (!built.ok()) return built;
+    const ImageHeader& header = state_->header;
+    const Machine& machine = *built;
     if (machine.key_count() != header.key_count)
         return damaged("it has " + std::to_string(machine.key_count()) + " keys, and should have " +
                        std::to_string(header.key_count));
     if (machine.state_hash() != header.state_hash) return damaged("its hash is not what it should be");
-    return std::move(state.machine);
+    return built;
 }
 
 }  // namespace kvbus::machine

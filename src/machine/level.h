@@ -4,18 +4,24 @@
 // applied depends on that level, never on the release of the node.
 #pragma once
 
+#include <cstddef>
+
 #include <kvbus/types.h>
 
 namespace kvbus::machine {
 
 using Level = Strong<struct LevelTag>;
 
-constexpr Level level_first{1};          // of releases whose greeting names none
-constexpr Level level_many_sessions{2};  // Limits::sessions_max_later
-constexpr Level level_of_trials{3};      // Put::is_level_trial
-constexpr Level level_dealer_router{4};  // between nodes, in place of PUSH and PULL: bus/peer_sockets.h
-constexpr Level level_wal_only{5};       // the format of a data directory: storage/log_store.h
-constexpr Level level_auth{6};           // ChangeAuth, Command::by, and both in images
-constexpr Level level_newest = level_auth;
+constexpr Level level_first{1};           // of releases whose greeting names none
+constexpr Level level_many_sessions{2};   // Limits::sessions_max_later
+constexpr Level level_of_trials{3};       // Put::is_level_trial
+constexpr Level level_dealer_router{4};   // between nodes, in place of PUSH and PULL: bus/peer_sockets.h
+constexpr Level level_wal_only{5};        // the format of a data directory: storage/log_store.h
+constexpr Level level_auth{6};            // ChangeAuth, Command::by, and both in images
+constexpr Level level_large_commands{7};  // longer values and deeper transactions than these two:
+constexpr Level level_newest = level_large_commands;
+
+constexpr std::size_t early_value_bytes_max = 1 << 20;
+constexpr std::size_t early_txn_depth_max = 8;
 
 }  // namespace kvbus::machine

@@ -17,7 +17,7 @@ namespace kvbus::machine {
 namespace {
 
 // The outermost transaction counts.
-constexpr int nesting_max = 8;
+constexpr int nesting_max = 128;
 
 std::optional<Error> excess_in(const Txn& txn, std::size_t operations_max, int level);
 

@@ -13,7 +13,7 @@ namespace {
 
 // Answers share a frame up to this; a larger one goes alone.
 constexpr std::size_t forwarded_bytes_max = 4 << 20;
-static_assert(machine::Limits{}.value_bytes_max == wire::limits::value_bytes_max);
+static_assert(machine::Limits{}.value_bytes_max == wire::limits::short_value_bytes_max);
 static_assert(machine::Limits{}.range_bytes_max <= wire::limits::reply_bytes_max);
 static_assert(machine::Limits{}.answer_bytes_max + forwarded_bytes_max <= wire::limits::peer_frame_bytes_max);
 

@@ -55,6 +55,7 @@ struct Config {
     std::optional<wire::KeyFile> keys;
     std::string replaced_keys;  // the fingerprint of other keys in the state, which `keys` may replace
     std::string plain_url;      // advertised to clients without a key, by a node with keys
+    std::string etcd_urls;      // advertised to etcd's clients: Member::etcd_urls
     std::function<void(const AuditRecord&)> audit;  // optional
     bool audits_writes = false;
     raft::Config raft;

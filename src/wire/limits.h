@@ -6,15 +6,17 @@
 
 namespace kvbus::wire::limits {
 
-constexpr std::size_t key_bytes_max = 32 << 10;  // keys are names, not content
-constexpr std::size_t value_bytes_max = 1 << 20;
-constexpr std::size_t request_bytes_max = 3 << 19;  // one request; 1.5 MiB, etcd's default
+constexpr std::size_t key_bytes_max = 32 << 10;         // keys are names, not content
+constexpr std::size_t value_bytes_max = 3 << 19;        // 1.5 MiB, which etcd allows a whole request
+constexpr std::size_t short_value_bytes_max = 1 << 20;  // of an append or a campaign
+constexpr std::size_t request_bytes_max = 1600 << 10;
 constexpr std::size_t client_frame_bytes_max =
     4 << 20;  // one ZeroMQ message from a client; many requests may share it
 constexpr std::size_t requests_per_frame_max = 4096;
 constexpr std::size_t reply_bytes_max = 16 << 20;  // one reply; a larger range must be asked for in parts
 constexpr std::size_t envelope_frames_max = 4;     // routing frames before the body
 constexpr std::size_t url_bytes_max = 256;
+constexpr std::size_t etcd_urls_bytes_max = 1 << 10;  // of one member, together
 constexpr std::size_t name_bytes_max = 64;
 constexpr std::size_t user_name_bytes_max = 256;  // of a user or a role
 constexpr std::size_t members_max = 64;
@@ -23,7 +25,7 @@ constexpr std::size_t directory_members_max = members_max + removed_members_max;
 constexpr std::size_t message_bytes_max = 1 << 10;  // the text of an error, or of an alarm
 constexpr std::size_t alarms_max = 16;              // of one node
 
-constexpr std::size_t txn_depth_max = 8;  // transactions in each other
+constexpr std::size_t txn_depth_max = 128;  // transactions in each other
 // Comparisons or operations in one list: what a node takes by default (machine::flaw_of), as etcd.
 constexpr std::size_t txn_operations_max = 128;
 // All of them in one transaction, nested ones included: what a reader takes.

@@ -40,6 +40,8 @@ struct Greeting {
     std::uint64_t auth_revision = 0;
     std::vector<NamedKey> node_keys{};
     std::string plain_url{};  // for clients without a key
+
+    std::string etcd_urls{};
 };
 
 // Writes that arrived at a node that does not lead.

@@ -44,7 +44,11 @@ Error Checker::too_many_parts() {
                                  " comparisons and operations, nested ones included"};
 }
 
+// The innermost places only, or the reason would be cut off the message of a deep transaction.
 void Checker::add_place(const char* list, std::size_t index) {
+    if (error_->message.starts_with("...")) return;
+    if (error_->message.size() > limits::message_bytes_max / 4)
+        return static_cast<void>(error_->message.insert(0, "..."));
     error_->message = std::string(list) + "[" + std::to_string(index) + "]." + error_->message;
 }
 

@@ -34,6 +34,7 @@ struct Size {
 constexpr Size key_size{.bytes_max = limits::key_bytes_max, .may_be_empty = false};
 constexpr Size range_end_size{limits::key_bytes_max};
 constexpr Size value_size{limits::value_bytes_max};
+constexpr Size short_value_size{limits::short_value_bytes_max};
 constexpr Size name_size{limits::name_bytes_max};
 constexpr Size url_size{limits::url_bytes_max};
 

@@ -127,6 +127,14 @@ foreach(part keys renewal strangers)
                        ENVIRONMENT "KVBUS_TEST_BUILD=${PROJECT_BINARY_DIR};KVBUS_TEST_PAUSE_MAX=10")
 endforeach()
 
+# After beside_etcd_test, too.
+foreach(part api trouble moving)
+  add_test(NAME etcd_${part} COMMAND ${debian_python} -B -m unittest etcd_api.${part}_test
+           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set_tests_properties(etcd_${part} PROPERTIES LABELS system TIMEOUT 300 DEPENDS beside_etcd_test
+                       ENVIRONMENT KVBUS_TEST_BUILD=${PROJECT_BINARY_DIR})
+endforeach()
+
 # The tests that the table of etcd's requests names are there, and the table of limits is true.
 add_test(NAME etcd_table
          COMMAND ${debian_python} ${PROJECT_SOURCE_DIR}/tests/etcd_table.py ${PROJECT_SOURCE_DIR}/tests/ETCD.md)

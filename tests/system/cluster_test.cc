@@ -81,7 +81,7 @@ TEST_F(ClusterTest, AnswersAtEveryNode) {
 }
 
 TEST_F(ClusterTest, TakesAnyBytesUpToTheLimits) {
-    constexpr std::size_t key_bytes_max = 32 << 10, value_bytes_max = 1 << 20;
+    constexpr std::size_t key_bytes_max = 32 << 10, value_bytes_max = 3 << 19;
     harness::Cluster cluster(dir_);
     cluster.start_all();
     Client client({.endpoints = cluster.endpoints()});

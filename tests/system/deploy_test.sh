@@ -23,6 +23,7 @@ test_install() {
 /usr/bin/kvbench
 /usr/bin/kvctl
 /usr/bin/kvd
+/usr/bin/kvetcd
 /usr/include/kvbus/auth.h
 /usr/include/kvbus/backup.h
 /usr/include/kvbus/client.h
@@ -36,6 +37,7 @@ test_install() {
 /usr/include/kvbus/watch.h
 /usr/lib/systemd/system/kvd.service
 /usr/lib/systemd/system/kvd@.service
+/usr/lib/systemd/system/kvetcd.service
 /usr/lib/sysusers.d/kvbus.conf
 LIBDIR/cmake/kvbus/kvbusConfig.cmake
 LIBDIR/cmake/kvbus/kvbusConfigVersion.cmake
@@ -47,6 +49,7 @@ LIBDIR/pkgconfig/kvbus.pc
 /usr/share/fish/vendor_completions.d/kvctl.fish
 /usr/share/zsh/vendor-completions/_kvctl
 /usr/share/doc/kvbus/CONFIGURATION.md
+/usr/share/doc/kvbus/ETCD.md
 /usr/share/doc/kvbus/LICENSE
 /usr/share/doc/kvbus/LIMITS.md
 /usr/share/doc/kvbus/PROTOCOL.md
@@ -60,7 +63,7 @@ LIBDIR/pkgconfig/kvbus.pc
     diff <(sort <<<"${expected#?}") <(cd "$stage" && find . -type f | sed 's/^\.//' | sort) >&2 ||
         fail 'the installed files (>) are not those expected (<)'
     local program
-    for program in kvd kvctl kvbench; do
+    for program in kvd kvetcd kvctl kvbench; do
         "$stage/usr/bin/$program" --version >/dev/null || fail "$program --version fails"
     done
 }
@@ -87,9 +90,9 @@ test_units() {
     }
     install_stage
     local unit complaints
-    for unit in kvd.service kvd@.service; do
+    for unit in kvd.service kvd@.service kvetcd.service; do
         # systemd looks for the program where the unit says.
-        sed "s#^ExecStart=/[^ ]*/kvd #ExecStart=$stage/usr/bin/kvd #" "$stage/usr/lib/systemd/system/$unit" >"$scratch/$unit"
+        sed "s#^ExecStart=/[^ ]*/kv#ExecStart=$stage/usr/bin/kv#" "$stage/usr/lib/systemd/system/$unit" >"$scratch/$unit"
         complaints=$(systemd-analyze verify --man=no --recursive-errors=no "$scratch/$unit" 2>&1) ||
             fail "systemd does not accept $unit: $complaints"
         [[ -z $complaints ]] || fail "systemd says of $unit: $complaints"

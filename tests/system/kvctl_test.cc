@@ -119,8 +119,8 @@ TEST_F(KvctlTest, TakesAValueFromStdin) {
     EXPECT_EQ(ask({"get", "\xff\x80key", "--hex"}), "\\xff\\x80\\x6b\\x65\\x79\n\\x76\n");
 
     const auto too_large =
-        run_kvctl(cluster_.client_url(0), {"put", "large"}, std::string((1 << 20) + 1, 'v'));
-    EXPECT_TRUE(refuses(too_large, exit_input, {"value", "1048576"}));
+        run_kvctl(cluster_.client_url(0), {"put", "large"}, std::string((3 << 19) + 1, 'v'));
+    EXPECT_TRUE(refuses(too_large, exit_input, {"value", "1572864"}));
     EXPECT_EQ(ask({"get", "large"}), "");
 }
 

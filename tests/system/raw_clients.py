@@ -100,7 +100,7 @@ def refusals(context, url):
     for body, code in [
         (request(PUT, 1, 1, 1, 1, b"", b"no key"), INVALID_ARGUMENT),
         (request(PUT, 1, 1, 1, 1, b"k" * 32_769, b""), TOO_LARGE),
-        (request(PUT, 1, 1, 1, 1, b"k", b"v" * (2**20 + 1)), TOO_LARGE),
+        (request(PUT, 1, 1, 1, 1, b"k", b"v" * (3 * 2**19 + 1)), TOO_LARGE),
         (request(PUT, 1, 1, 1, 1), MALFORMED),
         (request(RANGE, 1, b"k", b"", 0, 16), UNSUPPORTED),
         (request(99, 1), UNSUPPORTED),

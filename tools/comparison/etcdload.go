@@ -7,6 +7,7 @@ package main
 
 import (
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -23,6 +24,7 @@ import (
 
 	pb "go.etcd.io/etcd/etcdserver/etcdserverpb"
 	"google.golang.org/grpc"
+	"google.golang.org/grpc/credentials"
 )
 
 const (
@@ -41,6 +43,7 @@ var (
 	valueSize = flag.Int("value-size", 256, "bytes of a value")
 	seconds   = flag.Float64("seconds", 6, "measured time")
 	warmUp    = flag.Float64("warmup", 1.5, "seconds before the measurement begins")
+	hasTLS    = flag.Bool("tls", false, "connect by TLS, and take any certificate")
 )
 
 // A run with a failed operation is unfit for comparison, so any error ends the program.
@@ -51,9 +54,13 @@ func check(err error) {
 }
 
 func connectToLeader() pb.KVClient {
+	security := grpc.WithInsecure()
+	if *hasTLS {
+		security = grpc.WithTransportCredentials(credentials.NewTLS(&tls.Config{InsecureSkipVerify: true}))
+	}
 	for until := time.Now().Add(leaderPatience); time.Now().Before(until); time.Sleep(100 * time.Millisecond) {
 		for _, endpoint := range strings.Split(*endpoints, ",") {
-			connection, err := grpc.Dial(endpoint, grpc.WithInsecure())
+			connection, err := grpc.Dial(endpoint, security)
 			check(err)
 			ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 			status, err := pb.NewMaintenanceClient(connection).Status(ctx, &pb.StatusRequest{})

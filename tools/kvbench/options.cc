@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::uint32_t connections_max = 4096;
 constexpr std::uint64_t keys_max = 1'000'000'000;
-constexpr std::uint64_t value_bytes_max = 1 << 20;
+constexpr std::uint64_t value_bytes_max = 3 << 19;
 constexpr std::uint64_t rate_max = 10'000'000;
 constexpr std::size_t prefix_bytes_max = 1024;
 constexpr std::uint32_t connection_watchers_max = 8192;

@@ -19,6 +19,14 @@ Result<std::ifstream> open_input(const std::string& path) {
     return file;
 }
 
+Result<std::string> read_to_end(std::istream& in, const std::string& name) {
+    std::string bytes;
+    for (std::string block(1 << 20, '\0'); in;)
+        bytes.append(block, 0, static_cast<std::size_t>(in.read(block.data(), std::ssize(block)).gcount()));
+    if (const auto why = read_error(in)) return Error{Code::io, name + " cannot be read: " + *why};
+    return bytes;
+}
+
 // std::cin reads through stdio, which alone knows of an error there.
 std::optional<std::string> read_error(const std::istream& in) {
     const int number = errno;

@@ -14,8 +14,8 @@ namespace kvbus::kvctl {
 
 class JsonRecords {
   public:
-    // A value of 1 MiB and a key of 32 KiB, each byte written as \u00NN, fit.
-    static constexpr std::size_t record_bytes_max = std::size_t{7} << 20;
+    // A value of 1.5 MiB and a key of 32 KiB, each byte written as \u00NN, fit.
+    static constexpr std::size_t record_bytes_max = std::size_t{10} << 20;
 
     explicit JsonRecords(std::istream& in) : in_(in) {}
 

@@ -14,8 +14,8 @@ namespace kvbus::kvctl {
 
 class LineReader {
   public:
-    // A value of 1 MiB and a key of 32 KiB, each byte written as \xNN, fit.
-    static constexpr std::size_t line_bytes_max = std::size_t{6} << 20;
+    // A value of 1.5 MiB and a key of 32 KiB, each byte written as \xNN, fit.
+    static constexpr std::size_t line_bytes_max = std::size_t{7} << 20;
 
     explicit LineReader(std::istream& in) : in_(in) {}
 

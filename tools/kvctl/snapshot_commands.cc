@@ -1,7 +1,9 @@
 #include <cstdio>
 #include <filesystem>
 
+#include "client/part_file.h"
 #include "kvctl/add_command.h"
+#include "kvctl/etcd_snapshot.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
 #include "kvctl/input.h"
@@ -10,6 +12,7 @@
 #include "kvctl/progress.h"
 #include "storage/restore.h"
 #include "wire/backup.h"
+#include "wire/stored_chunk.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -42,6 +45,13 @@ void add_save_flags(CLI::App& app, FileFlags& flags) {
     add_switch(app, "--overwrite", flags.overwrite, "Replace FILE, once the new backup is whole");
 }
 
+Finish fail_to_write(const FileFlags& flags, const Error& error) {
+    if (error.code != Code::invalid_argument) return fail(error);
+    std::error_code ignored;
+    const bool is_in_the_way = !flags.overwrite && std::filesystem::is_regular_file(flags.file, ignored);
+    return fail(exit_input, "FILE: " + error.message + (is_in_the_way ? ", or say --overwrite" : ""));
+}
+
 Finish save(const Globals& globals, const FileFlags& flags) {
     if (const auto connected = await_connection(globals); !connected.ok()) return fail(connected.error());
     const Interruption interruption;
@@ -56,13 +66,7 @@ Finish save(const Globals& globals, const FileFlags& flags) {
                      .notice = [](const std::string& line) { std::fprintf(stderr, "%s\n", line.c_str()); },
                      .cancelled = [&] { return interruption.signal() != 0; },
                      .overwrite = flags.overwrite});
-    if (!saved.ok() && saved.error().code == Code::invalid_argument) {
-        std::error_code ignored;
-        const bool is_in_the_way = !flags.overwrite && std::filesystem::is_regular_file(flags.file, ignored);
-        return fail(exit_input,
-                    "FILE: " + saved.error().message + (is_in_the_way ? ", or say --overwrite" : ""));
-    }
-    if (!saved.ok()) return fail(saved.error());
+    if (!saved.ok()) return fail_to_write(flags, saved.error());
     return done(globals, "Snapshot saved at " + flags.file, *saved);
 }
 
@@ -150,6 +154,54 @@ Finish restore(const Globals& globals, const RestoreFlags& flags) {
                 wire::info_of(*restored));
 }
 
+// --- convert ---
+
+struct ConvertFlags {
+    std::string from;
+    FileFlags to;
+};
+
+void add_convert_flags(CLI::App& app, ConvertFlags& flags) {
+    add_required(app, "ETCD_FILE", flags.from, "As 'etcdctl snapshot save' makes it");
+    add_save_flags(app, flags.to);
+}
+
+Result<void> write_backup(const FileFlags& flags, const ConvertedSnapshot& converted) {
+    auto file = client::PartFile::open(flags.file, flags.overwrite);
+    if (!file) return file.error();
+    Result<void> written = file->truncate(0);
+    if (written) written = file->append(wire::encode_backup_head(converted.head));
+    for (const wire::SnapshotChunk& chunk : converted.chunks) {
+        const wire::ChunkHeaderBytes header = wire::encode_chunk_header(wire::header_of(chunk));
+        if (written) written = file->append({header.data(), header.size()});
+        if (written) written = file->append(chunk.bytes);
+    }
+    return written ? file->finish() : written;
+}
+
+Finish convert(const Globals& globals, const ConvertFlags& flags) {
+    auto in = open_input(flags.from);
+    if (!in.ok()) return fail(exit_arguments, "ETCD_FILE: " + in.error().message);
+    const Result<std::string> bytes = read_to_end(*in, flags.from);
+    if (!bytes.ok()) return fail(bytes.error());
+    Progress progress("records converted", 0);
+    const auto converted =
+        convert_etcd_snapshot(*bytes, [&](std::uint64_t records) { progress.at(records); });
+    if (!converted.ok()) return fail_on(flags.from, converted.error());
+    if (const Result<void> written = write_backup(flags.to, *converted); !written)
+        return fail_to_write(flags.to, written.error());
+    if (converted->users > 0)
+        std::fprintf(stderr,
+                     "etcd's %ju users and their roles are left out; 'kvctl user add' makes them anew\n",
+                     std::uintmax_t{converted->users});
+    const machine::ImageHeader& header = converted->head.manifest.header;
+    return done(globals,
+                std::to_string(header.key_count) + " keys and " + std::to_string(converted->leases) +
+                    " leases at revision " + std::to_string(header.revision.value) + " written to " +
+                    flags.to.file + "; 'kvctl snapshot restore' takes it",
+                wire::info_of(converted->head));
+}
+
 }  // namespace
 
 void add_snapshot_commands(CLI::App& app, Command& chosen) {
@@ -187,6 +239,13 @@ void add_snapshot_commands(CLI::App& app, Command& chosen) {
          "since, and they are told \"compacted\" and read anew.\n\n"
          "Example: kvctl snapshot restore backup.kvb --data-dir /var/lib/kvbus --bump-revision 1000000000"},
         add_restore_flags, restore);
+    add_command(
+        group, chosen,
+        {"convert", "Makes a backup from a snapshot of etcd",
+         "It has the keys with their revisions, versions and past, and the leases, whose time begins anew.\n"
+         "Users and roles are left out. It takes memory of about three times the snapshot's size.\n\n"
+         "Example: kvctl snapshot convert etcd.db backup.kvb"},
+        add_convert_flags, convert);
 }
 
 }  // namespace kvbus::kvctl

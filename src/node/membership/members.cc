@@ -64,6 +64,7 @@ void Members::changed(Instant now, const raft::Membership& membership) {
         if (known == nullptr && guest != guests_.end()) known = &guest->node;
         if (known == nullptr) continue;
         member.client_url = known->client_url;
+        member.etcd_urls = known->etcd_urls;
         // What it said of itself counts until the log says something new.
         const Member* record = find_in(recorded, member.id);
         const bool is_news = known != &self_ && (record == nullptr || record->peer_url != member.peer_url);
@@ -82,6 +83,7 @@ void Members::greeted(Instant now, NodeId from, const wire::Greeting& greeting) 
     const auto member = std::ranges::find(members_, from, &Member::id);
     if (member != members_.end()) {
         member->client_url = greeting.client_url;
+        member->etcd_urls = greeting.etcd_urls;
         readers_[from] = {greeting.reads, now};
         if (member->peer_url == greeting.peer_url || !is_reachable(greeting.peer_url)) return;
         member->peer_url = greeting.peer_url;
@@ -90,7 +92,8 @@ void Members::greeted(Instant now, NodeId from, const wire::Greeting& greeting) 
         welcome(now, {.id = from,
                       .name = greeting.name,
                       .peer_url = greeting.peer_url,
-                      .client_url = greeting.client_url});
+                      .client_url = greeting.client_url,
+                      .etcd_urls = greeting.etcd_urls});
     }
 }
 

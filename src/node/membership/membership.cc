@@ -17,8 +17,8 @@ Membership::Membership(const Config& config, const Replica& replica, const Gate&
       peers_(peers),
       transport_(transport),
       answers_(answers),
-      members_({config.self, config.name, config.peer_url, config.client_url}, config.reads,
-               replica.core.membership(), config.raft.election_timeout_min),
+      members_({config.self, config.name, config.peer_url, config.client_url, false, config.etcd_urls},
+               config.reads, replica.core.membership(), config.raft.election_timeout_min),
       as_of_(std::max(replica.applied.index, Index{1})) {
     check_own_removal();
     for (const std::string& name : members_.expect_at(config.moved))
@@ -55,6 +55,7 @@ void Membership::greet(NodeId to, bool reply_wanted) {
     wire::Greeting greeting{config_.name,          config_.client_url,  KVBUS_VERSION,
                             reply_wanted,          config_.peer_url,    config_.reads,
                             config_.session.value, config_.machine_name};
+    greeting.etcd_urls = config_.etcd_urls;
     gate_.add_to(greeting);
     peers_.send(to, std::move(greeting));
 }

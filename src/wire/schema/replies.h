@@ -163,6 +163,7 @@ void fields(auto& io, Of<Member> auto& member) {
     io("client_url", text(member.client_url));
     io.optional();
     io("learner", member.learner);
+    if (io.rare(!member.etcd_urls.empty())) io("etcd_urls", text(member.etcd_urls));
 }
 
 void fields(auto& io, Of<MembersReply> auto& reply) {

@@ -104,7 +104,7 @@ template <>
 inline constexpr AnsweredBy<machine::AppendAnswer> kind_of<machine::Append>{RequestType::append, "append"};
 void fields(auto& io, Of<machine::Append> auto& append) {
     io("key", append.key, key_size);
-    io("value", append.value, value_size);
+    io("value", append.value, short_value_size);
 }
 
 template <>
@@ -144,7 +144,7 @@ inline constexpr AnsweredBy<machine::CampaignAnswer> kind_of<machine::Campaign>{
                                                                                 "campaign"};
 void fields(auto& io, Of<machine::Campaign> auto& campaign) {
     io("name", campaign.name, Size{.bytes_max = limits::name_of_line_bytes_max, .may_be_empty = false});
-    io("value", campaign.value, value_size);
+    io("value", campaign.value, short_value_size);
     io("lease", campaign.lease, names_a_lease);
 }
 

@@ -482,12 +482,12 @@ TEST(Flaw, NestedTransactionsHaveWhatTheOuterOneLeaves) {
     EXPECT_EQ(flaw(txn({}, {read, {txn({}, {}, {read, read})}}), 3), Code::invalid_argument);
 }
 
-TEST(Flaw, EightLevelsAreAllowed) {
+TEST(Flaw, AsManyLevelsAsOperationsAreAllowed) {
     Txn nested = txn({}, {{Put{"a", ""}}});
-    for (int level = 2; level <= 8; ++level)
+    for (int level = 2; level <= 128; ++level)
         nested = txn({}, {{nested}});
     EXPECT_EQ(flaw(nested), Code::ok);
-    EXPECT_EQ(flaw(txn({}, {}, {{nested}})), Code::invalid_argument);
+    EXPECT_EQ(flaw(txn({}, {}, {{nested}}), 1000), Code::invalid_argument);
     Machine machine;
     EXPECT_EQ(machine.apply(command(nested)).revision, Revision{2});
     EXPECT_THAT(everything(machine), ElementsAre("a= 2/2/1"));

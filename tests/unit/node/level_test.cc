@@ -85,6 +85,28 @@ TEST_F(LaterWriteTest, IsTakenOnceAllReadIt) {
     EXPECT_EQ(version_of(cluster, 1, "k"), 2U);
 }
 
+TEST_F(LaterWriteTest, LongValuesAndDeepTransactionsWaitForTheirLevel) {
+    const std::string longer(machine::early_value_bytes_max + 1, 'v');
+    machine::Txn deep{.success = {{machine::Put{"k", "v"}}}};
+    for (std::size_t depth = 1; depth <= machine::early_txn_depth_max; ++depth) {
+        EXPECT_EQ(machine::level_of(deep), level_first);
+        deep = machine::Txn{.success = {{deep}}};
+    }
+    EXPECT_EQ(machine::level_of(machine::Put{"k", std::string_view(longer).substr(1)}), level_first);
+    const machine::Txn comparing{.compares = {{.key = "k", .target = CompareTarget::value, .value = longer}},
+                                 .failure = {{machine::Put{"k", "v"}}}};
+    for (const machine::Change& change :
+         {machine::Change{machine::Put{"k", longer}}, machine::Change{deep}, machine::Change{comparing}}) {
+        for (const Level level : {machine::level_auth, machine::level_large_commands}) {
+            Cluster cluster(3, reading(level));
+            cluster.elect(1);
+            cluster.advance(seconds{1});
+            EXPECT_EQ(write(cluster, change).value().code,
+                      level == machine::level_auth ? Code::unsupported : Code::ok);
+        }
+    }
+}
+
 class ReadersTest : public ::testing::Test {
   protected:
     void greets(std::uint64_t node, Level reads) {

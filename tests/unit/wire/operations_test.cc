@@ -273,6 +273,7 @@ struct Refusal {
 TEST(Operations, AreRefusedByTheFieldThatIsWrong) {
     const std::string key(limits::key_bytes_max + 1, 'k');
     const std::string value(limits::value_bytes_max + 1, 'v');
+    const std::string_view shorter(value.data(), limits::short_value_bytes_max + 1);
     const auto in_txn = [](Operation operation) { return Txn{.success = {std::move(operation)}}; };
     const auto compare = [](const Compare& compare) { return Txn{.compares = {compare}}; };
     const auto target = static_cast<CompareTarget>(5);
@@ -285,7 +286,7 @@ TEST(Operations, AreRefusedByTheFieldThatIsWrong) {
         {Put{.key = "k", .ttl = 1ms, .ignore_lease = true}, Code::invalid_argument, "ttl_ms: must be 0 with"},
         {Append{.key = "", .value = "v"}, Code::invalid_argument, "key: empty"},
         {Append{.key = key, .value = "v"}, Code::too_large, "key: 32769 bytes"},
-        {Append{.key = "k", .value = value}, Code::too_large, "value: 1048577 bytes"},
+        {Append{.key = "k", .value = shorter}, Code::too_large, "value: 1048577 bytes"},
         {Increment{.key = ""}, Code::invalid_argument, "key: empty"},
         {LeaseGrant{LeaseId{1}, -1ms}, Code::invalid_argument, "ttl_ms: -1"},
         {LeaseGrant{LeaseId{1}, 315'360'000'001ms}, Code::invalid_argument, "ttl_ms: 315360000001"},
@@ -294,7 +295,7 @@ TEST(Operations, AreRefusedByTheFieldThatIsWrong) {
         {Compact{}, Code::invalid_argument, "revision: 0"},
         {Campaign{"", "v", LeaseId{1}}, Code::invalid_argument, "name: empty, must have at least one byte"},
         {Campaign{key, "v", LeaseId{1}}, Code::too_large, "name: 32769 bytes, at most 4096"},
-        {Campaign{"n", value, LeaseId{1}}, Code::too_large, "value: 1048577 bytes"},
+        {Campaign{"n", shorter, LeaseId{1}}, Code::too_large, "value: 1048577 bytes"},
         {Campaign{"n", "v", {}}, Code::invalid_argument, "lease: 0, must name a lease"},
         {in_txn({Put{.key = ""}}), Code::invalid_argument, "success[0].key: empty"},
         {in_txn({Delete{.key = "k", .range_end = key}}), Code::too_large, "success[0].range_end: 32769"},
@@ -310,7 +311,7 @@ TEST(Operations, AreRefusedByTheFieldThatIsWrong) {
         {compare({.key = "k", .relation = static_cast<Relation>(4)}), Code::unsupported,
          "compares[0].relation: unknown"},
         {compare({.key = "k", .target = CompareTarget::value, .value = value}), Code::too_large,
-         "compares[0].value: 1048577 bytes"},
+         "compares[0].value: 1572865 bytes"},
     };
     for (const Refusal& expected : table) {
         const Error error = refusal_of(request_of(expected.operation));

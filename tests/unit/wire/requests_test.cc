@@ -158,7 +158,7 @@ TEST(Requests, AreRefusedWithTheFieldAndTheLimit) {
     const std::string extra(limits::request_bytes_max, 'x');
     const std::initializer_list<Refusal> table = {
         {encoded(put_request(key, "v")), Code::too_large, "key: 32769 bytes, at most 32768"},
-        {encoded(put_request("k", value)), Code::too_large, "value: 1048577 bytes, at most 1048576"},
+        {encoded(put_request("k", value)), Code::too_large, "value: 1572865 bytes, at most 1572864"},
         {encoded(put_request("", "v")), Code::invalid_argument, "key: empty"},
         {encoded(put_request("k", "v", ClientId{1}, 0, 0)), Code::invalid_argument, "sequence: 0"},
         {encoded(put_request("k", "v", ClientId{1}, 5, 0)), Code::invalid_argument, "first_unanswered: 0"},
@@ -170,7 +170,7 @@ TEST(Requests, AreRefusedWithTheFieldAndTheLimit) {
         {encoded({7, 0, RangeRequest{{.key = "k", .range_end = key}}}), Code::too_large,
          "range_end: 32769 bytes"},
         {array(1, 3, 7, 0, "k", "", 0, 16), Code::unsupported, "options: 16"},
-        {array(1, 4, 7, 0, extra), Code::too_large, "request: 1572"},
+        {array(1, 4, 7, 0, extra), Code::too_large, "request: 1638"},
         {array(2, 1, 7, 0), Code::unsupported, "version: 2, this node speaks version 1"},
         {array(1, 0, 7, 0), Code::unsupported, "type: 0, this node knows"},
         {array(1, 25, 7, 0), Code::unsupported, "type: 25, this node knows"},

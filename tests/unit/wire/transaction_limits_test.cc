@@ -33,7 +33,7 @@ TEST(Transactions, AreNestedNoDeeperThanTheirLimit) {
     EXPECT_EQ(forwarded_again(forwarded(command_of(deeper))), "");
     const Error error = refusal_of(request_of(deeper));
     EXPECT_EQ(error.code, Code::too_large);
-    EXPECT_THAT(error.message, HasSubstr("success[0].txn: more than 8 in each other"));
+    EXPECT_THAT(error.message, HasSubstr("success[0].txn: more than 128 in each other"));
 }
 
 TEST(Transactions, HaveNoMorePartsThanTheirLimit) {

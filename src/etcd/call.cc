@@ -1,0 +1,218 @@
+#include "etcd/call.h"
+
+#include "etcd/etcd.pb.h"
+
+namespace kvbus::etcd {
+namespace {
+
+constexpr std::size_t held_by_all_max = 512 << 20;
+constexpr std::size_t unread_bytes_max = 128 << 20;  // of one connection
+constexpr Duration leaderless_max = std::chrono::seconds{3};
+
+}  // namespace
+
+Call::Call(Gateway& gateway, const Method& method, RequestHead head, std::string certificate_name,
+           Responder& responder)
+    : gateway_(gateway),
+      method_(method),
+      head_(std::move(head)),
+      certificate_name_(std::move(certificate_name)),
+      responder_(&responder),
+      reader_(head_.is_grpc) {}
+
+Call::~Call() {
+    gateway_.held_bytes -= held_;
+    leave_admission();
+}
+
+void Call::start() {
+    if (head_.needs_leader && !gateway_.cluster.has_leader()) return finish(errors::no_leader);
+    if (method_.open != nullptr) {
+        if (gateway_.is_stopping) return finish(errors::stopped);
+        gateway_.lasting_calls.push_back(weak_from_this());
+        handler_ = method_.open(*this);
+    }
+    if (method_.has_reply_stream && head_.is_grpc) begin_response();
+    identify();
+}
+
+// A cluster without keys has no users. For JSON a certificate names none, as with etcd: it may be a proxy's.
+void Call::identify() {
+    const bool has_users = !gateway_.options.gateway_key.empty();
+    if (!has_users || !head_.token.empty() || !head_.is_grpc) certificate_name_.clear();
+    if (has_users && !head_.token.empty()) as_user_.emplace(gateway_.client, std::move(head_.token));
+    if (certificate_name_.empty()) return;
+    if (const std::string* token = gateway_.certificate_users.token_of(certificate_name_)) {
+        if (!token->empty()) as_user_.emplace(gateway_.client, *token);
+        return;
+    }
+    wait_ = Wait::login;
+    gateway_.certificate_users.log_in(certificate_name_,
+                                      [call = shared_from_this()](const Result<std::string>& token) {
+                                          if (!token) return call->fail(token.error());
+                                          if (!token->empty())
+                                              call->as_user_.emplace(call->gateway_.client, *token);
+                                          call->wait_ = Wait::none;
+                                          call->take_requests();
+                                      });
+}
+
+void Call::tick(Instant now) {
+    if (!is_open()) return;
+    if (!head_.needs_leader || gateway_.cluster.time_without_leader(now) <= leaderless_max)
+        return handler_->tick(now);
+    handler_->abandoned();
+    finish(errors::no_leader);
+}
+
+// --- requests ----------------------------------------------------------------------------------------------
+
+void Call::receive(std::string_view piece) {
+    if (!takes_requests()) return;
+    reader_.append(piece);
+    advance();
+    if (held_ > 0 && gateway_.held_bytes > held_by_all_max) finish(errors::too_many_requests);
+}
+
+void Call::end_of_body() {
+    has_whole_body_ = true;
+    const bool is_empty_json = !head_.is_grpc && !has_request_ && reader_.held_bytes() == 0;
+    is_empty_json ? receive("{}") : advance();
+}
+
+void Call::admit() {
+    wait_ = Wait::none;
+    is_admitted_ = true;
+    take_requests();
+}
+
+void Call::take_requests() {
+    advance();
+    if (is_open()) responder_->read_on();
+}
+
+void Call::drained() {
+    if (is_open() && handler_) handler_->drained();
+    take_requests();
+}
+
+bool Call::is_ready() {
+    if (wait_ != Wait::none) return false;
+    if (handler_) return handler_->is_ready() && !is_congested();
+    if (is_admitted_ || gateway_.admission.has_room_for(shared_from_this())) return true;
+    wait_ = Wait::admission;
+    return false;
+}
+
+void Call::advance() {
+    while (takes_requests() && reader_.front() && is_ready())
+        dispatch(*reader_.front());
+    if (takes_requests() && reader_.flaw()) finish(*reader_.flaw());
+    if (takes_requests() && has_whole_body_ && !reader_.front()) note_end_of_requests();
+    account();
+}
+
+void Call::dispatch(std::string_view bytes) {
+    const std::unique_ptr<Message> request(method_.request().New());
+    const std::optional<Status> flaw =
+        head_.is_grpc ? parse_binary(bytes, *request) : parse_json(bytes, *request);
+    const std::size_t size = bytes.size();
+    reader_.pop();
+    has_request_ = true;
+    if (flaw) return finish(*flaw);
+    if (handler_) return handler_->request(*request);
+    gateway_.admission.enter(size);
+    admitted_bytes_ = size;
+    method_.run(*this, *request);
+}
+
+void Call::note_end_of_requests() {
+    if (std::exchange(has_told_end_, true)) return;
+    if (method_.has_request_stream && reader_.held_bytes() == 0) return handler_->end_of_requests();
+    finish({head_.is_grpc ? GrpcCode::internal : GrpcCode::invalid_argument,
+            "the request ends before its message does"});
+}
+
+void Call::account() {
+    if (!takes_requests() && reader_.held_bytes() > 0) reader_ = MessageReader(head_.is_grpc);
+    gateway_.held_bytes += reader_.held_bytes() - std::exchange(held_, reader_.held_bytes());
+}
+
+// --- replies -----------------------------------------------------------------------------------------------
+
+bool Call::has_too_much_unread() const {
+    return is_open() && unsent_on_connection() > unread_bytes_max;
+}
+
+void Call::complete(pb::Header& header) const {
+    const Header& known = gateway_.cluster.header();
+    header.set_cluster_id(known.cluster.value);
+    header.set_member_id(known.node.value);
+    header.set_raft_term(known.term);
+    if (header.revision() == 0) header.set_revision(static_cast<std::int64_t>(known.revision.value));
+}
+
+void Call::begin_response() {
+    if (!std::exchange(has_begun_response_, true))
+        responder_->begin(head_.is_grpc ? Content::grpc : Content::json);
+}
+
+void Call::send_message(const Message& message) {
+    if (!is_open()) return;
+    if (!head_.is_grpc && !method_.has_reply_stream)
+        return responder_->respond(200, Content::json, json_of(message));
+    begin_response();
+    responder_->write(head_.is_grpc ? grpc_frame_of(message) : R"({"result":)" + json_of(message) + "}\n");
+}
+
+void Call::fail(const Error& error) {
+    finish(head_.needs_leader && error.code == Code::unavailable ? errors::no_leader : status_of(error));
+}
+
+// The user of a certificate may have come or gone since it was looked for.
+void Call::note_refusal(const Status& status) {
+    if (status == errors::invalid_token || (status == errors::denied && !as_user_))
+        gateway_.certificate_users.forget(certificate_name_);
+}
+
+void Call::finish(Status status) {
+    if (!is_open()) return;
+    note_refusal(status);
+    if (status == errors::denied && !as_user_ && certificate_name_.empty()) status = errors::no_user_name;
+    send_status(status);
+    is_finished_ = true;
+    leave_admission();
+    release();
+}
+
+void Call::send_status(const Status& status) {
+    const bool has_failed = status.code != GrpcCode::ok;
+    if (!head_.is_grpc && !has_begun_response_ && has_failed)
+        return responder_->respond(http_status_of(status.code), Content::json,
+                                   method_.has_reply_stream ? json_in_stream_of(status) : json_of(status));
+    if (!head_.is_grpc && !method_.has_reply_stream) return;  // the message was all
+    if (!head_.is_grpc) begin_response();
+    if (!head_.is_grpc && has_failed) responder_->write(json_in_stream_of(status));
+    responder_->end(status);
+}
+
+void Call::detach() {
+    const bool was_open = is_open();
+    responder_ = nullptr;
+    is_abandoned_ = true;
+    if (!was_open) return;
+    if (handler_) handler_->abandoned();
+    release();
+}
+
+// The handler goes in a later turn, since it may be running now.
+void Call::release() {
+    account();
+    if (handler_) gateway_.tasks.post([call = shared_from_this()] { call->handler_.reset(); });
+}
+
+void Call::leave_admission() {
+    if (const auto bytes = std::exchange(admitted_bytes_, std::nullopt)) gateway_.admission.leave(*bytes);
+}
+
+}  // namespace kvbus::etcd

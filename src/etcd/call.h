@@ -1,0 +1,150 @@
+// One call of a method, by gRPC or by JSON: messages in, messages out, and an end with a status. Owned by the
+// loop thread, through its HTTP stream and through whatever it waits for.
+//
+// Always: a call that is over ignores what it is told, and runs no more callbacks of its method.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <kvbus/client.h>
+
+#include "etcd/codec.h"
+#include "etcd/errors.h"
+#include "etcd/framing.h"
+#include "etcd/gateway.h"
+#include "etcd/http.h"
+#include "etcd/methods.h"
+
+namespace kvbus::etcd {
+
+namespace pb {
+class Header;
+}
+
+// Who makes a call, for a method that runs on a worker.
+struct Caller {
+    Client& client;
+    Gateway& gateway;  // only its clients and options
+    bool is_anonymous;
+};
+
+class Call final : public Receiver, public std::enable_shared_from_this<Call> {
+  public:
+    // `certificate_name` names the user unless the head has a token.
+    Call(Gateway& gateway, const Method& method, RequestHead head, std::string certificate_name,
+         Responder& responder);
+    ~Call() override;
+    void start();
+    void admit();
+    void tick(Instant now);
+
+    // --- for the method ---
+
+    [[nodiscard]] Gateway& gateway() const { return gateway_; }
+    [[nodiscard]] Client& client() { return as_user_ ? *as_user_ : gateway_.client; }
+    [[nodiscard]] bool is_open() const { return !is_finished_ && responder_ != nullptr; }
+    [[nodiscard]] bool is_congested() const { return !is_open() || responder_->is_congested(); }
+    [[nodiscard]] std::size_t unsent_on_connection() const { return responder_->unsent_on_connection(); }
+
+    [[nodiscard]] bool has_too_much_unread() const;  // for a further read, whose answer may be large
+
+    // Fills in the header, but for a revision that is there.
+    template <class Reply>
+    void send(Reply&& reply) {
+        if constexpr (requires { reply.mutable_header(); }) complete(*reply.mutable_header());
+        send_message(reply);
+    }
+    template <class Reply>
+    void answer(Reply&& reply) {
+        send(reply);
+        finish({});
+    }
+    void finish(Status status);
+    void fail(const Error& error);
+    void note_refusal(const Status& status);  // of a node, where that does not end the call
+    void take_requests();                     // the handler is ready again
+
+    // Callbacks for the client library. `use` gets the Result, on the loop thread.
+    template <class Use>
+    [[nodiscard]] auto on_result(Use use) {
+        return gateway_.tasks.on_loop(
+            [call = shared_from_this(), use = std::move(use)](auto& result) mutable {
+                if (result.ok()) call->gateway_.cluster.note(result->header);
+                if (call->is_open()) use(result);
+            });
+    }
+    // The call ends with the error, or with the reply that `translate` makes of the value.
+    template <class Translate>
+    [[nodiscard]] auto answer_with(Translate translate) {
+        return on_result([this, translate = std::move(translate)](auto& result) {
+            result.ok() ? answer(translate(*result)) : fail(result.error());
+        });
+    }
+
+    // The call ends with the OrStatus that `job` makes of the Caller. It runs on a worker, and may block.
+    template <class Job>
+    void answer_on_worker(Job job, bool is_read = false) {
+        auto end = gateway_.tasks.on_loop([call = shared_from_this(), is_read](auto& outcome) {
+            if (is_read && call->has_too_much_unread()) return call->finish(errors::too_many_requests);
+            outcome.index() == 0 ? call->answer(std::get<0>(outcome))
+                                 : call->finish(std::get<Status>(outcome));
+        });
+        const Caller caller{client(), gateway_, !as_user_};
+        auto work = [this, job = std::move(job), end = std::move(end), caller]() mutable {
+            end(is_abandoned_ ? decltype(job(caller))(Status(errors::timed_out)) : job(caller));
+        };
+        if (!gateway_.workers.add(std::move(work))) finish(errors::too_many_requests);
+    }
+
+  private:
+    enum class Wait : std::uint8_t { none, login, admission };
+
+    void receive(std::string_view piece) override;
+    void end_of_body() override;
+    [[nodiscard]] bool wants_more() const override { return !takes_requests() || !reader_.front(); }
+    [[nodiscard]] std::size_t held_bytes() const override { return reader_.held_bytes(); }
+    void drained() override;
+    void detach() override;
+
+    void identify();
+    [[nodiscard]] bool takes_requests() const {
+        return is_open() && (method_.has_request_stream || !has_request_);
+    }
+    [[nodiscard]] bool is_ready();
+    void advance();
+    void dispatch(std::string_view bytes);
+    void note_end_of_requests();
+    void account();
+
+    void complete(pb::Header& header) const;
+    void send_message(const Message& message);
+    void begin_response();
+    void send_status(const Status& status);
+    void release();
+    void leave_admission();
+
+    Gateway& gateway_;
+    const Method& method_;
+    RequestHead head_;
+    std::string certificate_name_;
+    Responder* responder_;
+    MessageReader reader_;
+    std::size_t held_ = 0;  // as the gateway counts it
+    std::optional<Client> as_user_;
+    std::unique_ptr<Handler> handler_;
+    Wait wait_ = Wait::none;
+    std::optional<std::size_t> admitted_bytes_;
+    bool is_admitted_ = false;
+    bool has_request_ = false;
+    bool has_whole_body_ = false;
+    bool has_told_end_ = false;
+    bool has_begun_response_ = false;
+    bool is_finished_ = false;
+    std::atomic<bool> is_abandoned_ = false;  // for workers
+};
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,89 @@
+// The service Cluster, and the change of leaders.
+#include <algorithm>
+
+#include "etcd/services.h"
+#include "kvd/etcd_urls.h"
+#include "kvd/setting_values.h"
+
+namespace kvbus::etcd {
+namespace {
+
+// etcd's clients refuse other schemes than its own.
+pb::MembersReply members_reply(const MemberList& list) {
+    pb::MembersReply reply;
+    for (const Member& member : list.members) {
+        pb::Member& told = *reply.add_members();
+        told.set_id(member.id.value);
+        told.set_name(member.name);
+        told.set_islearner(member.learner);
+        if (const auto peer = wire::tcp_url_of(member.peer_url))
+            told.add_peerurls(text_of(kvd::EtcdUrl{false, *peer}));
+        if (member.etcd_urls.empty()) continue;
+        for (const std::string_view url : kvd::list_items(member.etcd_urls))
+            told.add_clienturls(std::string(url));
+    }
+    return reply;
+}
+
+OrStatus<pb::MembersReply> change_member(const Caller& caller, const MemberChange& change) {
+    if (!change.member) return errors::member_not_found;
+    const Result<MemberList> list = caller.client.change_members(change);
+    if (!list) return status_of(list.error());
+    return members_reply(*list);
+}
+
+OrStatus<Member> find_member(const Caller& caller, NodeId id) {
+    const Result<MemberList> list = caller.client.members();
+    if (!list) return status_of(list.error());
+    const auto member = std::ranges::find(list->members, id, &Member::id);
+    if (member == list->members.end()) return errors::member_not_found;
+    return *member;
+}
+
+}  // namespace
+
+// Clients ask for it before they log in.
+void list_members(Call& call, pb::Empty& /*request*/) {
+    call.gateway().client.members_async(call.answer_with(members_reply));
+}
+
+void add_member(Call& call, pb::Empty& /*request*/) {
+    call.finish({GrpcCode::unimplemented, "a kvd joins by itself: kvd --join URL"});
+}
+
+OrStatus<pb::MembersReply> remove_member(const Caller& caller, const pb::MemberChange& request) {
+    return change_member(caller, {.kind = MemberChangeKind::remove, .member = NodeId{request.id()}});
+}
+
+// A node has one address for its peers.
+OrStatus<pb::MembersReply> update_member(const Caller& caller, const pb::MemberChange& request) {
+    if (request.peerurls_size() != 1) return errors::bad_member_urls;
+    const auto urls = kvd::parse_etcd_urls("", request.peerurls(0));
+    if (!urls || urls->size() != 1) return errors::bad_member_urls;
+    return change_member(caller, {.kind = MemberChangeKind::update,
+                                  .member = NodeId{request.id()},
+                                  .peer_url = text_of(urls->front().address)});
+}
+
+OrStatus<pb::MembersReply> promote_member(const Caller& caller, const pb::MemberChange& request) {
+    const OrStatus<Member> member = find_member(caller, NodeId{request.id()});
+    if (const auto* failure = std::get_if<Status>(&member)) return *failure;
+    if (!std::get<Member>(member).learner) return errors::not_a_learner;
+    return change_member(caller, {.kind = MemberChangeKind::promote, .member = NodeId{request.id()}});
+}
+
+OrStatus<pb::Done> move_leader(const Caller& caller, const pb::MoveLeader& request) {
+    const Result<EndpointStatus> own = caller.client.status(caller.gateway.options.endpoints.front());
+    if (!own) return status_of(own.error());
+    if (own->header.leader != own->header.node) return errors::not_leader;
+    const OrStatus<Member> target = find_member(caller, NodeId{request.targetid()});
+    if (const auto* failure = std::get_if<Status>(&target))
+        return *failure == errors::member_not_found ? errors::bad_transferee : *failure;
+    if (std::get<Member>(target).learner) return errors::bad_transferee;
+    const auto moved =
+        change_member(caller, {.kind = MemberChangeKind::lead, .member = NodeId{request.targetid()}});
+    if (const auto* failure = std::get_if<Status>(&moved)) return *failure;
+    return pb::Done{};
+}
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,82 @@
+#include "etcd/cluster_view.h"
+
+#include <algorithm>
+
+#include "base/clock.h"
+
+namespace kvbus::etcd {
+namespace {
+
+constexpr Duration probe_interval = std::chrono::milliseconds{500};
+constexpr Duration answer_lasts = 3 * probe_interval;
+
+}  // namespace
+
+ClusterView::ClusterView(Client& client, Tasks& tasks, std::string own_endpoint)
+    : client_(client), tasks_(tasks), own_endpoint_(std::move(own_endpoint)) {}
+
+void ClusterView::note(const Header& header) {
+    header_.cluster = header.cluster;
+    header_.term = std::max(header_.term, header.term);
+    header_.revision = std::max(header_.revision, header.revision);
+    if (!knows_own_node_) header_.node = header.node;
+    if (!header.leader) return;
+    header_.leader = header.leader;
+    leader_seen_ = monotonic_now();
+}
+
+void ClusterView::note(const EndpointStatus& status) {
+    if (header_.cluster && status.header.cluster != header_.cluster) return;
+    note(status.header);
+    Probe& probe = probes_[status.endpoint];
+    probe.answered = monotonic_now();
+    probe.status = status;
+    if (status.endpoint != own_endpoint_) return;
+    header_.node = status.header.node;
+    knows_own_node_ = true;
+}
+
+void ClusterView::tick(Instant now) {
+    if (now < next_probes_) return;
+    next_probes_ = now + probe_interval;
+    std::erase_if(probes_, [&](const auto& each) {
+        return !each.second.is_under_way && now - each.second.answered > answer_lasts;
+    });
+    probe_members();
+    probe(own_endpoint_);
+    for (const Member& member : members_)
+        if (!member.client_url.empty()) probe(member.client_url);
+}
+
+void ClusterView::probe_members() {
+    if (std::exchange(asks_for_members_, true)) return;
+    client_.members_async(tasks_.on_loop([this](Result<MemberList>& list) {
+        asks_for_members_ = false;
+        if (!list) return;
+        note(list->header);
+        members_ = std::move(list->members);
+    }));
+}
+
+void ClusterView::probe(const std::string& endpoint) {
+    if (std::exchange(probes_[endpoint].is_under_way, true)) return;
+    client_.status_async(endpoint, tasks_.on_loop([this, endpoint](const Result<EndpointStatus>& status) {
+        probes_[endpoint].is_under_way = false;
+        if (status) note(*status);
+    }));
+}
+
+bool ClusterView::has_leader() const {
+    return time_without_leader(monotonic_now()) < answer_lasts;
+}
+
+std::map<NodeId, const EndpointStatus*> ClusterView::statuses() const {
+    const Instant now = monotonic_now();
+    std::map<NodeId, const EndpointStatus*> statuses;
+    for (const auto& [endpoint, probe] : probes_)
+        if (probe.status && now - probe.answered < answer_lasts)
+            statuses[probe.status->header.node] = &*probe.status;
+    return statuses;
+}
+
+}  // namespace kvbus::etcd

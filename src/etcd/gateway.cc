@@ -1,0 +1,78 @@
+#include "etcd/gateway.h"
+
+#include <thread>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "etcd/call.h"
+#include "etcd/errors.h"
+
+namespace kvbus::etcd {
+namespace {
+
+// A node gives one key three quarters of its 100,000 watches.
+ClientOptions client_options(const Options& options, const std::string& key_file) {
+    return {.endpoints = options.endpoints, .in_flight_max = 16'384, .keys = key_file, .watches_max = 75'000};
+}
+
+Result<Header> greet(Client& client, const std::string& key_file) {
+    const Result<MemberList> members = client.members();
+    if (!members) return members.error();
+    if (key_file.empty()) return members->header;
+    const Result<AuthResult> auth = client.auth();
+    if (!auth) return auth.error();
+    if (!is_of_root(*auth)) return auth->header;
+    return Error{
+        Code::invalid_argument,
+        "gateway-key " + key_file + ": " + auth->caller +
+            " may do everything, and so could each client that does not log in; make another with 'kvctl "
+            "user add kvetcd' and 'kvctl user grant-role kvetcd gateway'"};
+}
+
+}  // namespace
+
+// Who is not root sees no nodes and no other user.
+bool is_of_root(const AuthResult& auth) {
+    return !auth.state.nodes.empty();
+}
+
+Gateway::Gateway(const Options& given)
+    : options(given),
+      client(client_options(options, options.gateway_key)),
+      cluster(client, tasks, options.endpoints.front()),
+      certificate_users(client, tasks, workers) {
+    if (!options.root_key.empty()) root.emplace(client_options(options, options.root_key));
+}
+
+Result<void> Gateway::await_cluster() {
+    LogGate gate(std::chrono::seconds{30});
+    for (;;) {
+        const Result<Header> header = greet(client, options.gateway_key);
+        if (header) {
+            cluster.note(*header);
+            return {};
+        }
+        if (header.error().code == Code::invalid_argument) return header.error();
+        if (gate.pass(monotonic_now())) log_warn("kvetcd waits for the cluster: " + header.error().message);
+        std::this_thread::sleep_for(std::chrono::milliseconds{200});
+    }
+}
+
+void Gateway::tick(Instant now) {
+    cluster.tick(now);
+    std::erase_if(lasting_calls, [](const std::weak_ptr<Call>& call) { return call.expired(); });
+    for (const std::weak_ptr<Call>& lasting : lasting_calls)
+        if (const auto call = lasting.lock()) call->tick(now);
+}
+
+void Gateway::admit_waiting() {
+    admission.admit_waiting([](Call& call) { call.admit(); });
+}
+
+void Gateway::end_lasting_calls() {
+    is_stopping = true;
+    for (const std::weak_ptr<Call>& lasting : lasting_calls)
+        if (const auto call = lasting.lock()) call->finish(errors::stopped);
+}
+
+}  // namespace kvbus::etcd

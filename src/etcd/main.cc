@@ -1,0 +1,96 @@
+// kvetcd: serves etcd's v3 API from a kvbus cluster.
+#include <csignal>
+#include <cstdio>
+#include <string>
+
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+#include "base/log.h"
+#include "base/standard_files.h"
+#include "base/version.h"
+#include "base/write_within.h"
+#include "client/key_files.h"
+#include "etcd/server.h"
+#include "kvd/exit_status.h"
+#include "kvd/open_files.h"
+
+namespace {
+
+using namespace kvbus;
+using namespace kvbus::etcd;
+
+int fail(const Error& error, int status) {
+    finish_log();
+    write_within(STDERR_FILENO, journal_priority(LogLevel::error) + ("kvetcd: " + error.message) + "\n",
+                 last_words_max);
+    return status;
+}
+
+Result<TlsContext> read_files(const Options& options) {
+    for (const std::string& path : {options.gateway_key, options.root_key}) {
+        if (path.empty()) continue;
+        if (const auto file = client::read_key_file(path); !file) return file.error();
+    }
+    return options.has_tls() ? make_tls_context(options.tls) : TlsContext{};
+}
+
+void warn_if_open(const Options& options) {
+    for (const kvd::EtcdUrl& url : options.listen) {
+        if (wire::is_loopback(url.address)) continue;
+        if (!url.has_tls)
+            log_warn(text_of(url) +
+                     " is open to the network without TLS: keys, values and passwords can be read there");
+        if (options.gateway_key.empty() && (!url.has_tls || options.tls.trusted_ca_file.empty()))
+            log_warn("whoever reaches " + text_of(url) +
+                     " may do everything: the cluster has no users, and clients need no certificate");
+    }
+}
+
+// Threads begin with these signals blocked. While this one waits for the cluster, SIGTERM ends the process.
+int run(const Options& options, const TlsContext& tls) {
+    sigset_t handled;
+    sigemptyset(&handled);
+    for (const int signal : {SIGTERM, SIGINT, SIGHUP})
+        sigaddset(&handled, signal);
+    sigset_t ending = handled;
+    sigdelset(&ending, SIGHUP);
+    pthread_sigmask(SIG_BLOCK, &handled, nullptr);
+    write_log_aside();
+    warn_if_open(options);
+    kvd::raise_open_files_limit();
+    Gateway gateway(options);
+    pthread_sigmask(SIG_UNBLOCK, &ending, nullptr);
+    if (const Result<void> ready = gateway.await_cluster(); !ready)
+        return fail(ready.error(), kvd::exit_configuration);
+    pthread_sigmask(SIG_BLOCK, &ending, nullptr);
+    const Result<void> served = serve(gateway, tls, signalfd(-1, &handled, SFD_NONBLOCK | SFD_CLOEXEC));
+    if (!served) return fail(served.error(), kvd::exit_error);
+    finish_log();
+    return kvd::exit_ok;
+}
+
+int print(const std::string& text) {
+    std::fputs(text.c_str(), stdout);
+    return kvd::exit_ok;
+}
+
+}  // namespace
+
+int main(int argc, char** argv) {
+    open_missing_standard_files();
+    std::signal(SIGPIPE, SIG_IGN);
+    const Result<Flags> flags = parse_flags({argv + std::min(argc, 1), argv + argc});
+    if (!flags)
+        return fail({Code::invalid_argument, flags.error().message + "; see kvetcd --help"},
+                    kvd::exit_arguments);
+    if (flags->contains("help")) return print(usage());
+    if (flags->contains("version")) return print("kvetcd " KVBUS_VERSION "\n");
+    const Result<Options> options = options_from(*flags);
+    if (!options) return fail(options.error(), kvd::exit_configuration);
+    const Result<TlsContext> tls = read_files(*options);
+    if (!tls) return fail(tls.error(), kvd::exit_configuration);
+    if (flags->contains("check-config")) return print("kvetcd: the configuration is good\n");
+    set_log_level(options->log_level);
+    return run(*options, *tls);
+}

@@ -1,0 +1,197 @@
+#include "etcd/options.h"
+
+#include <algorithm>
+#include <filesystem>
+#include <string_view>
+
+#include "base/nearest_name.h"
+#include "kvd/credential.h"
+#include "kvd/setting_values.h"
+
+namespace kvbus::etcd {
+namespace {
+
+struct Setting {
+    std::string_view name;
+    std::string_view value;  // empty: a switch
+    std::string_view help;
+    bool is_flag_only = false;
+};
+
+constexpr Setting settings[] = {
+    {"config", "FILE",
+     "kvd's TOML file; its section [etcd] takes the settings from the next line to root-key", true},
+    {"listen-client-urls", "URL,…", "Where etcd's clients connect (default: http://127.0.0.1:2379)"},
+    {"advertise-client-urls", "URL,…", "What the member list names; kvd reads it from the file"},
+    {"cert-file", "FILE", "The certificate for https, in PEM; SIGHUP reads all such files anew"},
+    {"key-file", "FILE", "Its key"},
+    {"auto-tls", "", "Without cert-file: sign a certificate at each start, which clients cannot verify"},
+    {"trusted-ca-file", "FILE", "Each client needs a certificate that one of these has signed"},
+    {"client-cert-auth", "", "The common name of that certificate is the client's user"},
+    {"client-crl-file", "FILE", "Certificates that are revoked"},
+    {"cipher-suites", "NAME,…", "For TLS 1.2 (default: OpenSSL's)"},
+    {"watch-progress-notify-interval", "TIME",
+     "Between notices to a quiet watch that asks for them (default: 10m)"},
+    {"kvbus-endpoints", "URL,…", "The node beside this kvetcd, then any others (default: that of the file)"},
+    {"gateway-key", "FILE",
+     "Of a user with the role gateway (default: the credential kvetcd.key, or that file beside --config)"},
+    {"root-key", "FILE",
+     "Lets every client change users and roles while authentication is off, as etcd does"},
+    {"log-level", "LEVEL", "debug, info, warn or error (default: kvd's in the file, or info)", true},
+    {"check-config", "", "Check the settings and certificates, say what is wrong, and end", true},
+    {"version", "", "Print the version", true},
+    {"help", "", "Print this", true},
+};
+
+Error wrong(const std::string& message) {
+    return {Code::invalid_argument, message};
+}
+
+std::vector<std::string> items_of(const std::string& list) {
+    const std::vector<std::string_view> items = kvd::list_items(list);
+    return {items.begin(), items.end()};
+}
+
+const Setting* find_setting(std::string_view name) {
+    const Setting* found = std::ranges::find(settings, name, &Setting::name);
+    return found == std::end(settings) ? nullptr : found;
+}
+
+std::string did_you_mean(std::string_view written) {
+    std::vector<std::string_view> names;
+    for (const Setting& setting : settings)
+        names.push_back(setting.name);
+    return suggestion(written, names);
+}
+
+// A node that listens on all addresses, or on an interface, is reached where it tells its clients.
+std::string own_endpoint(const kvd::Settings& node) {
+    for (const char* key : {"advertise-client", "listen-client"})
+        if (std::string url = kvd::text_in(node, key); !url.empty()) return url;
+    return "tcp://127.0.0.1:4370";
+}
+
+Result<Flags> with_file(Flags flags) {
+    kvd::SettingsFile file;
+    if (flags.contains("config")) {
+        auto read = kvd::read_settings_file(flags["config"]);
+        if (!read) return wrong("--config: " + read.error().message);
+        file = std::move(*read);
+    }
+    for (const auto& [name, value] : file.etcd.value_or(kvd::Settings{})) {
+        const Setting* setting = find_setting(name);
+        if (setting == nullptr || setting->is_flag_only)
+            return wrong(flags["config"] + ": [etcd] has no key '" + name + "'" +
+                         (setting == nullptr ? did_you_mean(name) : ""));
+        if (!value) return value.error();
+        flags.emplace(name, *value);
+    }
+    if (const std::string level = kvd::text_in(file.node, "log-level"); !level.empty())
+        flags.emplace("log-level", level);
+    const std::filesystem::path config = flags["config"];
+    flags.insert(
+        {{"listen-client-urls", std::string(kvd::default_etcd_url)},
+         {"watch-progress-notify-interval", "10m"},
+         {"kvbus-endpoints", own_endpoint(file.node)},
+         {"gateway-key",
+          kvd::find_credential("kvetcd.key", config.empty() ? "" : config.parent_path() / "kvetcd.key")},
+         {"log-level", "info"},
+         {"auto-tls", "false"},
+         {"client-cert-auth", "false"}});
+    return flags;
+}
+
+// Whoever names a certificate believes that clients are checked, so none may go unused.
+Result<TlsOptions> tls_from(Flags& flags, bool is_used) {
+    for (const char* name : {"auto-tls", "client-cert-auth"})
+        if (flags[name] != "true" && flags[name] != "false")
+            return wrong(name + (": is true or false, not " + flags[name]));
+    TlsOptions tls{.cert_file = flags["cert-file"],
+                   .key_file = flags["key-file"],
+                   .trusted_ca_file = flags["trusted-ca-file"],
+                   .client_crl_file = flags["client-crl-file"],
+                   .names_users = flags["client-cert-auth"] == "true"};
+    if (!flags["cipher-suites"].empty()) tls.cipher_suites = items_of(flags["cipher-suites"]);
+    const bool has_certificate = !tls.cert_file.empty() || flags["auto-tls"] == "true";
+    if (tls.cert_file.empty() != tls.key_file.empty())
+        return wrong("cert-file and key-file go together; name both");
+    if (is_used && !has_certificate)
+        return wrong("listen-client-urls: https needs a cert-file and a key-file");
+    if (!is_used && (has_certificate || !tls.trusted_ca_file.empty()))
+        return wrong("there are settings for TLS, and no URL of listen-client-urls begins with https://");
+    if ((tls.names_users || !tls.client_crl_file.empty()) && tls.trusted_ca_file.empty())
+        return wrong("client-cert-auth and client-crl-file need a trusted-ca-file");
+    return tls;
+}
+
+}  // namespace
+
+bool Options::has_tls() const {
+    return std::ranges::any_of(listen, &kvd::EtcdUrl::has_tls);
+}
+
+Result<Flags> parse_flags(const std::vector<std::string>& words) {
+    Flags flags;
+    for (auto word = words.begin(); word != words.end(); ++word) {
+        const std::size_t equals = word->find('=');
+        const std::string flag = *word == "-h" ? "--help" : word->substr(0, equals);
+        const Setting* setting = flag.starts_with("--") ? find_setting(flag.substr(2)) : nullptr;
+        if (setting == nullptr) return wrong("unknown flag " + flag + did_you_mean(flag));
+        std::string value = setting->value.empty() ? "true" : "";
+        if (equals != std::string::npos) {
+            value = word->substr(equals + 1);
+        } else if (value.empty() && word + 1 != words.end() && !word[1].starts_with("--")) {
+            value = *++word;
+        }
+        if (value.empty()) return wrong(flag + " needs a value");
+        if (!flags.emplace(setting->name, value).second)
+            return wrong(flag + " is given twice; several values go into one, with commas between them");
+    }
+    return flags;
+}
+
+Result<Options> options_from(const Flags& given) {
+    Result<Flags> merged = with_file(given);
+    if (!merged) return merged.error();
+    Flags& flags = *merged;
+    auto listen = kvd::parse_etcd_urls("listen-client-urls", flags["listen-client-urls"]);
+    if (!listen) return listen.error();
+    Options options{.listen = std::move(*listen),
+                    .endpoints = items_of(flags["kvbus-endpoints"]),
+                    .gateway_key = flags["gateway-key"],
+                    .root_key = flags["root-key"]};
+    auto tls = tls_from(flags, options.has_tls());
+    if (!tls) return tls.error();
+    options.tls = std::move(*tls);
+    for (const std::string& endpoint : options.endpoints)
+        if (!wire::tcp_url_of(endpoint))
+            return wrong("kvbus-endpoints: \"" + endpoint + "\" is no URL such as tcp://127.0.0.1:4370");
+    if (!options.root_key.empty() && options.gateway_key.empty())
+        return wrong("root-key: needs a gateway-key beside it");
+    const Result<Duration> interval = kvd::parse_duration(flags["watch-progress-notify-interval"]);
+    if (!interval || *interval <= Duration{})
+        return wrong("watch-progress-notify-interval: is a time such as 5s or 10m");
+    options.progress_interval = *interval;
+    const auto level = parse_log_level(flags["log-level"]);
+    if (!level) return wrong("log-level: is debug, info, warn or error, not " + flags["log-level"]);
+    options.log_level = *level;
+    return options;
+}
+
+std::string usage() {
+    std::string text =
+        "kvetcd: serves etcd's v3 API, by gRPC and by JSON, from a kvbus cluster.\nUsage: kvetcd "
+        "[OPTIONS]\n\n";
+    for (const Setting& setting : settings) {
+        text.append("  --")
+            .append(setting.name)
+            .append(setting.value.empty() ? "" : " ")
+            .append(setting.value);
+        text.append("\n        ").append(setting.help).append("\n");
+    }
+    return text +
+           "\nExample: kvetcd --config /etc/kvbus/kvd.toml\n         kvd dev --etcd     (three nodes with a "
+           "kvetcd each)\n";
+}
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,39 @@
+// What kvetcd is told: flags, and below them the section [etcd] of kvd's file. Both have etcd's names where
+// etcd has the setting.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include <kvbus/error.h>
+
+#include "base/log.h"
+#include "base/time.h"
+#include "etcd/tls.h"
+#include "kvd/etcd_urls.h"
+
+namespace kvbus::etcd {
+
+struct Options {
+    std::vector<kvd::EtcdUrl> listen;
+    TlsOptions tls;
+    std::vector<std::string> endpoints;  // of kvbus; the first is the node beside this kvetcd
+    std::string gateway_key;             // empty: the cluster has no keys
+    std::string root_key;
+    Duration progress_interval{};
+    LogLevel log_level = LogLevel::info;
+
+    [[nodiscard]] bool has_tls() const;
+};
+
+using Flags = std::map<std::string, std::string>;  // by their names without dashes
+
+// Errors of both: invalid_argument, with the setting and the way out.
+[[nodiscard]] Result<Flags> parse_flags(const std::vector<std::string>& words);
+// Reads the file of --config, and looks for the gateway's key.
+[[nodiscard]] Result<Options> options_from(const Flags& flags);
+
+[[nodiscard]] std::string usage();
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,34 @@
+// A watch of the client library whose batches arrive on the loop thread, for one call.
+//
+// Always: after stop(), another start() or the destructor, no batch of the earlier watch arrives.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include <kvbus/watch.h>
+
+namespace kvbus::etcd {
+
+class Call;
+
+class RelayedWatch {
+  public:
+    using OnBatch = std::function<void(Result<WatchBatch>&)>;  // may stop, start or destroy this watch
+
+    void start(Call& call, const std::string& key, const WatchOptions& options, OnBatch use);
+    // For the first batch alone. No request stays at a node after it.
+    void ask_once(Call& call, const std::string& key, const WatchOptions& options, OnBatch use);
+    void stop();
+
+    [[nodiscard]] bool runs() const { return use_ != nullptr; }
+
+  private:
+    [[nodiscard]] OnWatch relay_to(Call& call, OnBatch use);
+
+    Watch watch_;
+    std::shared_ptr<OnBatch> use_;
+};
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,35 @@
+// How a call ends, in gRPC's terms. Plain data.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <variant>
+
+namespace kvbus::etcd {
+
+enum class GrpcCode : std::uint8_t {
+    ok = 0,
+    unknown = 2,
+    invalid_argument = 3,
+    not_found = 5,
+    permission_denied = 7,
+    resource_exhausted = 8,
+    failed_precondition = 9,
+    out_of_range = 11,
+    unimplemented = 12,
+    internal = 13,
+    unavailable = 14,
+    data_loss = 15,
+    unauthenticated = 16,
+};
+
+struct Status {
+    GrpcCode code = GrpcCode::ok;
+    std::string text;
+    friend bool operator==(const Status&, const Status&) = default;
+};
+
+template <class T>
+using OrStatus = std::variant<T, Status>;
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,63 @@
+// TLS for the clients' connections, by OpenSSL. Owned by the loop thread.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <kvbus/error.h>
+
+struct ssl_ctx_st;
+struct ssl_st;
+
+namespace kvbus::etcd {
+
+struct TlsOptions {
+    std::string cert_file;  // empty: a certificate is made and signed at each start
+    std::string key_file;
+    std::string trusted_ca_file;  // as with etcd, each client then needs a certificate
+    std::string client_crl_file;
+    bool names_users = false;                // by the common name of a client's certificate
+    std::vector<std::string> cipher_suites;  // for TLS 1.2, by their names of IANA; none: OpenSSL's
+};
+
+using TlsContext = std::shared_ptr<ssl_ctx_st>;
+
+// Reads the files. Errors: invalid_argument, with the setting and the file.
+[[nodiscard]] Result<TlsContext> make_tls_context(const TlsOptions& options);
+
+// Of a read or a write on a socket that does not block.
+struct Transfer {
+    enum class End : std::uint8_t { none, needs_readable, needs_writable, closed };
+    std::size_t bytes = 0;
+    End end = End::none;
+};
+
+// The handshake is part of the first reads.
+class TlsStream {
+  public:
+    TlsStream(const TlsContext& context, int fd);
+    ~TlsStream();
+    TlsStream(const TlsStream&) = delete;
+    TlsStream& operator=(const TlsStream&) = delete;
+
+    [[nodiscard]] Transfer read(std::span<char> room);
+    [[nodiscard]] Transfer write(std::string_view bytes);  // what was not taken must be offered again
+
+    [[nodiscard]] std::string common_name() const;  // of the client's verified certificate; else empty
+    [[nodiscard]] const std::string& handshake_failure() const { return handshake_failure_; }
+
+  private:
+    [[nodiscard]] Transfer transfer_of(int succeeded, std::size_t bytes);
+
+    ssl_st* ssl_;
+    bool has_shaken_hands_ = false;
+    bool is_broken_ = false;
+    std::string handshake_failure_;
+};
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,46 @@
+// How far one watch has been told, and the replies that take it further. Pure.
+//
+// Always: each event before next() was given out once, and a revision is given out whole, since clients
+// resume behind the revision of the last event that they have.
+#pragma once
+
+#include <algorithm>
+#include <vector>
+
+#include <kvbus/watch.h>
+
+#include "etcd/etcd.pb.h"
+
+namespace kvbus::etcd {
+
+class WatchCursor {
+  public:
+    // `present` is the store's revision when the watch was created. As with etcd, later ones come in a reply
+    // each.
+    WatchCursor(const pb::WatchCreate& request, Revision next, Revision present);
+
+    // The replies for a batch, without their watch's id. Events after `last`, unless that is none, are left
+    // out; the watch must then begin again from next().
+    struct Step {
+        std::vector<pb::WatchReply> replies;
+        bool was_cut = false;
+    };
+    [[nodiscard]] Step advance(WatchBatch batch, Revision last = {});
+
+    [[nodiscard]] Revision next() const { return next_; }
+    [[nodiscard]] bool is_within_revision() const { return !partial_.empty(); }
+    void skip_to(Revision revision) { next_ = std::max(next_, revision); }  // there is no event before it
+    void begin_again() { partial_.clear(); }
+
+  private:
+    void add(std::vector<pb::WatchReply>& replies, WatchEvent& event);
+
+    Revision first_wanted_;
+    bool may_fragment_;
+    Revision next_;
+    Revision present_;
+    std::vector<WatchEvent> partial_;  // of the revision `next_`
+    std::size_t reply_bytes_ = 0;
+};
+
+}  // namespace kvbus::etcd

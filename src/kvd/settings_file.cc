@@ -1,0 +1,68 @@
+#include "kvd/settings_file.h"
+
+#include <cstdint>
+#include <sstream>
+#include <string_view>
+
+#include <toml++/toml.h>
+
+#include "kvd/config_file.h"
+#include "kvd/config_text.h"
+
+namespace kvbus::kvd {
+namespace {
+
+Result<toml::table> parse_toml(const std::string& path) {
+    const auto read = read_config_file(path);
+    if (!read.ok()) return read.error();
+    const auto text = config_text(*read);
+    if (!text.ok()) return Error{Code::invalid_argument, path + ": " + text.error().message};
+    try {
+        return toml::table(toml::parse(*text));
+    } catch (const toml::parse_error& error) {
+        std::ostringstream what;
+        what << path << ": " << error.description() << " (" << error.source().begin << ")";
+        const bool is_misencoded = error.description().find("utf-8") != std::string_view::npos;
+        const std::string_view advice =
+            is_misencoded ? "save the file as UTF-8" : advice_on_line(*text, error.source().begin.line);
+        if (!advice.empty()) what << "; " << advice;
+        return Error{Code::invalid_argument, what.str()};
+    }
+}
+
+Result<std::string> text_of_value(const std::string& path, std::string_view key, const toml::node& node) {
+    if (const auto text = node.value<std::string>()) return *text;
+    if (const auto on = node.value_exact<bool>()) return std::string(*on ? "true" : "false");
+    if (const auto number = node.value<std::int64_t>()) return std::to_string(*number);
+    return Error{
+        Code::invalid_argument,
+        path + ": '" + std::string(key) + "' takes a string or a number" +
+            (node.is_array() ? "; several values stand in one string, with commas between them" : "")};
+}
+
+Settings settings_in(const std::string& path, const toml::table& table) {
+    Settings settings;
+    for (const auto& [key, node] : table)
+        settings.emplace(key.str(), text_of_value(path, key.str(), node));
+    return settings;
+}
+
+}  // namespace
+
+Result<SettingsFile> read_settings_file(const std::string& path) {
+    const Result<toml::table> table = parse_toml(path);
+    if (!table.ok()) return table.error();
+    SettingsFile file{.node = settings_in(path, *table)};
+    if (const toml::table* section = (*table)["etcd"].as_table()) {
+        file.node.erase("etcd");
+        file.etcd = settings_in(path, *section);
+    }
+    return file;
+}
+
+std::string text_in(const Settings& settings, const std::string& key) {
+    const auto found = settings.find(key);
+    return found != settings.end() && found->second.ok() ? *found->second : "";
+}
+
+}  // namespace kvbus::kvd

@@ -1,0 +1,95 @@
+#!/usr/bin/python3
+"""Stands where etcd's tests expect the program etcd: takes its flags, and runs a kvd with its kvetcd.
+
+The cluster is as a new etcd: no user root, authentication off, and everybody may change that.
+KVBUS_TEST_BIN has the programs, and KVBUS_TEST_SHARED is a directory for the keys that a cluster's nodes share.
+"""
+import argparse
+import ctypes
+import fcntl
+import hashlib
+import os
+import signal
+import subprocess
+import sys
+from pathlib import Path
+from urllib.parse import urlsplit
+
+BIN = Path(os.environ["KVBUS_TEST_BIN"])
+PASSED_ON = ["listen-client-urls", "cert-file", "key-file", "trusted-ca-file", "client-crl-file", "cipher-suites",
+             "watch-progress-notify-interval"]
+SWITCHES = ["auto-tls", "client-cert-auth"]
+
+
+def end_with_parent():
+    """A test that panics leaves its servers."""
+    ctypes.CDLL(None).prctl(1, signal.SIGKILL)  # PR_SET_PDEATHSIG
+
+
+def address_of(peer_url, distance=0):
+    return f"tcp://127.0.0.1:{urlsplit(peer_url).port + distance}"
+
+
+def node_key(name, peers):
+    keys = Path(os.environ["KVBUS_TEST_SHARED"], hashlib.sha256(repr(sorted(peers.items())).encode()).hexdigest()[:16])
+    with open(f"{keys}.lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)
+        if not keys.exists():
+            places = [f"{node}={address_of(url, 2)}" for node, url in peers.items()]
+            subprocess.run([BIN / "kvctl", "keys", "create", "--dir", keys, *places], env={}, check=True, capture_output=True)
+            for file in keys.glob("*/kvd.key"):
+                file.write_text("".join(line for line in file.open() if not line.startswith("root =")))
+    return keys / name / "kvd.key"
+
+
+def add_user(name, role, key, directory):
+    if (directory / f"{name}.key").exists():
+        return
+    for words in (["user", "add", name], ["user", "grant-role", name, role]):
+        subprocess.run([BIN / "kvctl", "--keys", key, "--command-timeout=30s", "--dial-timeout=30s", *words], cwd=directory,
+                       env={}, check=True, stdout=subprocess.DEVNULL, preexec_fn=end_with_parent)
+
+
+def run(flags, children):
+    peers = dict(member.split("=") for member in flags["initial-cluster"].split(","))
+    name, directory = flags["name"], Path(flags["data-dir"]).resolve()
+    directory.mkdir(parents=True, exist_ok=True)
+    key = node_key(name, peers)
+    endpoints = [address_of(url, 2) for node, url in sorted(peers.items(), key=lambda peer: peer[0] != name)]
+    children.append(subprocess.Popen(
+        [BIN / "kvd", "--name", name, "--data-dir", directory / "kvd", "--keys", key, "--log-level", "error",
+         "--listen-client", endpoints[0], "--listen-peer", address_of(peers[name]),
+         "--advertise-etcd", flags["advertise-client-urls"], "--max-txn-ops", flags["max-txn-ops"] or "128",
+         "--initial-cluster", ",".join(f"{node}={address_of(url)}" for node, url in peers.items())], preexec_fn=end_with_parent))
+    (directory / "kvd.pid").write_text(str(children[0].pid))
+    add_user(f"kvetcd-{name}", "gateway", key, directory)
+    add_user(f"admin-{name}", "root", key, directory)
+    passed = [f"--{flag}={flags[flag]}" for flag in PASSED_ON if flags[flag]] + [f"--{flag}" for flag in SWITCHES if flags[flag]]
+    children.append(subprocess.Popen(
+        [BIN / "kvetcd", *passed, "--kvbus-endpoints", ",".join(endpoints), "--gateway-key", directory / f"kvetcd-{name}.key",
+         "--root-key", directory / f"admin-{name}.key"], stderr=subprocess.PIPE, text=True, preexec_fn=end_with_parent))
+    for line in children[1].stderr:
+        print(line, end="", flush=True)
+        if " serves " in line:
+            print("enabled capabilities for version\npublished", flush=True)
+
+
+def main():
+    end_with_parent()
+    parser = argparse.ArgumentParser(allow_abbrev=False)
+    for flag in ["name", "data-dir", "initial-cluster", "advertise-client-urls", "max-txn-ops", *PASSED_ON]:
+        parser.add_argument(f"--{flag}", dest=flag)
+    for flag in SWITCHES:
+        parser.add_argument(f"--{flag}", dest=flag, action="store_true")
+    for number in (signal.SIGTERM, signal.SIGINT, signal.SIGQUIT, signal.SIGHUP):
+        signal.signal(number, lambda *_: sys.exit())
+    children = []
+    try:
+        run(vars(parser.parse_known_args()[0]), children)
+    finally:
+        for child in reversed(children):
+            child.kill()
+            child.wait()
+
+
+main()

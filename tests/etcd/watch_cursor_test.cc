@@ -1,0 +1,72 @@
+#include "etcd/watch_cursor.h"
+
+#include <gmock/gmock.h>
+
+#include "base/random.h"
+
+namespace kvbus::etcd {
+namespace {
+
+using testing::ElementsAre;
+using Revisions = std::vector<std::uint64_t>;
+
+WatchBatch batch_of(const Revisions& revisions, std::uint64_t next) {
+    WatchBatch batch{.next = Revision{next}};
+    for (const std::uint64_t revision : revisions)
+        batch.events.push_back({.kv = {.key = "k", .mod_revision = Revision{revision}}});
+    return batch;
+}
+
+std::vector<Revisions> told(const WatchCursor::Step& step) {
+    std::vector<Revisions> replies;
+    for (const pb::WatchReply& reply : step.replies) {
+        replies.emplace_back();
+        for (const pb::Event& event : reply.events())
+            replies.back().push_back(event.kv().mod_revision());
+        EXPECT_EQ(reply.header().revision(), replies.back().back());
+    }
+    return replies;
+}
+
+TEST(WatchCursor, TellsThePastTogetherAndLaterRevisionsEachAlone) {
+    WatchCursor cursor({}, Revision{2}, Revision{3});
+    EXPECT_THAT(told(cursor.advance(batch_of({2, 3, 4, 4, 5}, 6))),
+                ElementsAre(Revisions{2, 3}, Revisions{4, 4}, Revisions{5}));
+}
+
+TEST(WatchCursor, HoldsARevisionBackUntilItIsWhole) {
+    WatchCursor cursor({}, Revision{2}, Revision{1});
+    EXPECT_THAT(told(cursor.advance(batch_of({2, 3}, 3))), ElementsAre(Revisions{2}));
+    EXPECT_THAT(told(cursor.advance(batch_of({3}, 3))), ElementsAre());
+    EXPECT_THAT(told(cursor.advance(batch_of({}, 4))), ElementsAre(Revisions{3, 3}));
+}
+
+// As a stream does it: the watch begins again after a cut, and whenever it likes.
+TEST(WatchCursor, TellsEachEventOnceWhereverItIsCutOrBegunAgain) {
+    Random random{1};
+    for (int round = 0; round < 1000; ++round) {
+        Revisions history, seen;
+        for (std::uint64_t revision = 2; revision < 20; ++revision)
+            history.insert(history.end(), random.below(4), revision);
+        WatchCursor cursor({}, Revision{2}, Revision{random.below(20)});
+        for (auto place = history.begin(); cursor.next() < Revision{20};) {
+            const auto end = place + std::min<std::ptrdiff_t>(history.end() - place,
+                                                              static_cast<std::ptrdiff_t>(random.below(6)));
+            const Revision last{random.below(3) == 0 ? cursor.next().value - 1 + random.below(3) : 0};
+            const auto step = cursor.advance(batch_of({place, end}, end == history.end() ? 20 : *end), last);
+            for (const Revisions& reply : told(step)) {
+                ASSERT_TRUE(seen.empty() || seen.back() < reply.front());
+                ASSERT_TRUE(!last || reply.back() <= last.value);
+                seen.insert(seen.end(), reply.begin(), reply.end());
+            }
+            place = end;
+            if (!step.was_cut && random.below(5) != 0) continue;
+            cursor.begin_again();
+            place = std::ranges::lower_bound(history, cursor.next().value);
+        }
+        ASSERT_EQ(seen, history);
+    }
+}
+
+}  // namespace
+}  // namespace kvbus::etcd

@@ -1,0 +1,155 @@
+"""A cluster with a kvetcd beside each node, set up as deploy/ETCD.md says, and clients by JSON and by raw HTTP/2."""
+import base64
+import http.client
+import json
+import socket
+import struct
+import subprocess
+from pathlib import Path
+
+from everyday.fixture import BUILD, KVD, PATIENCE, wait_for
+from harness.ports import reserve_ports
+from security.fixture import SecureCase
+
+KVETCD = KVD.with_name("kvetcd")
+DEBIANS = BUILD / "etcd/usr/bin"  # beside_etcd_test unpacks etcd and etcdctl there
+
+
+def b64(text):
+    return base64.b64encode(text if isinstance(text, bytes) else text.encode()).decode()
+
+
+def text_of(field):
+    return base64.b64decode(field).decode()
+
+
+def prefix(text):
+    return {"key": b64(text), "range_end": b64(text[:-1] + chr(ord(text[-1]) + 1))}
+
+
+def figure_of(process, name):
+    """Of /proc/PID/status."""
+    lines = Path(f"/proc/{process.pid}/status").read_text().splitlines()
+    return next(int(line.split()[1]) for line in lines if line.startswith(name + ":"))
+
+
+class EtcdCase(SecureCase):
+    """The kvetcd of node NAME is the process NAME.etcd, with the log NAME.etcd.log, at the port ports[NAME]."""
+
+    def setUp(self):
+        super().setUp()
+        self.env["PATH"] += f":{DEBIANS}"
+        self.ports = {}
+
+    def needs_etcd(self):
+        if self.attempt("command -v etcd etcdctl").returncode != 0:
+            self.skipTest("no etcd; beside_etcd_test fetches it")
+
+    def configure(self, count=1, keys=False, scheme="http", section=""):
+        """Returns the names of the nodes."""
+        self.ports = {f"n{number}": reserve_ports(1) for number in range(1, count + 1)}
+        places = [self.place(name) for name in self.ports]
+        self.sh("kvctl keys create " + " ".join(places))
+        if not keys:
+            self.sh("rm -r n?/kvd.key .config; sed -i /require-keys/d n?/kvd.toml")
+            self.env["KVCTL_ENDPOINTS"] = ",".join("tcp://" + place.partition("=")[2] for place in places)
+        for name, port in self.ports.items():
+            with (self.dir / name / "kvd.toml").open("a") as file:
+                file.write(f'[etcd]\nlisten-client-urls = "{scheme}://127.0.0.1:{port}"\n{section}')
+        self.env["ETCDCTL_ENDPOINTS"] = ",".join(f"{scheme}://127.0.0.1:{port}" for port in self.ports.values())
+        return list(self.ports)
+
+    def serve(self, count=1, keys=False, **options):
+        names = self.configure(count, keys, **options)
+        self.start_all(names)
+        if keys:
+            self.sh("kvctl user add kvetcd; kvctl user grant-role kvetcd gateway; for n in n?; do cp kvetcd.key $n; done")
+        for name in names:
+            self.start_kvetcd(name)
+
+    def start_kvetcd(self, name, *flags, prefix=()):
+        log = self.dir / f"{name}.etcd.log"
+        log.touch()
+        known = log.stat().st_size
+        with log.open("ab") as output:
+            self.nodes[f"{name}.etcd"] = subprocess.Popen([*prefix, KVETCD, "--config", f"{name}/kvd.toml", *flags],
+                                                          stderr=output, cwd=self.dir, env=self.env)
+        wait_for(lambda: b" serves" in log.read_bytes()[known:], self.logs)
+
+    def kill(self, name):
+        self.nodes[name].kill()
+        self.nodes[name].wait()
+
+    def leader(self):
+        nodes = json.loads(self.sh("kvctl endpoint status --cluster -w json"))
+        return next(name for name in self.ports for node in nodes
+                    if node["Status"]["leader"] == node["Status"]["header"]["member_id"]
+                    and node["Endpoint"].rpartition("/")[2] in (self.dir / name / "kvd.toml").read_text().partition("listen-peer")[0])
+
+    def connect(self, node="n1"):
+        connection = http.client.HTTPConnection("127.0.0.1", self.ports[node], timeout=PATIENCE)
+        self.addCleanup(connection.close)
+        return connection
+
+    def open(self, path, body, node="n1", **headers):
+        connection = self.connect(node)
+        connection.request("POST", f"/v3/{path}", body if isinstance(body, str) else json.dumps(body), headers)
+        return connection.getresponse()
+
+    def call(self, path, body, **options):
+        response = self.open(path, body, **options)
+        reply = json.load(response)
+        self.assertEqual(response.status, 200, reply)
+        return reply
+
+    def refusal(self, path, body, **options):
+        """Returns the HTTP status, the gRPC code and the text."""
+        response = self.open(path, body, **options)
+        reply = json.load(response)
+        return response.status, reply["code"], reply["error"]
+
+    def put(self, key, value, **options):
+        return int(self.call("kv/put", {"key": b64(key), "value": b64(value)}, **options)["header"]["revision"])
+
+    def watch(self, *requests, **options):
+        """Yields each result, or the error."""
+        response = self.open("watch", "".join(map(json.dumps, requests)), **options)
+        return (line.get("result", line) for line in map(json.loads, response))
+
+    def raw(self, node="n1"):
+        return self.enterContext(socket.create_connection(("127.0.0.1", self.ports[node]), PATIENCE))
+
+
+class Http2:
+    """Sends what no client would. It reads only when it is asked to, and gives no window."""
+    DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY = 0, 1, 3, 4, 6, 7
+    END_STREAM, END_HEADERS = 1, 4
+
+    def __init__(self, connection):
+        self.connection, self.input, self.stream = connection, connection.makefile("rb"), -1
+        connection.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
+        self.send(self.SETTINGS, 0, 0, b"")
+
+    def send(self, kind, flags, stream, payload):
+        self.connection.sendall(struct.pack(">I", len(payload))[1:] + struct.pack(">BBI", kind, flags, stream) + payload)
+
+    def open(self, path, data=b"", flags=0):
+        self.stream += 2
+        fields = {":method": "POST", ":path": path, "content-type": "application/grpc"}
+        block = b"".join(bytes([0, len(name)]) + name.encode() + bytes([len(value)]) + value.encode() for name, value in fields.items())
+        self.send(self.HEADERS, self.END_HEADERS, self.stream, block)
+        self.send(self.DATA, flags, self.stream, data)
+
+    def frames(self):
+        """Yields kind, flags, stream and payload."""
+        while head := self.input.read(9):
+            yield *struct.unpack(">BBI", head[3:]), self.input.read(int.from_bytes(head[:3], "big"))
+
+    def ping(self):
+        """Returns when the server has read all before it."""
+        self.send(self.PING, 0, 0, bytes(8))
+        next(frame for frame in self.frames() if frame[0] == self.PING)
+
+
+def grpc_message(payload):
+    return struct.pack(">BI", 0, len(payload)) + payload

@@ -1,0 +1,22 @@
+"""Builds and runs clients.go."""
+import os
+import subprocess
+from pathlib import Path
+
+from everyday.fixture import BUILD, PATIENCE, read_line
+
+
+def start_go_program(case, mode):
+    program = BUILD / "etcd_tests/clients"
+    subprocess.run(["go", "build", "-o", program, Path(__file__).with_name("clients.go")], check=True,
+                   env={"PATH": os.environ["PATH"], "GO111MODULE": "off", "GOPATH": "/usr/share/gocode", "CGO_ENABLED": "0",
+                        "GOCACHE": str(BUILD / "compare/go-cache")})
+    with (case.dir / "go.log").open("w") as log:
+        process = case.nodes["go"] = subprocess.Popen([program, mode, *(f"127.0.0.1:{port}" for port in case.ports.values())],
+                                                      stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, bufsize=0)
+    case.assertEqual(read_line(process.stdout), b"ready\n", case.logs())
+
+
+def finish_go_program(case):
+    print(case.nodes["go"].communicate(timeout=PATIENCE)[0].decode(), end="")
+    case.assertEqual(case.nodes["go"].returncode, 0, case.logs())

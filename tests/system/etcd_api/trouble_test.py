@@ -1,0 +1,90 @@
+"""Clients that are slow, many or wrong cost bounded memory, and the others are served."""
+import json
+import random
+import socket
+import struct
+
+from etcd_api.fixture import EtcdCase, Http2, b64, figure_of, grpc_message, prefix
+from everyday.fixture import wait_for
+
+RANGE, PUT, WATCH = "/etcdserverpb.KV/Range", "/etcdserverpb.KV/Put", "/etcdserverpb.Watch/Watch"
+
+
+class Trouble(EtcdCase):
+    def peak_mib(self):
+        return figure_of(self.nodes["n1.etcd"], "VmHWM") >> 10
+
+    def test_a_slow_watcher_misses_nothing_and_piles_nothing_up(self):
+        self.serve()
+        watch = self.watch({"create_request": prefix("w/")})
+        next(watch)
+        self.sh("kvbench load --prefix w/ --keys 900 --value-size 100000 --clients 8")
+        last = self.put("w/last", "")
+        revisions = []
+        while last not in revisions:
+            revisions += [int(event["kv"]["mod_revision"]) for event in next(watch)["events"]]
+        self.assertEqual(revisions, list(range(2, last + 1)))
+        self.assertLess(self.peak_mib(), 80)
+
+    def test_many_watches_of_one_large_value(self):
+        self.serve()
+        watch = self.watch(*[{"create_request": {"key": b64("k")}}] * 300)
+        for _ in range(300):
+            next(watch)
+        self.put("k", "v" * 500_000)
+        self.assertEqual(sorted(int(next(watch).get("watch_id", 0)) for _ in range(300)), list(range(300)))
+        self.assertLess(self.peak_mib(), 150)
+
+    def test_a_client_that_reads_nothing(self):
+        self.serve()
+        self.put("k", "v" * 1_000_000)
+        client = Http2(self.raw())
+        for _ in range(600):
+            client.open(RANGE, grpc_message(b"\x0a\x01k"), Http2.END_STREAM)
+        next(flags for kind, flags, _, _ in client.frames() if kind == Http2.HEADERS and flags & Http2.END_STREAM)  # a refusal
+        self.assertEqual(self.call("kv/range", {"key": b64("k")})["count"], "1")
+        self.assertLess(self.peak_mib(), 300)
+
+    def test_streams_that_are_opened_and_forgotten(self):
+        self.serve()
+        client = Http2(self.raw())
+        for _ in range(2000):
+            client.open(PUT, struct.pack(">BI", 0, 2 << 20) + bytes(4000))
+            client.open(WATCH, grpc_message(b"\x0a\x03\x0a\x01k"))
+            if client.stream % 200 == 199:
+                client.ping()
+        self.put("k", "v")
+        self.assertLess(self.peak_mib(), 100)
+
+    def test_garbage_ends_its_own_connection_at_most(self):
+        self.serve()
+        dice = random.Random(1)
+        paths = [RANGE, PUT, WATCH, "/etcdserverpb.KV/Txn", "/etcdserverpb.Lease/LeaseKeepAlive", "/v3lockpb.Lock/Lock",
+                 "/v3electionpb.Election/Observe", "/v3electionpb.Election/Proclaim", "/etcdserverpb.Maintenance/HashKV", "/no/Method"]
+        def message(depth=3):
+            fields = (bytes([number << 3, dice.randrange(4)]) if dice.random() < 0.4 or depth == 0
+                      else bytes([number << 3 | 2, len(inner := message(depth - 1)[:127])]) + inner
+                      for number in dice.choices(range(1, 8), k=dice.randrange(4)))
+            return b"".join(fields)
+        for _ in range(20):
+            with self.raw() as connection:
+                client = Http2(connection)
+                for _ in range(100):
+                    client.open(dice.choice(paths), grpc_message(message()) * dice.randrange(3), dice.randrange(2))
+                client.ping()
+                connection.sendall(dice.randbytes(100))
+                client.input.close()
+        self.put("k", "v")
+
+    def test_more_connections_than_descriptors(self):
+        self.start_all(self.configure())
+        self.start_kvetcd("n1", prefix=["prlimit", "--nofile=200"])
+        early = self.connect()
+        early.connect()
+        idle = [socket.create_connection(("127.0.0.1", self.ports["n1"])) for _ in range(200)]
+        wait_for(lambda: "raise the limit on open files" in self.log("n1.etcd"), self.logs)
+        early.request("POST", "/v3/kv/put", json.dumps({"key": b64("k")}))
+        self.assertEqual(early.getresponse().status, 200)
+        for connection in idle:
+            connection.close()
+        self.put("k", "v")

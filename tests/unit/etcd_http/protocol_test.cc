@@ -1,0 +1,221 @@
+// HTTP/1, HTTP/2 and the framing of messages, without sockets.
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <gmock/gmock.h>
+
+#include "base/random.h"
+#include "etcd/framing.h"
+#include "etcd/http.h"
+
+namespace kvbus::etcd {
+namespace {
+
+using testing::ElementsAre;
+using testing::HasSubstr;
+using testing::Not;
+using testing::StartsWith;
+using namespace std::string_literals;
+
+// Answers with the body, once that is whole.
+struct Echo final : Receiver {
+    Echo(RequestHead given, Responder& to) : head(std::move(given)), responder(&to) {}
+    void receive(std::string_view piece) override { body += piece; }
+    void end_of_body() override {
+        ASSERT_NE(responder, nullptr);
+        if (head.target != "/later") responder->respond(200, Content::text, "<" + body + ">");
+    }
+    [[nodiscard]] bool wants_more() const override { return head.target != "/full"; }
+    [[nodiscard]] std::size_t held_bytes() const override { return body.size(); }
+    void drained() override { ++drains; }
+    void detach() override { responder = nullptr; }
+
+    RequestHead head;
+    Responder* responder;
+    std::string body;
+    int drains = 0;
+};
+
+struct Peer {
+    explicit Peer(std::unique_ptr<Protocol> (*make)(Host))
+        : protocol(make({.route =
+                             [this](RequestHead head, Responder& responder) {
+                                 return requests.emplace_back(
+                                     std::make_shared<Echo>(std::move(head), responder));
+                             },
+                         .wake = [] {}})) {}
+
+    // Returns all that the server then has to say.
+    std::string send(std::string_view bytes, std::size_t piece = 1 << 20) {
+        std::string all;
+        for (std::size_t at = 0; at <= bytes.size(); at += piece) {
+            protocol->consume(bytes.substr(at, piece));
+            for (std::string out = "-"; !out.empty(); all += out) {
+                out.clear();
+                protocol->produce(out, 1 << 16);
+            }
+        }
+        return all;
+    }
+
+    std::vector<std::shared_ptr<Echo>> requests;
+    std::unique_ptr<Protocol> protocol;
+};
+
+const std::string two_requests =
+    "POST /a HTTP/1.1\r\nAuthorization: Bearer t\r\nContent-Length: 3\r\nExpect: 100-continue\r\n\r\none"
+    "\r\nPOST /b HTTP/1.1\nTransfer-Encoding: Chunked\n\n1;x=y\r\nt\r\n2\r\nwo\r\n0\r\nTrailer: 1\r\n\r\n";
+
+TEST(Http1, AnswersRequestsInOrderHoweverTheyAreCut) {
+    const std::string whole = Peer(make_http1).send(two_requests);
+    EXPECT_THAT(whole, testing::MatchesRegex("HTTP/1.1 100 Continue.*200 OK.*<one>HTTP/1.1 200 OK.*<two>"));
+    for (std::size_t piece = 1; piece < two_requests.size(); ++piece) {
+        Peer peer(make_http1);
+        EXPECT_EQ(peer.send(two_requests, piece), whole) << piece;
+        EXPECT_EQ(peer.requests.at(0)->head.token, "t");
+        EXPECT_FALSE(peer.protocol->is_over());
+    }
+}
+
+TEST(Http1, ClosesWhereTheNextRequestCannotBeFound) {
+    const std::string post = "POST / HTTP/1.1\r\n", chunked = post + "Transfer-Encoding: chunked\r\n";
+    for (const std::string& request :
+         {"\x16\x03\x01\n"s, post + "Content-Length: -1\r\n",
+          post + "Content-Length: 1\r\nContent-Length: 2\r\n", post + "Content-Length : 1\r\n",
+          post + "Content-Length: 99999999999999999999\r\n", chunked + "Content-Length: 1\r\n\r\n",
+          chunked + "\r\nx\r\n", chunked + "\r\n1\r\nab\r\n", post + "X: " + std::string(17'000, 'x')}) {
+        Peer peer(make_http1);
+        const std::string response = peer.send(request + "\r\nGET / HTTP/1.1\r\n\r\n");
+        EXPECT_THAT(response, StartsWith("HTTP/1.1 4")) << request;
+        EXPECT_THAT(response, Not(HasSubstr("200 OK")));
+        EXPECT_TRUE(peer.protocol->is_over());
+    }
+}
+
+TEST(Http1, StopsReadingForAReceiverThatIsFull) {
+    Peer peer(make_http1);
+    EXPECT_EQ(peer.send("POST /full HTTP/1.1\r\nContent-Length: 999999\r\n\r\n" + std::string(70'000, 'x')),
+              "");
+    EXPECT_FALSE(peer.protocol->wants_input());
+    EXPECT_EQ(peer.requests.at(0)->body, "");
+}
+
+TEST(Http1, TellsAStreamThatWasCongestedWhenAllIsSent) {
+    Peer peer(make_http1);
+    peer.send("POST /later HTTP/1.1\r\n\r\n");
+    Echo& echo = *peer.requests.at(0);
+    echo.responder->begin(Content::json);
+    EXPECT_FALSE(echo.responder->is_congested());
+    echo.responder->write(std::string(stream_unsent_max, 'x'));
+    EXPECT_TRUE(echo.responder->is_congested());
+    EXPECT_THAT(peer.send(""), HasSubstr("\r\n\r\n100000\r\nxxx"));
+    EXPECT_EQ(echo.drains, 1);
+    peer.protocol.reset();
+    EXPECT_EQ(echo.responder, nullptr);
+}
+
+enum FrameType : char { data = 0, headers = 1, reset = 3, settings = 4, window_update = 8 };
+
+std::string frame(FrameType type, char flags, char stream, const std::string& payload) {
+    return std::string{0,
+                       static_cast<char>(payload.size() >> 8),
+                       static_cast<char>(payload.size()),
+                       type,
+                       flags,
+                       0,
+                       0,
+                       0,
+                       stream} +
+           payload;
+}
+
+std::string open_stream(char stream, const std::string& path) {
+    return frame(headers, 4, stream, "\x83\x04"s + static_cast<char>(path.size()) + path);
+}
+
+const std::string preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(settings, 0, 0, "");
+const std::string two_streams = preface + open_stream(1, "/later") + open_stream(3, "/b") +
+                                frame(data, 1, 1, "one") + frame(data, 1, 3, "two") +
+                                frame(reset, 0, 1, "\0\0\0\x08"s);
+
+TEST(Http2, ServesStreamsSideBySide) {
+    Peer peer(make_http2);
+    EXPECT_THAT(peer.send(two_streams, 7), HasSubstr(frame(data, 1, 3, "<two>")));
+    EXPECT_EQ(peer.requests.at(0)->body, "one");
+    EXPECT_EQ(peer.requests.at(0)->responder, nullptr);
+}
+
+TEST(Http2, GivesRoomOnlyToAReceiverThatWantsMore) {
+    Peer peer(make_http2);
+    std::string bytes = preface + open_stream(1, "/full") + open_stream(3, "/b");
+    for (int i = 0; i < 3; ++i)
+        bytes += frame(data, 0, 1, std::string(16'000, 'x')) + frame(data, 0, 3, std::string(16'000, 'x'));
+    const std::string said = peer.send(bytes), room = "\0\0\xbb\x80"s;
+    EXPECT_THAT(said, HasSubstr(frame(window_update, 0, 3, room)));
+    EXPECT_THAT(said, Not(HasSubstr(frame(window_update, 0, 1, room))));
+}
+
+std::vector<std::string> messages_in(std::string_view body, bool is_grpc, std::size_t piece) {
+    MessageReader reader(is_grpc);
+    std::vector<std::string> messages;
+    for (std::size_t at = 0; at < body.size(); at += piece) {
+        for (reader.append(body.substr(at, piece)); reader.front(); reader.pop())
+            messages.emplace_back(*reader.front());
+    }
+    if (reader.flaw()) messages.push_back("flaw " + std::to_string(static_cast<int>(reader.flaw()->code)));
+    return messages;
+}
+
+const std::string json_body = R"( {"a":{"b":"}\"\\"}})"
+                              "\r\n{}";
+const std::string grpc_body = "\0\0\0\0\x02hi\0\0\0\0\0"s;
+
+TEST(Framing, FindsMessagesHoweverTheyAreCut) {
+    for (std::size_t piece = 1; piece < 30; ++piece) {
+        EXPECT_THAT(messages_in(json_body, false, piece), ElementsAre(R"({"a":{"b":"}\"\\"}})", "{}"));
+        EXPECT_THAT(messages_in(grpc_body, true, piece), ElementsAre("hi", ""));
+    }
+}
+
+TEST(Framing, RefusesBeforeItHoldsTooMuch) {
+    EXPECT_THAT(messages_in("\0\0\x20\0\x01"s, true, 5), ElementsAre("flaw 8"));
+    EXPECT_THAT(messages_in("\x01\0\0\0\0"s, true, 5), ElementsAre("flaw 12"));
+    EXPECT_THAT(messages_in(std::string(json_message_bytes_max + 1, '{'), false, 1 << 20),
+                ElementsAre("flaw 8"));
+    EXPECT_THAT(messages_in("{}[]", false, 1), ElementsAre("{}", "flaw 3"));
+}
+
+std::string mutation_of(std::string bytes, Random& random) {
+    for (std::uint64_t changes = 1 + random.below(3); changes > 0; --changes) {
+        const std::size_t at = random.below(bytes.size()), length = random.below(12);
+        if (random.below(2) == 0) {
+            bytes[at] = static_cast<char>(random.below(256));
+        } else {
+            bytes.replace(at, random.below(12), bytes.substr(random.below(bytes.size()), length + 1));
+        }
+    }
+    return bytes;
+}
+
+// Our own parsers come to the same end, whether they get the bytes at once or a few at a time.
+TEST(Hostile, MutatedRequestsAndBodies) {
+    Random random{1};
+    for (int round = 0; round < 5000; ++round) {
+        const std::string request = mutation_of(two_requests, random);
+        const std::size_t piece = 1 + random.below(9);
+        ASSERT_EQ(Peer(make_http1).send(request, piece), Peer(make_http1).send(request)) << request;
+        for (const bool is_grpc : {false, true}) {
+            const std::string body = mutation_of(is_grpc ? grpc_body : json_body, random);
+            ASSERT_EQ(messages_in(body, is_grpc, piece), messages_in(body, is_grpc, 1000)) << body;
+        }
+        Peer peer(make_http2);
+        peer.send(mutation_of(two_streams, random), 8 * piece);
+        peer.protocol.reset();
+        for (const auto& echo : peer.requests)
+            ASSERT_EQ(echo->responder, nullptr);
+    }
+}
+
+}  // namespace
+}  // namespace kvbus::etcd
