@@ -44,9 +44,14 @@ func planStandIns(members []*member) {
 	}
 }
 
+// A bridge opens before its stand-in does, and closes for good when it cannot connect.
 func dialStandIn(bridgeEnd string) (net.Conn, error) {
-	address, _ := bridgeEnds.Load(bridgeEnd)
-	return net.Dial("tcp", fmt.Sprint(address))
+	for deadline := time.Now().Add(10 * time.Second); ; time.Sleep(tickDuration) {
+		address, _ := bridgeEnds.Load(bridgeEnd)
+		if connection, err := net.Dial("tcp", fmt.Sprint(address)); err == nil || time.Now().After(deadline) {
+			return connection, err
+		}
+	}
 }
 
 func (m *member) standInFlags() []string {

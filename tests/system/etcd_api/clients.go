@@ -145,7 +145,9 @@ func churn() func() {
 			}
 		})
 	}
-	return func() { fmt.Printf("%d connections with a lease and four watches each, beside %d puts\n", rounds, puts) }
+	return func() {
+		fmt.Printf("%d connections with a lease and four watches each, beside %d puts\n", rounds, puts)
+	}
 }
 
 func main() {
