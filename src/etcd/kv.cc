@@ -2,8 +2,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "client/operations.h"
 #include "etcd/services.h"
 #include "etcd/translation.h"
+#include "machine/arrange.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -12,28 +14,21 @@ constexpr std::size_t range_bytes_max = 512 << 20;
 
 constexpr auto as_reply = [](auto& result) { return reply_of(result); };
 
-bool is_before(const KeyValue& one, const KeyValue& other, SortTarget target) {
-    switch (target) {
-        case SortTarget::version:
-            return one.version < other.version;
-        case SortTarget::create_revision:
-            return one.create_revision < other.create_revision;
-        case SortTarget::mod_revision:
-            return one.mod_revision < other.mod_revision;
-        default:
-            return target == SortTarget::value ? one.value < other.value : one.key < other.key;
+// Order and limit, as a node applies them.
+void arrange(GetResult& result, const machine::RangeQuery& query) {
+    machine::Arrangement arrangement(query, {});
+    for (const KeyValue& kv : result.kvs)
+        if (!arrangement.add({kv.key, kv.value, kv.create_revision, kv.mod_revision, kv.version, kv.lease}))
+            break;
+    machine::RangeResult arranged;
+    arrangement.finish(arranged);
+    std::vector<KeyValue> kvs;
+    for (machine::Record& record : arranged.records) {
+        if (query.keys_only) record.value = {};
+        kvs.push_back(machine::owned(record));
     }
-}
-
-void arrange(GetResult& result, const GetOptions& options) {
-    const bool descends = options.sort_order == SortOrder::descend;
-    std::ranges::stable_sort(result.kvs, [&](const KeyValue& one, const KeyValue& other) {
-        return is_before(descends ? other : one, descends ? one : other, options.sort_target);
-    });
-    result.more = options.limit != 0 && result.kvs.size() > options.limit;
-    if (result.more) result.kvs.resize(options.limit);
-    for (KeyValue& kv : result.kvs)
-        if (options.keys_only) kv.value.clear();
+    result.kvs = std::move(kvs);
+    result.more = arranged.more;
 }
 
 // For a range that is more than one answer of a node holds. All parts are of the revision of the count.
@@ -63,7 +58,7 @@ OrStatus<pb::RangeReply> range_in_parts(Client& client, const std::string& key, 
     if (bytes > range_bytes_max)
         return Status{GrpcCode::resource_exhausted,
                       "the range has more than 512 MiB; ask for it in parts, with a limit"};
-    arrange(*whole, asked);
+    arrange(*whole, client::query_of(key, asked));
     return reply_of(*whole);
 }
 

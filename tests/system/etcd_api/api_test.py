@@ -40,6 +40,7 @@ class Keys(EtcdCase):
         self.assertEqual(keys(), (list(range(10, 30)), "20", False))
         self.assertEqual(keys(limit=19), (list(range(10, 29)), "20", True))
         self.assertEqual(keys(limit=18, sort_target="MOD", sort_order="ASCEND"), (list(range(29, 11, -1)), "20", True))
+        self.assertEqual(keys(limit=18, sort_target="MOD"), (list(range(28, 10, -1)), "20", True))  # sorts what the limit fetched
 
     def test_numbers_below_zero(self):
         self.serve()
