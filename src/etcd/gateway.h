@@ -1,6 +1,7 @@
 // What all calls share. Owned by the loop thread; the clients may be used on any.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <memory>
 #include <optional>
@@ -35,7 +36,8 @@ struct Gateway {
     void end_lasting_calls();  // the server stops
 
     const Options& options;
-    std::size_t held_bytes = 0;  // of requests that are not whole, or wait
+    std::size_t held_bytes = 0;                  // of requests that are not whole, or wait
+    std::atomic<std::size_t> relayed_bytes = 0;  // of events on their way to the loop thread; any thread
     Admission<Call> admission;
     std::vector<std::weak_ptr<Call>> lasting_calls;
     bool is_stopping = false;

@@ -23,6 +23,7 @@ class Observer final : public Handler {
 
   private:
     void load() {
+        watch_.stop();
         call_.client().get_async(
             line_.key, {.range_end = line_.range_end}, call_.on_result([this](Result<GetResult>& line) {
                 if (!line) return call_.fail(line.error());
@@ -38,6 +39,7 @@ class Observer final : public Handler {
     }
 
     void changed(const Result<WatchBatch>& batch) {
+        if (!batch && batch.error().code == batch_left_out) return load();
         if (!batch) return batch.error().code == Code::compacted ? load() : call_.fail(batch.error());
         for (const WatchEvent& event : batch->events) {
             if (event.kv.mod_revision != revision_) tell();

@@ -7,6 +7,20 @@
 #include "etcd/call.h"
 
 namespace kvbus::etcd {
+namespace {
+
+constexpr std::size_t relayed_bytes_max = 16 << 20;
+
+std::size_t relayed_bytes_of(const Result<WatchBatch>& batch) {
+    if (!batch) return 0;
+    std::size_t bytes = 0;
+    for (const WatchEvent& event : batch->events)
+        bytes +=
+            event.kv.key.size() + event.kv.value.size() + (event.previous ? event.previous->value.size() : 0);
+    return bytes;
+}
+
+}  // namespace
 
 void RelayedWatch::start(Call& call, const std::string& key, const WatchOptions& options, OnBatch use) {
     watch_ = call.client().watch(key, options, relay_to(call, std::move(use)));
@@ -30,8 +44,12 @@ OnWatch RelayedWatch::relay_to(Call& call, OnBatch use) {
         if (batch) call.gateway().cluster.note(batch->header);
         if (call.is_open()) use(batch);
     });
-    return [&tasks = call.gateway().tasks, wanted = std::weak_ptr(use_)](Result<WatchBatch> batch) {
-        tasks.post([wanted, batch = std::move(batch)]() mutable {
+    return [&gateway = call.gateway(), wanted = std::weak_ptr(use_)](Result<WatchBatch> batch) {
+        if (relayed_bytes_of(batch) > 0 && gateway.relayed_bytes > relayed_bytes_max)
+            batch = Error{batch_left_out};
+        gateway.relayed_bytes += relayed_bytes_of(batch);
+        gateway.tasks.post([&gateway, wanted, batch = std::move(batch)]() mutable {
+            gateway.relayed_bytes -= relayed_bytes_of(batch);
             if (const auto use_now = wanted.lock()) (*use_now)(batch);
         });
     };

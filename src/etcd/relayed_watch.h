@@ -13,6 +13,9 @@ namespace kvbus::etcd {
 
 class Call;
 
+// The error in place of a batch for which the loop thread is too far behind. The watch must begin again.
+constexpr Code batch_left_out = Code::overflow;
+
 class RelayedWatch {
   public:
     using OnBatch = std::function<void(Result<WatchBatch>&)>;  // may stop, start or destroy this watch

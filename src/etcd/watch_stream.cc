@@ -108,6 +108,8 @@ class WatchStream final : public Handler {
     void try_from(Entry& watch, Revision from) {
         watch.relay.start(call_, watch.request.key(), watch_options(watch.request, from),
                           [this, &watch, from](Result<WatchBatch>& batch) {
+                              if (!batch && batch.error().code == batch_left_out)
+                                  return watch.cursor ? pause(watch, paused_) : try_from(watch, from);
                               if (watch.cursor) return take(watch, batch);
                               batch ? take_first(watch, from, *batch) : take_refusal(watch, batch.error());
                               call_.take_requests();
