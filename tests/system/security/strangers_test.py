@@ -1,4 +1,5 @@
 """What a client gets that has no key, the wrong one, a removed one, or no permission."""
+import contextlib
 import io
 import random
 import shutil
@@ -27,11 +28,17 @@ REQUESTS = [
     ([15, b"k"], False), ([16, *SESSION, b"k", b"", 77], False), ([17], False), ([17, 1], False), ([18, 1, 0, 0], False),
     ([19, 2, 1], False), ([21, *SESSION, 8, "", "role"], False), ([22], True), ([22, 1], False), ([23, "root"], True),
     ([23, "root", b"", 1], False)]
+STATUS, MEMBERS = [4], [5]
 UNAUTHENTICATED, PERMISSION_DENIED = 33, 34
 
 
 def packed(request):
     return msgpack.packb([1, request[0], 1, 0, *request[1:]])
+
+
+def replies_at(dealer):
+    while dealer.poll(0):
+        yield from msgpack.Unpacker(io.BytesIO(dealer.recv()))
 
 
 class StrangersCase(SecureCase):
@@ -45,7 +52,7 @@ class StrangersCase(SecureCase):
 
     def connect(self, key, url, identity=None, monitored=True):
         dealer = self.context.socket(zmq.DEALER)
-        dealer.linger, dealer.rcvtimeo = 0, PATIENCE * 1000
+        dealer.linger, dealer.rcvtimeo, dealer.sndtimeo = 0, PATIENCE * 1000, PATIENCE * 1000
         if key:
             dealer.curve_publickey, dealer.curve_secretkey, dealer.curve_serverkey = (
                 key[name].encode() for name in ("public-key", "secret-key", "server-key"))
@@ -63,6 +70,13 @@ class StrangersCase(SecureCase):
 
     def status(self, name):
         return int(self.sh(f"kvctl endpoint status -w json | jq '.[0].Status.{name} // 0'"))
+
+    def catch_up(self, url):
+        """A linearizable read ends when that node has applied all that was acknowledged before."""
+        root, _ = self.connect(self.key("n1/kvd.key") | {"server-key": self.key("eve.key")["server-key"]}, url)
+        root.send(packed([3, b"k"]))
+        self.assertEqual(msgpack.unpackb(root.recv())[3], 0)
+        root.close()
 
     def gets_nothing(self, key, url):
         dealer, events = self.connect(key, url)
@@ -88,13 +102,24 @@ class StrangersCase(SecureCase):
             self.assertNotIn(b"hidden", reply)
         self.gets_nothing(eve, peer_url)
 
+        early, early_events = self.connect(eve, url)
+        early.send(packed(STATUS))
+        early.recv()
         self.sh("kvctl user delete eve")
+        # Her node may be a follower that has yet to apply that. It then tells of itself, and of nothing else.
         for request, _ in REQUESTS:
-            dealer.send(packed(request))
-        recv_monitor_message(events)
-        while dealer.poll(0):
-            for reply in msgpack.Unpacker(io.BytesIO(dealer.recv())):
-                self.assertEqual(reply[3], UNAUTHENTICATED)
+            early.send(packed(request))
+        self.catch_up(url)
+        for connection, its_events in ((dealer, events), (early, early_events)):
+            with contextlib.suppress(zmq.Again):  # it is closed already
+                for request, _ in REQUESTS:
+                    connection.send(packed(request), zmq.DONTWAIT)
+            recv_monitor_message(its_events)
+        for reply in replies_at(early):
+            self.assertIn(reply[3], (UNAUTHENTICATED, 0 if [reply[1]] in (STATUS, MEMBERS) else PERMISSION_DENIED), reply)
+        for reply in replies_at(dealer):
+            self.assertEqual(reply[3], UNAUTHENTICATED, reply)
+        early.close()
         dealer.close()
 
         frames = self.status("badPeerFrames"), self.status("badClientFrames")
