@@ -29,7 +29,8 @@ struct AnswerBounds {
 // more records than the answer may have, however large the range.
 class Arrangement {
   public:
-    Arrangement(const RangeQuery& query, const AnswerBounds& bounds);
+    Arrangement(const RangeQuery& query, const AnswerBounds& bounds);  // the query outlives it
+    Arrangement(RangeQuery&&, const AnswerBounds&) = delete;
 
     // The range has so many records. False: that alone makes the answer too large, and none need be added.
     bool expect(std::uint64_t count);
@@ -60,7 +61,7 @@ class Arrangement {
     void merge_some(std::uint64_t records_max);
 
     const RangeQuery& query_;
-    const AnswerBounds& bounds_;
+    AnswerBounds bounds_;
     bool has_filter_;
     bool takes_first_;     // the first that pass are the answer: there is nothing to choose from
     std::uint64_t limit_;  // the largest number for none
