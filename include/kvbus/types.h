@@ -86,8 +86,8 @@ struct Member {
     std::string peer_url;    // where other nodes reach it, tcp://HOST:PORT
     std::string client_url;  // where clients reach it; empty until the answering node has learned it
     bool learner = false;    // receives the log and has no vote yet
-    std::string
-        etcd_urls{};  // of its kvetcd, with commas between; empty also until the node has learned them
+    // Those of its kvetcd, with commas between. Empty also until the answering node has learned them.
+    std::string etcd_urls{};
     friend bool operator==(const Member&, const Member&) = default;
 
     // A structured binding of a Member has the five members up to `learner`, whatever is added behind them.

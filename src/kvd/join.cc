@@ -1,5 +1,6 @@
 #include "kvd/join.h"
 
+#include <algorithm>
 #include <chrono>
 #include <string>
 
@@ -10,6 +11,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/random.h"
+#include "wire/announced_member.h"
 
 namespace kvbus::kvd {
 namespace {
@@ -58,13 +60,43 @@ std::string described(const Config& config, const MemberList& list) {
     return names;
 }
 
+bool votes(const MemberList& list, NodeId node) {
+    return std::ranges::any_of(list.members,
+                               [&](const Member& member) { return member.id == node && !member.learner; });
+}
+
+// Only who has entries gets a vote. So another directory has taken the announced id, or is a later copy.
+Error id_is_taken(const Config& config) {
+    return cannot_join(config,
+                       {Code::member_exists, "the member that " + config.data_dir.native() +
+                                                 " belongs to votes already, and this directory has none of "
+                                                 "its entries; start it with the directory that has them, "
+                                                 "or remove the member and join with an empty one"});
+}
+
+// None when no member is announced at this node's address.
+NodeId announced_id(const Config& config, const MemberList& list) {
+    for (const Member& member : list.members)
+        if (wire::is_announced(member) && member.peer_url == config.advertise_peer) return member.id;
+    return {};
+}
+
 }  // namespace
 
 Result<wire::Identity> newcomer(const Config& config) {
     log_info("node " + config.name + " asks " + urls_of(config) + " to join");
-    const auto members = client_of(config, first_answer).members();
+    Client client = client_of(config, first_answer);
+    auto members = client.members();
+    // A node that is behind may know neither of an announcement nor that its id was taken. So it catches up
+    // for a read, and the answer to a change is the leader's.
+    if (members.ok() && members->header.leader && client.get(config.name, {.count_only = true}).ok())
+        members = client.members();
+    if (const NodeId id = members.ok() ? announced_id(config, *members) : NodeId{})
+        members = client.change_members(
+            {.kind = MemberChangeKind::update, .member = id, .peer_url = config.advertise_peer});
     if (!members.ok()) return cannot_join(config, members.error());
-    return wire::Identity{members->header.cluster, NodeId{random_seed() | 1}, config.name};
+    const NodeId id = announced_id(config, *members);
+    return wire::Identity{members->header.cluster, id ? id : NodeId{random_seed() | 1}, config.name};
 }
 
 Result<bool> join(const Config& config, const wire::Identity& identity, int stop) {
@@ -80,6 +112,7 @@ Result<bool> join(const Config& config, const wire::Identity& identity, int stop
         auto members = client.members();
         if (members.ok() && members->header.cluster != identity.cluster) return other_cluster(config);
         if (members.ok()) members = client.change_members(add);
+        if (members.ok() && votes(*members, identity.node)) return id_is_taken(config);
         if (members.ok()) {
             log_info("node " + config.name + " joins " + described(config, *members));
             return true;

@@ -8,8 +8,8 @@
 
 namespace kvbus::kvd {
 
-// Who this node will be: the cluster of the node at --join, and an id that nobody had before. Errors:
-// connection, timeout, wrong_cluster.
+// Who this node will be: the cluster of the node at --join, and an id that no node had before: a new one, or
+// that of wire/announced_member.h. Errors: connection, timeout, wrong_cluster.
 [[nodiscard]] Result<wire::Identity> newcomer(const Config& config);
 
 // Has the cluster take it in as a learner; it must listen already. May be repeated. False: it has not, and

@@ -105,8 +105,9 @@ struct Addressee {
     Index members_as_of{};  // a log index, as a members reply names it; none: it is not to tell
 };
 
-struct AuthRequest {  // linearizable, as LoginRequest
+struct AuthRequest {
     bool with_cluster_secret = false;
+    bool serializable = false;  // not with the secret
 };
 
 // Without a proof it asks how to make one.

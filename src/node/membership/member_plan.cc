@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "raft/membership.h"
+#include "wire/announced_member.h"
 #include "wire/limits.h"
 
 namespace kvbus::node {
@@ -148,7 +149,10 @@ class Draft {
             return {};
         }
         if (const auto* other = other_with(change)) return taken(*other, change);
-        if (raft::is_member(membership_, change.member)) return describe_anew(change);
+        // An announcement that comes again must not take the name from the node that has joined.
+        if (raft::is_member(membership_, change.member))
+            return change.name == wire::announced_name(change.member) ? Result<void>{}
+                                                                      : describe_anew(change);
         if (raft::members_of(membership_).size() >= limits::members_max)
             return Error{Code::too_large, "the cluster has " + std::to_string(limits::members_max) +
                                               " members, and takes no more"};
@@ -162,6 +166,7 @@ class Draft {
         if (record == directory_.end()) return {};
         if (!change.name.empty()) record->name = change.name;
         record->peer_url = change.peer_url;
+        if (change.stays_learner && is_learner(change.member)) record->stays_learner = true;
         return {};
     }
 

@@ -21,6 +21,12 @@ bool is_scan(const Reads::Query& query) {
     return range != nullptr ? !range->query.range_end.empty() : std::holds_alternative<Reads::Txn>(query);
 }
 
+bool asks_serializable(const Reads::Query& query) {
+    if (const auto* range = std::get_if<wire::RangeRequest>(&query)) return range->serializable;
+    const auto* auth = std::get_if<wire::AuthRequest>(&query);
+    return auth != nullptr && auth->serializable;
+}
+
 // The key and the range end of a query; null when it has none.
 std::pair<std::string_view*, std::string_view*> views_of(Reads::Query& query) {
     if (auto* range = std::get_if<wire::RangeRequest>(&query))
@@ -46,8 +52,7 @@ Reads::Reads(const Config& config, Replica& replica, const Alarms& alarms, Snaps
 
 void Reads::serve_read(Asker asker, Instant deadline, const Query& query) {
     if (mutated(Mutant::local_read)) return answer_read(asker, deadline, query);
-    const auto* range = std::get_if<wire::RangeRequest>(&query);
-    const bool is_serializable = range != nullptr && range->serializable;
+    const bool is_serializable = asks_serializable(query);
     if (is_serializable && !must_wait(query)) return answer_read(asker, deadline, query);
     if (!answers_.admit_request(asker, 0)) return;
     Group& group = is_serializable ? backlog_.emplace_back() : gathering_;

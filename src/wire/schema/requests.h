@@ -310,7 +310,9 @@ template <>
 inline constexpr AnsweredBy<AuthResult> kind_of<AuthRequest>{RequestType::auth, "auth"};
 void fields(auto& io, Of<AuthRequest> auto& request) {
     io.optional();
-    io("options", options(&request.with_cluster_secret));
+    io("options", options(&request.with_cluster_secret, &request.serializable));
+    io.require(!request.with_cluster_secret || !request.serializable,
+               "options: the cluster's secret is not told by a serializable read");
 }
 
 template <>

@@ -178,6 +178,11 @@ TEST_F(NodeWithUsers, DisabledAuthMakesNobodyAnAdministrator) {
               Code::permission_denied);
 }
 
+TEST_F(NodeWithUsers, ASerializableReadOfUsersNeverTellsTheSecret) {
+    EXPECT_EQ(std::get<AuthResult>(ask('a', wire::AuthRequest{.serializable = true}).body).caller, "alice");
+    EXPECT_EQ(code_of(ask('r', wire::AuthRequest{true, true})), Code::invalid_argument);
+}
+
 TEST_F(NodeWithUsers, ATokenEndsWithItsPasswordAndWithItsAge) {
     const AuthChange password{.kind = set_password, .name = "alice", .password = hash_of_proof("right")};
     EXPECT_EQ(code_of(ask('b', command_of(password))), Code::permission_denied);

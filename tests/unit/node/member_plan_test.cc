@@ -82,6 +82,18 @@ TEST_F(MemberPlan, WhoIsToWaitIsPromotedOnRequestOnly) {
     EXPECT_THAT(now.voters, ElementsAre(one, two, three, four));
 }
 
+TEST_F(MemberPlan, WhoTakesTheIdOfAnAnnouncedOneNamesItAndMayAskToWait) {
+    const MemberChange announcement{.member = four, .name = "announced-4", .peer_url = url_of(4)};
+    make(announcement);
+    MemberChange add = adding(four);
+    add.stays_learner = true;
+    make(add);
+    EXPECT_THAT(now.learners, ElementsAre(four));
+    EXPECT_EQ(wire::decode_directory(now.directory.view())->back().name, "n4");
+    EXPECT_FALSE(plan(announcement)->has_value());
+    EXPECT_FALSE(with_ready_learners(now, standing()));
+}
+
 TEST_F(MemberPlan, WhatIsDoneIsNotDoneAgain) {
     make(adding(four));
     for (const MemberChange& again :
