@@ -52,6 +52,8 @@ class Loop {
     [[nodiscard]] Result<void> enqueue(const Operation& operation, Callback& done, const Route& route);
     // The same, but for a callback that is called then too, at once and on the calling thread.
     void submit(const Operation& operation, Callback done, const Route& route);
+    // The calls that `submit_many` makes leave together. One thread at a time.
+    void corked(const auto& submit_many) { mailbox_.corked(submit_many); }
     // On the loop thread only.
     void call_at(Instant due, std::function<void()> call) { timers_.add(due, std::move(call)); }
     [[nodiscard]] bool on_loop_thread() const { return std::this_thread::get_id() == thread_.get_id(); }

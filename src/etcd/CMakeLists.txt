@@ -20,16 +20,14 @@ endif()
 add_library(kvbus_etcd_messages STATIC ${generated}/etcd/etcd.pb.cc)
 target_include_directories(kvbus_etcd_messages SYSTEM PUBLIC ${generated})
 target_link_libraries(kvbus_etcd_messages PUBLIC protobuf::libprotobuf)
-target_compile_options(kvbus_etcd_messages PRIVATE ${quick_to_compile})
 
 kvbus_library(etcd
   SOURCES auth.cc call.cc certificate_users.cc cluster.cc cluster_view.cc codec.cc connection.cc election.cc errors.cc
           gateway.cc kv.cc lease.cc maintenance.cc methods.cc observer.cc options.cc pages.cc relayed_watch.cc router.cc
-          server.cc tls.cc translation.cc watch_cursor.cc watch_stream.cc workers.cc
-  DEPENDS kvbus_etcd_http kvbus_etcd_messages kvbus_client kvbus_daemon kvbus_listener
+          server.cc snapshot_file.cc snapshot_stream.cc tls.cc translation.cc watch_cursor.cc watch_stream.cc workers.cc
+  DEPENDS kvbus_etcd_http kvbus_etcd_messages kvbus_bolt kvbus_client kvbus_daemon kvbus_listener
   PRIVATE_DEPENDS OpenSSL::SSL PkgConfig::SYSTEMD)
-target_compile_options(kvbus_etcd PRIVATE ${quick_to_compile})
-set_target_properties(kvbus_etcd PROPERTIES UNITY_BUILD_BATCH_SIZE 12)
+set_target_properties(kvbus_etcd PROPERTIES UNITY_BUILD_BATCH_SIZE 14)
 
 add_executable(kvetcd main.cc)
 target_link_libraries(kvetcd PRIVATE kvbus_etcd)

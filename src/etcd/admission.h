@@ -1,25 +1,22 @@
-// Keeps the calls under way below what the client library takes. Further ones wait their turn, so that a
-// burst is slow and does not fail. Owned by the loop thread.
+// Bounds the calls under way, and their bytes. Further ones wait their turn, so that a burst is slow and does
+// not fail. Owned by the loop thread.
 #pragma once
 
 #include <cstddef>
 #include <deque>
 #include <memory>
+#include <utility>
 
 namespace kvbus::etcd {
 
 template <class Waiter>
 class Admission {
   public:
-    static constexpr std::size_t calls_max = 8000;
-    static constexpr std::size_t bytes_max = 32 << 20;
+    Admission(std::size_t calls_max, std::size_t bytes_max) : calls_max_(calls_max), bytes_max_(bytes_max) {}
 
-    // False: the waiter is given to `admit` later.
-    [[nodiscard]] bool has_room_for(const std::shared_ptr<Waiter>& waiter) {
-        if (waiting_.empty() && has_room()) return true;
-        waiting_.push_back(waiter);
-        return false;
-    }
+    void add(std::weak_ptr<Waiter> waiter) { waiting_.push_back(std::move(waiter)); }
+    [[nodiscard]] std::size_t waiting() const { return waiting_.size(); }
+    [[nodiscard]] std::size_t under_way() const { return calls_; }
 
     void enter(std::size_t bytes) {
         ++calls_;
@@ -38,9 +35,15 @@ class Admission {
         }
     }
 
-  private:
-    [[nodiscard]] bool has_room() const { return calls_ < calls_max && bytes_ < bytes_max; }
+    void forget_gone() {
+        std::erase_if(waiting_, [](const std::weak_ptr<Waiter>& waiter) { return waiter.expired(); });
+    }
 
+  private:
+    [[nodiscard]] bool has_room() const { return calls_ < calls_max_ && bytes_ < bytes_max_; }
+
+    std::size_t calls_max_;
+    std::size_t bytes_max_;
     std::size_t calls_ = 0;
     std::size_t bytes_ = 0;
     std::deque<std::weak_ptr<Waiter>> waiting_;

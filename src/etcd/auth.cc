@@ -13,6 +13,9 @@ namespace {
 
 using Kind = AuthChangeKind;
 
+// Scripts for etcd add the role root, which is built in here. This role has no rights, and says that one has.
+constexpr std::string_view root_was_added = "root.added";
+
 // The users and roles as the caller sees them, and the client through which it changes them.
 struct Administration {
     Client& client;
@@ -53,15 +56,20 @@ OrStatus<Reply> administer(const Caller& caller,
     if (gateway.options.gateway_key.empty())
         return Status{GrpcCode::failed_precondition,
                       "a cluster without keys has no users; 'kvctl keys create --from-cluster' makes some"};
-    Client& client = caller.is_anonymous && gateway.root ? *gateway.root : caller.client;
-    Result<AuthResult> auth = client.auth();
+    if (gateway.root) {
+        Result<AuthResult> auth = gateway.root->auth();
+        if (!auth) return status_of(auth.error());
+        if (!auth->state.is_enabled) return act({*gateway.root, gateway, std::move(*auth)});
+        if (caller.is_anonymous) return errors::denied;
+    }
+    Result<AuthResult> auth = caller.client.auth();
     if (!auth) return status_of(auth.error());
     if (caller.is_anonymous && auth->state.is_enabled) return errors::denied;
-    if (caller.is_anonymous && !gateway.root)
+    if (caller.is_anonymous)
         return Status{
             GrpcCode::permission_denied,
             "while authentication is off, use 'kvctl user' and 'kvctl auth', or give kvetcd a root-key"};
-    return act({client, gateway, std::move(*auth)});
+    return act({caller.client, gateway, std::move(*auth)});
 }
 
 OrStatus<pb::Done> change_user(const Caller& caller, const AuthChange& change) {
@@ -183,12 +191,11 @@ OrStatus<pb::Done> revoke_role(const Caller& caller, const pb::RevokeRole& reque
 
 // --- roles -------------------------------------------------------------------------------------------------
 
-// Scripts for etcd add the role root, which is built in here.
 OrStatus<pb::Done> add_role(const Caller& caller, const pb::NamedRole& request) {
     if (request.name().empty()) return errors::no_role_name;
     return administer<pb::Done>(caller, [&](const Administration& users) -> OrStatus<pb::Done> {
-        if (request.name() == root_role && is_of_root(users.auth)) return pb::Done{};
-        return users.change({.kind = Kind::add_role, .role = request.name()});
+        const std::string name(request.name() == root_role ? root_was_added : request.name());
+        return users.change({.kind = Kind::add_role, .role = name});
     });
 }
 
@@ -214,7 +221,7 @@ OrStatus<pb::RolesReply> list_roles(const Caller& caller, const pb::Empty& /*req
         if (!is_of_root(users.auth)) return errors::denied;
         std::set<std::string> names{std::string(root_role), std::string(gateway_role)};
         for (const Role& role : users.auth.state.roles)
-            names.insert(role.name);
+            if (role.name != root_was_added) names.insert(role.name);
         pb::RolesReply reply;
         reply.mutable_roles()->Add(names.begin(), names.end());
         return reply;

@@ -42,22 +42,37 @@ void Call::identify() {
     if (!has_users || !head_.token.empty() || !head_.is_grpc) certificate_name_.clear();
     if (has_users && !head_.token.empty()) as_user_.emplace(gateway_.client, std::move(head_.token));
     if (certificate_name_.empty()) return;
-    if (const std::string* token = gateway_.certificate_users.token_of(certificate_name_)) {
-        if (!token->empty()) as_user_.emplace(gateway_.client, *token);
-        return;
-    }
+    if (const auto* identity = gateway_.certificate_users.find(certificate_name_)) return act_as(*identity);
     wait_ = Wait::login;
-    gateway_.certificate_users.log_in(certificate_name_,
-                                      [call = shared_from_this()](const Result<std::string>& token) {
-                                          if (!token) return call->fail(token.error());
-                                          if (!token->empty())
-                                              call->as_user_.emplace(call->gateway_.client, *token);
-                                          call->wait_ = Wait::none;
-                                          call->take_requests();
-                                      });
+    gateway_.certificate_users.log_in(certificate_name_, [call = shared_from_this()](const auto& identity) {
+        if (!identity) return call->fail(identity.error());
+        call->act_as(*identity);
+        call->wait_ = Wait::none;
+        call->take_requests();
+    });
+}
+
+void Call::act_as(const CertificateUsers::Identity& identity) {
+    if (!identity.token.empty()) as_user_.emplace(gateway_.client, identity.token);
+    is_root_ = identity.is_root;
+}
+
+// The nodes see the root key, so they cannot end this call when its user loses the role. Clients begin anew.
+void Call::check_root_again() {
+    const auto take = [call = shared_from_this()](const Result<CertificateUsers::Identity>& identity) {
+        call->checks_root_ = false;
+        if (!call->is_open() || (identity && identity->is_root)) return;
+        call->handler_->abandoned();
+        call->finish(
+            {GrpcCode::unavailable, "kvbus: the user of the certificate is not known as root any more"});
+    };
+    if (const auto* known = gateway_.certificate_users.find(certificate_name_)) return take(*known);
+    checks_root_ = true;
+    gateway_.certificate_users.log_in(certificate_name_, take);
 }
 
 void Call::tick(Instant now) {
+    if (is_open() && is_root_ && !checks_root_) check_root_again();
     if (!is_open()) return;
     if (!head_.needs_leader || gateway_.cluster.time_without_leader(now) <= leaderless_max)
         return handler_->tick(now);
@@ -86,6 +101,14 @@ void Call::admit() {
     take_requests();
 }
 
+void Call::admit_among_json_calls() {
+    if (!is_open()) return;
+    gateway_.json_calls.enter(0);
+    is_among_json_calls_ = true;
+    wait_ = Wait::none;
+    take_requests();
+}
+
 void Call::take_requests() {
     advance();
     if (is_open()) responder_->read_on();
@@ -98,8 +121,14 @@ void Call::drained() {
 
 bool Call::is_ready() {
     if (wait_ != Wait::none) return false;
+    if (!head_.is_grpc && !is_among_json_calls_) {  // with etcd they share one connection, and so its streams
+        gateway_.json_calls.add(weak_from_this());
+        wait_ = Wait::admission;
+        return false;
+    }
     if (handler_) return handler_->is_ready() && !is_congested();
-    if (is_admitted_ || gateway_.admission.has_room_for(shared_from_this())) return true;
+    if (is_admitted_) return true;
+    gateway_.admission.add(weak_from_this());
     wait_ = Wait::admission;
     return false;
 }
@@ -213,6 +242,7 @@ void Call::release() {
 
 void Call::leave_admission() {
     if (const auto bytes = std::exchange(admitted_bytes_, std::nullopt)) gateway_.admission.leave(*bytes);
+    if (std::exchange(is_among_json_calls_, false)) gateway_.json_calls.leave(0);
 }
 
 }  // namespace kvbus::etcd

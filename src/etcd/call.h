@@ -30,6 +30,7 @@ struct Caller {
     Client& client;
     Gateway& gateway;  // only its clients and options
     bool is_anonymous;
+    const std::atomic<bool>& is_gone;
 };
 
 class Call final : public Receiver, public std::enable_shared_from_this<Call> {
@@ -40,13 +41,17 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     ~Call() override;
     void start();
     void admit();
+    void admit_among_json_calls();
     void tick(Instant now);
 
     // --- for the method ---
 
     [[nodiscard]] Gateway& gateway() const { return gateway_; }
-    [[nodiscard]] Client& client() { return as_user_ ? *as_user_ : gateway_.client; }
+    [[nodiscard]] Client& client() {
+        return as_user_ ? *as_user_ : is_root_ ? *gateway_.root : gateway_.client;
+    }
     [[nodiscard]] bool is_open() const { return !is_finished_ && responder_ != nullptr; }
+    [[nodiscard]] bool needs_leader() const { return head_.needs_leader; }
     [[nodiscard]] bool is_congested() const { return !is_open() || responder_->is_congested(); }
     [[nodiscard]] std::size_t unsent_on_connection() const { return responder_->unsent_on_connection(); }
 
@@ -85,19 +90,25 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
         });
     }
 
-    // The call ends with the OrStatus that `job` makes of the Caller. It runs on a worker, and may block.
-    template <class Job>
-    void answer_on_worker(Job job, bool is_read = false) {
-        auto end = gateway_.tasks.on_loop([call = shared_from_this(), is_read](auto& outcome) {
-            if (is_read && call->has_too_much_unread()) return call->finish(errors::too_many_requests);
-            outcome.index() == 0 ? call->answer(std::get<0>(outcome))
-                                 : call->finish(std::get<Status>(outcome));
+    // `job` makes an OrStatus of the Caller. It runs on a worker, and may block. The call ends with a Status;
+    // `use` gets a value, on the loop thread.
+    template <class Job, class Use>
+    void on_worker(Job job, Use use) {
+        auto end = gateway_.tasks.on_loop([call = shared_from_this(), use = std::move(use)](auto& outcome) {
+            if (outcome.index() != 0) return call->finish(std::get<Status>(outcome));
+            if (call->is_open()) use(std::get<0>(outcome));
         });
-        const Caller caller{client(), gateway_, !as_user_};
-        auto work = [this, job = std::move(job), end = std::move(end), caller]() mutable {
-            end(is_abandoned_ ? decltype(job(caller))(Status(errors::timed_out)) : job(caller));
+        const Caller caller{client(), gateway_, is_anonymous(), is_abandoned_};
+        auto work = [job = std::move(job), end = std::move(end), caller]() mutable {
+            end(caller.is_gone ? decltype(job(caller))(Status(errors::timed_out)) : job(caller));
         };
         if (!gateway_.workers.add(std::move(work))) finish(errors::too_many_requests);
+    }
+    template <class Job>
+    void answer_on_worker(Job job, bool is_read = false) {
+        on_worker(std::move(job), [this, is_read](auto& reply) {
+            is_read&& has_too_much_unread() ? finish(errors::too_many_requests) : answer(reply);
+        });
     }
 
   private:
@@ -111,6 +122,9 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void detach() override;
 
     void identify();
+    void act_as(const CertificateUsers::Identity& identity);
+    void check_root_again();
+    [[nodiscard]] bool is_anonymous() const { return !as_user_ && !is_root_; }
     [[nodiscard]] bool takes_requests() const {
         return is_open() && (method_.has_request_stream || !has_request_);
     }
@@ -135,10 +149,13 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     MessageReader reader_;
     std::size_t held_ = 0;  // as the gateway counts it
     std::optional<Client> as_user_;
+    bool is_root_ = false;  // by its certificate
+    bool checks_root_ = false;
     std::unique_ptr<Handler> handler_;
     Wait wait_ = Wait::none;
     std::optional<std::size_t> admitted_bytes_;
     bool is_admitted_ = false;
+    bool is_among_json_calls_ = false;
     bool has_request_ = false;
     bool has_whole_body_ = false;
     bool has_told_end_ = false;

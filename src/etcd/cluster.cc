@@ -1,9 +1,11 @@
 // The service Cluster, and the change of leaders.
 #include <algorithm>
 
+#include "base/random.h"
 #include "etcd/services.h"
 #include "kvd/etcd_urls.h"
 #include "kvd/setting_values.h"
+#include "wire/announced_member.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -14,7 +16,7 @@ pb::MembersReply members_reply(const MemberList& list) {
     for (const Member& member : list.members) {
         pb::Member& told = *reply.add_members();
         told.set_id(member.id.value);
-        told.set_name(member.name);
+        if (!wire::is_announced(member)) told.set_name(member.name);  // else it has not started
         told.set_islearner(member.learner);
         if (const auto peer = wire::tcp_url_of(member.peer_url))
             told.add_peerurls(text_of(kvd::EtcdUrl{false, *peer}));
@@ -23,6 +25,14 @@ pb::MembersReply members_reply(const MemberList& list) {
             told.add_clienturls(std::string(url));
     }
     return reply;
+}
+
+// A node has one address for its peers.
+std::optional<std::string> peer_url_of(const auto& request) {
+    if (request.peerurls_size() != 1) return std::nullopt;
+    const auto urls = kvd::parse_etcd_urls("", request.peerurls(0));
+    if (!urls || urls->size() != 1) return std::nullopt;
+    return text_of(urls->front().address);
 }
 
 OrStatus<pb::MembersReply> change_member(const Caller& caller, const MemberChange& change) {
@@ -47,22 +57,37 @@ void list_members(Call& call, pb::Empty& /*request*/) {
     call.gateway().client.members_async(call.answer_with(members_reply));
 }
 
-void add_member(Call& call, pb::Empty& /*request*/) {
-    call.finish({GrpcCode::unimplemented, "a kvd joins by itself: kvd --join URL"});
+OrStatus<pb::MemberAddReply> add_member(const Caller& caller, const pb::MemberAdd& request) {
+    const auto peer_url = peer_url_of(request);
+    if (!peer_url) return errors::bad_member_urls;
+    const Result<MemberList> before = caller.client.members();
+    if (!before) return status_of(before.error());
+    if (request.islearner() &&
+        std::ranges::count(before->members, true, &Member::learner) >= caller.gateway.options.learners_max)
+        return errors::too_many_learners;
+    const NodeId id{random_seed() | 1};
+    const auto added = change_member(caller, {.kind = MemberChangeKind::add,
+                                              .member = id,
+                                              .name = wire::announced_name(id),
+                                              .peer_url = *peer_url,
+                                              .stays_learner = request.islearner()});
+    if (const auto* failure = std::get_if<Status>(&added)) return *failure;
+    pb::MemberAddReply reply;
+    *reply.mutable_members() = std::get<pb::MembersReply>(added).members();
+    for (const pb::Member& member : reply.members())
+        if (member.id() == id.value) *reply.mutable_member() = member;
+    return reply;
 }
 
 OrStatus<pb::MembersReply> remove_member(const Caller& caller, const pb::MemberChange& request) {
     return change_member(caller, {.kind = MemberChangeKind::remove, .member = NodeId{request.id()}});
 }
 
-// A node has one address for its peers.
 OrStatus<pb::MembersReply> update_member(const Caller& caller, const pb::MemberChange& request) {
-    if (request.peerurls_size() != 1) return errors::bad_member_urls;
-    const auto urls = kvd::parse_etcd_urls("", request.peerurls(0));
-    if (!urls || urls->size() != 1) return errors::bad_member_urls;
-    return change_member(caller, {.kind = MemberChangeKind::update,
-                                  .member = NodeId{request.id()},
-                                  .peer_url = text_of(urls->front().address)});
+    const auto peer_url = peer_url_of(request);
+    if (!peer_url) return errors::bad_member_urls;
+    return change_member(
+        caller, {.kind = MemberChangeKind::update, .member = NodeId{request.id()}, .peer_url = *peer_url});
 }
 
 OrStatus<pb::MembersReply> promote_member(const Caller& caller, const pb::MemberChange& request) {

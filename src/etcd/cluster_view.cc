@@ -28,6 +28,7 @@ void ClusterView::note(const Header& header) {
 void ClusterView::note(const EndpointStatus& status) {
     if (header_.cluster && status.header.cluster != header_.cluster) return;
     note(status.header);
+    if (status.header.leader == status.header.node) state_bytes_ = status.memory_bytes;
     Probe& probe = probes_[status.endpoint];
     probe.answered = monotonic_now();
     probe.status = status;
@@ -64,6 +65,10 @@ void ClusterView::probe(const std::string& endpoint) {
         probes_[endpoint].is_under_way = false;
         if (status) note(*status);
     }));
+}
+
+bool ClusterView::hears_own_node() const {
+    return knows_own_node_ && statuses().contains(header_.node);
 }
 
 bool ClusterView::has_leader() const {

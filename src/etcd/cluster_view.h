@@ -27,8 +27,10 @@ class ClusterView {
     [[nodiscard]] const Header& header() const { return header_; }
     [[nodiscard]] const std::string& own_endpoint() const { return own_endpoint_; }
 
+    [[nodiscard]] bool hears_own_node() const;
     [[nodiscard]] bool has_leader() const;
     [[nodiscard]] Duration time_without_leader(Instant now) const { return now - leader_seen_; }
+    [[nodiscard]] std::uint64_t state_bytes() const { return state_bytes_; }  // in a node's memory
     // Of the nodes that have answered lately.
     [[nodiscard]] std::map<NodeId, const EndpointStatus*> statuses() const;
 
@@ -47,6 +49,7 @@ class ClusterView {
     std::string own_endpoint_;
     Header header_;
     bool knows_own_node_ = false;
+    std::uint64_t state_bytes_ = 0;
     Instant leader_seen_{};
     Instant next_probes_{};
     bool asks_for_members_ = false;

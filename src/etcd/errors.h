@@ -48,6 +48,8 @@ constexpr KnownError peer_url_exists{failed_precondition, "etcdserver: Peer URLs
 constexpr KnownError not_a_learner{failed_precondition, "etcdserver: can only promote a learner member"};
 constexpr KnownError learner_not_ready{
     failed_precondition, "etcdserver: can only promote a learner member which is in sync with leader"};
+constexpr KnownError too_many_learners{failed_precondition,
+                                       "etcdserver: too many learner members in cluster"};
 constexpr KnownError too_few_members{failed_precondition,
                                      "etcdserver: re-configuration failed due to not enough started members"};
 constexpr KnownError not_leader{failed_precondition, "etcdserver: not leader"};

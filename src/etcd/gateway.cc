@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "client/client_impl.h"
 #include "etcd/call.h"
 #include "etcd/errors.h"
 
@@ -19,7 +20,9 @@ Result<Header> greet(Client& client, const std::string& key_file) {
     const Result<MemberList> members = client.members();
     if (!members) return members.error();
     if (key_file.empty()) return members->header;
-    const Result<AuthResult> auth = client.auth();
+    // Without a leader what the node knows must do, or not even serializable reads could be served.
+    const auto auth =
+        Client::Impl::of(client).ask<AuthResult>(wire::AuthRequest{.serializable = !members->header.leader});
     if (!auth) return auth.error();
     if (!is_of_root(*auth)) return auth->header;
     return Error{
@@ -40,7 +43,7 @@ Gateway::Gateway(const Options& given)
     : options(given),
       client(client_options(options, options.gateway_key)),
       cluster(client, tasks, options.endpoints.front()),
-      certificate_users(client, tasks, workers) {
+      certificate_users(client, root, tasks, workers) {
     if (!options.root_key.empty()) root.emplace(client_options(options, options.root_key));
 }
 
@@ -58,15 +61,30 @@ Result<void> Gateway::await_cluster() {
     }
 }
 
+bool Gateway::has_quota_for(std::size_t bytes) {
+    if (options.quota_bytes == 0 || cluster.state_bytes() + bytes <= options.quota_bytes) return true;
+    if (quota_gate.pass(monotonic_now()))
+        log_warn("kvetcd refuses a put of " + std::to_string(bytes) + " bytes: the state takes " +
+                 std::to_string(cluster.state_bytes()) + " of " + std::to_string(options.quota_bytes) +
+                 " (quota-backend-bytes); remove keys and compact, or raise it");
+    return false;
+}
+
 void Gateway::tick(Instant now) {
     cluster.tick(now);
+    admission.forget_gone();
+    json_calls.forget_gone();
     std::erase_if(lasting_calls, [](const std::weak_ptr<Call>& call) { return call.expired(); });
     for (const std::weak_ptr<Call>& lasting : lasting_calls)
         if (const auto call = lasting.lock()) call->tick(now);
 }
 
-void Gateway::admit_waiting() {
-    admission.admit_waiting([](Call& call) { call.admit(); });
+void Gateway::admit_waiting(Instant now) {
+    json_calls.admit_waiting([](Call& call) { call.admit_among_json_calls(); });
+    if (!gathering.is_over(now, admission.waiting(), admission.under_way()) || admission.waiting() == 0)
+        return;
+    Client::Impl::of(client).loop()->corked(
+        [&] { admission.admit_waiting([](Call& call) { call.admit(); }); });
 }
 
 void Gateway::end_lasting_calls() {

@@ -9,9 +9,11 @@
 
 #include <kvbus/client.h>
 
+#include "base/log.h"
 #include "etcd/admission.h"
 #include "etcd/certificate_users.h"
 #include "etcd/cluster_view.h"
+#include "etcd/gathering.h"
 #include "etcd/options.h"
 #include "etcd/tasks.h"
 #include "etcd/workers.h"
@@ -19,6 +21,10 @@
 namespace kvbus::etcd {
 
 class Call;
+
+// Under way at the client library, which takes more.
+constexpr std::size_t admitted_calls_max = 8000;
+constexpr std::size_t admitted_bytes_max = 32 << 20;
 
 // Whether the user or node that has asked may do everything.
 [[nodiscard]] bool is_of_root(const AuthResult& auth);
@@ -31,14 +37,22 @@ struct Gateway {
     // waiting helps: a key file is no good, or the gateway's key would make each stranger root.
     [[nodiscard]] Result<void> await_cluster();
 
+    // For a write that adds so many bytes. The log says so when there is none.
+    [[nodiscard]] bool has_quota_for(std::size_t bytes);
+
     void tick(Instant now);
-    void admit_waiting();
+    void admit_waiting(Instant now);
     void end_lasting_calls();  // the server stops
 
     const Options& options;
     std::size_t held_bytes = 0;                  // of requests that are not whole, or wait
     std::atomic<std::size_t> relayed_bytes = 0;  // of events on their way to the loop thread; any thread
-    Admission<Call> admission;
+    std::size_t watches = 0;
+    std::atomic<int> snapshots = 0;  // that are made or sent; any thread
+    Admission<Call> admission{admitted_calls_max, admitted_bytes_max};
+    Gathering gathering;
+    Admission<Call> json_calls{options.streams_max.value_or(UINT32_MAX), SIZE_MAX};
+    LogGate quota_gate{std::chrono::minutes{1}};
     std::vector<std::weak_ptr<Call>> lasting_calls;
     bool is_stopping = false;
     Tasks tasks;

@@ -16,6 +16,7 @@
 namespace kvbus::etcd {
 
 constexpr std::size_t stream_unsent_max = 1 << 20;  // above it a response is congested
+constexpr std::uint32_t usual_streams_max = 4096;   // Java's client opens one for each watch
 
 struct RequestHead {
     std::string method;
@@ -65,7 +66,8 @@ class Receiver {
 struct Host {
     // May respond at once, and then return no receiver.
     std::function<std::shared_ptr<Receiver>(RequestHead, Responder&)> route;
-    std::function<void()> wake;  // asks for a call of produce()
+    std::function<void()> wake;                     // asks for a call of produce()
+    std::uint32_t streams_max = usual_streams_max;  // of HTTP/2
 };
 
 // The server's side of one connection.

@@ -16,12 +16,11 @@
 namespace kvbus::etcd {
 namespace {
 
-constexpr std::uint32_t streams_max = 4096;  // Java's client opens one for each watch
 // A client may send 64 KiB ahead on each stream, and gets more room as long as its connection holds less:
 constexpr std::size_t connection_held_max = 16 << 20;
 constexpr std::size_t window_update_min = 32 << 10;
-constexpr std::size_t connection_unsent_max = 16
-                                              << 20;  // above it each stream with unsent bytes is congested
+// Above it each stream with unsent bytes is congested.
+constexpr std::size_t connection_unsent_max = 16 << 20;
 
 nghttp2_nv field(std::string_view name, std::string_view value) {
     const auto bytes = [](std::string_view text) {
@@ -173,7 +172,8 @@ class Http2 final : public Protocol {
         KV_CHECK(nghttp2_session_server_new2(&shared_.session, callbacks, this, options) == 0);
         nghttp2_session_callbacks_del(callbacks);
         nghttp2_option_del(options);
-        const nghttp2_settings_entry setting{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, streams_max};
+        const nghttp2_settings_entry setting{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS,
+                                             shared_.host.streams_max};
         nghttp2_submit_settings(shared_.session, NGHTTP2_FLAG_NONE, &setting, 1);
         nghttp2_session_set_local_window_size(shared_.session, NGHTTP2_FLAG_NONE, 0, connection_held_max);
     }

@@ -12,13 +12,14 @@ pb::Alarm::Type type_of(const Alarm& alarm) {
     return etcd_name_of(alarm) == "CORRUPT" ? pb::Alarm::CORRUPT : pb::Alarm::NOSPACE;
 }
 
-pb::StatusReply status_reply(const EndpointStatus& status) {
+pb::StatusReply status_reply(const EndpointStatus& status, std::uint64_t quota_bytes) {
     auto reply = reply_at<pb::StatusReply>(status.header.revision);
     reply.set_version(std::string(etcd_version));
     reply.set_storageversion(std::string(etcd_version));
     reply.set_dbsize(static_cast<std::int64_t>(status.disk_bytes));
     reply.set_dbsizeinuse(static_cast<std::int64_t>(status.memory_bytes));
-    reply.set_dbsizequota(static_cast<std::int64_t>(status.memory_limit_bytes));
+    reply.set_dbsizequota(
+        static_cast<std::int64_t>(quota_bytes > 0 ? quota_bytes : status.memory_limit_bytes));
     reply.set_leader(status.header.leader.value);
     reply.set_raftindex(status.commit);
     reply.set_raftterm(status.header.term);
@@ -61,8 +62,9 @@ class HealthWatch final : public Handler {
 }  // namespace
 
 void node_status(Call& call, pb::Empty& /*request*/) {
-    ask_own_node(call, call.gateway().client,
-                 [&call](const EndpointStatus& status) { call.answer(status_reply(status)); });
+    ask_own_node(call, call.gateway().client, [&call](const EndpointStatus& status) {
+        call.answer(status_reply(status, call.gateway().options.quota_bytes));
+    });
 }
 
 void hash(Call& call, pb::AtRevision& request) {
@@ -105,10 +107,6 @@ OrStatus<pb::Done> defragment(const Caller& caller, const pb::Empty& /*request*/
     if (!auth) return status_of(auth.error());
     if (auth->state.is_enabled && !is_of_root(*auth)) return errors::denied;
     return pb::Done{};
-}
-
-void snapshot(Call& call, pb::Empty& /*request*/) {
-    call.finish({GrpcCode::unimplemented, "kvbus has backups of its own: use kvctl snapshot save"});
 }
 
 void check_health(Call& call, pb::Empty& /*request*/) {

@@ -73,7 +73,8 @@ constexpr Method methods[] = {
     unary<defragment>("/etcdserverpb.Maintenance/Defragment", "/maintenance/defragment"),
     unary<hash>("/etcdserverpb.Maintenance/Hash", "/maintenance/hash"),
     unary<hash>("/etcdserverpb.Maintenance/HashKV", "/maintenance/hashkv"),
-    unary<snapshot>("/etcdserverpb.Maintenance/Snapshot", "/maintenance/snapshot"),
+    lasting<pb::Empty>("/etcdserverpb.Maintenance/Snapshot", "/maintenance/snapshot", open_snapshot,
+                       Streams::replies),
     unary<move_leader>("/etcdserverpb.Maintenance/MoveLeader", "/maintenance/transfer-leadership"),
 
     unary<authenticate>("/etcdserverpb.Auth/Authenticate", "/auth/authenticate"),

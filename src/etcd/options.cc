@@ -32,11 +32,17 @@ constexpr Setting settings[] = {
     {"cipher-suites", "NAME,…", "For TLS 1.2 (default: OpenSSL's)"},
     {"watch-progress-notify-interval", "TIME",
      "Between notices to a quiet watch that asks for them (default: 10m)"},
+    {"max-concurrent-streams", "N",
+     "Calls at once on one connection (default: 4096), and by JSON in all (default: any); further ones wait"},
+    {"max-learners", "N", "With so many learners, member add --learner is refused (default: 1)"},
+    {"quota-backend-bytes", "SIZE",
+     "Refuse a put with which the state would take more memory (default: none; see kvd's memory-limit)"},
     {"kvbus-endpoints", "URL,…", "The node beside this kvetcd, then any others (default: that of the file)"},
     {"gateway-key", "FILE",
      "Of a user with the role gateway (default: the credential kvetcd.key, or that file beside --config)"},
     {"root-key", "FILE",
-     "Lets every client change users and roles while authentication is off, as etcd does"},
+     "Of a user with the role root: for certificates that name one, and for changing users while "
+     "authentication is off"},
     {"log-level", "LEVEL", "debug, info, warn or error (default: kvd's in the file, or info)", true},
     {"check-config", "", "Check the settings and certificates, say what is wrong, and end", true},
     {"version", "", "Print the version", true},
@@ -96,6 +102,7 @@ Result<Flags> with_file(Flags flags) {
          {"gateway-key",
           kvd::find_credential("kvetcd.key", config.empty() ? "" : config.parent_path() / "kvetcd.key")},
          {"log-level", "info"},
+         {"max-learners", "1"},
          {"auto-tls", "false"},
          {"client-cert-auth", "false"}});
     return flags;
@@ -122,6 +129,29 @@ Result<TlsOptions> tls_from(Flags& flags, bool is_used) {
     if ((tls.names_users || !tls.client_crl_file.empty()) && tls.trusted_ca_file.empty())
         return wrong("client-cert-auth and client-crl-file need a trusted-ca-file");
     return tls;
+}
+
+Result<std::uint32_t> count_in(Flags& flags, const std::string& name) {
+    const auto count = kvd::leading_number<std::uint32_t>(flags[name]);
+    if (count && count->first > 0 && count->second.empty()) return count->first;
+    return wrong(name + ": is a number from 1 to 4294967295, not " + flags[name]);
+}
+
+Result<void> read_bounds(Flags& flags, Options& options) {
+    const Result<std::uint32_t> learners = count_in(flags, "max-learners");
+    if (!learners) return learners.error();
+    options.learners_max = *learners;
+    if (flags.contains("max-concurrent-streams")) {
+        const Result<std::uint32_t> streams = count_in(flags, "max-concurrent-streams");
+        if (!streams) return streams.error();
+        options.streams_max = *streams;
+    }
+    if (const std::string& text = flags["quota-backend-bytes"]; !text.empty()) {
+        const Result<std::uint64_t> bytes = kvd::parse_bytes(text);
+        if (!bytes) return wrong("quota-backend-bytes: " + bytes.error().message);
+        options.quota_bytes = *bytes;
+    }
+    return {};
 }
 
 }  // namespace
@@ -172,6 +202,7 @@ Result<Options> options_from(const Flags& given) {
     if (!interval || *interval <= Duration{})
         return wrong("watch-progress-notify-interval: is a time such as 5s or 10m");
     options.progress_interval = *interval;
+    if (const Result<void> read = read_bounds(flags, options); !read) return read.error();
     const auto level = parse_log_level(flags["log-level"]);
     if (!level) return wrong("log-level: is debug, info, warn or error, not " + flags["log-level"]);
     options.log_level = *level;

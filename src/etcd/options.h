@@ -2,7 +2,9 @@
 // etcd has the setting.
 #pragma once
 
+#include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +24,9 @@ struct Options {
     std::string gateway_key;             // empty: the cluster has no keys
     std::string root_key;
     Duration progress_interval{};
+    std::optional<std::uint32_t> streams_max;  // of one connection, and of all calls by JSON together
+    std::uint32_t learners_max = 0;
+    std::uint64_t quota_bytes = 0;  // 0: none
     LogLevel log_level = LogLevel::info;
 
     [[nodiscard]] bool has_tls() const;

@@ -27,9 +27,11 @@ std::string gauge(const std::string& name, const std::string& help, std::uint64_
            std::to_string(value) + "\n";
 }
 
-std::string metrics_of(const ClusterView& cluster) {
+std::string metrics_of(const Gateway& gateway) {
+    const ClusterView& cluster = gateway.cluster;
     std::string text =
-        gauge("etcd_server_has_leader", "1 while the cluster has a leader.", cluster.has_leader() ? 1 : 0);
+        gauge("etcd_server_has_leader", "1 while the cluster has a leader.", cluster.has_leader() ? 1 : 0) +
+        gauge("etcd_debugging_mvcc_watcher_total", "Watches of this kvetcd's clients.", gateway.watches);
     const auto statuses = cluster.statuses();
     const auto own = statuses.find(cluster.header().node);
     if (own == statuses.end()) return text;
@@ -44,24 +46,24 @@ std::string metrics_of(const ClusterView& cluster) {
 
 }  // namespace
 
-std::optional<Page> page_at(std::string_view path, std::string_view query, const ClusterView& cluster) {
+std::optional<Page> page_at(std::string_view path, std::string_view query, const Gateway& gateway) {
     if (path == "/version") {
         const std::string version(etcd_version);
         return Page{200, Content::json,
                     R"({"etcdserver":")" + version + R"(","etcdcluster":")" + version + "\"}"};
     }
     if (path == "/health") {
-        const std::string trouble = trouble_of(cluster, query);
+        const std::string trouble = trouble_of(gateway.cluster, query);
         return Page{trouble.empty() ? 200 : 503, Content::json,
                     std::string(R"({"health":")") + (trouble.empty() ? "true" : "false") + R"(","reason":")" +
                         trouble + "\"}"};
     }
     if (path == "/readyz") {
-        const std::string trouble = trouble_of(cluster, "exclude=NOSPACE");
+        const std::string trouble = trouble_of(gateway.cluster, "exclude=NOSPACE");
         return Page{trouble.empty() ? 200 : 503, Content::text, (trouble.empty() ? "ok" : trouble) + "\n"};
     }
     if (path == "/livez") return Page{200, Content::text, "ok\n"};
-    if (path == "/metrics") return Page{200, Content::text, metrics_of(cluster)};
+    if (path == "/metrics") return Page{200, Content::text, metrics_of(gateway)};
     return std::nullopt;
 }
 

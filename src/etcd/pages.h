@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "etcd/cluster_view.h"
+#include "etcd/gateway.h"
 #include "etcd/http.h"
 
 namespace kvbus::etcd {
@@ -21,7 +21,7 @@ struct Page {
 };
 
 [[nodiscard]] std::optional<Page> page_at(std::string_view path, std::string_view query,
-                                          const ClusterView& cluster);
+                                          const Gateway& gateway);
 
 [[nodiscard]] std::string_view etcd_name_of(const Alarm& alarm);  // NOSPACE or CORRUPT
 

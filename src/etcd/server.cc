@@ -89,7 +89,7 @@ class Server {
             wait();
             for (const int fd : std::exchange(due_, {}))
                 give_turn(fd);
-            gateway_.admit_waiting();
+            gateway_.admit_waiting(monotonic_now());
         }
     }
 
@@ -110,8 +110,9 @@ class Server {
 
     void wait() {
         std::array<epoll_event, 256> events;
+        const Instant deadline = std::min(next_tick_, gateway_.gathering.deadline());
         const Duration longest =
-            due_.empty() ? std::max(next_tick_ - monotonic_now() + 1ms, Duration{}) : Duration{};
+            due_.empty() ? std::max(deadline - monotonic_now() + 1ms, Duration{}) : Duration{};
         const int count =
             epoll_wait(epoll_, events.data(), events.size(), static_cast<int>(to_milliseconds(longest)));
         for (int i = 0; i < count; ++i) {
@@ -177,7 +178,8 @@ class Server {
                                 return route(gateway_, std::move(head), certificate_name_of(accepted),
                                              responder);
                             },
-                        .wake = [this, fd, &accepted] { make_due(fd, accepted); }};
+                        .wake = [this, fd, &accepted] { make_due(fd, accepted); },
+                        .streams_max = gateway_.options.streams_max.value_or(usual_streams_max)};
         accepted.connection = std::make_unique<Connection>(fd, has_tls ? tls_ : nullptr, host);
         accepted.since = monotonic_now();
         control(EPOLL_CTL_ADD, fd, accepted.events);

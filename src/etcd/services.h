@@ -28,7 +28,7 @@ std::unique_ptr<Handler> open_keep_alive(Call& call);
 
 // cluster.cc
 void list_members(Call& call, pb::Empty& request);
-void add_member(Call& call, pb::Empty& request);
+OrStatus<pb::MemberAddReply> add_member(const Caller& caller, const pb::MemberAdd& request);
 OrStatus<pb::MembersReply> remove_member(const Caller& caller, const pb::MemberChange& request);
 OrStatus<pb::MembersReply> update_member(const Caller& caller, const pb::MemberChange& request);
 OrStatus<pb::MembersReply> promote_member(const Caller& caller, const pb::MemberChange& request);
@@ -39,9 +39,11 @@ void node_status(Call& call, pb::Empty& request);
 void hash(Call& call, pb::AtRevision& request);
 void alarm(Call& call, pb::AlarmRequest& request);
 OrStatus<pb::Done> defragment(const Caller& caller, const pb::Empty& request);
-void snapshot(Call& call, pb::Empty& request);
 void check_health(Call& call, pb::Empty& request);
 std::unique_ptr<Handler> open_health_watch(Call& call);
+
+// snapshot_stream.cc
+std::unique_ptr<Handler> open_snapshot(Call& call);
 
 // auth.cc
 OrStatus<pb::TokenReply> authenticate(const Caller& caller, const pb::User& request);

@@ -38,6 +38,7 @@ WatchOptions watch_options(const pb::WatchCreate& request, Revision from) {
 class WatchStream final : public Handler {
   public:
     explicit WatchStream(Call& call) : call_(call), next_notices_(monotonic_now() + notice_interval()) {}
+    ~WatchStream() override { call_.gateway().watches -= watches_.size(); }
 
     void request(Message& message) override {
         auto& request = static_cast<pb::WatchRequest&>(message);
@@ -99,6 +100,7 @@ class WatchStream final : public Handler {
             id = next_id_++;
         }
         Entry& watch = watches_[id];
+        ++call_.gateway().watches;
         watch.id = id;
         watch.request = std::move(request);
         is_creating_ = true;
@@ -111,6 +113,8 @@ class WatchStream final : public Handler {
                               if (!batch && batch.error().code == batch_left_out)
                                   return watch.cursor ? pause(watch, paused_) : try_from(watch, from);
                               if (watch.cursor) return take(watch, batch);
+                              if (batch && !batch->header.leader && call_.needs_leader())
+                                  return call_.finish(errors::no_leader);
                               batch ? take_first(watch, from, *batch) : take_refusal(watch, batch.error());
                               call_.take_requests();
                           });
@@ -136,7 +140,7 @@ class WatchStream final : public Handler {
             confirm(watch, {}, call_.gateway().cluster.header().revision);
             return cancel_as_compacted(watch.id, compacted);
         }
-        watches_.erase(WatchId{watch.id});
+        forget(watch.id);
         is_creating_ = false;
         call_.note_refusal(status_of(error));
         refuse(cancel_reason_of(status_of(error)));
@@ -183,8 +187,10 @@ class WatchStream final : public Handler {
         tell(no_watch, std::move(reply));
     }
 
+    void forget(WatchId id) { call_.gateway().watches -= watches_.erase(id); }
+
     void cancel(WatchId id, pb::WatchReply reply) {
-        watches_.erase(id);
+        forget(id);
         reply.set_canceled(true);
         tell(id, std::move(reply));
     }

@@ -1,4 +1,5 @@
-// Threads for what blocks and is rare: passwords, administration, and ranges in parts. Any thread.
+// Threads for what blocks and is rare: passwords, administration, snapshots, and ranges in parts.
+// Any thread.
 #pragma once
 
 #include <condition_variable>

@@ -306,17 +306,6 @@ std::string bytes_text(std::uint64_t bytes) {
     return bytes % (1 << 20) == 0 ? std::to_string(bytes >> 20) + "MiB" : std::to_string(bytes);
 }
 
-Result<std::uint64_t> parse_bytes(const std::string& text) {
-    const auto number = leading_number<std::uint64_t>(text);
-    if (number && number->first < (std::uint64_t{1} << 32)) {
-        if (number->second.empty()) return number->first;
-        if (number->second == "KiB") return number->first << 10;
-        if (number->second == "MiB") return number->first << 20;
-        if (number->second == "GiB") return number->first << 30;
-    }
-    return Error{Code::invalid_argument, "'" + text + "' is not a size such as 64MiB or 1GiB"};
-}
-
 Result<std::uint64_t> parse_memory_limit(const std::string& text,
                                          std::optional<std::uint64_t> machine_memory) {
     const auto percent = leading_number<std::uint64_t>(text);

@@ -110,8 +110,6 @@ struct Flags {
 // has a line end in it. A directory that exists is accepted, since it may hold data.
 [[nodiscard]] Result<void> check_directory(const std::string& flag, const std::string& path);
 
-// "64MiB", "1GiB", plain bytes.
-[[nodiscard]] Result<std::uint64_t> parse_bytes(const std::string& text);
 // A size, or "75%" of what the machine gives; 0 is none, as is a part of what the system does not tell.
 [[nodiscard]] Result<std::uint64_t> parse_memory_limit(const std::string& text,
                                                        std::optional<std::uint64_t> machine_memory);

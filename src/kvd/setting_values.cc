@@ -18,6 +18,17 @@ std::vector<std::string_view> list_items(std::string_view text) {
     return items;
 }
 
+Result<std::uint64_t> parse_bytes(const std::string& text) {
+    const auto number = leading_number<std::uint64_t>(text);
+    if (number && number->second.empty() && number->first < (std::uint64_t{1} << 62)) return number->first;
+    if (number && number->first < (std::uint64_t{1} << 32)) {
+        if (number->second == "KiB") return number->first << 10;
+        if (number->second == "MiB") return number->first << 20;
+        if (number->second == "GiB") return number->first << 30;
+    }
+    return Error{Code::invalid_argument, "'" + text + "' is not a size such as 64MiB or 1GiB"};
+}
+
 Result<Duration> parse_duration(const std::string& text) {
     constexpr std::uint32_t hours_max = 10 * 366 * 24;  // any more, and nanoseconds would not fit
     const auto number = leading_number<std::uint32_t>(text);

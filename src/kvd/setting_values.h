@@ -2,6 +2,7 @@
 #pragma once
 
 #include <charconv>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -25,6 +26,9 @@ std::optional<std::pair<Number, std::string_view>> leading_number(std::string_vi
 
 // The parts between commas, without the blanks and line ends around them.
 [[nodiscard]] std::vector<std::string_view> list_items(std::string_view text);
+
+// "64MiB", "1GiB", plain bytes.
+[[nodiscard]] Result<std::uint64_t> parse_bytes(const std::string& text);
 
 // "50ms", "5s", "2m", "24h".
 [[nodiscard]] Result<Duration> parse_duration(const std::string& text);

@@ -4,9 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "wire/image_parts.h"
 #include "wire/limits.h"
-#include "wire/reader.h"
-#include "wire/schema/image.h"
 #include "wire/snapshot.h"
 
 namespace kvbus::wire {
@@ -68,19 +67,8 @@ Result<void> ImageReader::add(const ChunkName& name, std::string_view bytes) {
 }
 
 Result<void> ImageReader::State::read(SnapshotSection section, std::string_view chunk) {
-    ImagePart part;
-    for (Reader<Cursor> reader("chunk", chunk); !reader.rest().empty();) {
-        reader.array([&](auto& io) {
-            kind_field(io, part, "kind: no part of an image");
-            chosen_fields(io, part);
-        });
-        const auto add_if_valid = [&]<class Part>(const Part& chosen) -> Result<void> {
-            if (!reader.ok() || section_of<Part> != section) return Error{Code::damaged, "it cannot be read"};
-            return add(chosen);
-        };
-        if (auto added = std::visit(add_if_valid, part); !added.ok()) return added;
-    }
-    return add_waiting(section);
+    const auto added = for_each_image_part(section, chunk, [this](const auto& part) { return add(part); });
+    return added.ok() ? add_waiting(section) : added;
 }
 
 Result<void> ImageReader::State::add_waiting(SnapshotSection section) {

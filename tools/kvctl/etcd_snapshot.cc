@@ -11,7 +11,7 @@
 #include "base/hash.h"
 #include "base/secrets.h"
 #include "base/version.h"
-#include "kvctl/bolt_file.h"
+#include "bolt/reader.h"
 #include "wire/big_endian.h"
 #include "wire/limits.h"
 
@@ -87,7 +87,7 @@ Result<std::string_view> checked_pages(std::string_view bytes) {
 // Tells each part to the machine that checks it, and to the chunks that keep it.
 class Conversion {
   public:
-    Conversion(const BoltFile& file, std::uint64_t id)
+    Conversion(const bolt::Reader& file, std::uint64_t id)
         : file_(file), writer_(id, wire::limits::snapshot_chunk_bytes, [this](wire::SnapshotChunk chunk) {
               result_.chunks.push_back(std::move(chunk));
           }) {
@@ -182,7 +182,7 @@ class Conversion {
         });
     }
 
-    const BoltFile& file_;
+    const bolt::Reader& file_;
     ConvertedSnapshot result_;
     wire::ImageWriter writer_;
     std::map<std::string_view, machine::Record> bases_;
@@ -195,7 +195,7 @@ Result<ConvertedSnapshot> convert_etcd_snapshot(std::string_view bytes,
                                                 const std::function<void(std::uint64_t)>& progress) {
     const Result<std::string_view> pages = checked_pages(bytes);
     if (!pages) return pages.error();
-    const Result<BoltFile> file = BoltFile::open(*pages);
+    const Result<bolt::Reader> file = bolt::Reader::open(*pages);
     if (!file) return file.error();
     return Conversion(*file, hash_bytes(*pages) | 1).run(progress);
 }

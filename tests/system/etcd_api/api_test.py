@@ -42,6 +42,18 @@ class Keys(EtcdCase):
         self.assertEqual(keys(limit=18, sort_target="MOD", sort_order="ASCEND"), (list(range(29, 11, -1)), "20", True))
         self.assertEqual(keys(limit=18, sort_target="MOD"), (list(range(28, 10, -1)), "20", True))  # sorts what the limit fetched
 
+    def test_a_quota_refuses_what_would_not_fit_and_takes_removals(self):
+        self.serve(section='quota-backend-bytes = "1MiB"\n')
+        self.put("a", "v" * 600_000)
+        wait_for(lambda: int(self.call("maintenance/status", {})["dbSizeInUse"]) > 600_000, self.logs)
+        second = {"key": b64("b"), "value": b64("v" * 600_000)}
+        for path, body in {"kv/put": second, "kv/txn": {"failure": [{"request_txn": {"success": [{"request_put": second}]}}]}}.items():
+            self.assertEqual(self.refusal(path, body), (429, 8, "etcdserver: mvcc: database space exceeded"))
+        wait_for(lambda: "(quota-backend-bytes); remove keys and compact" in self.log("n1.etcd"), self.logs)
+        removal = self.call("kv/txn", {"success": [{"request_delete_range": {"key": b64("a")}}]})
+        self.call("kv/compaction", {"revision": removal["header"]["revision"]})
+        wait_for(lambda: self.open("kv/put", second).status == 200, self.logs)
+
     def test_numbers_below_zero(self):
         self.serve()
         for result, holds in {"GREATER": True, "NOT_EQUAL": True, "LESS": False, "EQUAL": False}.items():
@@ -60,7 +72,6 @@ class Keys(EtcdCase):
         self.assertEqual(self.refusal("kv/range", {"key": "Y" * (4 << 20)})[:2], (429, 8))
         self.assertEqual(self.refusal("kv/nothing", {})[0], 404)
         self.assertEqual(self.refusal("kv/put", {"key": "YQ=="}, Origin="http://page.example")[0], 403)
-        self.assertIn("kvctl snapshot save", self.refusal("maintenance/snapshot", {})[2])
         self.assertIn("kvctl keys create", self.refusal("auth/user/add", {"name": "alice"})[2])
         self.assertNotIn("kvs", self.call("kv/range", {"key": "YQ==", "of_a_later_release": 1}))
 
@@ -117,6 +128,18 @@ class Watches(EtcdCase):
         revision = self.put("quiet", "v")
         self.assertEqual(revisions_of(next(result for result in watch if "events" in result)), [revision])
 
+    def test_a_call_beyond_max_concurrent_streams_waits_for_a_place(self):
+        self.serve(section="max-concurrent-streams = 1\n")
+        watching, waiting = self.connect(), self.connect()
+        watching.request("POST", "/v3/watch", json.dumps(create({"key": b64("k")})))
+        watch = watching.getresponse()
+        next(watch)
+        waiting.request("POST", "/v3/kv/range", json.dumps({"key": b64("k")}))
+        self.sh("kvctl put k later")
+        watch.close()
+        watching.close()
+        self.assertEqual(text_of(json.load(waiting.getresponse())["kvs"][0]["value"]), "later")
+
     def test_a_stop_ends_streams_as_unavailable(self):
         self.serve()
         watch = self.watch(create({"key": b64("k")}))
@@ -160,6 +183,32 @@ class Cluster(EtcdCase):
         wait_for(lambda: self.health("n3") == 503, lambda: "no leader")
         self.assertEqual(self.refusal("kv/put", {"key": "YQ=="}, node="n3", hasleader="true"), (503, 14, "etcdserver: no leader"))
 
+    def test_with_keys_it_starts_without_a_leader(self):
+        self.serve(2, keys=True)
+        self.sh("kvctl put k v; kvctl auth disable")
+        self.call("kv/range", {"key": b64("k")})
+        self.kill("n2")
+        self.kill("n1.etcd")
+        self.start_kvetcd("n1")
+        self.assertEqual(self.call("kv/range", {"key": b64("k"), "serializable": True})["count"], "1")
+
+    # etcd's issues 3505 and 6420: one member that adds a second at a mistyped address has no quorum any more.
+    def test_an_added_member_costs_no_quorum_and_keeps_its_id(self):
+        self.serve()
+        port = reserve_ports(4)
+        mistyped, added = (self.call("cluster/member/add", {"peerURLs": [f"http://127.0.0.1:{port + distance}"]})["member"]
+                           for distance in (2, 1))
+        self.assertNotIn("name", added)
+        self.put("k", "v")
+        self.call("cluster/member/remove", {"ID": mistyped["ID"]})
+        (self.dir / "n2").mkdir()
+        (self.dir / "n2/kvd.toml").write_text(f'name = "n2"\njoin = "{self.env["KVCTL_ENDPOINTS"]}"\n'
+                                              f'listen-client = "tcp://127.0.0.1:{port}"\nlisten-peer = "tcp://127.0.0.1:{port + 1}"\n')
+        self.start("n2")
+        def newcomers():
+            return [member for member in self.call("cluster/member/list", {})["members"] if member.get("name") != "n1"]
+        wait_for(lambda: newcomers() == [{"ID": added["ID"], "name": "n2", "peerURLs": added["peerURLs"]}], newcomers)
+
     def test_kvd_dev(self):
         self.needs_etcd()
         port = reserve_ports(4)
@@ -180,8 +229,10 @@ class Users(EtcdCase):
     def test_the_gateways_own_key_opens_nothing(self):
         self.serve(keys=True)
         for path, body in {"kv/put": {"key": "YQ=="}, "kv/range": {"key": "YQ=="}, "auth/user/list": {},
-                           "auth/user/changepw": {"name": "kvetcd", "password": "mine"}, "auth/disable": {}}.items():
+                           "auth/user/changepw": {"name": "kvetcd", "password": "mine"}, "auth/disable": {},
+                           "cluster/member/add": {"peerURLs": ["http://127.0.0.1:1"]}}.items():
             self.assertEqual(self.refusal(path, body)[2], "etcdserver: user name is empty", path)
+        self.assertEqual(json.load(self.open("maintenance/snapshot", {}))["error"]["message"], "etcdserver: user name is empty")
         self.sh("kvctl auth disable")
         self.put("k", "v")
         self.assertIn("root-key", self.refusal("auth/user/changepw", {"name": "kvetcd", "password": "mine"})[2])
@@ -234,12 +285,35 @@ class Files(EtcdCase):
         self.assertRaises((OSError, http.client.HTTPException), self.put, "k", "without TLS")
         wait_for(lambda: "handshake failed: http request" in self.log("n1.etcd"), self.logs)
 
+    def test_a_certificate_names_root_only_with_a_root_key_and_while_it_is_root(self):
+        self.needs_etcd()
+        self.sh("openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=carol "
+                "-addext subjectAltName=IP:127.0.0.1 -keyout tls.key -out tls.crt")
+        self.serve(keys=True, scheme="https",
+                   section='cert-file = "tls.crt"\nkey-file = "tls.key"\ntrusted-ca-file = "tls.crt"\nclient-cert-auth = true\n')
+        self.env |= {"ETCDCTL_CACERT": "tls.crt", "ETCDCTL_CERT": "tls.crt", "ETCDCTL_KEY": "tls.key",
+                     "ETCDCTL_DIAL_TIMEOUT": "30s", "ETCDCTL_COMMAND_TIMEOUT": "30s"}
+        self.sh("kvctl user add carol; kvctl user grant-role carol root")
+        self.says("etcdctl put k v", 1, "permission denied")
+        self.kill("n1.etcd")
+        self.start_kvetcd("n1", "--root-key=.config/kvbus/kvctl.key")
+        self.sh("etcdctl put k v")
+        watch = self.nodes["watch"] = subprocess.Popen(["etcdctl", "watch", "k", "--rev=1"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
+                                                       bufsize=0, cwd=self.dir, env=self.env)
+        self.addCleanup(watch.stdout.close)
+        self.assertEqual(read_line(watch.stdout), b"PUT\n")
+        self.sh("kvctl user revoke-role carol root")
+        self.assertNotEqual(watch.wait(PATIENCE), 0)
+        self.says("etcdctl put k v", 1, "permission denied")
+
     def test_wrong_settings(self):
         self.configure(section='cert-fil = "x"\n')
         self.says("kvetcd --config n1/kvd.toml", 3, "[etcd] has no key 'cert-fil'; did you mean 'cert-file'?")
         self.says("kvetcd --listen-client-url x", 128, "did you mean 'listen-client-urls'?")
         self.says("kvetcd --listen-client-urls 127.0.0.1:2379", 3, "is no URL such as http://")
         self.says("kvetcd --listen-client-urls https://127.0.0.1:2379", 3, "https needs a cert-file")
+        self.says("kvetcd --max-concurrent-streams 0", 3, "max-concurrent-streams: is a number from 1")
+        self.says("kvetcd --quota-backend-bytes 8GB", 3, "quota-backend-bytes: '8GB' is not a size such as")
         self.says("kvetcd --trusted-ca-file ca.crt", 3, "no URL of listen-client-urls begins with https://")
         self.says("kvetcd --listen-client-urls https://127.0.0.1:2379 --cert-file a --key-file b", 3, "cert-file a: No such file")
         self.says("echo 'io-threads = 2' >>n1/kvd.toml; kvd --config n1/kvd.toml --check-config", 128, "move it above")

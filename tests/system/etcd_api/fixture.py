@@ -122,7 +122,7 @@ class EtcdCase(SecureCase):
 
 class Http2:
     """Sends what no client would. It reads only when it is asked to, and gives no window."""
-    DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY = 0, 1, 3, 4, 6, 7
+    DATA, HEADERS, RST_STREAM, SETTINGS, PING, GOAWAY, WINDOW_UPDATE = 0, 1, 3, 4, 6, 7, 8
     END_STREAM, END_HEADERS = 1, 4
 
     def __init__(self, connection):

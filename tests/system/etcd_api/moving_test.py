@@ -1,4 +1,4 @@
-"""From an etcd to kvbus by a snapshot. KVBUS_TEST_KEYS says with how many keys; a hundredth as many leases."""
+"""From an etcd to kvbus by a snapshot, and back. KVBUS_TEST_KEYS says with how many keys; a hundredth as many leases."""
 import http.client
 import json
 import os
@@ -14,14 +14,14 @@ ALL = {"key": b64("\0"), "range_end": b64("\0")}
 
 
 class MovingOver(EtcdCase):
-    def start_etcd(self):
+    def start_etcd(self, *flags):
         self.needs_etcd()
         port = self.ports["etcd"] = reserve_ports(2)
         url = f"http://127.0.0.1:{port}"
         self.nodes["etcd"] = subprocess.Popen(["etcd", "--listen-client-urls", url, "--advertise-client-urls", url,
-                                               "--listen-peer-urls", f"http://127.0.0.1:{port + 1}"],
+                                               "--listen-peer-urls", f"http://127.0.0.1:{port + 1}", *flags],
                                               cwd=self.dir, env=self.env, stderr=subprocess.DEVNULL)
-        self.eventually(f"ETCDCTL_ENDPOINTS={url} etcdctl put first key")
+        self.eventually(f"ETCDCTL_ENDPOINTS={url} etcdctl get first")
         return url
 
     def fill(self):
@@ -64,9 +64,30 @@ class MovingOver(EtcdCase):
             if events and int(events[-1]["kv"]["mod_revision"]) == last:
                 return events
 
+    def compare(self, old, new, compacted):
+        revision, kvs = self.contents(old)
+        self.assertTrue(self.contents(new) == (revision, kvs))
+        self.assertTrue(self.contents(new, compacted) == self.contents(old, compacted))
+        self.assertEqual(self.refusal("kv/range", ALL | {"revision": compacted - 1}, node=new)[1], 11)
+        leases = self.leases(old)
+        self.assertTrue(self.leases(new) == leases)
+        events = self.events(old, compacted + 1, int(revision))
+        last = self.put("after", "the move", node=new)
+        resumed = self.events(new, compacted + 1, last)
+        self.assertTrue((resumed[:-1], last) == (events, int(revision) + 1))
+        return f"{len(kvs)} keys, {len(leases)} leases and {len(events)} events are the same"
+
+    def move_back(self):
+        if "etcd" in self.nodes:
+            self.kill("etcd")
+        self.sh(f"ETCDCTL_ENDPOINTS=127.0.0.1:{self.ports['n1']} etcdctl snapshot save back.db;"
+                "etcdctl snapshot status back.db; etcdctl snapshot restore back.db --data-dir back")
+        self.start_etcd("--data-dir", "back")
+
     def test_keys_past_and_leases_are_the_same(self):
         names = self.configure(3)
         url = self.start_etcd()
+        self.put("first", "key", node="etcd")
         compacted = self.fill()
         begun = time.monotonic()
         self.sh(f"ETCDCTL_ENDPOINTS={url} etcdctl snapshot save e.db; kvctl snapshot convert e.db e.kvb; kvctl snapshot verify e.kvb;"
@@ -74,21 +95,27 @@ class MovingOver(EtcdCase):
         self.start_all(names)
         self.start_kvetcd("n1")
         seconds = time.monotonic() - begun
-        revision, kvs = self.contents("etcd")
-        self.assertTrue(self.contents("n1") == (revision, kvs))
-        self.assertTrue(self.contents("n1", compacted) == self.contents("etcd", compacted))
-        self.assertEqual(self.refusal("kv/range", ALL | {"revision": compacted - 1})[1], 11)
-        leases = self.leases("etcd")
-        self.assertTrue(self.leases("n1") == leases)
-        events = self.events("etcd", compacted + 1, int(revision))
-        last = self.put("after", "the move")
-        resumed = self.events("n1", compacted + 1, last)
-        self.assertTrue((resumed[:-1], last) == (events, int(revision) + 1))
-        print(f"{len(kvs)} keys, {len(leases)} leases and {len(events)} events are the same; from save to serving: {seconds:.1f} s")
+        print(f"to kvbus: {self.compare('etcd', 'n1', compacted)}; from save to serving: {seconds:.1f} s")
+        self.move_back()
+        print(f"back to etcd: {self.compare('n1', 'etcd', compacted)}")
+        self.call("kv/deleterange", ALL, node="etcd")
+        self.call("kv/compaction", {"revision": self.put("last", "key", node="etcd"), "physical": True}, node="etcd")
+        self.call("maintenance/defragment", {}, node="etcd")
+        self.assertEqual(len(self.contents("etcd")[1]), 1)
+
+    # The last revisions have left no record, and a restore must not go back behind them: etcd's issue 16028.
+    def test_back_after_a_removal_that_was_compacted(self):
+        self.needs_etcd()
+        self.serve()
+        self.sh("kvctl put brief v --ttl 1h; head -c 1500000 /dev/zero | kvctl put large; kvctl put gone v; kvctl del gone; kvctl compaction 5")
+        self.move_back()
+        revision, (brief, large) = self.contents("etcd")
+        self.assertEqual((revision, large), ("5", self.contents("n1")[1][1]))
+        self.assertAlmostEqual(int(self.leases("etcd")[brief["lease"]][0]), 3550, delta=50)
 
     def test_damage_is_refused_and_writes_nothing(self):
         url = self.start_etcd()
-        self.sh(f"ETCDCTL_ENDPOINTS={url} etcdctl snapshot save e.db; echo text >text; head -c 9000 e.db >short")
+        self.sh(f"export ETCDCTL_ENDPOINTS={url}; etcdctl put first key; etcdctl snapshot save e.db; echo text >text; head -c 9000 e.db >short")
         whole, dice = (self.dir / "e.db").read_bytes(), random.Random(1)
         (self.dir / "flipped").write_bytes(whole[:9000] + bytes([whole[9000] ^ 1]) + whole[9001:])
         for name, why in {"text": "no snapshot of etcd", "short": "is missing", "flipped": "SHA-256"}.items():

@@ -8,6 +8,7 @@ from etcd_api.fixture import EtcdCase, Http2, b64, figure_of, grpc_message, pref
 from everyday.fixture import wait_for
 
 RANGE, PUT, WATCH = "/etcdserverpb.KV/Range", "/etcdserverpb.KV/Put", "/etcdserverpb.Watch/Watch"
+SNAPSHOT = "/etcdserverpb.Maintenance/Snapshot"
 
 
 class Trouble(EtcdCase):
@@ -44,6 +45,30 @@ class Trouble(EtcdCase):
         next(flags for kind, flags, _, _ in client.frames() if kind == Http2.HEADERS and flags & Http2.END_STREAM)  # a refusal
         self.assertEqual(self.call("kv/range", {"key": b64("k")})["count"], "1")
         self.assertLess(self.peak_mib(), 300)
+
+    def test_snapshots_that_nobody_reads(self):
+        self.start_all(self.configure())
+        self.env["TMPDIR"] = str(self.dir / "tmp")
+        self.start_kvetcd("n1")
+        def first_line():
+            with self.open("maintenance/snapshot", {}) as response:
+                return json.loads(response.readline())
+        self.assertIn("set its TMPDIR", first_line()["error"]["message"])
+        self.sh("mkdir tmp; kvbench load --keys 300 --value-size 100000 --clients 8")
+        with self.raw() as connection:
+            client = Http2(connection)
+            def has_begun():
+                client.open(SNAPSHOT, grpc_message(b""), Http2.END_STREAM)
+                return next(kind == Http2.DATA for kind, flags, stream, _ in client.frames() if stream == client.stream
+                            and (kind == Http2.DATA or kind == Http2.HEADERS and flags & Http2.END_STREAM))
+            client.send(Http2.WINDOW_UPDATE, 0, 0, struct.pack(">I", 1 << 20))
+            wait_for(has_begun, self.logs)
+            wait_for(has_begun, self.logs)
+            self.assertEqual(first_line()["error"]["message"], "etcdserver: too many requests")
+            self.assertEqual(list((self.dir / "tmp").iterdir()), [])
+            self.assertLess(figure_of(self.nodes["n1.etcd"], "RssAnon") >> 10, 50)
+            client.input.close()
+        wait_for(lambda: "result" in first_line(), self.logs)
 
     def test_streams_that_are_opened_and_forgotten(self):
         self.serve()

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "kvd/setting_values.h"
+
 namespace kvbus::kvd {
 namespace {
 
@@ -240,6 +242,7 @@ TEST(Config, ReadsTimesAndSizes) {
     EXPECT_FALSE(parse_duration("-5s").ok());
     EXPECT_EQ(*parse_bytes("64MiB"), 64U << 20);
     EXPECT_EQ(*parse_bytes("512"), 512U);
+    EXPECT_EQ(*parse_bytes("8589934592"), std::uint64_t{8} << 30);
     EXPECT_FALSE(parse_bytes("MiB").ok());
     EXPECT_FALSE(parse_bytes("99999999999GiB").ok());
 }

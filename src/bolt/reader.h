@@ -1,4 +1,4 @@
-// Reads the buckets of a bbolt file, in which etcd keeps its data. Pure; the bytes may be anybody's.
+// Reads the buckets of a bbolt file. Pure; the bytes may be anybody's.
 #pragma once
 
 #include <cstddef>
@@ -8,19 +8,19 @@
 
 #include <kvbus/error.h>
 
-namespace kvbus::kvctl {
+namespace kvbus::bolt {
 
 // Views into the bytes, which outlive it. Errors: damaged.
-class BoltFile {
+class Reader {
   public:
-    [[nodiscard]] static Result<BoltFile> open(std::string_view bytes);
+    [[nodiscard]] static Result<Reader> open(std::string_view bytes);
 
     // In the order of the keys, until `visit` fails. A bucket that is not there is empty.
     using Visit = std::function<Result<void>(std::string_view key, std::string_view value)>;
     [[nodiscard]] Result<void> for_each_in(std::string_view bucket, const Visit& visit) const;
 
   private:
-    BoltFile(std::string_view bytes, std::size_t page_bytes, std::uint64_t root)
+    Reader(std::string_view bytes, std::size_t page_bytes, std::uint64_t root)
         : bytes_(bytes), page_bytes_(page_bytes), root_(root) {}
 
     [[nodiscard]] std::string_view from_page(std::uint64_t id) const;  // to the end of the file
@@ -31,4 +31,4 @@ class BoltFile {
     std::uint64_t root_;
 };
 
-}  // namespace kvbus::kvctl
+}  // namespace kvbus::bolt

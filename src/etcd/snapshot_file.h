@@ -1,0 +1,35 @@
+// A backup of kvbus as a snapshot of etcd: a bbolt file, and behind it its SHA-256. It has the keys with
+// their past, and the leases; no users and no members. Pure.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include <kvbus/error.h>
+#include <kvbus/types.h>
+
+namespace kvbus::etcd {
+
+class SnapshotFile {
+  public:
+    // The backup outlives it; it keeps 80 bytes of each record besides. Errors: damaged, unsupported.
+    [[nodiscard]] static Result<SnapshotFile> of(std::string_view backup);
+    SnapshotFile(SnapshotFile&&) noexcept;
+    ~SnapshotFile();
+
+    [[nodiscard]] Revision revision() const;
+    [[nodiscard]] std::uint64_t bytes_left() const;  // without the hash
+    // About so many bytes. The hash comes alone, as etcd sends it; after it there is nothing.
+    [[nodiscard]] std::string next(std::size_t bytes);
+
+  private:
+    struct State;
+    explicit SnapshotFile(std::unique_ptr<State> state);
+
+    std::unique_ptr<State> state_;
+};
+
+}  // namespace kvbus::etcd
