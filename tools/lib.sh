@@ -43,6 +43,7 @@ packages_to_test=("${packages_to_build[@]}" libgtest-dev libgmock-dev
                   python3 python3-zmq python3-msgpack valgrind jq tmux iproute2 tcpdump openssl
                   libcpp-httplib-dev) # of the older release that tests/system/releases builds
 packages_to_check=("${packages_to_test[@]}" clang-format clang-tidy pyflakes3)
+packages_of_etcds_tests=(golang-go golang-etcd-server-dev curl)
 packages_to_compare=(etcd-server etcd-client) # by one test, which does without when it must
 
 # missing_packages NAME...: those that are not installed, one a line.

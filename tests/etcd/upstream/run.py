@@ -2,12 +2,11 @@
 """Runs etcd's own tests against kvbus: run.py BUILD_DIR [--suite NAME]... [--match REGEX] [--etcd]
 
 They are built from Debian's golang-etcd-server-dev, into BUILD_DIR/etcd_tests. Each test is a process of its own.
-Exits 0 when all that fail stand in failures.txt, with their reasons. With --etcd they run against etcd itself.
+tests/ETCD.md says which may fail. With --etcd they run against etcd itself.
 """
 import argparse
 import concurrent.futures
 import os
-import queue
 import re
 import shutil
 import signal
@@ -17,6 +16,8 @@ import tempfile
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
+TABLE = HERE.parents[1] / "ETCD.md"
+SHARE_MIN = 0.98
 GOCODE = Path("/usr/share/gocode")
 ETCD = "src/go.etcd.io/etcd"
 # The package, and those of its files whose tests are about the API v3.
@@ -32,9 +33,16 @@ LEAD_TO_STAND_INS = [
     ("integration/cluster.go", "func (m *member) Close() {", "func (m *member) Close() {\n\tdefer m.stopStandIn()"),
     ("integration/cluster.go", "ID() types.ID { return m.s.ID() }", "ID() types.ID { return m.standIn.id }"),
     ("integration/cluster.go", "\tpossibleLead := make(", "\treturn standInLeader(membs)\n\tpossibleLead := make("),
-    ("integration/cluster.go", "others ...*member) {\n\tfor", "others ...*member) {\n\tm.signalNode(19)\n\tfor"),  # SIGSTOP
-    ("integration/cluster.go", "others ...*member) {\n\tfor", "others ...*member) {\n\tm.signalNode(18)\n\tfor"),  # SIGCONT
+    ("integration/cluster.go", "others ...*member) {\n\tfor", 'others ...*member) {\n\tm.partition("add", others)\n\tfor'),
+    ("integration/cluster.go", "others ...*member) {\n\tfor", 'others ...*member) {\n\tm.partition("del", others)\n\tfor'),
+    ("integration/cluster.go", 'm.ClientURLs[0].String() + "/metrics"', 'm.standIn.url(0) + "/metrics"'),
+    ("integration/cluster.go", "\tcli := c.Client(0)\n\t_, err :=", "\tpeerURLs = c.planJoiner(m)\n\tcli := c.Client(0)\n\t_, err :="),
+    ("integration/cluster.go", "\tm.isLearner = resp.", "\tc.planJoiner(m, resp.Member.PeerURLs...)\n\tm.isLearner = resp."),
+    ("integration/cluster.go", "wMembers := c.getMembers()", "wMembers := standInMembers(c.Members)"),
 ]
+# Tests have fixed ports, and some cut links. Local addresses are looked up after the rules that do so.
+OWN_NETWORK = ["unshare", "--net", "sh", "-c",
+               'ip link set lo up && ip rule add pref 2 lookup local && ip rule del pref 0 && exec "$@"', "sh"]
 
 
 def build(work, suite, patches):
@@ -67,9 +75,8 @@ def tests_of(program, suite):
     return [name for name in listed if f"func {name}(" in text]
 
 
-def run_one(program, suite, name, options, places):
+def run_one(program, suite, name, options):
     """Returns PASS, FAIL or SKIP, and the output."""
-    place = places.get()
     with tempfile.TemporaryDirectory() as name_of_scratch:
         scratch = Path(name_of_scratch)
         here = scratch / SUITES[suite][0]
@@ -81,9 +88,9 @@ def run_one(program, suite, name, options, places):
         (scratch / "bin/etcd").symlink_to(debians / "etcd" if options.etcd else HERE / "stand_in.py")
         (scratch / "bin/etcdctl").symlink_to(debians / "etcdctl")
         env = {"PATH": os.environ["PATH"], "TMPDIR": str(scratch), "KVBUS_TEST_BIN": str(options.build / "bin"), "KVBUS_TEST_SHARED": str(scratch),
-               "KVBUS_TEST_STAND_IN": str(HERE / "stand_in.py"), "KVBUS_TEST_PORT": str(20100 + 100 * place)}
+               "KVBUS_TEST_STAND_IN": str(HERE / "stand_in.py")}
         with open(scratch / "output", "w+", errors="replace") as output:
-            test = subprocess.Popen([*options.prefix, program, "-test.v", "-test.timeout=150s", f"-test.run=^{name}$"], cwd=here, env=env,
+            test = subprocess.Popen([*OWN_NETWORK, program, "-test.v", "-test.timeout=150s", f"-test.run=^{name}$"], cwd=here, env=env,
                                     stdout=output, stderr=output, start_new_session=True)
             test.wait()
             try:
@@ -92,20 +99,25 @@ def run_one(program, suite, name, options, places):
                 pass
             output.seek(0)
             text = output.read()
-    places.put(place)
     verdict = re.search(rf"^--- (PASS|SKIP): {name} ", text, re.MULTILINE)
     return verdict[1] if verdict else "FAIL", text
 
 
-def known_failures():
-    lines = (HERE / "failures.txt").read_text().splitlines()
-    return {word for line in lines if not line.startswith("#") for word in line.split()}
+def listed_under(heading):
+    section = TABLE.read_text().partition(f"### {heading}\n")[2].partition("\n#")[0]
+    return set(re.findall(rf"`((?:{'|'.join(SUITES)})/Test\w+)`", section))
 
 
-def own_network():
-    """The end-to-end tests have fixed ports, so each gets a network of its own where that is allowed."""
-    prefix = ["unshare", "--net", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"]
-    return prefix if subprocess.run([*prefix, "true"], capture_output=True).returncode == 0 else []
+def judge(verdicts, work, is_whole):
+    """Returns the exit status."""
+    ruled_out = listed_under("Ruled out by design")
+    unlisted = sorted({name for name, verdict in verdicts.items() if verdict == "FAIL"} - ruled_out - listed_under("Other failures"))
+    for name in unlisted:
+        print(f"not in {TABLE.name}: {name}; its output is in {work}/{name.replace('/', '.')}.log")
+    counted = [verdict for name, verdict in verdicts.items() if verdict != "SKIP" and name not in ruled_out]
+    share = counted.count("PASS") / max(len(counted), 1)
+    print(f"{counted.count('PASS')} of the {len(counted)} that are not ruled out passed: {share:.1%}")
+    return 1 if unlisted or not counted or (is_whole and share < SHARE_MIN) else 0
 
 
 def main():
@@ -116,30 +128,21 @@ def main():
     parser.add_argument("--etcd", action="store_true")
     parser.add_argument("--jobs", type=int, default=3)
     options = parser.parse_args()
-    options.prefix = own_network()
+    if subprocess.run([*OWN_NETWORK, "true"], capture_output=True).returncode != 0:
+        print("skipped: each test needs a network of its own, which takes root and iproute2")
+        return 77
     work = options.build / "etcd_tests" / ("etcd" if options.etcd else "kvbus")
     work.mkdir(parents=True, exist_ok=True)
-    known, unknown = known_failures(), []
+    verdicts = {}
     for suite in options.suite or SUITES:
         program = build(work, suite, [] if options.etcd else LEAD_TO_STAND_INS)
         names = [name for name in tests_of(program, suite) if re.search(options.match, f"{suite}/{name}")]
-        jobs = options.jobs if options.prefix or suite != "e2e" else 1
-        places = queue.Queue()
-        for place in range(jobs):
-            places.put(place)
-        counts = {"PASS": 0, "FAIL": 0, "SKIP": 0}
-        with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
-            for name, (verdict, output) in zip(names, pool.map(lambda name: run_one(program, suite, name, options, places), names)):
-                counts[verdict] += 1
+        with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
+            for name, (verdict, output) in zip(names, pool.map(lambda name: run_one(program, suite, name, options), names)):
+                verdicts[f"{suite}/{name}"] = verdict
                 (work / f"{suite}.{name}.log").write_text(output)
-                is_known = f"{suite}/{name}" in known
-                if verdict == "FAIL" and not is_known:
-                    unknown.append(f"{suite}.{name}")
-                print(verdict, f"{suite}/{name}", "(in failures.txt)" if is_known else "", flush=True)
-        print(f"{suite}: {counts['PASS']} passed, {counts['FAIL']} failed, {counts['SKIP']} skipped", flush=True)
-    for name in unknown:
-        print(f"not in failures.txt: {name}; its output is in {work}/{name}.log")
-    return 1 if unknown else 0
+                print(verdict, f"{suite}/{name}", flush=True)
+    return judge(verdicts, work, not options.suite and not options.match)
 
 
 sys.exit(main())

@@ -8,9 +8,9 @@ import (
 	cryptotls "crypto/tls"
 	"fmt"
 	"net"
+	"net/url"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"sync"
@@ -25,23 +25,48 @@ import (
 )
 
 type standIn struct {
-	name    string
-	port    int // for clients; its node takes the three after it
-	cluster []*member
-	process *exec.Cmd
-	id      types.ID
+	name      string
+	port      int // for clients; its node takes the three after it. Also the user id of its kvd and kvetcd
+	clientURL string
+	cluster   []*member
+	joins     bool
+	process   *exec.Cmd
+	id        types.ID
 }
 
 var (
-	standInPorts int32
-	bridgeEnds   sync.Map
+	lastPort   int32 = 20000
+	bridgeEnds sync.Map
 )
 
 func planStandIns(members []*member) {
-	first, _ := strconv.Atoi(os.Getenv("KVBUS_TEST_PORT"))
 	for i, m := range members {
-		m.standIn = &standIn{name: fmt.Sprintf("n%d", i), port: first + int(atomic.AddInt32(&standInPorts, 5)%100), cluster: members}
+		m.standIn = &standIn{name: fmt.Sprintf("n%d", i), port: int(atomic.AddInt32(&lastPort, 5)), cluster: members}
 	}
+}
+
+// Without URLs it chooses one.
+func (c *ClusterV3) planJoiner(m *member, peerURLs ...string) []string {
+	m.standIn = &standIn{name: fmt.Sprintf("n%d", len(c.Members)), port: int(atomic.AddInt32(&lastPort, 5)),
+		cluster: append(append([]*member{}, c.Members...), m), joins: true}
+	for _, text := range peerURLs {
+		peer, _ := url.Parse(text)
+		port, _ := strconv.Atoi(peer.Port())
+		m.standIn.port = port - 1
+	}
+	return []string{m.standIn.url(1)}
+}
+
+func (s *standIn) url(distance int) string {
+	return fmt.Sprintf("http://127.0.0.1:%d", s.port+distance)
+}
+
+func standInMembers(members []*member) (listed []*pb.Member) {
+	for _, m := range members {
+		s := m.standIn
+		listed = append(listed, &pb.Member{Name: s.name, PeerURLs: []string{s.url(1)}, ClientURLs: []string{s.clientURL}, IsLearner: m.isLearner})
+	}
+	return listed
 }
 
 // A bridge opens before its stand-in does, and closes for good when it cannot connect.
@@ -58,20 +83,24 @@ func (m *member) standInFlags() []string {
 	s := m.standIn
 	var peers []string
 	for _, peer := range s.cluster {
-		peers = append(peers, fmt.Sprintf("%s=http://127.0.0.1:%d", peer.standIn.name, peer.standIn.port+1))
+		peers = append(peers, peer.standIn.name+"="+peer.standIn.url(1))
 	}
-	flags := []string{"--name", s.name, "--data-dir", m.DataDir + "/kvbus", "--initial-cluster", strings.Join(peers, ","),
-		"--max-txn-ops", fmt.Sprint(m.MaxTxnOps)}
+	flags := []string{"--name", s.name, "--user-id", fmt.Sprint(s.port), "--data-dir", m.DataDir + "/kvbus", "--initial-cluster", strings.Join(peers, ","),
+		"--max-txn-ops", fmt.Sprint(m.MaxTxnOps), "--quota-backend-bytes", fmt.Sprint(m.QuotaBackendBytes),
+		"--election-timeout", fmt.Sprint(m.ElectionTicks * int(m.TickMs)), "--heartbeat-interval", fmt.Sprint(2 * m.TickMs)}
+	if s.joins {
+		flags = append(flags, "--initial-cluster-state", "existing")
+	}
 	interval := m.WatchProgressNotifyInterval
 	if interval == 0 {
 		interval = v3rpc.GetProgressReportInterval()
 	}
 	flags = append(flags, fmt.Sprintf("--watch-progress-notify-interval=%dms", interval.Milliseconds()))
-	url := fmt.Sprintf("http://127.0.0.1:%d", s.port)
-	urls := url
+	s.clientURL = s.url(0)
+	urls := s.clientURL
 	if tls := m.ClientTLSInfo; tls != nil {
-		url = fmt.Sprintf("https://127.0.0.1:%d", s.port+2)
-		urls += "," + url
+		s.clientURL = strings.Replace(s.url(2), "http", "https", 1)
+		urls += "," + s.clientURL
 		flags = append(flags, "--cert-file", tls.CertFile, "--key-file", tls.KeyFile, "--trusted-ca-file", tls.TrustedCAFile)
 		var suites []string
 		for _, suite := range tls.CipherSuites {
@@ -79,8 +108,8 @@ func (m *member) standInFlags() []string {
 		}
 		flags = append(flags, "--cipher-suites", strings.Join(suites, ","))
 	}
-	bridgeEnds.Store(m.grpcBridge.outaddr, url[strings.Index(url, "//")+2:])
-	return append(flags, "--listen-client-urls", urls, "--advertise-client-urls", url)
+	bridgeEnds.Store(m.grpcBridge.outaddr, strings.Split(s.clientURL, "//")[1])
+	return append(flags, "--listen-client-urls", urls, "--advertise-client-urls", s.clientURL)
 }
 
 // It cannot get ready while too few of the others run, so the wait is bounded.
@@ -88,6 +117,9 @@ func (m *member) startStandIn() {
 	s := m.standIn
 	if s == nil || m.grpcBridge == nil {
 		return
+	}
+	if s.joins { // the etcds in this process have not heard of it
+		m.NewCluster, m.InitialPeerURLsMap = true, types.URLsMap{m.Name: m.PeerURLs}
 	}
 	s.process = exec.Command(os.Getenv("KVBUS_TEST_STAND_IN"), m.standInFlags()...)
 	s.process.Stderr = os.Stderr
@@ -142,10 +174,15 @@ func standInLeader(members []*member) int {
 	}
 }
 
-// To pause a node is the nearest there is to cutting it off from the others.
-func (m *member) signalNode(signal syscall.Signal) {
-	text, _ := os.ReadFile(filepath.Join(m.DataDir, "kvbus/kvd.pid"))
-	if pid, err := strconv.Atoi(string(text)); err == nil && m.standIn.process != nil {
-		syscall.Kill(pid, signal)
+// Adds or deletes the rules by which neither kvd nor kvetcd of one side reaches a node of the other. The test has a
+// network of its own.
+func (m *member) partition(verb string, others []*member) {
+	for _, other := range others {
+		for _, pair := range [][2]int{{m.standIn.port, other.standIn.port}, {other.standIn.port, m.standIn.port}} {
+			rule := fmt.Sprintf("rule %s pref 1 uidrange %d-%[2]d dport %d-%d unreachable", verb, pair[0], pair[1]+1, pair[1]+3)
+			if output, err := exec.Command("ip", strings.Fields(rule)...).CombinedOutput(); err != nil {
+				panic(string(output))
+			}
+		}
 	}
 }
