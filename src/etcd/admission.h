@@ -17,6 +17,10 @@ class Admission {
     void add(std::weak_ptr<Waiter> waiter) { waiting_.push_back(std::move(waiter)); }
     [[nodiscard]] std::size_t waiting() const { return waiting_.size(); }
     [[nodiscard]] std::size_t under_way() const { return calls_; }
+    [[nodiscard]] std::size_t calls_max() const { return calls_max_; }
+    [[nodiscard]] bool has_room() const { return calls_ < calls_max_ && bytes_ < bytes_max_; }
+
+    void limit_calls(std::size_t calls_max) { calls_max_ = calls_max; }
 
     void enter(std::size_t bytes) {
         ++calls_;
@@ -40,8 +44,6 @@ class Admission {
     }
 
   private:
-    [[nodiscard]] bool has_room() const { return calls_ < calls_max_ && bytes_ < bytes_max_; }
-
     std::size_t calls_max_;
     std::size_t bytes_max_;
     std::size_t calls_ = 0;

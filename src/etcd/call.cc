@@ -12,11 +12,12 @@ constexpr Duration leaderless_max = std::chrono::seconds{3};
 }  // namespace
 
 Call::Call(Gateway& gateway, const Method& method, RequestHead head, std::string certificate_name,
-           Responder& responder)
+           std::shared_ptr<ReadWindow<Call>> reads, Responder& responder)
     : gateway_(gateway),
       method_(method),
       head_(std::move(head)),
       certificate_name_(std::move(certificate_name)),
+      reads_(std::move(reads)),
       responder_(&responder),
       reader_(head_.is_grpc) {}
 
@@ -128,6 +129,15 @@ bool Call::is_ready() {
     }
     if (handler_) return handler_->is_ready() && !is_congested();
     if (is_admitted_) return true;
+    if (reads_ && !is_in_read_window_) {
+        if (reads_->waiting() > 0 || !reads_->has_room()) {
+            if (reads_->waiting() > 2 * usual_streams_max) reads_->forget_gone();
+            reads_->add(weak_from_this());
+            wait_ = Wait::admission;
+            return false;
+        }
+        enter_read_window();
+    }
     gateway_.admission.add(weak_from_this());
     wait_ = Wait::admission;
     return false;
@@ -188,10 +198,11 @@ void Call::begin_response() {
 
 void Call::send_message(const Message& message) {
     if (!is_open()) return;
-    if (!head_.is_grpc && !method_.has_reply_stream)
-        return responder_->respond(200, Content::json, json_of(message));
+    const std::string bytes = head_.is_grpc ? grpc_frame_of(message) : json_of(message);
+    if (reads_) reads_->replied(bytes.size());
+    if (!head_.is_grpc && !method_.has_reply_stream) return responder_->respond(200, Content::json, bytes);
     begin_response();
-    responder_->write(head_.is_grpc ? grpc_frame_of(message) : R"({"result":)" + json_of(message) + "}\n");
+    head_.is_grpc ? responder_->write(bytes) : responder_->write(R"({"result":)" + bytes + "}\n");
 }
 
 void Call::fail(const Error& error) {
@@ -243,6 +254,23 @@ void Call::release() {
 void Call::leave_admission() {
     if (const auto bytes = std::exchange(admitted_bytes_, std::nullopt)) gateway_.admission.leave(*bytes);
     if (std::exchange(is_among_json_calls_, false)) gateway_.json_calls.leave(0);
+    leave_read_window();
+}
+
+void Call::enter_read_window() {
+    reads_->enter(0);
+    is_in_read_window_ = true;
+}
+
+// Those that waited only go on to the gateway's admission here, so no method runs inside of another.
+void Call::leave_read_window() {
+    if (!std::exchange(is_in_read_window_, false)) return;
+    reads_->leave(0);
+    reads_->admit_waiting([](Call& next) {
+        if (!next.is_open()) return;
+        next.enter_read_window();
+        next.gateway_.admission.add(next.weak_from_this());
+    });
 }
 
 }  // namespace kvbus::etcd

@@ -18,6 +18,7 @@
 #include "etcd/gateway.h"
 #include "etcd/http.h"
 #include "etcd/methods.h"
+#include "etcd/read_window.h"
 
 namespace kvbus::etcd {
 
@@ -35,9 +36,10 @@ struct Caller {
 
 class Call final : public Receiver, public std::enable_shared_from_this<Call> {
   public:
-    // `certificate_name` names the user unless the head has a token.
+    // `certificate_name` names the user unless the head has a token. `reads` is none for a method that does
+    // not read.
     Call(Gateway& gateway, const Method& method, RequestHead head, std::string certificate_name,
-         Responder& responder);
+         std::shared_ptr<ReadWindow<Call>> reads, Responder& responder);
     ~Call() override;
     void start();
     void admit();
@@ -140,11 +142,14 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void send_status(const Status& status);
     void release();
     void leave_admission();
+    void enter_read_window();
+    void leave_read_window();
 
     Gateway& gateway_;
     const Method& method_;
     RequestHead head_;
     std::string certificate_name_;
+    std::shared_ptr<ReadWindow<Call>> reads_;
     Responder* responder_;
     MessageReader reader_;
     std::size_t held_ = 0;  // as the gateway counts it
@@ -156,6 +161,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     std::optional<std::size_t> admitted_bytes_;
     bool is_admitted_ = false;
     bool is_among_json_calls_ = false;
+    bool is_in_read_window_ = false;
     bool has_request_ = false;
     bool has_whole_body_ = false;
     bool has_told_end_ = false;

@@ -32,6 +32,11 @@ constexpr Method unary(std::string_view grpc_path, std::string_view json_path) {
             }};
 }
 
+constexpr Method reading(Method method) {
+    method.reads = true;
+    return method;
+}
+
 enum class Streams : std::uint8_t { none, replies, both };
 
 template <class Request>
@@ -47,10 +52,10 @@ constexpr Method lasting(std::string_view grpc_path, std::string_view json_path,
 }
 
 constexpr Method methods[] = {
-    unary<range>("/etcdserverpb.KV/Range", "/kv/range"),
+    reading(unary<range>("/etcdserverpb.KV/Range", "/kv/range")),
     unary<put>("/etcdserverpb.KV/Put", "/kv/put"),
     unary<delete_range>("/etcdserverpb.KV/DeleteRange", "/kv/deleterange"),
-    unary<txn>("/etcdserverpb.KV/Txn", "/kv/txn"),
+    reading(unary<txn>("/etcdserverpb.KV/Txn", "/kv/txn")),
     unary<compact>("/etcdserverpb.KV/Compact", "/kv/compaction"),
 
     lasting<pb::WatchRequest>("/etcdserverpb.Watch/Watch", "/watch", open_watch, Streams::both),

@@ -34,6 +34,7 @@ struct Method {
     std::unique_ptr<Handler> (*open)(Call&) = nullptr;
     bool has_reply_stream = false;
     bool has_request_stream = false;
+    bool reads = false;  // its reply may be far larger than its request
 };
 
 [[nodiscard]] const Method* find_grpc_method(std::string_view path);

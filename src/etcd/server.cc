@@ -98,6 +98,7 @@ class Server {
         std::unique_ptr<Connection> connection;
         Instant since;
         std::optional<std::string> certificate_name;
+        std::shared_ptr<ReadWindow<Call>> reads = std::make_shared<ReadWindow<Call>>();
         std::uint32_t events = EPOLLIN | EPOLLRDHUP;
         bool is_due = false;
         bool has_hung_up = false;
@@ -176,7 +177,7 @@ class Server {
         const Host host{.route =
                             [this, &accepted](RequestHead head, Responder& responder) {
                                 return route(gateway_, std::move(head), certificate_name_of(accepted),
-                                             responder);
+                                             accepted.reads, responder);
                             },
                         .wake = [this, fd, &accepted] { make_due(fd, accepted); },
                         .streams_max = gateway_.options.streams_max.value_or(usual_streams_max)};
