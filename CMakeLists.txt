@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(kvbus VERSION 0.9.0 LANGUAGES CXX DESCRIPTION "Replicated, strongly consistent key-value store on ZeroMQ")
+project(kvbus VERSION 0.10.0 LANGUAGES CXX DESCRIPTION "Replicated, strongly consistent key-value store on ZeroMQ")
 
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release)
@@ -75,9 +75,9 @@ endfunction()
 
 add_subdirectory(src)
 add_subdirectory(tools)
-add_subdirectory(deploy)
 option(KVBUS_TESTS "Build the tests" ON)
 if(KVBUS_TESTS)
   enable_testing()
 endif()
 add_subdirectory(tests)
+add_subdirectory(deploy)  # after the simulator, which it installs

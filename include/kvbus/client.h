@@ -35,6 +35,7 @@
 #include <kvbus/auth.h>
 #include <kvbus/backup.h>
 #include <kvbus/error.h>
+#include <kvbus/inspect.h>
 #include <kvbus/members.h>
 #include <kvbus/operations.h>
 #include <kvbus/status.h>
@@ -193,6 +194,16 @@ class Client {
     void status_async(const std::string& endpoint, OnStatus done);
     void members_async(OnMembers done);
     void change_members_async(const MemberChange& change, OnMembers done);
+
+    // These three ask exactly this endpoint, as status() does, and need the role root. A node before 0.10
+    // answers unsupported. A client whose connection is closed connects again. Errors: name_not_found (there
+    // is no such connection).
+    Result<ConnectionList> connections(const std::string& endpoint);
+    Result<Done> close_connection(const std::string& endpoint, std::uint64_t id);
+    Result<SettingList> settings(const std::string& endpoint);
+    // What the keys below a prefix take, by their next part up to the separator. One call counts some
+    // thousand keys, as the answering node has them at that moment. Needs the permission to read them.
+    Result<UsagePart> usage(std::string_view prefix, const UsageOptions& options = {});
 
     // Users, roles and the keys of nodes: see auth.h. Both need a key. The secret and all changes but that of
     // one's own password need the role root. Errors: name_not_found, name_exists, still_needed.

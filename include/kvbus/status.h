@@ -9,6 +9,34 @@
 
 namespace kvbus {
 
+// A histogram. Bucket i counts what took up to `first_us << i` microseconds, and more than the bucket before.
+// The last one counts all that took longer. There are no buckets while nothing was counted.
+struct Latencies {
+    static constexpr std::uint64_t first_us = 125;
+    static constexpr std::size_t buckets = 18;  // so the last bound is 8.192 s
+
+    std::uint64_t sum_us = 0;
+    std::vector<std::uint64_t> counts{};
+};
+
+// From the turn in which the node read a client's request to the end of the turn in which it answered.
+struct RequestLatencies {
+    std::string type;  // "put", "range"
+    Latencies latencies;
+};
+
+// Another member, as the node sees it.
+struct PeerStatus {
+    NodeId id;
+    std::string name;
+    bool is_learner = false;
+    std::uint64_t silence_ms = 0;  // since its last message; members greet each other every second
+    std::uint64_t lag = 0;         // entries that it has not acknowledged; only a leader knows
+    bool runs_twice = false;       // from a copy of its data directory
+
+    [[nodiscard]] bool is_silent() const { return silence_ms > 3000; }
+};
+
 // A figure that a node of an older release does not send keeps its default.
 struct EndpointStatus {
     Header header;
@@ -57,6 +85,25 @@ struct EndpointStatus {
     std::uint64_t plain_connections = 0;  // open now
     std::uint64_t plain_idle_ms = 0;      // since its last request, or since the start
     std::string plain_client;             // the address that sent that request
+
+    // Since the node started:
+    std::uint64_t leader_changes = 0;   // that it has seen
+    std::uint64_t proposals = 0;        // writes that it took up as the leader
+    std::uint64_t requests_failed = 0;  // for lack of a leader, a quorum, time or room
+    std::uint64_t requests_slow = 0;    // that took more than 100 ms, and were not meant to wait
+    std::uint64_t loop_busy_us = 0;
+    std::uint64_t archive_entries_lost = 0;  // that kvd --archive-dir could not take
+    Latencies syncs{};                       // of the log
+    std::vector<RequestLatencies> requests{};
+
+    // Now:
+    std::uint64_t requests_under_way = 0;
+    std::uint64_t client_connections = 0;
+    std::uint64_t rss_bytes = 0;
+    std::uint64_t disk_free_min_bytes = 0;  // below which the node raises NOSPACE
+    std::uint64_t sync_us = 0;         // the average of the last few, or the one under way if that is longer
+    std::uint64_t time_of_day_ms = 0;  // since 1970, by the node's clock
+    std::vector<PeerStatus> peers{};
 };
 
 }  // namespace kvbus

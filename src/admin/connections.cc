@@ -62,7 +62,12 @@ struct Connections::Callbacks {
             dropped += std::exchange(*body_bytes, 0);
             return dropped <= body_bytes_max ? MHD_YES : MHD_NO;
         }
-        return queue(connection, answer(method, path, static_cast<Connections*>(self)->published_));
+        constexpr std::string_view verbose = "verbose";
+        const bool is_verbose =
+            MHD_lookup_connection_value_n(connection, MHD_GET_ARGUMENT_KIND, verbose.data(), verbose.size(),
+                                          nullptr, nullptr) == MHD_YES;
+        return queue(connection, answer(monotonic_now(), {method, path, is_verbose},
+                                        static_cast<Connections*>(self)->published_));
     }
 };
 

@@ -3,63 +3,116 @@
 #include <algorithm>
 #include <iterator>
 
+#include "admin/metrics.h"
+#include "admin/status_page.h"
+#include "admin/summary.h"
 #include "base/version.h"
 
 namespace kvbus::admin {
 namespace {
 
-// What is wrong; nothing when all is well.
-std::string_view reason_of(node::Health health) {
-    switch (health) {
-        case node::Health::good:
-            break;
-        case node::Health::starting:
-            return "the node starts: it reads its data, or joins";
-        case node::Health::no_leader:
-            return "no leader";
-        case node::Health::behind:
-            return "not caught up";
-        case node::Health::corrupt:
-            return "CORRUPT: the node's state differs from the cluster's, and it serves nothing; see kvctl "
-                   "alarm list";
-        case node::Health::split:
-            return "SPLIT: the node began a cluster of its own, and another one takes it for a member; see "
-                   "kvctl alarm list";
-        case node::Health::no_space:
-            return "NOSPACE: the node refuses writes, its disk is nearly full; see kvctl alarm list";
-        case node::Health::memory:
-            return "MEMORY: the node refuses writes, its state is at --memory-limit; see kvctl alarm list";
-        case node::Health::stopping:
-            return "the node stops";
+using node::Health;
+
+constexpr const char* plain_text = "text/plain; charset=utf-8";
+
+struct View {
+    Instant now;
+    Health health;
+    std::shared_ptr<const Report> report;
+    bool is_verbose;
+
+    // Each is what is wrong, or nothing.
+    [[nodiscard]] std::string_view loop_stall() const {
+        return report && now - report->at > stall_max ? "the node's loop stands still" : "";
     }
-    return {};
+    [[nodiscard]] std::string_view disk_stall() const {
+        return report && report->at - report->disk_moved > stall_max ? "the node's disk stands still" : "";
+    }
+    [[nodiscard]] std::string_view stall() const {
+        return loop_stall().empty() ? disk_stall() : loop_stall();
+    }
+    [[nodiscard]] std::string_view trouble() const { return stall().empty() ? reason_of(health) : stall(); }
+    [[nodiscard]] std::string_view trouble_if(Health wrong) const {
+        return health == wrong ? reason_of(health) : "";
+    }
+};
+
+struct Check {
+    std::string_view name;
+    std::string_view failure;
+};
+
+// The checks end with the first that fails: a node does not know of those behind it.
+Answer verdict_on(std::initializer_list<Check> checks, bool is_verbose) {
+    std::string passed;
+    for (const auto& [name, failure] : checks) {
+        if (!failure.empty())
+            return {503, passed.append("[-]").append(name).append(" failed: ").append(failure) + "\n",
+                    plain_text};
+        if (is_verbose) passed.append("[+]").append(name).append(" ok\n");
+    }
+    return {200, passed + "ok\n", plain_text};
 }
 
-Answer health(const Published& published) {
-    const auto reason = reason_of(published.health.load(std::memory_order_relaxed));
-    if (reason.empty()) return {.body = "{\"health\":\"true\"}\n"};
-    return {.status = 503, .body = "{\"health\":\"false\",\"reason\":\"" + std::string(reason) + "\"}\n"};
+Answer livez(const View& view) {
+    return verdict_on({{"loop", view.loop_stall()}, {"disk", view.disk_stall()}}, view.is_verbose);
 }
 
-Answer version(const Published& /*published*/) {
+// A node that refuses writes is ready: it answers reads, and takes the removals that make room.
+Answer readyz(const View& view) {
+    return verdict_on({{"loop", view.loop_stall()},
+                       {"disk", view.disk_stall()},
+                       {"started", view.trouble_if(Health::starting)},
+                       {"running", view.trouble_if(Health::stopping)},
+                       {"state", view.trouble_if(Health::corrupt)},
+                       {"cluster", view.trouble_if(Health::split)},
+                       {"leader", view.trouble_if(Health::no_leader)},
+                       {"caught-up", view.trouble_if(Health::behind)}},
+                      view.is_verbose);
+}
+
+Answer health(const View& view) {
+    if (view.trouble().empty()) return {.body = "{\"health\":\"true\"}\n"};
+    return {.status = 503,
+            .body = "{\"health\":\"false\",\"reason\":\"" + std::string(view.trouble()) + "\"}\n"};
+}
+
+Answer version(const View& /*view*/) {
     return {.body = "{\"kvbus\":\"" KVBUS_VERSION "\"}\n"};
+}
+
+Answer metrics(const View& view) {
+    if (!view.report) return {503, std::string(view.trouble()) + "\n", plain_text};
+    return {200, metrics_of(view.report->status, view.trouble().empty()),
+            "text/plain; version=0.0.4; charset=utf-8"};
+}
+
+Answer overview(const View& view) {
+    return {200, status_page(view.health, view.report.get(), view.stall()), "text/html; charset=utf-8"};
 }
 
 struct Page {
     std::string_view path;
-    Answer (*make)(const Published&);
+    Answer (*make)(const View&);
+    bool is_for_all = true;
 };
 
-constexpr Page pages[] = {{"/health", health}, {"/version", version}};
+constexpr Page pages[] = {{"/", overview, false}, {"/metrics", metrics, false}, {"/health", health},
+                          {"/livez", livez},      {"/readyz", readyz},          {"/version", version}};
 
 }  // namespace
 
-Answer answer(std::string_view method, std::string_view path, const Published& published) {
-    const auto* const page = std::ranges::find(pages, path, &Page::path);
+Answer answer(Instant now, const Question& question, const Published& published) {
+    const auto* const page = std::ranges::find(pages, question.path, &Page::path);
     if (page == std::end(pages)) return {.status = 404, .body = "{\"error\":\"no such page\"}\n"};
-    if (method != "GET" && method != "HEAD")
+    if (question.method != "GET" && question.method != "HEAD")
         return {.status = 405, .body = "{\"error\":\"only GET and HEAD\"}\n"};
-    return page->make(published);
+    if (!page->is_for_all && !published.is_public)
+        return {403,
+                "This node has keys, and tells the network its health alone. With http-public = true in its "
+                "configuration it shows this page to everybody.\n",
+                plain_text};
+    return page->make({now, published.health, published.report(), question.is_verbose});
 }
 
 }  // namespace kvbus::admin

@@ -1,21 +1,20 @@
-// What the HTTP side of a node shows: GET /health, 200 while the node does all that it is asked for, else 503
-// with the reason; and GET /version. Another page is a function in pages.cc, and a line in the table below
-// it.
-//
-// A page is made in the HTTP thread and never asks the loop thread: it tells what that has published.
+// What the HTTP side of a node shows (deploy/MONITORING.md). Another page is a function in pages.cc, and a
+// line in the table below it. Pages are made in the HTTP thread, from what the loop has published.
 #pragma once
 
-#include <atomic>
 #include <string>
 #include <string_view>
 
-#include "node/health.h"
+#include "admin/published.h"
 
 namespace kvbus::admin {
 
-// Written by the loop thread, read by the HTTP thread.
-struct Published {
-    std::atomic<node::Health> health = node::Health::starting;
+constexpr Duration stall_max = std::chrono::seconds{10};  // of loop or disk; then the node is not alive
+
+struct Question {
+    std::string_view method;
+    std::string_view path;
+    bool is_verbose = false;
 };
 
 struct Answer {
@@ -25,6 +24,6 @@ struct Answer {
 };
 
 // HEAD is answered as GET, whose body the server leaves out. 405 for another method, 404 for another path.
-[[nodiscard]] Answer answer(std::string_view method, std::string_view path, const Published& published);
+[[nodiscard]] Answer answer(Instant now, const Question& question, const Published& published);
 
 }  // namespace kvbus::admin

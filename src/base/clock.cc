@@ -26,6 +26,10 @@ Instant monotonic_now() {
     return Instant{read_clock(steady)};
 }
 
+std::chrono::milliseconds time_of_day() {
+    return std::chrono::floor<std::chrono::milliseconds>(std::chrono::system_clock::now().time_since_epoch());
+}
+
 Duration process_cpu_time() {
     return read_clock(CLOCK_PROCESS_CPUTIME_ID);
 }

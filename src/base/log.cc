@@ -11,6 +11,7 @@
 
 #include <fcntl.h>
 #include <fmt/format.h>
+#include <nlohmann/json.hpp>
 #include <spdlog/pattern_formatter.h>
 #include <spdlog/sinks/base_sink.h>
 #include <spdlog/spdlog.h>
@@ -64,11 +65,31 @@ class JournalPriority final : public spdlog::custom_flag_formatter {
     }
 };
 
+class JsonMessage final : public spdlog::custom_flag_formatter {
+  public:
+    void format(const spdlog::details::log_msg& message, const std::tm& /*time*/,
+                spdlog::memory_buf_t& out) override {
+        const nlohmann::json text = std::string(message.payload.data(), message.payload.size());
+        const std::string quoted = text.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+        out.append(quoted.data(), quoted.data() + quoted.size());
+    }
+    [[nodiscard]] std::unique_ptr<custom_flag_formatter> clone() const override {
+        return std::make_unique<JsonMessage>();
+    }
+};
+
+std::atomic<LogFormat> chosen_format = LogFormat::text;
+
+const char* pattern() {
+    if (chosen_format == LogFormat::json)
+        return R"(%*{"time":"%Y-%m-%dT%H:%M:%S.%eZ","level":"%l","message":%J})";
+    return logs_to_journal() ? "%*%l: %v" : "%Y-%m-%dT%H:%M:%S.%eZ %l: %v";
+}
+
 std::unique_ptr<spdlog::formatter> make_formatter() {
     // The journal stamps the time itself. Elsewhere it is UTC, so that the logs of all nodes can be compared.
     auto formatter = std::make_unique<spdlog::pattern_formatter>(spdlog::pattern_time_type::utc);
-    formatter->add_flag<JournalPriority>('*');
-    formatter->set_pattern(logs_to_journal() ? "%*%l: %v" : "%Y-%m-%dT%H:%M:%S.%eZ %l: %v");
+    formatter->add_flag<JournalPriority>('*').add_flag<JsonMessage>('J').set_pattern(pattern());
     return formatter;
 }
 
@@ -152,6 +173,15 @@ void write_log_aside() {
 
 void finish_log() {
     if (LogWriter* const aside = writer) aside->finish(last_words_max);
+}
+
+void set_log_format(LogFormat format) {
+    chosen_format = format;
+    logger().set_formatter(make_formatter());
+}
+
+LogFormat log_format() {
+    return chosen_format;
 }
 
 void set_log_level(LogLevel level) {

@@ -24,6 +24,10 @@ void write_log_aside();
 // Before such a program ends: waits for what was logged to be written, two seconds at the most.
 void finish_log();
 
+enum class LogFormat : std::uint8_t { text, json };
+void set_log_format(LogFormat format);  // default: text
+[[nodiscard]] LogFormat log_format();
+
 void set_log_level(LogLevel level);                                       // default: info
 [[nodiscard]] std::optional<LogLevel> parse_log_level(std::string_view);  // "debug" … "error"
 

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/check.h"
+#include "base/clock.h"
 #include "wire/limits.h"
 
 namespace kvbus::bus {
@@ -62,7 +63,7 @@ void ClientEndpoint::turn(Instant now, const PollSet& polled, Handler& handler) 
         }
     });
     if (listener_->look_after(now, polled, handler))
-        std::erase_if(unsent_, [](const auto& each) { return each.second->bytes == 0; });
+        std::erase_if(unsent_, [](const auto& each) { return each.second.unsent->bytes == 0; });
 }
 
 void ClientEndpoint::take(Instant now, std::string_view body, Handler& handler) {
@@ -84,7 +85,8 @@ void ClientEndpoint::take(Instant now, std::string_view body, Handler& handler) 
 
 const std::shared_ptr<zmq::Unsent>& ClientEndpoint::unsent_of(const node::Route& route) {
     auto address = route.envelope();
-    auto& unsent = unsent_[std::string(take_part(address))];
+    auto& [unsent, connection] = unsent_[std::string(take_part(address))];
+    connection = route.connection;
     if (!unsent) unsent.reset(new zmq::Unsent{.total = all_unsent_});
     return unsent;
 }
@@ -94,7 +96,21 @@ bool ClientEndpoint::has_room(const node::Route& route, std::size_t bytes) const
     if (bytes > little_bytes && all_unsent_->bytes + bytes > unsent_bytes_of_all) return false;
     auto address = route.envelope();
     const auto unsent = unsent_.find(std::string(take_part(address)));
-    return unsent == unsent_.end() || unsent->second->bytes < unsent_bytes_of_one;
+    return unsent == unsent_.end() || unsent->second.unsent->bytes < unsent_bytes_of_one;
+}
+
+std::vector<node::OpenConnection> ClientEndpoint::connections() const {
+    std::unordered_map<std::uint32_t, std::uint64_t> unread;
+    for (const auto& [routing_id, each] : unsent_)
+        unread[each.connection] += each.unsent->bytes;
+    std::vector<node::OpenConnection> all = listener_->connections().list();
+    for (node::OpenConnection& connection : all)
+        if (unread.contains(connection.id)) connection.bytes_unread = unread.at(connection.id);
+    return all;
+}
+
+bool ClientEndpoint::close(std::uint32_t connection) {
+    return listener_->connections().close(monotonic_now(), connection);
 }
 
 void ClientEndpoint::send(const node::Route& route, std::string body) {

@@ -28,7 +28,13 @@ class ClientEndpoint final : public node::Replies {
     void send(const node::Route& route, std::string body) override;
     [[nodiscard]] bool has_room(const node::Route& route, std::size_t bytes) const override;
 
-    [[nodiscard]] std::size_t connections() const { return listener_->connections().count(); }
+    [[nodiscard]] std::vector<node::OpenConnection> connections() const override;
+    [[nodiscard]] std::string address_of(std::uint32_t connection) const override {
+        return listener_->connections().address_of(connection);
+    }
+    [[nodiscard]] bool close(std::uint32_t connection) override;
+
+    [[nodiscard]] std::size_t connection_count() const { return listener_->connections().count(); }
 
     void poll_for(PollSet& polled) const { listener_->poll_for(polled); }
     [[nodiscard]] Instant deadline() { return intake_.empty() ? listener_->deadline() : at_once; }
@@ -43,7 +49,11 @@ class ClientEndpoint final : public node::Replies {
     Intake intake_;
     EnvelopeReader envelope_;
     // Large answers on their way, by the client's routing id; all of them together.
-    std::unordered_map<std::string, std::shared_ptr<zmq::Unsent>> unsent_;
+    struct Unread {
+        std::shared_ptr<zmq::Unsent> unsent;
+        std::uint32_t connection = 0;
+    };
+    std::unordered_map<std::string, Unread> unsent_;
     std::shared_ptr<zmq::Unsent> all_unsent_ = std::make_shared<zmq::Unsent>();
 };
 

@@ -1,11 +1,13 @@
 #include "bus/connections.h"
 
+#include <array>
 #include <cstddef>
 #include <optional>
 #include <utility>
 
 #include <fmt/format.h>
 #include <linux/tcp.h>
+#include <netdb.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 
@@ -47,8 +49,10 @@ void Connections::update(Instant now) {
             ++counts_.accepted;
             ++handshakes_pending_;
             if (at >= by_descriptor_.size()) by_descriptor_.resize(at + 1);
-            if (!by_descriptor_[at].is_open) ++open_;
-            by_descriptor_[at] = {.is_open = true};
+            if (by_descriptor_[at].is_open) descriptors_.erase(by_descriptor_[at].id);
+            by_descriptor_[at] = {
+                .is_open = true, .id = static_cast<std::uint32_t>(counts_.accepted), .began = now};
+            descriptors_[by_descriptor_[at].id] = event->descriptor;
         } else if (event->kind == Kind::established) {
             ++counts_.established;
             if (handshakes_pending_ > 0) --handshakes_pending_;
@@ -62,8 +66,8 @@ void Connections::update(Instant now) {
 // handshake is pending is taken for the pending one.
 void Connections::ended(Instant now, Connection& connection) {
     const bool had_message = connection.was_heard || connection.received_at_heard > 0;
+    descriptors_.erase(connection.id);
     connection = {};
-    --open_;
     if (had_message || handshakes_pending_ == 0) return;
     --handshakes_pending_;
     has_refused_handshake_ = true;
@@ -74,11 +78,43 @@ void Connections::log_refused_frame(Instant now, std::string_view reason) {
     log_refusal(frames_gate_, now, port_, "frame", reason);
 }
 
-void Connections::heard(int descriptor, std::string_view key) {
+std::uint32_t Connections::heard(int descriptor, std::string_view key, std::size_t bytes) {
     const auto at = static_cast<std::size_t>(descriptor);
-    if (at >= by_descriptor_.size()) return;
-    by_descriptor_[at].was_heard = true;
-    if (by_descriptor_[at].key != key) by_descriptor_[at].key = key;
+    if (at >= by_descriptor_.size()) return 0;
+    Connection& connection = by_descriptor_[at];
+    connection.was_heard = true;
+    connection.bytes_in += bytes;
+    if (connection.key != key) connection.key = key;
+    return connection.id;
+}
+
+std::vector<node::OpenConnection> Connections::list() const {
+    std::vector<node::OpenConnection> all;
+    for (const Connection& each : by_descriptor_)
+        if (each.is_open) all.push_back({each.id, each.began, each.key, each.bytes_in});
+    return all;
+}
+
+std::string Connections::address_of(std::uint32_t id) const {
+    sockaddr_storage address{};
+    socklen_t size = sizeof address;
+    auto* const any = reinterpret_cast<sockaddr*>(&address);
+    std::array<char, NI_MAXHOST> host{};
+    std::array<char, NI_MAXSERV> port{};
+    if (!descriptors_.contains(id) || getpeername(descriptors_.at(id), any, &size) != 0 ||
+        getnameinfo(any, size, host.data(), host.size(), port.data(), port.size(),
+                    NI_NUMERICHOST | NI_NUMERICSERV) != 0)
+        return {};
+    std::string_view name = host.data();
+    if (name.starts_with("::ffff:") && name.find('.') != std::string_view::npos) name.remove_prefix(7);
+    return name.find(':') == std::string_view::npos ? fmt::format("{}:{}", name, port.data())
+                                                    : fmt::format("[{}]:{}", name, port.data());
+}
+
+bool Connections::close(Instant now, std::uint32_t id) {
+    update(now);  // its descriptor may be another connection's by now
+    if (descriptors_.contains(id)) end(descriptors_.at(id));
+    return descriptors_.contains(id);
 }
 
 void Connections::end_unwanted(Instant now, const std::function<bool(std::string_view key)>& is_refused) {

@@ -11,10 +11,12 @@
 #include <functional>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <vector>
 
 #include "base/log.h"
 #include "base/time.h"
+#include "node/ports.h"
 #include "zmq/socket.h"
 
 namespace kvbus::bus {
@@ -31,13 +33,17 @@ class Connections {
 
     void update(Instant now);  // when the socket has events
 
-    // A message came through.
-    void heard(int descriptor, std::string_view key);
+    // A message came through. Returns the id of its connection.
+    std::uint32_t heard(int descriptor, std::string_view key, std::size_t bytes);
     // Now and then, when all messages that came through have been heard.
     void end_unwanted(Instant now, const std::function<bool(std::string_view key)>& is_refused);
-    [[nodiscard]] bool any() const { return open_ > 0; }
-    [[nodiscard]] std::size_t count() const { return open_; }
+    [[nodiscard]] bool any() const { return !descriptors_.empty(); }
+    [[nodiscard]] std::size_t count() const { return descriptors_.size(); }
     [[nodiscard]] bool has_refused_handshake() const { return has_refused_handshake_; }
+
+    [[nodiscard]] std::vector<node::OpenConnection> list() const;  // without bytes_unread
+    [[nodiscard]] std::string address_of(std::uint32_t id) const;
+    [[nodiscard]] bool close(Instant now, std::uint32_t id);
 
     void log_refused_frame(Instant now, std::string_view reason);  // at debug, once a second at most
 
@@ -49,6 +55,9 @@ class Connections {
         bool was_heard = false;               // since it was looked at
         std::uint64_t received_at_heard = 0;  // bytes, or a little later
         std::string key{};                    // known from its first message on
+        std::uint32_t id = 0;
+        Instant began{};
+        std::uint64_t bytes_in = 0;
     };
 
     void ended(Instant now, Connection& connection);
@@ -58,8 +67,8 @@ class Connections {
     std::uint64_t unseen_bytes_max_;
     Counts counts_;
     std::vector<Connection> by_descriptor_;
-    std::size_t open_ = 0;
-    std::size_t next_ = 0;  // to be looked at
+    std::unordered_map<std::uint32_t, int> descriptors_;  // of the open ones, by id
+    std::size_t next_ = 0;                                // to be looked at
     LogGate gate_{std::chrono::minutes{1}};
     LogGate frames_gate_{std::chrono::seconds{1}};
     LogGate handshakes_gate_{std::chrono::seconds{1}};

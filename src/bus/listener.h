@@ -44,7 +44,7 @@ class Listener {
             if (!part) return;
             if (!part->more) {
                 user_id_ = socket_.user_id();
-                connections_.heard(socket_.source(), key());
+                connection_ = connections_.heard(socket_.source(), key(), part->bytes.size());
             }
             on_part(*part);
         }
@@ -72,8 +72,9 @@ class Listener {
     int descriptor_;
     node::Port port_;
     bool has_keys_;
-    std::string_view user_id_;  // see zap_handler.h
-    Blob address_;              // of the last route: a sender of many frames shares one
+    std::string_view user_id_;      // see zap_handler.h
+    std::uint32_t connection_ = 0;  // of the last message
+    Blob address_;                  // of the last route: a sender of many frames shares one
     Connections connections_;
     Door door_;
     bool is_drained_ = true;

@@ -58,6 +58,17 @@ struct Loop::State final : node::Replies {
     [[nodiscard]] bool has_room(const node::Route& route, std::size_t bytes) const override {
         return (is_plain(route) ? *plain : clients).has_room(route, bytes);
     }
+    [[nodiscard]] std::vector<node::OpenConnection> connections() const override {
+        std::vector<node::OpenConnection> all = clients.connections();
+        if (plain) std::ranges::move(plain->connections(), std::back_inserter(all));
+        return all;
+    }
+    [[nodiscard]] std::string address_of(std::uint32_t connection) const override {
+        return clients.address_of(connection) + (plain ? plain->address_of(connection) : "");
+    }
+    [[nodiscard]] bool close(std::uint32_t connection) override {
+        return clients.close(connection) || (plain && plain->close(connection));
+    }
     [[nodiscard]] bool is_plain(const node::Route& route) const { return plain && route.key_bytes == 0; }
 
     void wait(Instant from, Instant deadline);
@@ -169,7 +180,8 @@ void Loop::State::dispatch(Handler& handler) {
 
 LoopStats Loop::stats() const {
     LoopStats stats = state_->stats;
-    if (state_->plain) stats.plain_connections = state_->plain->connections();
+    if (state_->plain) stats.plain_connections = state_->plain->connection_count();
+    stats.open_client_connections = state_->clients.connection_count() + stats.plain_connections;
     stats.busy = state_->gauge.total();
     stats.busy_share = state_->gauge.share();
     return stats;

@@ -42,11 +42,12 @@ struct LoopStats {
     std::uint64_t client_handshakes = 0;    // of them turned out to speak ZMTP 3
     std::uint64_t peer_connections = 0;
     std::uint64_t peer_handshakes = 0;
-    std::uint64_t peers_connected = 0;    // now
-    std::uint64_t peers_refusing = 0;     // this node's key, now
-    std::uint64_t plain_connections = 0;  // now
-    Duration busy{};                      // not waiting
-    double busy_share = 0;                // of the last second or more; 1 is saturated
+    std::uint64_t peers_connected = 0;          // now
+    std::uint64_t peers_refusing = 0;           // this node's key, now
+    std::uint64_t plain_connections = 0;        // now
+    std::uint64_t open_client_connections = 0;  // at both ports
+    Duration busy{};                            // not waiting
+    double busy_share = 0;                      // of the last second or more; 1 is saturated
 };
 
 class Loop {

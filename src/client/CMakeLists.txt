@@ -32,3 +32,17 @@ target_link_options(kvbus INTERFACE LINKER:-z,nodelete)
 target_compile_features(kvbus INTERFACE cxx_std_20)
 target_include_directories(kvbus INTERFACE $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
 target_link_libraries(kvbus INTERFACE zmq sodium Threads::Threads)
+
+# The same as a shared library. SOVERSION rises with each release that a program linked with the one before could not
+# use: tests/install/abi_test.sh tells.
+add_library(kvbus_shared SHARED EXCLUDE_FROM_ALL)
+get_target_property(objects kvbus SOURCES)
+target_sources(kvbus_shared PRIVATE ${objects})
+set_target_properties(kvbus_shared PROPERTIES LINKER_LANGUAGE CXX OUTPUT_NAME kvbus EXPORT_NAME shared
+  SOVERSION 0
+  VERSION 0.${PROJECT_VERSION_MINOR}.${PROJECT_VERSION_PATCH}
+  LIBRARY_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/lib LINK_DEPENDS ${CMAKE_CURRENT_SOURCE_DIR}/exported.map)
+target_link_options(kvbus_shared PRIVATE LINKER:-z,nodelete,-z,defs,--version-script=${CMAKE_CURRENT_SOURCE_DIR}/exported.map)
+target_compile_features(kvbus_shared INTERFACE cxx_std_20)
+target_include_directories(kvbus_shared INTERFACE $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
+target_link_libraries(kvbus_shared PRIVATE zmq sodium Threads::Threads)

@@ -9,6 +9,7 @@
 
 #include <kvbus/backup.h>
 
+#include "base/clock.h"
 #include "base/version.h"
 #include "client/client_impl.h"
 #include "client/endpoint_url.h"
@@ -112,11 +113,10 @@ class Download {
         if (!taken.ok()) return taken.error();
         auto manifest = wire::decode_manifest(taken->manifest);
         if (!manifest.ok()) return manifest.error();
-        const auto now = std::chrono::system_clock::now().time_since_epoch();
         head_ = {.manifest = std::move(*manifest),
                  .cluster = taken->header.cluster,
                  .version = KVBUS_VERSION,
-                 .taken = std::chrono::duration_cast<std::chrono::milliseconds>(now)};
+                 .taken = time_of_day()};
         return {};
     }
 

@@ -105,20 +105,16 @@ SnapshotChunk result_for(const Client::OnSnapshotChunk&, wire::Reply& reply) {
     return {reply.head.header, chunk.found, std::move(chunk.bytes), chunk.hash};
 }
 
-AuthResult result_for(const Client::OnAuth&, wire::Reply& reply) {
-    auto& auth = std::get<AuthResult>(reply.body);
-    auth.header = reply.head.header;
-    return std::move(auth);
-}
-
 wire::LoginReply result_for(const OnLogin&, wire::Reply& reply) {
     return std::move(std::get<wire::LoginReply>(reply.body));
 }
 
-EndpointStatus result_for(const Client::OnStatus&, wire::Reply& reply) {
-    auto& status = std::get<EndpointStatus>(reply.body);
-    status.header = reply.head.header;
-    return std::move(status);
+// All other bodies are the result already, but for its header.
+template <class Body>
+Body result_for(const std::function<void(Result<Body>)>&, wire::Reply& reply) {
+    auto& body = std::get<Body>(reply.body);
+    body.header = reply.head.header;
+    return std::move(body);
 }
 
 }  // namespace

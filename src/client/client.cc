@@ -160,6 +160,29 @@ void Client::status_async(const std::string& endpoint, OnStatus done) {
     impl_->submit(wire::StatusRequest{}, std::move(named), {.url = endpoint});
 }
 
+Result<ConnectionList> Client::connections(const std::string& endpoint) {
+    if (Result<void> valid = client::validate_endpoint_url(endpoint); !valid.ok()) return valid.error();
+    return impl_->ask<ConnectionList>(wire::ConnectionsRequest{}, {.url = endpoint});
+}
+
+Result<Done> Client::close_connection(const std::string& endpoint, std::uint64_t id) {
+    if (Result<void> valid = client::validate_endpoint_url(endpoint); !valid.ok()) return valid.error();
+    if (id == 0) return Error{Code::name_not_found, "there is no connection 0; they count from 1"};
+    const auto closed = impl_->ask<ConnectionList>(wire::ConnectionsRequest{id}, {.url = endpoint});
+    if (!closed.ok()) return closed.error();
+    return Done{closed->header, closed->header.revision};
+}
+
+Result<SettingList> Client::settings(const std::string& endpoint) {
+    if (Result<void> valid = client::validate_endpoint_url(endpoint); !valid.ok()) return valid.error();
+    return impl_->ask<SettingList>(wire::SettingsRequest{}, {.url = endpoint});
+}
+
+Result<UsagePart> Client::usage(std::string_view prefix, const UsageOptions& options) {
+    return impl_->ask<UsagePart>(
+        wire::UsageRequest{std::string(prefix), static_cast<std::uint8_t>(options.separator), options.from});
+}
+
 void Client::take_snapshot_async(const std::string& endpoint, std::uint64_t at_least, OnSnapshot done) {
     if (Result<void> valid = client::validate_endpoint_url(endpoint); !valid.ok()) return done(valid.error());
     impl_->submit(wire::SnapshotRequest{Index{at_least}}, std::move(done), {.url = endpoint});

@@ -3,16 +3,12 @@
 #include <utility>
 
 #include "base/overloaded.h"
+#include "machine/key_span.h"
 
 namespace kvbus {
 
 std::string prefix_end(std::string_view prefix) {
-    std::string end(prefix);
-    while (!end.empty() && end.back() == '\xff')
-        end.pop_back();
-    if (end.empty()) return std::string(1, '\0');  // no key is beyond all with this prefix: to the end
-    ++end.back();
-    return end;
+    return machine::OwnedSpan::of_prefix(prefix).range_end;
 }
 
 Compare version_of(std::string key, Relation relation, std::uint64_t version) {

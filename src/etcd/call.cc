@@ -131,7 +131,7 @@ bool Call::is_ready() {
     if (is_admitted_) return true;
     if (reads_ && !is_in_read_window_) {
         if (reads_->waiting() > 0 || !reads_->has_room()) {
-            if (reads_->waiting() > 2 * usual_streams_max) reads_->forget_gone();
+            if (reads_->waiting() > std::size_t{2} * usual_streams_max) reads_->forget_gone();
             reads_->add(weak_from_this());
             wait_ = Wait::admission;
             return false;

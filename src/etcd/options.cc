@@ -77,7 +77,11 @@ std::string own_endpoint(const kvd::Settings& node) {
     return "tcp://127.0.0.1:4370";
 }
 
-Result<Flags> with_file(Flags flags) {
+// Of the settings that the file gives, by name.
+using Origins = std::map<std::string, std::string>;
+
+Result<std::pair<Flags, Origins>> with_file(Flags flags) {
+    Origins origins;
     kvd::SettingsFile file;
     if (flags.contains("config")) {
         auto read = kvd::read_settings_file(flags["config"]);
@@ -87,10 +91,10 @@ Result<Flags> with_file(Flags flags) {
     for (const auto& [name, value] : file.etcd.value_or(kvd::Settings{})) {
         const Setting* setting = find_setting(name);
         if (setting == nullptr || setting->is_flag_only)
-            return wrong(flags["config"] + ": [etcd] has no key '" + name + "'" +
+            return wrong(value.place + ": [etcd] has no key '" + name + "'" +
                          (setting == nullptr ? did_you_mean(name) : ""));
-        if (!value) return value.error();
-        flags.emplace(name, *value);
+        if (!value.text) return value.text.error();
+        if (flags.emplace(name, *value.text).second) origins[name] = value.place;
     }
     if (const std::string level = kvd::text_in(file.node, "log-level"); !level.empty())
         flags.emplace("log-level", level);
@@ -105,7 +109,7 @@ Result<Flags> with_file(Flags flags) {
          {"max-learners", "1"},
          {"auto-tls", "false"},
          {"client-cert-auth", "false"}});
-    return flags;
+    return std::pair(std::move(flags), std::move(origins));
 }
 
 // Whoever names a certificate believes that clients are checked, so none may go unused.
@@ -154,6 +158,32 @@ Result<void> read_bounds(Flags& flags, Options& options) {
     return {};
 }
 
+Result<Options> checked(Flags& flags) {
+    auto listen = kvd::parse_etcd_urls("listen-client-urls", flags["listen-client-urls"]);
+    if (!listen) return listen.error();
+    Options options{.listen = std::move(*listen),
+                    .endpoints = items_of(flags["kvbus-endpoints"]),
+                    .gateway_key = flags["gateway-key"],
+                    .root_key = flags["root-key"]};
+    auto tls = tls_from(flags, options.has_tls());
+    if (!tls) return tls.error();
+    options.tls = std::move(*tls);
+    for (const std::string& endpoint : options.endpoints)
+        if (!wire::tcp_url_of(endpoint))
+            return wrong("kvbus-endpoints: \"" + endpoint + "\" is no URL such as tcp://127.0.0.1:4370");
+    if (!options.root_key.empty() && options.gateway_key.empty())
+        return wrong("root-key: needs a gateway-key beside it");
+    const Result<Duration> interval = kvd::parse_duration(flags["watch-progress-notify-interval"]);
+    if (!interval || *interval <= Duration{})
+        return wrong("watch-progress-notify-interval: is a time such as 5s or 10m");
+    options.progress_interval = *interval;
+    if (const Result<void> read = read_bounds(flags, options); !read) return read.error();
+    const auto level = parse_log_level(flags["log-level"]);
+    if (!level) return wrong("log-level: is debug, info, warn or error, not " + flags["log-level"]);
+    options.log_level = *level;
+    return options;
+}
+
 }  // namespace
 
 bool Options::has_tls() const {
@@ -181,31 +211,10 @@ Result<Flags> parse_flags(const std::vector<std::string>& words) {
 }
 
 Result<Options> options_from(const Flags& given) {
-    Result<Flags> merged = with_file(given);
+    auto merged = with_file(given);
     if (!merged) return merged.error();
-    Flags& flags = *merged;
-    auto listen = kvd::parse_etcd_urls("listen-client-urls", flags["listen-client-urls"]);
-    if (!listen) return listen.error();
-    Options options{.listen = std::move(*listen),
-                    .endpoints = items_of(flags["kvbus-endpoints"]),
-                    .gateway_key = flags["gateway-key"],
-                    .root_key = flags["root-key"]};
-    auto tls = tls_from(flags, options.has_tls());
-    if (!tls) return tls.error();
-    options.tls = std::move(*tls);
-    for (const std::string& endpoint : options.endpoints)
-        if (!wire::tcp_url_of(endpoint))
-            return wrong("kvbus-endpoints: \"" + endpoint + "\" is no URL such as tcp://127.0.0.1:4370");
-    if (!options.root_key.empty() && options.gateway_key.empty())
-        return wrong("root-key: needs a gateway-key beside it");
-    const Result<Duration> interval = kvd::parse_duration(flags["watch-progress-notify-interval"]);
-    if (!interval || *interval <= Duration{})
-        return wrong("watch-progress-notify-interval: is a time such as 5s or 10m");
-    options.progress_interval = *interval;
-    if (const Result<void> read = read_bounds(flags, options); !read) return read.error();
-    const auto level = parse_log_level(flags["log-level"]);
-    if (!level) return wrong("log-level: is debug, info, warn or error, not " + flags["log-level"]);
-    options.log_level = *level;
+    auto options = checked(merged->first);
+    if (!options) return kvd::located(options.error(), merged->second);
     return options;
 }
 

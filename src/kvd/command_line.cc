@@ -15,118 +15,23 @@
 #include "base/version.h"
 #include "base/write_within.h"
 #include "kvd/environment.h"
-#include "kvd/etcd_urls.h"
 #include "kvd/exit_status.h"
-#include "kvd/keys.h"
 #include "kvd/settings_file.h"
 
 namespace kvbus::kvd {
 namespace {
 
-struct FlagText {
-    const char* name;
-    std::string Flags::*value;
-    const char* help;
-    bool is_switch = false;
-};
-
-constexpr FlagText flag_texts[] = {
-    {"name", &Flags::name, "This node's name, unique in the cluster"},
-    {"data-dir", &Flags::data_dir, "Where the log is kept; created if missing (default: NAME.kvbus)"},
-    {"listen-client", &Flags::listen_client, "Where clients connect"},
-    {"listen-peer", &Flags::listen_peer, "Where other nodes connect"},
-    {"listen-http", &Flags::listen_http,
-     "Where GET /health and GET /version are answered, HOST:PORT (default: nowhere)"},
-    {"keys", &Flags::keys,
-     "This node's key file, from 'kvctl keys' (default: the systemd credential kvd.key, or FILE.key beside "
-     "--config FILE.toml)"},
-    {"require-keys", &Flags::require_keys, "Refuse to listen beyond loopback without keys", true},
-    {"replace-keys", &Flags::replace_keys,
-     "The fingerprint of keys in the cluster's data that the key file is to replace; kvd tells it"},
-    {"listen-plain", &Flags::listen_plain,
-     "With keys: where clients without a key connect, and may do all but change users (default: nowhere)"},
-    {"audit", &Flags::audit,
-     "What the audit log has: off; changes (of users, keys and members, and refusals); or also writes"},
-    {"audit-file", &Flags::audit_file,
-     "Where the audit log is appended (default: the node's log, at level info)"},
-    {"advertise-client", &Flags::advertise_client,
-     "What clients are told to connect to (default: --listen-client)"},
-    {"advertise-peer", &Flags::advertise_peer, "What other nodes connect to (default: --listen-peer)"},
-    {"advertise-etcd", &Flags::advertise_etcd,
-     "Where etcd's clients reach this node's kvetcd, URL,… (default: as the section [etcd] of --config "
-     "says)"},
-    {"initial-cluster", &Flags::initial_cluster,
-     "All nodes, NAME=URL,…, the same text on each (default: this node alone)"},
-    {"join", &Flags::join,
-     "Join a running cluster, whatever --initial-cluster says: the client URL of any of its nodes, or of "
-     "several, with commas between (for the first start)"},
-    {"new-addresses", &Flags::new_addresses,
-     "Where the members are now, NAME=URL,…, the same text on each, when several have moved while none ran; "
-     "not for the first start"},
-    {"no-auto-promote", &Flags::no_auto_promote,
-     "Having joined, stay a learner until 'kvctl member promote'; otherwise the node votes as soon as it has "
-     "caught up",
-     true},
-    {"initial-cluster-token", &Flags::initial_cluster_token,
-     "Tells clusters apart that have the same members"},
-    {"heartbeat-interval", &Flags::heartbeat_interval, "Time between a leader's heartbeats"},
-    {"election-timeout", &Flags::election_timeout,
-     "Shortest silence of a leader after which others stand for election"},
-    {"leader-timeout", &Flags::leader_timeout,
-     "Shorter silence after which a leader that has been steady is replaced; 0s: none (default: 350ms, or "
-     "none when one of the two above is changed)"},
-    {"request-timeout", &Flags::request_timeout, "How long a request may wait when its client does not say"},
-    {"disk-free-min", &Flags::disk_free_min, "Free disk space below which writes are refused that may grow"},
-    {"memory-limit", &Flags::memory_limit,
-     "Memory of the state above which writes are refused that may grow: a size, or a part of what machine or "
-     "cgroup gives; 0: no limit"},
-    {"history-bytes", &Flags::history_bytes,
-     "Memory for the past, above which it is compacted (the leader's counts)"},
-    {"history-revisions", &Flags::history_revisions,
-     "Revisions of the past to keep; 0: no bound (the leader's counts)"},
-    {"history-age", &Flags::history_age, "How long the past is kept; 0s: no bound (the leader's counts)"},
-    {"snapshot-log-bytes", &Flags::snapshot_log_bytes,
-     "Log since the last snapshot at which one is taken, and the log cut; 0: never"},
-    {"snapshot-log-percent", &Flags::snapshot_log_percent,
-     "And at the least so many percent of the last snapshot's size"},
-    {"snapshot-log-kept", &Flags::snapshot_log_kept,
-     "Log to keep behind a snapshot, for nodes that are not far behind"},
-    {"max-txn-ops", &Flags::max_txn_ops, "Comparisons or operations in one list of a transaction"},
-    {"io-threads", &Flags::io_threads, "ZeroMQ I/O threads"},
-    {"log-level", &Flags::log_level, "debug, info, warn or error"},
-};
-
-std::vector<std::string_view> flag_names() {
-    std::vector<std::string_view> names;
-    for (const auto& flag : flag_texts)
-        names.emplace_back(flag.name);
-    return names;
-}
-
-// A flag that neither the command line nor the environment gave takes its value from the file.
-void read_file(CLI::App& app, const std::string& path, Flags& flags) {
-    const auto file = read_settings_file(path);
-    if (!file.ok()) throw CLI::ValidationError("--config", file.error().message);
-    if (file->node.empty() && !file->etcd) log_warn(path + " has no settings in it");
-    for (const auto& [key, value] : file->node) {
-        auto* option = app.get_option_no_throw("--" + key);
-        if (option == nullptr || std::ranges::count(flag_names(), key) == 0)
-            throw CLI::ValidationError("--config", path + ": unknown key '" + key +
-                                                       "'; keys are the names of kvd's flags" +
-                                                       suggestion(key, flag_names()));
-        if (option->count() > 0) continue;
-        if (!value.ok()) throw CLI::ValidationError("--config", value.error().message);
-        option->add_result(*value);
-        option->run_callback();
+// Before the file is read.
+std::map<std::string, std::string> origins_in(const CLI::App& app, const std::vector<std::string>& words) {
+    std::map<std::string, std::string> origins;
+    for (const FlagText& flag : flag_texts()) {
+        const std::string name = "--" + std::string(flag.name);
+        if (app.get_option(name)->count() == 0) continue;
+        const bool is_flag = std::ranges::any_of(
+            words, [&](const std::string& word) { return word == name || word.starts_with(name + "="); });
+        origins[flag.name] = is_flag ? flag_origin : variable_of(flag.name);
     }
-    if (!file->etcd) return;
-    // A line that was added at the end of the file has come into the section.
-    for (const auto& [key, value] : *file->etcd) {
-        if (std::ranges::count(flag_names(), key) > 0)
-            throw CLI::ValidationError(
-                "--config", path + ": '" + key + "' stands in the section [etcd]; move it above that line");
-    }
-    if (flags.advertise_etcd.empty()) flags.advertise_etcd = etcd_urls_in(*file->etcd);
+    return origins;
 }
 
 // Of the program, or else of one of its commands.
@@ -160,21 +65,6 @@ std::string explain(const CLI::App& app, const CLI::ParseError& error) {
     return unknown + suggestion(word, names);
 }
 
-// An unset variable in a script: the node would start alone, or with its data elsewhere.
-Result<void> check_empty(const CLI::App& app, const Flags& flags) {
-    const auto is_empty = [&](const char* flag, const std::string& value) {
-        return value.empty() && app.get_option(flag)->count() > 0;
-    };
-    if (is_empty("--data-dir", flags.data_dir))
-        return Error{Code::invalid_argument, "--data-dir: is empty; leave it out for NAME.kvbus"};
-    if (is_empty("--keys", flags.keys))
-        return Error{Code::invalid_argument, "--keys: is empty; name this node's key file, or leave it out"};
-    if (is_empty("--initial-cluster", flags.initial_cluster) && flags.join.empty())
-        return Error{Code::invalid_argument,
-                     "--initial-cluster: is empty; leave it out for a cluster of this node alone"};
-    return {};
-}
-
 // Takes away what only looks like a setting, and returns what looks like none.
 Result<std::vector<std::string>> check_environment() {
     std::vector<std::string> environment;
@@ -206,19 +96,20 @@ std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* 
     app.footer(
         "Every flag can also be set as KVD_… in the environment (KVD_DATA_DIR; an empty one is as good as "
         "none), "
-        "or in the TOML file of --config.\n"
+        "or in the TOML file of --config. At SIGHUP the node takes those from the file anew that are marked "
+        "so.\n"
         "Example: kvd --name n1 --data-dir /var/lib/kvbus\n"
         "         kvd dev            (three nodes on this machine, for trying things out)");
-    for (const auto& flag : flag_texts) {
-        auto& value = line.flags.*flag.value;
+    for (const auto& flag : flag_texts()) {
+        auto& value = line.without_file.flags.*flag.value;
         const std::string name = "--" + std::string(flag.name);
-        auto* option =
-            flag.is_switch ? app.add_flag(name, value, flag.help) : app.add_option(name, value, flag.help);
+        const std::string help = flag.help + std::string(changes_while_running(flag.name) ? " [SIGHUP]" : "");
+        auto* option = flag.is_switch ? app.add_flag(name, value, help) : app.add_option(name, value, help);
         option->envname(variable_of(flag.name));
         if (!value.empty() && !flag.is_switch) option->capture_default_str();
     }
-    std::string config_path;
-    app.add_option("--config", config_path, "TOML file with flags' names as keys")->envname("KVD_CONFIG");
+    app.add_option("--config", line.config_path, "TOML file with flags' names as keys")
+        ->envname("KVD_CONFIG");
     bool check_only = false;
     app.add_flag("--check-config", check_only, "Check flags and file, say what is wrong, and end");
 
@@ -233,6 +124,8 @@ std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* 
     dev->add_flag("--keys", line.dev.has_keys,
                   "With keys and the user root; the files stand beside the data");
     dev->add_flag("--etcd", line.dev.has_etcd, "With a kvetcd for each node, three ports above its first");
+    dev->add_flag("--http", line.dev.has_http,
+                  "With status page and metrics, two ports above the first of each node");
     auto* recover = app.add_subcommand("recover", "What 'kvctl cluster recover' runs");
     recover->add_option("--data-dir", line.recover.data_dir, "Of a node of the lost cluster")->required();
     recover->add_option("--bump-revision", line.recover.bump, "Go on from so many revisions later");
@@ -250,8 +143,7 @@ std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* 
     if (!words.ok()) return refuse(words.error().message);
     try {
         std::ranges::reverse(*words);  // the parser takes the last one first
-        app.parse(std::move(*words));
-        if (!config_path.empty()) read_file(app, config_path, line.flags);
+        app.parse(std::vector(*words));
     } catch (const CLI::CallForHelp&) {
         std::fputs(app.help().c_str(), stdout);
         return Exit{exit_ok};
@@ -261,9 +153,10 @@ std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* 
     } catch (const CLI::ParseError& error) {
         return refuse(explain(app, error));
     }
-    if (const auto checked = check_empty(app, line.flags); !checked.ok())
-        return refuse(checked.error().message);
-    if (line.flags.keys.empty()) line.flags.keys = find_key_file(config_path);
+    line.without_file.origins = origins_in(app, *words);
+    auto settings = with_file(line.without_file, line.config_path);
+    if (!settings.ok()) return refuse(settings.error().message);
+    line.settings = std::move(*settings);
     if (dev->parsed()) line.task = Task::dev;
     if (recover->parsed()) line.task = Task::recover;
     if (check_only) line.task = Task::check_config;

@@ -5,7 +5,7 @@
 #include <variant>
 #include <vector>
 
-#include "kvd/config.h"
+#include "kvd/given_settings.h"
 
 namespace kvbus::kvd {
 
@@ -17,6 +17,7 @@ struct DevOptions {
     std::string data_dir;  // empty: a temporary one, removed at the end
     bool has_keys = false;
     bool has_etcd = false;
+    bool has_http = false;
 };
 
 struct RecoverOptions {
@@ -27,7 +28,9 @@ struct RecoverOptions {
 
 struct CommandLine {
     Task task = Task::serve;
-    Flags flags;
+    GivenSettings settings;
+    GivenSettings without_file;
+    std::string config_path;
     DevOptions dev;
     RecoverOptions recover;
     std::vector<std::string> unknown_variables;  // KVD_…, of no use to the node

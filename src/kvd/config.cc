@@ -131,6 +131,10 @@ Result<void> check_security(const Flags& flags, Config& config) {
     if (level == std::end(levels)) return bad("audit", flags.audit, "one of off, changes, writes");
     config.audit = static_cast<AuditLevel>(level - levels);
     config.audit_file = flags.audit_file;
+    if (flags.http_public != "true" && flags.http_public != "false")
+        return bad("http-public", flags.http_public, "true or false");
+    config.is_http_public = flags.http_public == "true" || flags.keys.empty() ||
+                            (config.listen_http && wire::is_loopback(*config.listen_http));
     return check_keys(flags, config);
 }
 
@@ -249,6 +253,32 @@ Result<void> check_snapshots(const Flags& flags, node::SnapshotPolicy& snapshots
     snapshots.log_bytes_min = *bytes;
     snapshots.log_percent = *percent;
     snapshots.log_bytes_kept = *kept;
+    return {};
+}
+
+Result<void> check_archive(const Flags& flags, Config& config) {
+    const auto age = parse_duration(flags.archive_age);
+    if (!age.ok()) return bad("archive-age", flags.archive_age, "a time such as 192h, or 0s for no bound");
+    config.archive_age = *age;
+    if (flags.archive_dir.empty()) return {};
+    config.archive_dir = flags.archive_dir;
+    std::error_code unknown;
+    const auto from_data =
+        std::filesystem::relative(std::filesystem::absolute(config.archive_dir, unknown),
+                                  std::filesystem::absolute(config.data_dir, unknown), unknown);
+    if (!from_data.empty() && *from_data.begin() != "..")
+        return bad("archive-dir", flags.archive_dir,
+                   "outside of --data-dir, which a restore replaces; try /var/lib/kvbus-archive");
+    return check_directory("archive-dir", flags.archive_dir);
+}
+
+Result<void> check_log(const Flags& flags, Config& config) {
+    const auto level = parse_log_level(flags.log_level);
+    if (!level) return bad("log-level", flags.log_level, "one of debug, info, warn, error");
+    config.log_level = *level;
+    if (flags.log_format != "text" && flags.log_format != "json")
+        return bad("log-format", flags.log_format, "text or json");
+    config.log_format = flags.log_format == "json" ? LogFormat::json : LogFormat::text;
     return {};
 }
 
@@ -381,9 +411,8 @@ Result<Config> check(const Flags& flags) {
     const auto threads = flags.io_threads.empty() ? 1 : number_of<int>("io-threads", flags.io_threads, 1, 8);
     if (!threads.ok()) return threads.error();
     config.io_threads = *threads;
-    const auto level = parse_log_level(flags.log_level);
-    if (!level) return bad("log-level", flags.log_level, "one of debug, info, warn, error");
-    config.log_level = *level;
+    if (auto archive = check_archive(flags, config); !archive.ok()) return archive.error();
+    if (auto log = check_log(flags, config); !log.ok()) return log.error();
     return config;
 }
 

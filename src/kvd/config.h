@@ -28,6 +28,7 @@ struct Config {
     wire::TcpUrl listen_client;
     wire::TcpUrl listen_peer;
     std::optional<wire::TcpUrl> listen_http;
+    bool is_http_public = true;  // the status page and the metrics are served there
     std::optional<wire::TcpUrl> listen_plain;
     std::string key_file;  // empty: there are no keys
     std::optional<wire::KeyFile> keys;
@@ -54,9 +55,12 @@ struct Config {
     std::uint64_t memory_limit_bytes = 0;  // 0: none
     machine::HistoryLimits history;
     node::SnapshotPolicy snapshots;
+    std::filesystem::path archive_dir;  // empty: none
+    Duration archive_age{};             // zero: no bound
     std::size_t txn_operations_max = 0;
     int io_threads = 1;
     LogLevel log_level = LogLevel::info;
+    LogFormat log_format = LogFormat::text;
 };
 
 // As a flag takes them: "50ms", "5s"; "64MiB".
@@ -70,7 +74,8 @@ struct Flags {
     std::string data_dir;  // default: NAME.kvbus
     std::string listen_client = "tcp://127.0.0.1:4370";
     std::string listen_peer = "tcp://127.0.0.1:4371";
-    std::string listen_http;   // HOST:PORT; default: none
+    std::string listen_http;  // HOST:PORT; default: none
+    std::string http_public = "false";
     std::string listen_plain;  // default: none
     std::string keys;          // default: kvd/keys.h
     std::string require_keys = "false";
@@ -97,9 +102,12 @@ struct Flags {
     std::string snapshot_log_bytes = bytes_text(node::SnapshotPolicy{}.log_bytes_min);
     std::string snapshot_log_percent = std::to_string(node::SnapshotPolicy{}.log_percent);
     std::string snapshot_log_kept = bytes_text(node::SnapshotPolicy{}.log_bytes_kept);
+    std::string archive_dir;  // default: none
+    std::string archive_age = "192h";
     std::string max_txn_ops = std::to_string(node::Config{}.txn_operations_max);
     std::string io_threads = "1";
     std::string log_level = "info";
+    std::string log_format = "text";
 };
 
 // Errors, with the flag, what it was given and what it takes: invalid_argument; io, when it listens on a

@@ -115,6 +115,10 @@ Child plan_kvetcd(const DevOptions& options, const std::filesystem::path& data_d
     return child;
 }
 
+std::string http_address(int first_port) {
+    return "127.0.0.1:" + std::to_string(first_port + 2);
+}
+
 std::vector<Child> plan(const DevOptions& options, const std::filesystem::path& data_dir) {
     std::string cluster;
     for (int i = 0; i < options.nodes; ++i) {
@@ -130,6 +134,7 @@ std::vector<Child> plan(const DevOptions& options, const std::filesystem::path& 
              {"kvd", "--name", name, "--data-dir", data_dir / name, "--listen-client", url(port),
               "--listen-peer", url(port + 1), "--initial-cluster", cluster, "--log-level", "warn"}});
         if (options.has_keys) children.back().arguments.push_back("--keys=" + key_path(data_dir, name));
+        if (options.has_http) children.back().arguments.push_back("--listen-http=" + http_address(port));
         if (options.has_etcd)
             children.back().arguments.push_back("--advertise-etcd=http://" + etcd_address(options, i));
     }
@@ -180,10 +185,11 @@ void introduce(const std::vector<Child>& children, const DevOptions& options,
                        (options.data_dir.empty() ? " (removed at the end)" : "") + ":\n";
     std::string endpoints;
     for (std::size_t i = 0; i < children.size(); ++i) {
-        const auto client_url = url(options.base_port + 10 * static_cast<int>(i));
+        const int port = options.base_port + 10 * static_cast<int>(i);
+        const auto client_url = url(port);
         endpoints += (i == 0 ? "" : ",") + client_url;
-        text +=
-            "  " + children[i].name + "  " + client_url + "  pid " + std::to_string(children[i].pid) + "\n";
+        text += "  " + children[i].name + "  " + client_url + "  pid " + std::to_string(children[i].pid) +
+                (options.has_http ? "  http://" + http_address(port) + "/" : "") + "\n";
     }
     if (options.has_keys) endpoints += " KVCTL_KEYS=" + key_path(data_dir, "root");
     tell(text + "Try:   export KVCTL_ENDPOINTS=" + endpoints +

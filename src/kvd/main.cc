@@ -35,9 +35,12 @@ int exit_status_of(Code code) {
 }
 
 int fail(const Error& error) {
+    const bool is_json = log_format() == LogFormat::json;
+    if (is_json) log_error(error.message);
     finish_log();
-    write_within(STDERR_FILENO, journal_priority(LogLevel::error) + ("kvd: " + error.message) + "\n",
-                 last_words_max);
+    if (!is_json)
+        write_within(STDERR_FILENO, journal_priority(LogLevel::error) + ("kvd: " + error.message) + "\n",
+                     last_words_max);
     return exit_status_of(error.code);
 }
 
@@ -57,9 +60,10 @@ int main(int argc, char** argv) {
     if (line.task == Task::dev) return run_dev(line.dev);
     if (line.task == Task::recover) return run_recover(line.recover);
 
+    const auto config = check(line.settings);
+    if (config.ok()) set_log_format(config->log_format);
     for (const auto& variable : line.unknown_variables)
         log_warn(variable + " is no setting of kvd, and is passed over");
-    const auto config = check(line.flags);
     if (!config.ok()) return fail(config.error());
     if (line.task == Task::check_config) {
         std::printf("kvd: the configuration of node %s is good\n", config->name.c_str());
@@ -67,7 +71,7 @@ int main(int argc, char** argv) {
     }
     set_log_level(config->log_level);
     write_log_aside();
-    const auto served = serve(*config);
+    const auto served = serve(*config, line);
     if (!served.ok()) return fail(served.error());
     finish_log();
     return exit_ok;

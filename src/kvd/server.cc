@@ -7,22 +7,20 @@
 #include <utility>
 
 #include <malloc.h>
-#include <signal.h>
-#include <sys/resource.h>
-#include <sys/signalfd.h>
-#include <systemd/sd-daemon.h>
-#include <unistd.h>
 
 #include "admin/http_server.h"
+#include "admin/summary.h"
 #include "base/clock.h"
-#include "base/random.h"
 #include "bus/loop.h"
 #include "kvd/audit_log.h"
 #include "kvd/exit_status.h"
 #include "kvd/join.h"
 #include "kvd/keys.h"
-#include "kvd/machine_name.h"
+#include "kvd/node_config.h"
 #include "kvd/open_files.h"
+#include "kvd/reload.h"
+#include "kvd/signals.h"
+#include "kvd/supervision.h"
 #include "machine/auth.h"
 #include "node/apply.h"
 #include "node/node.h"
@@ -33,72 +31,6 @@
 
 namespace kvbus::kvd {
 namespace {
-
-void add_process_figures(wire::NodeStatus& status, const bus::LoopStats& bus) {
-    rusage usage{};
-    getrusage(RUSAGE_SELF, &usage);
-    status.cpu_us = static_cast<std::uint64_t>(to_microseconds(process_cpu_time()));
-    status.rss_peak_bytes = static_cast<std::uint64_t>(usage.ru_maxrss) << 10;
-    status.wake_ups = static_cast<std::uint64_t>(usage.ru_nvcsw);
-    status.bad_client_connections = bus.client_connections - bus.client_handshakes;
-    status.bad_peer_connections = bus.peer_connections - bus.peer_handshakes;
-    status.plain_connections = bus.plain_connections;
-    status.frames_dropped = bus.client_frames_dropped + bus.peer_frames_dropped;
-    status.loop_busy_permille = static_cast<std::uint64_t>(bus.busy_share * 1000);
-}
-
-// Other machines may take this one for a member of their cluster only if they can reach it.
-Duration lone_wait(const Config& config) {
-    const auto peer_url = wire::tcp_url_of(config.advertise_peer);
-    return peer_url && wire::is_loopback(*peer_url) ? Duration{} : std::chrono::seconds{1};
-}
-
-// At the host that clients are told for the other port.
-std::string plain_url(const Config& config) {
-    auto url = wire::tcp_url_of(config.advertise_client);
-    if (!url || !config.listen_plain) return "";
-    url->port = config.listen_plain->port;
-    return text_of(wire::is_loopback(*config.listen_plain) ? *config.listen_plain : *url);
-}
-
-node::Config node_config(const Config& config, const wire::Identity& identity, const bus::Loop& bus,
-                         AuditLog& audit) {
-    node::Config node;
-    node.cluster = identity.cluster;
-    node.self = identity.node;
-    node.session = ClientId{random_seed()};
-    node.name = config.name;
-    node.client_url = config.advertise_client;
-    node.peer_url = config.advertise_peer;
-    node.machine_name = machine_name();
-    node.moved = config.moved;
-    node.lone_wait = lone_wait(config);
-    node.request_timeout = config.request_timeout;
-    node.disk_free_bytes_min = config.disk_free_bytes_min;
-    node.memory_limit_bytes = config.memory_limit_bytes;
-    node.machine.history = config.history;
-    node.snapshots = config.snapshots;
-    node.txn_operations_max = config.txn_operations_max;
-    node.keys = config.keys;
-    node.replaced_keys = config.replaced_keys;
-    node.plain_url = plain_url(config);
-    node.etcd_urls = config.advertise_etcd;
-    if (config.audit != AuditLevel::off)
-        node.audit = [&audit](const node::AuditRecord& record) { audit.write(record); };
-    node.audits_writes = config.audit == AuditLevel::writes;
-    node.add_process_figures = [&bus, is_open = !open_port_of(config).empty()](wire::NodeStatus& status) {
-        add_process_figures(status, bus.stats());
-        status.is_open_to_network = is_open;
-    };
-    node.raft.self = identity.node;
-    node.raft.heartbeat_interval = config.heartbeat_interval;
-    node.raft.election_timeout_min = config.election_timeout;
-    node.raft.election_timeout_max = 2 * config.election_timeout;
-    node.raft.stall_min = 3 * config.heartbeat_interval;
-    node.raft.leader_timeout = config.leader_timeout;
-    node.raft.seed = random_seed();
-    return node;
-}
 
 std::string hex(std::uint64_t number) {
     char text[17];
@@ -138,35 +70,15 @@ Error removed(const std::string& name, const std::filesystem::path& data_dir) {
             "with --join"};
 }
 
-// SIGTERM and SIGINT as something to poll.
-class StopSignal {
-  public:
-    StopSignal() {
-        sigset_t handled;
-        sigemptyset(&handled);
-        sigaddset(&handled, SIGTERM);
-        sigaddset(&handled, SIGINT);
-        sigprocmask(SIG_BLOCK, &handled, nullptr);
-        fd_ = signalfd(-1, &handled, SFD_NONBLOCK | SFD_CLOEXEC);
-    }
-    ~StopSignal() { close(fd_); }
-    StopSignal(const StopSignal&) = delete;
-    StopSignal& operator=(const StopSignal&) = delete;
-    [[nodiscard]] int fd() const { return fd_; }
-
-  private:
-    int fd_ = -1;
-};
-
-// The node as the bus sees it; tells systemd and the HTTP side when it starts to serve.
+// The node as the bus sees it.
 class Served final : public bus::Handler {
   public:
-    Served(node::Node& node, bus::Loop& bus, storage::DiskThread& disk, admin::Published& published,
+    Served(node::Node& node, bus::Loop& bus, storage::DiskThread& disk, Supervision& supervision,
            const Config& config)
         : node_(node),
           bus_(bus),
           disk_(disk),
-          published_(published),
+          supervision_(supervision),
           name_(config.name),
           data_dir_(config.data_dir),
           key_file_(config.key_file) {}
@@ -203,15 +115,13 @@ class Served final : public bus::Handler {
         if (!node_.foreign_keys().empty()) end_with_foreign_keys();
         if (node_.machine().level() >= machine::level_dealer_router) bus_.change_over();
         if (node_.machine().level() >= machine::level_wal_only) disk_.upgrade();
-        if (const auto health = node_.health(); health != published_.health.load(std::memory_order_relaxed))
-            published_.health.store(health, std::memory_order_relaxed);
-        if (!ready_ && node_.serving()) {
-            ready_ = true;
-            log_info("node " + name_ + " serves");
-            sd_notify(0, "READY=1");
-        }
+        node_.turn_ended(monotonic_now());
+        supervision_.turn(now);
+        if (node_.may_stop(now)) bus_.stop();
     }
-    [[nodiscard]] Instant deadline() const override { return node_.deadline(); }
+    [[nodiscard]] Instant deadline() const override {
+        return std::min(node_.deadline(), supervision_.deadline());
+    }
 
   private:
     // A new process has new connections, in which nothing old waits.
@@ -261,12 +171,11 @@ class Served final : public bus::Handler {
     node::Node& node_;
     bus::Loop& bus_;
     storage::DiskThread& disk_;
-    admin::Published& published_;
+    Supervision& supervision_;
     std::string name_;
     std::filesystem::path data_dir_;
     std::string key_file_;
     Instant admitted_at_ = monotonic_now();
-    bool ready_ = false;
 };
 
 void tell_memory_limit(const Config& config) {
@@ -301,7 +210,7 @@ node::Boot boot_of(storage::Recovered recovered) {
     return boot;
 }
 
-Result<storage::LogStore::Opened> recover(const Config& config) {
+Result<storage::LogStore::Opened> recover(const Config& config, storage::ArchiveWriter* archive) {
     storage::StoreOptions options{.dir = config.data_dir,
                                   .identity = {config.cluster, config.self, config.name},
                                   .provisional = !config.is_founder,
@@ -311,10 +220,15 @@ Result<storage::LogStore::Opened> recover(const Config& config) {
     } else {
         options.newcomer = [&] { return newcomer(config); };
     }
-    auto opened = storage::LogStore::open(options, [](machine::Machine& machine, const raft::Entry& entry) {
-        return node::apply_entry(machine, entry);
-    });
+    const bool is_restored = storage::is_restored(config.data_dir);
+    auto opened =
+        storage::LogStore::open(options, [archive](machine::Machine& machine, const raft::Entry& entry) {
+            Result<void> applied = node::apply_entry(machine, entry);
+            if (applied.ok() && archive != nullptr) archive->replayed(entry, machine.state_hash());
+            return applied;
+        });
     if (!opened.ok()) return opened.error();
+    if (archive != nullptr) archive->start(opened->identity.cluster, opened->is_new || is_restored);
     const storage::Recovered& recovered = opened->recovered;
     log_info("node " + config.name + " of cluster " + hex(opened->identity.cluster.value) + " has " +
              std::to_string(recovered.machine.key_count()) + " keys at log index " +
@@ -361,12 +275,81 @@ Result<std::unique_ptr<admin::HttpServer>> open_http(const Config& config,
     return admin::HttpServer::open(*config.listen_http, published);
 }
 
+// The archive leaves the last room on its disk to the log, which may be there too.
+std::uint64_t archive_floor(const Config& config) {
+    return 4 * config.disk_free_bytes_min;
+}
+
+// None when nobody asked for it.
+Result<std::unique_ptr<storage::ArchiveWriter>> open_archive(const Config& config) {
+    if (config.archive_dir.empty()) return std::unique_ptr<storage::ArchiveWriter>();
+    auto archive =
+        storage::ArchiveWriter::open({config.archive_dir, config.archive_age, archive_floor(config)});
+    if (!archive.ok()) return Error{archive.error().code, "--archive-dir: " + archive.error().message};
+    return archive;
+}
+
+// What is open before the node begins.
+struct Opened {
+    storage::LogStore::Opened& store;
+    std::optional<std::string> corrupt;
+    bus::Loop& bus;
+    AuditLog& audit;
+    storage::ArchiveWriter* archive;
+    admin::Published& published;
+    const Signals& stop;
+    const Signals& reload;
+};
+
+void run(const Config& config, const CommandLine& line, const Opened& opened) {
+    bus::Loop& bus = opened.bus;
+    storage::DiskThread disk(std::move(opened.store.store), std::move(opened.store.snapshots),
+                             machine::Limits{}, stop_at_once);
+    Reloader reloader(line);
+    const auto for_node = [&](const Config& given) {
+        node::Config node =
+            node_config(given, opened.store.identity, {bus, disk, opened.audit, opened.archive});
+        node.settings = reloader.settings();
+        return node;
+    };
+    node::Boot boot = boot_of(std::move(opened.store.recovered));
+    boot.corrupt = opened.corrupt;
+    node::Node node(for_node(config), std::move(boot), {bus.transport(), disk, bus.replies()},
+                    monotonic_now());
+    Supervision supervision(config.name, node, disk, opened.published, config.listen_http.has_value());
+    Served served(node, bus, disk, supervision, config);
+    bus.add_source(disk.completions_fd(), [&] { complete(disk, node); });
+    bus.add_source(opened.stop.fd(), [&] {
+        if (!opened.stop.take()) return;
+        supervision.begin_to_stop();
+        node.begin_to_stop(bus.now());
+    });
+    bus.add_source(opened.reload.fd(), [&] {
+        if (opened.reload.take()) reloader.begin();
+    });
+    bus.add_source(reloader.fd(), [&] {
+        const std::optional<Config> changed = reloader.finish();
+        if (!changed) return;
+        node.change_settings(bus.now(), for_node(*changed));
+        opened.published.is_public = changed->is_http_public;
+        if (opened.archive != nullptr) opened.archive->leave_free(archive_floor(*changed));
+    });
+    log_info("node " + config.name + " listens to clients on " + text_of(config.listen_client) +
+             " and to nodes on " + text_of(config.listen_peer) +
+             (config.keys ? ", with the keys of " + config.key_file : ""));
+    bus.run(served);
+    log_info("node " + config.name + " stops");
+}
+
 }  // namespace
 
-Result<void> serve(const Config& config) {
+Result<void> serve(const Config& config, const CommandLine& line) {
     raise_open_files_limit();
-    const StopSignal stop_signal;  // before any thread starts, so that all of them leave the signals to it
+    const Signals stop_signal{SIGTERM, SIGINT};
+    const Signals reload_signal{SIGHUP};  // one that comes while the node starts is followed once it runs
+    tell_systemd_status(std::string(admin::reason_of(node::Health::starting)));
     admin::Published published;
+    published.is_public = config.is_http_public;
     // It answers from now on. When it cannot, what is wrong with the data directory is told first: a node
     // that is started twice meets both.
     const auto http = open_http(config, published);
@@ -375,8 +358,10 @@ Result<void> serve(const Config& config) {
     const auto gone = storage::read_mark(config.data_dir, storage::Mark::removed);
     if (!gone.ok()) return gone.error();
     if (*gone) return removed(config.name, config.data_dir);
-    auto recovered = recover(config);
+    const auto archive = open_archive(config);
+    auto recovered = recover(config, archive.ok() ? archive->get() : nullptr);
     if (!recovered.ok()) return recovered.error();
+    if (!archive.ok()) return given_up(*recovered, archive.error());
     if (!http.ok()) return given_up(*recovered, http.error());
     if (recovered->is_new && !config.moved.empty()) return given_up(*recovered, nothing_moved(config));
     malloc_trim(0);  // what reading the snapshot took, and nobody needs any more
@@ -396,24 +381,9 @@ Result<void> serve(const Config& config) {
         return given_up(*recovered, joined.error());
     if (!joined.ok()) return joined.error();
     if (!*joined) return {};
-
-    auto& bus = **loop;
-    storage::DiskThread disk(std::move(recovered->store), std::move(recovered->snapshots), machine::Limits{},
-                             stop_at_once);
-    node::Boot boot = boot_of(std::move(recovered->recovered));
-    boot.corrupt = std::move(*corrupt);
-    node::Node node(node_config(config, recovered->identity, bus, **audit), std::move(boot),
-                    {bus.transport(), disk, bus.replies()}, monotonic_now());
-    Served served(node, bus, disk, published, config);
-    bus.add_source(disk.completions_fd(), [&] { complete(disk, node); });
-    bus.add_source(stop_signal.fd(), [&] { bus.stop(); });
-    log_info("node " + config.name + " listens to clients on " + text_of(config.listen_client) +
-             " and to nodes on " + text_of(config.listen_peer) +
-             (config.keys ? ", with the keys of " + config.key_file : ""));
-    bus.run(served);
-    published.health = node::Health::stopping;
-    sd_notify(0, "STOPPING=1");
-    log_info("node " + config.name + " stops");
+    run(config, line,
+        {*recovered, std::move(*corrupt), **loop, **audit, archive->get(), published, stop_signal,
+         reload_signal});
     return {};
 }
 

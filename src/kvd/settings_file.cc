@@ -30,20 +30,22 @@ Result<toml::table> parse_toml(const std::string& path) {
     }
 }
 
-Result<std::string> text_of_value(const std::string& path, std::string_view key, const toml::node& node) {
+Result<std::string> text_of_value(const std::string& place, std::string_view key, const toml::node& node) {
     if (const auto text = node.value<std::string>()) return *text;
     if (const auto on = node.value_exact<bool>()) return std::string(*on ? "true" : "false");
     if (const auto number = node.value<std::int64_t>()) return std::to_string(*number);
     return Error{
         Code::invalid_argument,
-        path + ": '" + std::string(key) + "' takes a string or a number" +
+        place + ": '" + std::string(key) + "' takes a string or a number" +
             (node.is_array() ? "; several values stand in one string, with commas between them" : "")};
 }
 
 Settings settings_in(const std::string& path, const toml::table& table) {
     Settings settings;
-    for (const auto& [key, node] : table)
-        settings.emplace(key.str(), text_of_value(path, key.str(), node));
+    for (const auto& [key, node] : table) {
+        const std::string place = path + ":" + std::to_string(node.source().begin.line);
+        settings.emplace(key.str(), FileSetting{text_of_value(place, key.str(), node), place});
+    }
     return settings;
 }
 
@@ -62,7 +64,15 @@ Result<SettingsFile> read_settings_file(const std::string& path) {
 
 std::string text_in(const Settings& settings, const std::string& key) {
     const auto found = settings.find(key);
-    return found != settings.end() && found->second.ok() ? *found->second : "";
+    return found != settings.end() && found->second.text.ok() ? *found->second.text : "";
+}
+
+Error located(Error error, const std::map<std::string, std::string>& origins) {
+    const std::size_t begin = error.message.starts_with("--") ? 2 : 0;
+    const auto origin = origins.find(error.message.substr(begin, error.message.find_first_of(":, ") - begin));
+    if (origin != origins.end() && origin->second != flag_origin)
+        error.message.insert(0, origin->second + ": ");
+    return error;
 }
 
 }  // namespace kvbus::kvd

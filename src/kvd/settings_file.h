@@ -9,8 +9,11 @@
 
 namespace kvbus::kvd {
 
-// A value that is no string, number or truth value is an error, which names the file and the key.
-using Settings = std::map<std::string, Result<std::string>>;
+struct FileSetting {
+    Result<std::string> text;  // an error, with place and key, when it is no string, number or truth value
+    std::string place;         // FILE:LINE
+};
+using Settings = std::map<std::string, FileSetting>;
 
 struct SettingsFile {
     Settings node;                 // above all sections
@@ -22,5 +25,9 @@ struct SettingsFile {
 
 // Empty when there is no such setting, or it is an error.
 [[nodiscard]] std::string text_in(const Settings& settings, const std::string& key);
+
+// Puts its origin before an error that begins with the name of a setting, with dashes or without.
+constexpr const char* flag_origin = "flag";  // which needs none
+[[nodiscard]] Error located(Error error, const std::map<std::string, std::string>& origins);
 
 }  // namespace kvbus::kvd

@@ -61,6 +61,20 @@ std::optional<bool> Keys::all_of(KeySpan span, const std::function<bool(const Re
     return has_any ? std::optional(all_hold) : std::nullopt;
 }
 
+void Keys::visit_usage(KeySpan span, const std::function<bool(const KeyUsage&)>& visit) const {
+    walk(find_range(span), Which::all, [&](const Key& key) {
+        const Value* live = is_live(key) ? key.newest : nullptr;
+        KeyUsage usage{key.view(), live != nullptr ? key.size + live->size : 0U,
+                       live != nullptr ? 0 : key.bytes_held()};
+        for (const Value* value = key.newest; value != nullptr; value = value->older) {
+            ++visited_;
+            if (value->released == 0) usage.history_bytes += weights::change;
+            if (value != live) usage.history_bytes += value->bytes_held();
+        }
+        return visit(usage);
+    });
+}
+
 std::uint64_t Keys::count_at(const ZoneMap::Piece& piece, Revision revision, Coverage covered) const {
     Zone& zone = *piece.zone;
     if (zone.live_since <= revision && covered == Coverage::none)

@@ -45,6 +45,13 @@ struct OwnedSpan {
     [[nodiscard]] static OwnedSpan of(KeySpan span) {
         return {std::string(span.key), std::string(span.range_end)};
     }
+    [[nodiscard]] static OwnedSpan of_prefix(std::string_view prefix) {
+        std::string end(prefix.substr(0, prefix.find_last_not_of('\xff') + 1));
+        if (end.empty())  // no key is beyond all with this prefix
+            return {std::string(prefix.empty() ? KeySpan::open_end : prefix), std::string(KeySpan::open_end)};
+        ++end.back();
+        return {std::string(prefix), end};
+    }
     [[nodiscard]] KeySpan view() const { return {key, range_end}; }
 };
 

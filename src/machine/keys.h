@@ -92,6 +92,8 @@ class Keys {
     [[nodiscard]] RangeResult range(const RangeQuery& query, Revision now,
                                     const AnswerBounds& bounds = {}) const;
 
+    void visit_usage(KeySpan span, const std::function<bool(const KeyUsage&)>& visit) const;
+
     // Whether a condition holds for all live records of a range, which is more than one key; nothing when the
     // range has none. `holds_within` is optional: whether the condition holds for any record within bounds.
     [[nodiscard]] std::optional<bool> all_of(

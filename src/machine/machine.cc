@@ -248,6 +248,10 @@ std::unique_ptr<RangeScan> Machine::scan(const RangeQuery& query) const {
                                        AnswerBounds{limits.range_bytes_max, limits.answer_record_overhead});
 }
 
+void Machine::visit_usage(KeySpan span, const std::function<bool(const KeyUsage&)>& visit) const {
+    state_->contents.keys.visit_usage(span, visit);
+}
+
 std::optional<Record> Machine::first_of_line(std::string_view name) const {
     const LineRange line = range_of_line(name);
     const RangeResult first = range({.key = line.key,

@@ -94,6 +94,12 @@ struct Gap {
     std::function<bool(KeySpan)> touches;  // false: none of them is in that range
 };
 
+struct KeyUsage {
+    std::string_view key;
+    std::uint64_t bytes = 0;          // its part of Machine::bytes(); 0: it is removed
+    std::uint64_t history_bytes = 0;  // and of Machine::history_bytes()
+};
+
 struct LeaseStatus {
     LeaseId lease;
     std::chrono::milliseconds granted{};
@@ -150,6 +156,9 @@ class Machine {
     [[nodiscard]] RangeResult range(const RangeQuery& query) const;
     // The same in parts. The query has a range end, and outlives the scan.
     [[nodiscard]] std::unique_ptr<RangeScan> scan(const RangeQuery& query) const;
+
+    // What each key of a range takes, removed ones too, in byte order until `visit` returns false.
+    void visit_usage(KeySpan span, const std::function<bool(const KeyUsage&)>& visit) const;
 
     // Whose candidate holds the lock, or leads: the key of NAME/ with the lowest create revision.
     [[nodiscard]] std::optional<Record> first_of_line(std::string_view name) const;

@@ -3,10 +3,13 @@ kvbus_library(node SIMULATED
           auth/audit.cc auth/gate.cc auth/logins.cc
           writes/writes.cc writes/forwarding.cc writes/proposals.cc writes/repeats.cc
           reads/reads.cc reads/range_reads.cc reads/lock_queues.cc reads/watches.cc reads/watch_set.cc
-          reads/history_scan.cc
+          reads/history_scan.cc reads/usage.cc
           health/alarms.cc health/full_disk.cc health/monitor.cc health/outage.cc health/strangers.cc
-          health/verifier.cc
+          health/verifier.cc health/resignation.cc health/succession.cc
+          clients/clients.cc clients/traffic.cc
           membership/membership.cc membership/catch_up.cc membership/member_changes.cc membership/member_plan.cc
           membership/members.cc membership/newcomer.cc membership/twins.cc
           snapshots/snapshots.cc snapshots/holder.cc snapshots/receiver.cc snapshots/taker.cc
   DEPENDS kvbus_base kvbus_raft kvbus_machine kvbus_wire)
+# kvctl replays an archive with it, and needs nothing else of a node.
+set_source_files_properties(apply.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

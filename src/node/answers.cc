@@ -55,6 +55,11 @@ std::string explain_revision(Code code, const machine::Machine& machine, Revisio
            std::to_string(machine.revision().value);
 }
 
+bool is_failure_of_the_cluster(Code code) {
+    return code == Code::unavailable || code == Code::overloaded || code == Code::timeout ||
+           code == Code::outcome_unknown || code == Code::no_space;
+}
+
 // Of answers that are kept until the end of the turn.
 constexpr std::size_t gathered_bytes_max = 1 << 20;
 constexpr std::size_t body_bytes_full = 256 << 10;  // a fuller frame would only make the client wait
@@ -164,6 +169,7 @@ void Answers::error(const Asker& asker, Code code, std::string_view message, Rev
     } else {
         if (on_denial_ && (code == Code::permission_denied || code == Code::unauthenticated))
             on_denial_(asker, code, message);
+        if (is_failure_of_the_cluster(code)) ++failures_;
         wire::append_error_reply(open(asker.route), head(asker), code, message, first_revision);
     }
 }

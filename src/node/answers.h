@@ -80,6 +80,9 @@ class Answers {
     // False: the client leaves too much unread for a reply of this size, and the request was refused.
     [[nodiscard]] bool admit_reply(const Asker& asker, std::size_t bytes = 0);
 
+    [[nodiscard]] std::uint64_t requests_left() const { return requests_left_; }
+    [[nodiscard]] std::uint64_t failures() const { return failures_; }  // as EndpointStatus::requests_failed
+
     std::size_t flush();     // the number of frames that were sent since the last time
     struct ForwardedReply {  // fits a frame
         NodeId to;
@@ -101,6 +104,7 @@ class Answers {
     Replies& port_;
     std::uint64_t requests_left_;  // that may still be admitted
     std::uint64_t request_bytes_left_;
+    std::uint64_t failures_ = 0;
     Shares shares_;
     OnDenial on_denial_;
     Header header_;

@@ -51,6 +51,10 @@ Result<void> Node::State::check_at_intake(const Asker& asker) const {
             return machine::check_root(replica.machine.auth(), asker.by, "take a backup");
         case member_change:
             return machine::check_root(replica.machine.auth(), asker.by, "change the members");
+        case connections:
+            return machine::check_root(replica.machine.auth(), asker.by, "see or close connections");
+        case settings:
+            return machine::check_root(replica.machine.auth(), asker.by, "see the settings");
         case auth_change:
         case auth:
         case login:

@@ -39,12 +39,14 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
     Result<CredentialId> caller = node.caller_of(route, {});  // of the following requests
     wire::RequestReader reader(body);
     if (reader.done()) return refuse(0, {}, {Code::malformed, "the message has no request in it"});
+    Traffic::Frame tickets(node.traffic, now, route.connection);
     bool is_ours = true;  // whether the following requests are for this cluster
     for (std::size_t count = 0; !reader.done(); ++count) {
         if (count == wire::limits::requests_per_frame_max)
             return refuse(0, {},
                           {Code::too_large, "more than " + std::to_string(count) +
                                                 " requests in one message; the rest was dropped"});
+        const std::size_t bytes_left = reader.bytes_left();
         auto decoded = reader.next();
         if (const auto* bad = std::get_if<wire::BadRequest>(&decoded)) {
             refuse(bad->id.value_or(0), bad->type.value_or(wire::unknown_type), bad->error);
@@ -69,6 +71,7 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
         } else if (!caller) {
             node.answers.error(asker, caller.error());
         } else if (is_ours || is_about_the_node(request)) {
+            asker.ticket = tickets.add(request, asker.type, asker.by, bytes_left - reader.bytes_left());
             node.serve(now, std::move(asker), request);
         } else {
             node.refuse(
@@ -112,6 +115,11 @@ void Node::State::serve(Instant now, Asker asker, wire::Request& request) {
         [&](MemberChange& change) { member_changes.serve(asker, deadline, change); },
         [&](wire::MembersRequest&) { membership.serve(asker); },
         [&](wire::StatusRequest&) { answers.reply(asker, wire::append_status_reply, status(now)); },
+        [&](wire::ConnectionsRequest& connections) { clients.serve(now, asker, connections); },
+        [&](wire::SettingsRequest&) {
+            answers.reply(asker, wire::append_settings_reply, SettingList{.settings = config.settings});
+        },
+        [&](wire::UsageRequest& usage) { reads.serve_read(std::move(asker), deadline, usage); },
         [&](wire::Bearer&) {
             refuse(now, asker, {Code::malformed, "no request follows the bearer"});
         },

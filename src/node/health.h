@@ -15,6 +15,7 @@ enum class Health : std::uint8_t {
     split,      // it began a cluster of its own, beside others that take it for a member of theirs
     no_space,   // it serves, but takes no writes that need room on its disk
     memory,     // the same, for room in its memory
+    most_full,  // it leads, and takes no writes that need room on the disks of a majority
     stopping,
 };
 

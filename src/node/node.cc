@@ -60,9 +60,11 @@ void Node::State::turn(Instant now) {
     ++counters.loop_turns;
     last_turn = now;
     audit.set_time(now);
+    clients.settle(now);
     replica.core.tick(now);
     membership.turn(now);
     full_disk.turn(now);
+    resignation.turn(now);
     health.look_for_strangers(now);
 
     member_changes.submit(now);
@@ -133,6 +135,7 @@ void Node::State::apply(Instant now, const raft::Entry& entry) {
     counters.writes_applied += writes.apply(now, entry);
     if (mutated(Mutant::state_differs_on_one_node)) differ_on_purpose(config.self, replica);
     health.verifier().applied(entry.id.index, machine.replica_hash());
+    if (config.archive) config.archive(entry, machine.state_hash());
     snapshots.applied(entry, machine.keys_visited() - visited_before);
     if (entry.type == raft::EntryType::membership) membership.on_members_applied();
     if (machine.auth().state().cluster_keys.size() != cluster_keys_before)
@@ -147,6 +150,7 @@ void Node::State::on_role(Instant now, const raft::Role& role) {
     const raft::Role before = std::exchange(replica.role, role);
     if (before.term == role.term && before.leader == role.leader) return;
     log_info("node " + config.name + " " + describe(role, membership.members()));
+    if (role.leader) ++counters.leader_changes;
     if (before.kind == raft::RoleKind::leader) writes.stopped_leading();
     writes.leader_changed();
     reads.leader_changed();
@@ -203,6 +207,31 @@ Node::~Node() = default;
 void Node::turn(Instant now) {
     state_->turn(now);
 }
+void Node::turn_ended(Instant now) {
+    state_->clients.settle(now);
+}
+
+void Node::change_settings(Instant now, const Config& config) {
+    Config& own = state_->config;
+    own.request_timeout = config.request_timeout;
+    own.disk_free_bytes_min = config.disk_free_bytes_min;
+    own.memory_limit_bytes = config.memory_limit_bytes;
+    own.machine.history = config.machine.history;
+    own.snapshots = config.snapshots;
+    own.txn_operations_max = config.txn_operations_max;
+    own.settings = config.settings;
+    state_->alarms.change_limits({own.disk_free_bytes_min, own.memory_limit_bytes});
+    state_->snapshots.on_new_settings();
+    state_->writes.on_new_settings(now);
+}
+
+void Node::begin_to_stop(Instant now) {
+    state_->resignation.begin_to_stop(now);
+}
+bool Node::may_stop(Instant now) const {
+    return state_->resignation.may_stop(now);
+}
+
 void Node::persisted(Instant now, raft::WriteId through) {
     state_->keep_promises(now, through);
 }
@@ -231,8 +260,8 @@ Instant Node::deadline() const {
     if (node.replica.machine.unswept_through()) return at_once;
     return std::min({node.replica.core.deadline(), node.membership.members().deadline(),
                      node.member_changes.deadline(), node.health.deadline(), node.snapshots.deadline(),
-                     node.reads.deadline(), node.writes.deadline(), node.next_expiry,
-                     node.last_turn + standstill_max(node.config) / 2});
+                     node.reads.deadline(), node.writes.deadline(), node.resignation.deadline(),
+                     node.next_expiry, node.last_turn + standstill_max(node.config) / 2});
 }
 
 bool Node::stood_still(Instant now) const {

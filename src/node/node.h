@@ -6,8 +6,8 @@
 // proposes the open batch, takes the core's Ready once, and hands out what came of it. Batching falls out of
 // that; there are no timers for it.
 //
-// The work is done by six parts, a folder each: auth, membership, snapshots, health, reads and writes
-// (state.h).
+// The work is done by seven parts, a folder each: auth, clients, membership, snapshots, health, reads and
+// writes (state.h).
 #pragma once
 
 #include <algorithm>
@@ -80,6 +80,9 @@ struct Config {
     std::uint64_t memory_limit_bytes = 0;          // above it the same; 0: none
     // Fills in the figures of the status that only the process around the node knows; optional.
     std::function<void(wire::NodeStatus&)> add_process_figures;
+    // Gets each entry once it is applied; optional.
+    std::function<void(const raft::Entry&, std::uint64_t state_hash)> archive;
+    std::vector<NodeSetting> settings;  // as the process was told them, for operators
 
     [[nodiscard]] Instant deadline(Instant now, Duration timeout) const {
         return now + std::min(timeout, request_timeout_max);
@@ -125,6 +128,17 @@ class Node {
     void chunk_read(Instant now, const wire::SnapshotChunk& chunk);  // without bytes: no such chunk
 
     void turn(Instant now);
+    // For the latency of the requests that the turn answered. Without it they end with the beginning of the
+    // next turn.
+    void turn_ended(Instant now);
+
+    // Takes request_timeout, disk_free_bytes_min, memory_limit_bytes, machine.history, snapshots,
+    // txn_operations_max and settings from there.
+    void change_settings(Instant now, const Config& config);
+
+    // A leader first hands over, for an election timeout at most. A second call ends that wait.
+    void begin_to_stop(Instant now);
+    [[nodiscard]] bool may_stop(Instant now) const;
 
     // When turn() must be called at the latest, though nothing comes in.
     [[nodiscard]] Instant deadline() const;

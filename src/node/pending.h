@@ -5,6 +5,7 @@
 
 #include "base/time.h"
 #include "machine/command.h"
+#include "node/clients/traffic.h"
 #include "node/ports.h"
 #include "wire/client_frames.h"
 
@@ -18,6 +19,7 @@ struct Asker {
     wire::RequestType type = wire::RequestType::put;
     bool asks_once = false;  // forwarded, and no repeated frame asks for the same again
     CredentialId by{};       // none: it came through a port without keys
+    Ticket ticket{};         // none: it was forwarded
 };
 
 struct PendingWrite {

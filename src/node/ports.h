@@ -7,6 +7,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <kvbus/types.h>
 
@@ -23,6 +24,7 @@ struct Route {
     bool single = false;  // one reply per frame (a REQ socket); otherwise replies may share a frame
     std::uint8_t key_bytes = 0;
     std::uint8_t host_bytes = 0;
+    std::uint32_t connection = 0;  // OpenConnection::id; 0: not known
 
     // Empty at a port without keys.
     [[nodiscard]] std::string_view key() const {
@@ -100,6 +102,14 @@ class Disk {
     [[nodiscard]] virtual Usage usage() const = 0;  // a recent figure, without I/O
 };
 
+struct OpenConnection {
+    std::uint32_t id = 0;
+    Instant began{};
+    std::string key{};  // known from its first message on
+    std::uint64_t bytes_in = 0;
+    std::uint64_t bytes_unread = 0;
+};
+
 // Answers clients.
 class Replies {
   public:
@@ -108,6 +118,12 @@ class Replies {
     // Whether an answer of about this size may be sent. Not when the client leaves earlier ones unread, nor a
     // large one when all clients together leave too much.
     [[nodiscard]] virtual bool has_room(const Route& /*route*/, std::size_t /*bytes*/) const { return true; }
+
+    [[nodiscard]] virtual std::vector<OpenConnection> connections() const { return {}; }
+    [[nodiscard]] virtual std::string address_of(std::uint32_t /*connection*/) const {
+        return {};
+    }                                                                                 // empty: it is gone
+    [[nodiscard]] virtual bool close(std::uint32_t /*connection*/) { return false; }  // false: it is gone
 };
 
 }  // namespace kvbus::node

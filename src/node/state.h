@@ -5,7 +5,9 @@
 
 #include <string_view>
 
+#include "node/clients/clients.h"
 #include "node/health/monitor.h"
+#include "node/health/resignation.h"
 #include "node/membership/member_changes.h"
 #include "node/membership/newcomer.h"
 #include "node/node.h"
@@ -43,12 +45,14 @@ struct Node::State {
 
     // status.cc
     [[nodiscard]] wire::NodeStatus status(Instant now) const;
+    [[nodiscard]] std::vector<PeerStatus> peers_status(Instant now, const raft::Status& raft) const;
     [[nodiscard]] bool is_serving() const;
     [[nodiscard]] bool knows_all_keys() const { return is_serving() && gate.has_taken_up_keys(); }
 
-    const Config config;
+    Config config;
     const Ports ports;
     wire::NodeStatus counters;  // only the figures that are counted; status() adds the others to a copy
+    Traffic traffic;
     Replica replica;
     Promises promises;
     Peers peers{config, ports.transport, counters};
@@ -56,6 +60,7 @@ struct Node::State {
 
     Gate gate{config, replica};
     Audit audit{config, replica, counters};
+    Clients clients{config, ports.replies, traffic, gate, audit, answers};
     Logins logins{config, replica, answers, audit};
     Membership membership{config, replica, gate, peers, ports.transport, answers};
     MemberChanges member_changes{config, replica, membership, peers, answers, audit};
@@ -63,6 +68,7 @@ struct Node::State {
 
     Alarms alarms{config.name, {config.disk_free_bytes_min, config.memory_limit_bytes}};
     FullDisk full_disk{config, replica, ports.disk, membership.members(), alarms};
+    Resignation resignation{config, replica, membership.members()};
     HealthMonitor health;
 
     Snapshots snapshots;

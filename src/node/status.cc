@@ -21,6 +21,12 @@ wire::NodeStatus Node::State::status(Instant now) const {
     status.alarms = alarms.list(now);
     status.watches = reads.watches().size();
     status.campaigns = reads.lock_queues().size();
+    status.proposals = writes.proposed();
+    status.requests = traffic.latencies();
+    status.requests_slow = traffic.slow_requests();
+    status.requests_failed = answers.failures();
+    status.requests_under_way = config.in_flight_requests_max - answers.requests_left();
+    status.disk_free_min_bytes = config.disk_free_bytes_min;
 
     const raft::Status raft = replica.core.status();
     const bool follows = replica.role.kind == raft::RoleKind::follower;
@@ -32,6 +38,7 @@ wire::NodeStatus Node::State::status(Instant now) const {
     status.durable = raft.durable.value;
     status.log_start = raft.log_start.value;
     status.snapshot_index = raft.snapshot.value;
+    status.peers = peers_status(now, raft);
     status.snapshot_bytes = snapshots.current_bytes();
 
     const machine::Machine& machine = replica.machine;
@@ -52,6 +59,22 @@ wire::NodeStatus Node::State::status(Instant now) const {
     return status;
 }
 
+std::vector<PeerStatus> Node::State::peers_status(Instant now, const raft::Status& raft) const {
+    std::vector<PeerStatus> all;
+    for (const Member& member : membership.members().list()) {
+        if (member.id == config.self) continue;
+        const auto follower = std::ranges::find(raft.followers, member.id, &raft::FollowerStatus::id);
+        const Duration silence = now - std::max(started, health.last_heard(member.id));
+        all.push_back({.id = member.id,
+                       .name = member.name,
+                       .is_learner = member.learner,
+                       .silence_ms = static_cast<std::uint64_t>(to_milliseconds(silence)),
+                       .lag = follower == raft.followers.end() ? 0 : raft.last - follower->match,
+                       .runs_twice = membership.runs_twice(now, member.id)});
+    }
+    return all;
+}
+
 Health Node::health() const {
     const Alarms& alarms = state_->alarms;
     if (alarms.is_raised(AlarmType::corrupt)) return Health::corrupt;
@@ -60,7 +83,7 @@ Health Node::health() const {
     if (!serving()) return Health::behind;
     if (alarms.is_raised(AlarmType::no_space)) return Health::no_space;
     if (alarms.is_raised(AlarmType::memory)) return Health::memory;
-    return Health::good;
+    return state_->full_disk.leads_full_majority() ? Health::most_full : Health::good;
 }
 
 bool Node::State::is_serving() const {
@@ -74,7 +97,9 @@ bool Node::is_removed() const {
     return state_->membership.is_removed();
 }
 wire::NodeStatus Node::status(Instant now) const {
-    return state_->status(now);
+    wire::NodeStatus status = state_->status(now);
+    status.header = state_->answers.head({}).header;
+    return status;
 }
 std::vector<Alarm> Node::alarms(Instant now) const {
     return state_->alarms.list(now);

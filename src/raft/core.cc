@@ -320,6 +320,10 @@ Status Core::status() const {
     return status;
 }
 
+Index Core::durable() const {
+    return state_->log.durable();
+}
+
 Role Core::role() const {
     return state_->role();
 }

@@ -150,6 +150,7 @@ class Core {
     // Of the log's entries after `index`; nothing when they are not all in memory.
     [[nodiscard]] std::optional<std::uint64_t> bytes_after(Index index) const;
     [[nodiscard]] Role role() const;
+    [[nodiscard]] Index durable() const;
     [[nodiscard]] const Membership& membership() const;          // in effect: the last in the log
     [[nodiscard]] const Membership& applied_membership() const;  // as of what take() has handed out to apply
 

@@ -195,7 +195,9 @@ Result<void> DiskThread::carry_out(Work& work) {
     for (const wire::SnapshotManifest& manifest : work.loaded)
         store_->loaded(manifest);
     if (!work.writes.empty()) {
+        sync_meter_.begin(monotonic_now());
         if (auto written = store_->write(work.writes); !written.ok()) return written;
+        sync_meter_.end(monotonic_now());
         remove_replaced(before);
         syncs_.store(store_->syncs(), std::memory_order_relaxed);
         // Nobody is to fill the disk unnoticed while the node writes.
@@ -240,6 +242,7 @@ void DiskThread::report(Add add) {
 
 void DiskThread::measure_when_due() {
     const Instant now = monotonic_now();
+    moved_.store(now, std::memory_order_relaxed);
     if (measured_ != Instant{} && now - measured_ < measure_interval) return;
     measured_ = now;
     const DiskFigures figures = store_->measure();

@@ -30,6 +30,7 @@
 #include "node/ports.h"
 #include "storage/log_store.h"
 #include "storage/snapshot_thread.h"
+#include "storage/sync_meter.h"
 
 namespace kvbus::storage {
 
@@ -54,6 +55,10 @@ class DiskThread final : public node::Disk {
     void dispose(machine::Machine machine) override { snapshots_->dispose(std::move(machine)); }
     // At most a second old, or as old as the work under way, but for the chunks, of which it is exact.
     [[nodiscard]] Usage usage() const override;
+
+    [[nodiscard]] const SyncMeter& sync_meter() const { return sync_meter_; }
+    // When the thread last finished some work, or found none, which it does once a second.
+    [[nodiscard]] Instant last_moved() const { return moved_.load(std::memory_order_relaxed); }
 
     void upgrade();  // as LogStore::upgrade(), before the writes that are submitted next
 
@@ -147,6 +152,8 @@ class DiskThread final : public node::Disk {
     std::atomic<std::uint64_t> free_bytes_ = 0;
     std::atomic<std::uint64_t> free_files_ = 0;
     std::atomic<std::uint64_t> syncs_ = 0;
+    std::atomic<Instant> moved_;
+    SyncMeter sync_meter_;
 
     raft::WriteId submitted_;  // these two are the loop's
     bool is_upgrade_submitted_ = false;

@@ -10,6 +10,7 @@
 
 #include <fmt/format.h>
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "base/random.h"
 #include "base/version.h"
@@ -93,10 +94,7 @@ Result<wire::BackupHead> restore(machine::Machine& machine, ClusterId cluster,
                                  const RestoreOptions& options) {
     constexpr std::size_t parts_at_once = 1024;
     if (auto made = make_empty_dir(options.dir); !made.ok()) return made.error();
-    const auto now = std::chrono::system_clock::now().time_since_epoch();
-    wire::BackupHead head{.cluster = cluster,
-                          .version = KVBUS_VERSION,
-                          .taken = std::chrono::duration_cast<std::chrono::milliseconds>(now)};
+    wire::BackupHead head{.cluster = cluster, .version = KVBUS_VERSION, .taken = time_of_day()};
     // As if one entry had made all of it.
     head.manifest.meta = {.last = {Term{1}, Index{1}}, .membership = {}, .id = random_seed() | 1};
     SnapshotFiles files(options.dir);

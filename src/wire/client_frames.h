@@ -13,6 +13,7 @@
 #include <vector>
 
 #include <kvbus/error.h>
+#include <kvbus/inspect.h>
 #include <kvbus/status.h>
 #include <kvbus/types.h>
 
@@ -51,6 +52,9 @@ enum class RequestType : std::uint8_t {
     auth = 22,
     login = 23,
     bearer = 24,
+    connections = 25,
+    settings = 26,
+    usage = 27,
 };
 constexpr RequestType unknown_type{};  // in a reply to a request whose type could not be read
 
@@ -122,10 +126,20 @@ struct Bearer {
     std::string_view token;  // empty: they are those of the connection's key again
 };
 
+struct ConnectionsRequest {
+    std::uint64_t to_close = 0;  // the id of one; the reply then lists none
+};
+struct SettingsRequest {};
+struct UsageRequest {
+    std::string prefix;
+    std::uint8_t separator = '/';
+    std::string from{};
+};
+
 using RequestBody =
     std::variant<machine::Command, RangeRequest, StatusRequest, MembersRequest, LeaseStatusRequest,
                  LeasesRequest, WatchRequest, SnapshotRequest, SnapshotChunkRequest, MemberChange, Addressee,
-                 AuthRequest, LoginRequest, Bearer>;
+                 AuthRequest, LoginRequest, Bearer, ConnectionsRequest, SettingsRequest, UsageRequest>;
 
 struct Request {
     std::uint64_t id = 0;          // chosen by the client, echoed in the reply
@@ -189,6 +203,7 @@ class RequestReader {
     explicit RequestReader(std::string_view body) : rest_(body) {}
 
     [[nodiscard]] bool done() const { return rest_.empty(); }
+    [[nodiscard]] std::size_t bytes_left() const { return rest_.size(); }
     [[nodiscard]] std::variant<Request, BadRequest> next();
 
   private:
@@ -229,6 +244,9 @@ void append_members_reply(std::string& out, const ReplyHead& head, const std::ve
 void append_auth_reply(std::string& out, const ReplyHead& head, const AuthResult& result);
 struct LoginReply;
 void append_login_reply(std::string& out, const ReplyHead& head, const LoginReply& reply);
+void append_connections_reply(std::string& out, const ReplyHead& head, const ConnectionList& list);
+void append_settings_reply(std::string& out, const ReplyHead& head, const SettingList& list);
+void append_usage_reply(std::string& out, const ReplyHead& head, const UsagePart& part);
 
 // Without a manifest: there is no snapshot yet.
 void append_snapshot_reply(std::string& out, const ReplyHead& head, Index at_least,
@@ -306,7 +324,8 @@ struct WatchReply {
 struct Reply {
     ReplyHead head;
     std::variant<Error, machine::Outcome, machine::RangeAnswer, NodeStatus, MembersReply, LeaseStatusReply,
-                 std::vector<LeaseId>, WatchReply, SnapshotReply, SnapshotChunkReply, AuthResult, LoginReply>
+                 std::vector<LeaseId>, WatchReply, SnapshotReply, SnapshotChunkReply, AuthResult, LoginReply,
+                 ConnectionList, SettingList, UsagePart>
         body;
 };
 

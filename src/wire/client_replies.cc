@@ -163,6 +163,18 @@ void append_login_reply(std::string& out, const ReplyHead& head, const LoginRepl
     append_reply(out, head, reply);
 }
 
+void append_connections_reply(std::string& out, const ReplyHead& head, const ConnectionList& list) {
+    append_reply(out, head, list);
+}
+
+void append_settings_reply(std::string& out, const ReplyHead& head, const SettingList& list) {
+    append_reply(out, head, list);
+}
+
+void append_usage_reply(std::string& out, const ReplyHead& head, const UsagePart& part) {
+    append_reply(out, head, part);
+}
+
 std::size_t answer_bytes_max(const machine::Answer& answer) {
     return array_bytes_max([&](auto& io) { fields(io, answer); });
 }
@@ -171,7 +183,7 @@ Result<Reply> ReplyReader::next() {
     using enum RequestType;
     const auto type = static_cast<RequestType>(peek_number(rest_, 1));
     const bool is_about_cluster = type == status || type == members || type == member_change ||
-                                  type == snapshot || type == snapshot_chunk;
+                                  type == snapshot || type == snapshot_chunk || type >= connections;
     return is_about_cluster ? next_reply<Unpacker>(rest_) : next_reply<Cursor>(rest_);
 }
 

@@ -23,7 +23,8 @@ constexpr std::size_t members_max = 64;
 constexpr std::size_t removed_members_max = 64;  // that are remembered, to tell them
 constexpr std::size_t directory_members_max = members_max + removed_members_max;
 constexpr std::size_t message_bytes_max = 1 << 10;  // the text of an error, or of an alarm
-constexpr std::size_t alarms_max = 16;              // of one node
+constexpr std::size_t connections_listed_max = 10'000;
+constexpr std::size_t alarms_max = 16;  // of one node
 
 constexpr std::size_t txn_depth_max = 128;  // transactions in each other
 // Comparisons or operations in one list: what a node takes by default (machine::flaw_of), as etcd.

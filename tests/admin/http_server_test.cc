@@ -83,7 +83,7 @@ TEST_F(HttpServerTest, OnlyGetAndHeadOfPagesThatAreThere) {
         EXPECT_THAT(answer, StartsWith("HTTP/1.1 405 "));
         EXPECT_THAT(answer, HasSubstr("Allow: GET, HEAD\r\n"));
     }
-    for (const char* path : {"/", "/healthy", "/health/", "//health", "*"})
+    for (const char* path : {"/index.html", "/healthy", "/health/", "//health", "*"})
         EXPECT_THAT(ask(port(), "GET " + std::string(path) + " HTTP/1.1"), StartsWith("HTTP/1.1 404 "))
             << path;
 }

@@ -135,6 +135,12 @@ foreach(part api trouble moving)
                        ENVIRONMENT KVBUS_TEST_BUILD=${PROJECT_BINARY_DIR})
 endforeach()
 
+foreach(part seeing settings backups)
+  add_test(NAME operating_${part} COMMAND ${debian_python} -B -m unittest operating.${part}_test
+           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set_tests_properties(operating_${part} PROPERTIES LABELS system TIMEOUT 300 ENVIRONMENT KVBUS_TEST_BUILD=${PROJECT_BINARY_DIR})
+endforeach()
+
 # The tests that the table of etcd's requests names are there, and the table of limits is true.
 add_test(NAME etcd_table
          COMMAND ${debian_python} ${PROJECT_SOURCE_DIR}/tests/etcd_table.py ${PROJECT_SOURCE_DIR}/tests/ETCD.md)

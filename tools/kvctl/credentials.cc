@@ -34,6 +34,13 @@ Result<std::string> type_password(const std::string& prompt) {
     return std::string(line.data(), static_cast<std::size_t>(size - 1));
 }
 
+// kvbus-backup.service gets the node's key as a credential, or a stand-in when there is none.
+std::string service_key_path() {
+    const char* directory = std::getenv("CREDENTIALS_DIRECTORY");
+    const std::string path = directory == nullptr ? "" : directory + std::string("/kvd.key");
+    return !path.empty() && client::read_key_file(path) ? path : "";
+}
+
 }  // namespace
 
 std::string own_key_path() {
@@ -52,7 +59,8 @@ void choose_keys(Globals& globals, bool are_endpoints_named) {
     const bool is_named = !globals.keys.empty();
     if (is_named && are_endpoints_named) return;
     for (const std::string& path :
-         is_named ? std::vector{globals.keys} : std::vector<std::string>{own_key_path(), node_key_path}) {
+         is_named ? std::vector{globals.keys}
+                  : std::vector<std::string>{service_key_path(), own_key_path(), node_key_path}) {
         if (access(path.c_str(), R_OK) != 0) continue;
         const Result<wire::KeyFile> file = client::read_key_file(path);
         if (!are_endpoints_named && file && !file->endpoints.empty()) globals.endpoints = file->endpoints;

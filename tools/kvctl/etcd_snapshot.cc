@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 
+#include "base/clock.h"
 #include "base/hash.h"
 #include "base/secrets.h"
 #include "base/version.h"
@@ -94,8 +95,7 @@ class Conversion {
         result_.head = {.manifest = {.meta = {.last = {.term = Term{1}, .index = Index{1}}, .id = id}},
                         .cluster = ClusterId{id},
                         .version = KVBUS_VERSION,
-                        .taken = std::chrono::duration_cast<std::chrono::milliseconds>(
-                            std::chrono::system_clock::now().time_since_epoch())};
+                        .taken = time_of_day()};
         header().level = machine::level_large_commands;
         header().revision = Revision{1};
     }
@@ -115,7 +115,6 @@ class Conversion {
         header().key_count = machine->key_count();
         header().state_hash = machine->state_hash();
         writer_.finish(result_.head.manifest);
-        std::ranges::sort(result_.chunks, {}, &wire::SnapshotChunk::name);
         return std::move(result_);
     }
 

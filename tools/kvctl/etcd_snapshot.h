@@ -14,7 +14,7 @@ namespace kvbus::kvctl {
 
 struct ConvertedSnapshot {
     wire::BackupHead head;
-    std::vector<wire::SnapshotChunk> chunks;  // in the order of a backup
+    std::vector<wire::SnapshotChunk> chunks;
     std::uint64_t leases = 0;
     std::uint64_t users = 0;  // that are left out: their passwords are hashed in another way
 };

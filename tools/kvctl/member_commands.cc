@@ -175,7 +175,7 @@ void add_replace_flags(CLI::App& app, ReplaceFlags& flags) {
 }
 
 // How far the new one is, in words.
-std::string state_of(Client& client, const MemberList& members, const ReplaceFlags& flags) {
+std::string state_of_replacement(Client& client, const MemberList& members, const ReplaceFlags& flags) {
     const Member* successor = named(members, flags.new_member);
     if (successor == nullptr)
         return "waiting for " + flags.new_member + " to join: start it with kvd --name " + flags.new_member +
@@ -218,7 +218,7 @@ Finish replace(const Globals& globals, const ReplaceFlags& flags) {
         if (!may_pass) return fail(obstacle);
         if (monotonic_now() >= until) return fail(obstacle);
         if (members.ok()) {
-            const std::string state = state_of(client, *members, flags);
+            const std::string state = state_of_replacement(client, *members, flags);
             if (state != told) std::fprintf(stderr, "%s\n", state.c_str());
             told = state;
         }

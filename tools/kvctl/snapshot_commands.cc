@@ -1,33 +1,19 @@
 #include <cstdio>
 #include <filesystem>
 
-#include "client/part_file.h"
 #include "kvctl/add_command.h"
+#include "kvctl/backup_files.h"
 #include "kvctl/etcd_snapshot.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
 #include "kvctl/input.h"
-#include "kvctl/interruption.h"
 #include "kvctl/parse_text.h"
 #include "kvctl/progress.h"
 #include "storage/restore.h"
 #include "wire/backup.h"
-#include "wire/stored_chunk.h"
 
 namespace kvbus::kvctl {
 namespace {
-
-// For people a sentence, for programs what the backup is.
-Finish done(const Globals& globals, const std::string& sentence, const BackupInfo& info) {
-    if (globals.print.format == Format::simple) return {exit_ok, sentence + "\n", {}};
-    return {exit_ok, make_printer(globals.print)->backup(info), {}};
-}
-
-// Of a file that is bad input when it is no good.
-Finish fail_on(const std::string& file, const Error& error) {
-    const bool is_bad = error.code == Code::damaged || error.code == Code::unsupported;
-    return fail(is_bad ? exit_input : exit_status_of(error.code), file + ": " + error.message);
-}
 
 Finish unreadable(const Error& error) {
     return fail(exit_arguments, "FILE: " + error.message);
@@ -45,29 +31,10 @@ void add_save_flags(CLI::App& app, FileFlags& flags) {
     add_switch(app, "--overwrite", flags.overwrite, "Replace FILE, once the new backup is whole");
 }
 
-Finish fail_to_write(const FileFlags& flags, const Error& error) {
-    if (error.code != Code::invalid_argument) return fail(error);
-    std::error_code ignored;
-    const bool is_in_the_way = !flags.overwrite && std::filesystem::is_regular_file(flags.file, ignored);
-    return fail(exit_input, "FILE: " + error.message + (is_in_the_way ? ", or say --overwrite" : ""));
-}
-
 Finish save(const Globals& globals, const FileFlags& flags) {
-    if (const auto connected = await_connection(globals); !connected.ok()) return fail(connected.error());
-    const Interruption interruption;
-    std::optional<Progress> progress;
-    const auto show_progress = [&](std::uint64_t bytes, std::uint64_t total) {
-        if (!progress) progress.emplace("MiB saved", total >> 20);
-        progress->at(bytes >> 20);
-    };
-    const auto saved =
-        save_backup(connect(globals), flags.file,
-                    {.progress = show_progress,
-                     .notice = [](const std::string& line) { std::fprintf(stderr, "%s\n", line.c_str()); },
-                     .cancelled = [&] { return interruption.signal() != 0; },
-                     .overwrite = flags.overwrite});
-    if (!saved.ok()) return fail_to_write(flags, saved.error());
-    return done(globals, "Snapshot saved at " + flags.file, *saved);
+    const auto saved = download_backup(globals, flags.file, flags.overwrite);
+    if (!saved.ok()) return fail_to_write(flags.file, flags.overwrite, saved.error());
+    return done_with(globals, "Snapshot saved at " + flags.file, *saved);
 }
 
 // --- status, verify ---
@@ -93,31 +60,12 @@ Finish status(const Globals& globals, const FileFlags& flags) {
     return {exit_ok, make_printer(globals.print)->backup(info), {}};
 }
 
-// Builds what a node would build.
-Result<wire::BackupHead> verify_all(std::istream& in) {
-    wire::BackupReader reader(in);
-    auto head = reader.head();
-    if (!head.ok()) return head;
-    Progress progress("MiB verified", wire::backup_bytes(reader.encoded_head(), head->manifest) >> 20);
-    wire::ImageReader image(machine::Limits{}, head->manifest);
-    for (;;) {
-        const auto chunk = reader.next();
-        if (!chunk.ok()) return chunk.error();
-        if (!*chunk) break;
-        if (auto added = image.add((*chunk)->name, (*chunk)->bytes); !added.ok()) return added.error();
-        progress.at(reader.offset() >> 20);
-    }
-    const auto machine = image.finish();
-    if (!machine.ok()) return machine.error();
-    return head;
-}
-
 Finish verify(const Globals& globals, const FileFlags& flags) {
     auto in = open_input(flags.file);
     if (!in.ok()) return unreadable(in.error());
-    const auto verified = verify_all(*in);
+    const auto verified = load_backup(*in);
     if (!verified.ok()) return fail_on(flags.file, verified.error());
-    return {exit_ok, make_printer(globals.print)->backup(wire::info_of(*verified)), {}};
+    return {exit_ok, make_printer(globals.print)->backup(wire::info_of(verified->head)), {}};
 }
 
 // --- restore ---
@@ -147,11 +95,11 @@ Finish restore(const Globals& globals, const RestoreFlags& flags) {
               }});
     if (!restored.ok()) return fail_on(flags.file, restored.error());
     const machine::ImageHeader& header = restored->manifest.header;
-    return done(globals,
-                std::to_string(header.key_count) + " keys at revision " +
-                    std::to_string(header.revision.value) + " restored to " + flags.data_dir +
-                    "; restore the same for each node, then start them with kvd",
-                wire::info_of(*restored));
+    return done_with(globals,
+                     std::to_string(header.key_count) + " keys at revision " +
+                         std::to_string(header.revision.value) + " restored to " + flags.data_dir +
+                         "; restore the same for each node, then start them with kvd",
+                     wire::info_of(*restored));
 }
 
 // --- convert ---
@@ -166,40 +114,28 @@ void add_convert_flags(CLI::App& app, ConvertFlags& flags) {
     add_save_flags(app, flags.to);
 }
 
-Result<void> write_backup(const FileFlags& flags, const ConvertedSnapshot& converted) {
-    auto file = client::PartFile::open(flags.file, flags.overwrite);
-    if (!file) return file.error();
-    Result<void> written = file->truncate(0);
-    if (written) written = file->append(wire::encode_backup_head(converted.head));
-    for (const wire::SnapshotChunk& chunk : converted.chunks) {
-        const wire::ChunkHeaderBytes header = wire::encode_chunk_header(wire::header_of(chunk));
-        if (written) written = file->append({header.data(), header.size()});
-        if (written) written = file->append(chunk.bytes);
-    }
-    return written ? file->finish() : written;
-}
-
 Finish convert(const Globals& globals, const ConvertFlags& flags) {
     auto in = open_input(flags.from);
     if (!in.ok()) return fail(exit_arguments, "ETCD_FILE: " + in.error().message);
     const Result<std::string> bytes = read_to_end(*in, flags.from);
     if (!bytes.ok()) return fail(bytes.error());
     Progress progress("records converted", 0);
-    const auto converted =
-        convert_etcd_snapshot(*bytes, [&](std::uint64_t records) { progress.at(records); });
+    auto converted = convert_etcd_snapshot(*bytes, [&](std::uint64_t records) { progress.at(records); });
     if (!converted.ok()) return fail_on(flags.from, converted.error());
-    if (const Result<void> written = write_backup(flags.to, *converted); !written)
-        return fail_to_write(flags.to, written.error());
+    if (const Result<void> written =
+            write_backup(flags.to.file, flags.to.overwrite, converted->head, std::move(converted->chunks));
+        !written)
+        return fail_to_write(flags.to.file, flags.to.overwrite, written.error());
     if (converted->users > 0)
         std::fprintf(stderr,
                      "etcd's %ju users and their roles are left out; 'kvctl user add' makes them anew\n",
                      std::uintmax_t{converted->users});
     const machine::ImageHeader& header = converted->head.manifest.header;
-    return done(globals,
-                std::to_string(header.key_count) + " keys and " + std::to_string(converted->leases) +
-                    " leases at revision " + std::to_string(header.revision.value) + " written to " +
-                    flags.to.file + "; 'kvctl snapshot restore' takes it",
-                wire::info_of(converted->head));
+    return done_with(globals,
+                     std::to_string(header.key_count) + " keys and " + std::to_string(converted->leases) +
+                         " leases at revision " + std::to_string(header.revision.value) + " written to " +
+                         flags.to.file + "; 'kvctl snapshot restore' takes it",
+                     wire::info_of(converted->head));
 }
 
 }  // namespace
@@ -239,6 +175,7 @@ void add_snapshot_commands(CLI::App& app, Command& chosen) {
          "since, and they are told \"compacted\" and read anew.\n\n"
          "Example: kvctl snapshot restore backup.kvb --data-dir /var/lib/kvbus --bump-revision 1000000000"},
         add_restore_flags, restore);
+    add_archive_commands(group, chosen);
     add_command(
         group, chosen,
         {"convert", "Makes a backup from a snapshot of etcd",

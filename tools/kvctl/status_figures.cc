@@ -50,7 +50,13 @@ struct FigureCollector : wire::Visitor {
     void operator()(std::string_view name, wire::Text<const std::string> text) {
         add(name, text.value, true);
     }
-    void operator()(std::string_view /*name*/, wire::List<const std::vector<Alarm>> /*alarms*/) {}
+    void operator()(std::string_view name, const auto& value, wire::Metric /*metric*/) {
+        (*this)(name, value);
+    }
+    // These are no single figures.
+    void operator()(std::string_view /*name*/, const Latencies& /*histogram*/) {}
+    template <class Items>
+    void operator()(std::string_view /*name*/, wire::List<Items> /*list*/) {}
 };
 
 }  // namespace

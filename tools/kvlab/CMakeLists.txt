@@ -4,7 +4,8 @@ find_package(fmt REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
 
-file(GLOB built_in CONFIGURE_DEPENDS page/* lessons/*.story broken/*.story ${PROJECT_SOURCE_DIR}/tests/sim/plans/*.plan)
+file(GLOB built_in CONFIGURE_DEPENDS page/* lessons/*.story broken/*.story
+     ${PROJECT_SOURCE_DIR}/src/admin/page/look.css ${PROJECT_SOURCE_DIR}/tests/sim/plans/*.plan)
 list(JOIN built_in "|" joined)
 add_custom_command(OUTPUT built_in_files.cc DEPENDS built_in_files.cmake ${built_in} VERBATIM
   COMMAND ${CMAKE_COMMAND} -DOUTPUT=built_in_files.cc -DFILES=${joined} -P ${CMAKE_CURRENT_SOURCE_DIR}/built_in_files.cmake)

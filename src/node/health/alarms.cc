@@ -40,7 +40,7 @@ void Alarms::measure(Instant now, const Disk::Usage& disk, std::uint64_t memory)
     }
     if (limits_.memory_max > 0 && memory > limits_.memory_max) {
         if (!is_raised(AlarmType::memory)) raise(now, AlarmType::memory, lack_of_memory());
-    } else if (memory <= limits_.memory_max - limits_.memory_max / slack) {
+    } else if (limits_.memory_max == 0 || memory <= limits_.memory_max - limits_.memory_max / slack) {
         clear(AlarmType::memory);
     }
 }

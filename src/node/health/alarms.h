@@ -34,6 +34,7 @@ class Alarms {
     };
     Alarms(std::string name, const Limits& limits) : name_(std::move(name)), limits_(limits) {}
 
+    void change_limits(const Limits& limits) { limits_ = limits; }
     // An alarm goes when there is a twentieth more room than raises it, so that it does not flap.
     void measure(Instant now, const Disk::Usage& disk, std::uint64_t memory);
     void raise(Instant now, AlarmType type, std::string message);

@@ -3,35 +3,8 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/sometimes.h"
-#include "raft/membership.h"
 
 namespace kvbus::node {
-namespace {
-
-constexpr int attempts_paused = 3;     // after one that failed
-constexpr std::uint64_t lag_max = 64;  // entries that a successor may lack
-
-bool can_lead(const raft::FollowerStatus& follower, const raft::Status& status,
-              const raft::Membership& membership) {
-    return follower.room == raft::Room::enough && follower.heard_lately && !follower.needs_snapshot &&
-           follower.match + lag_max >= status.last && raft::is_voter(membership, follower.id);
-}
-
-}  // namespace
-
-std::optional<NodeId> Succession::next(Instant now, const raft::Status& status,
-                                       const raft::Membership& membership) {
-    if (now < next_try_) return std::nullopt;
-    const raft::FollowerStatus* best = nullptr;
-    for (const raft::FollowerStatus& follower : status.followers) {
-        if (can_lead(follower, status, membership) && (best == nullptr || follower.match > best->match))
-            best = &follower;
-    }
-    if (best == nullptr) return std::nullopt;
-    until_ = now + attempt_;
-    next_try_ = until_ + attempts_paused * attempt_;
-    return best->id;
-}
 
 void FullDisk::turn(Instant now) {
     measure(now);

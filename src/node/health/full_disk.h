@@ -14,33 +14,12 @@
 #include <string>
 
 #include "node/health/alarms.h"
+#include "node/health/succession.h"
 #include "node/membership/members.h"
 #include "node/node.h"
 #include "node/replica.h"
 
 namespace kvbus::node {
-
-// Chooses the voter that is to lead in the place of a node whose disk lacks room. Pure.
-//
-// Leadership does not flap. A successor must report enough room, and a node that fell below its floor reports
-// that only when it has clearly more (alarms.h): each change of leader takes a disk that filled up by as
-// much. A voter that is far behind is not chosen, since all writes would wait for it.
-class Succession {
-  public:
-    // `attempt`: how long one may take. After one that failed writes are let through for some time.
-    explicit Succession(Duration attempt) : attempt_(attempt) {}
-
-    // Whom to hand over to now, if anybody.
-    [[nodiscard]] std::optional<NodeId> next(Instant now, const raft::Status& status,
-                                             const raft::Membership& membership);
-
-    [[nodiscard]] bool is_under_way(Instant now) const { return now < until_; }
-
-  private:
-    Duration attempt_;
-    Instant until_{};
-    Instant next_try_{};
-};
 
 class FullDisk {
   public:
@@ -48,6 +27,7 @@ class FullDisk {
         : config_(config), replica_(replica), disk_(disk), members_(members), alarms_(alarms) {}
 
     void turn(Instant now);
+    [[nodiscard]] bool leads_full_majority() const { return replica_.leads() && !most_have_room_; }
 
     // Each is the error to answer with, or nothing. A new write is also refused at the limit of memory.
     [[nodiscard]] std::optional<Error> refusal_of_write(Instant now, const machine::Change& change);

@@ -23,6 +23,7 @@ class HealthMonitor {
                   Alarms& alarms, const std::optional<std::string>& corrupt, Instant now);
 
     void heard(Instant now, NodeId from) { outage_.heard(now, from); }
+    [[nodiscard]] Instant last_heard(NodeId from) const { return outage_.last_heard(from); }
     void on_foreign_greeting(Instant now, NodeId from, const wire::Greeting& greeting) {
         strangers_.greeted(now, from, greeting);
     }

@@ -16,6 +16,10 @@ class Outage {
   public:
     void heard(Instant now, NodeId from);  // one of its cluster
 
+    [[nodiscard]] Instant last_heard(NodeId from) const {
+        return heard_.contains(from) ? heard_.at(from) : Instant{};
+    }
+
     // To be asked in each turn; true when it is time to say something.
     [[nodiscard]] bool is_report_due(Instant now, bool serves);
     [[nodiscard]] Instant deadline() const { return next_; }

@@ -37,6 +37,7 @@ class Membership {
 
     [[nodiscard]] const Members& members() const { return members_; }
     [[nodiscard]] Index as_of() const { return as_of_; }  // grows with each applied change of members
+    [[nodiscard]] bool runs_twice(Instant now, NodeId node) const { return twins_.runs_twice(now, node); }
     [[nodiscard]] bool is_removed() const { return is_removed_; }
 
   private:

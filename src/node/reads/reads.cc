@@ -7,6 +7,7 @@
 #include "base/overloaded.h"
 #include "base/sometimes.h"
 #include "machine/permissions.h"
+#include "node/reads/usage.h"
 
 namespace kvbus::node {
 namespace {
@@ -18,7 +19,8 @@ constexpr std::uint64_t reads_per_removal = 4;      // of keys, in the same time
 
 bool is_scan(const Reads::Query& query) {
     const auto* range = std::get_if<wire::RangeRequest>(&query);
-    return range != nullptr ? !range->query.range_end.empty() : std::holds_alternative<Reads::Txn>(query);
+    if (range != nullptr) return !range->query.range_end.empty();
+    return std::holds_alternative<Reads::Txn>(query) || std::holds_alternative<wire::UsageRequest>(query);
 }
 
 bool asks_serializable(const Reads::Query& query) {
@@ -56,6 +58,7 @@ void Reads::serve_read(Asker asker, Instant deadline, const Query& query) {
     if (is_serializable && !must_wait(query)) return answer_read(asker, deadline, query);
     if (!answers_.admit_request(asker, 0)) return;
     Group& group = is_serializable ? backlog_.emplace_back() : gathering_;
+    if (!is_serializable && group.reads.empty()) group.reads.reserve(gathered_last_);
     group.add({std::move(asker), deadline, query});
 }
 
@@ -104,7 +107,10 @@ void Reads::Group::restore_views() {
 
 void Reads::submit(Instant now) {
     if (!has_probed_ && replica_.role.leader) has_probed_ = gathering_.is_probe = true;
-    if (!gathering_.empty()) groups_.push_back(std::exchange(gathering_, {}));
+    if (!gathering_.empty()) {
+        gathered_last_ = gathering_.reads.size();
+        groups_.push_back(std::exchange(gathering_, {}));
+    }
     for (Group& group : groups_) {
         if (group.id != raft::ReadId{}) continue;
         const auto id = replica_.core.read(now);
@@ -260,6 +266,10 @@ Result<void> Reads::check_permission(CredentialId by, const Query& query) const 
             return status.with_keys ? machine.check_lease_keys(by, status.lease)
                                     : machine::check_user(auth, by);
         },
+        [&](const wire::UsageRequest& usage) {
+            return machine::check_access(auth, by, Access::read,
+                                         machine::OwnedSpan::of_prefix(usage.prefix).view());
+        },
         [&](const wire::SnapshotRequest&) { return machine::check_root(auth, by, "take a backup"); },
         [&](const Txn& txn) { return machine.check_permission(txn->view()); },
         [&](const wire::LeasesRequest&) { return machine::check_user(auth, by); },
@@ -280,6 +290,7 @@ void Reads::answer_read(const Asker& asker, Instant deadline, const Query& query
         },
         [&](const wire::LeaseStatusRequest& request) { answer_lease_status(asker, request); },
         [&](const wire::LeasesRequest&) { answer_leases(asker); },
+        [&](const wire::UsageRequest& request) { answer_usage(asker, request); },
         [&](const wire::AuthRequest& request) { logins_.answer(asker, request); },
         [&](const wire::LoginRequest& request) { logins_.answer(now_, asker, request); },
         [&](const wire::WatchRequest& watch) {
@@ -323,6 +334,14 @@ void Reads::answer_leases(const Asker& asker) {
     answers_.large_reply(asker, bytes, [&](std::string& out, const wire::ReplyHead& head) {
         wire::append_leases_reply(out, head, replica_.machine.leases());  // listed only if there is room
     });
+}
+
+void Reads::answer_usage(const Asker& asker, const wire::UsageRequest& request) {
+    const UsagePart part = usage_of(replica_.machine, request, scan_cost_per_turn);
+    std::size_t bytes = 0;
+    for (const PrefixUsage& usage : part.prefixes)
+        bytes += sizeof usage + usage.prefix.size();
+    answers_.large_reply(asker, bytes, wire::append_usage_reply, part);
 }
 
 // --- waiting for changes -----------------------------------------------------------------------------------

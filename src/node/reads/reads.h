@@ -33,7 +33,7 @@ class Reads {
     using Txn = std::shared_ptr<const wire::OwnedCommand>;  // that changes nothing
     using Query =
         std::variant<wire::RangeRequest, wire::LeaseStatusRequest, wire::LeasesRequest, wire::WatchRequest,
-                     wire::SnapshotRequest, wire::AuthRequest, wire::LoginRequest, Txn>;
+                     wire::SnapshotRequest, wire::AuthRequest, wire::LoginRequest, wire::UsageRequest, Txn>;
 
     Reads(const Config& config, Replica& replica, const Alarms& alarms, Snapshots& snapshots, Logins& logins,
           Answers& answers, wire::NodeStatus& counters);
@@ -100,6 +100,7 @@ class Reads {
     void answer_txn(const Asker& asker, const machine::Txn& txn);
     void answer_lease_status(const Asker& asker, const wire::LeaseStatusRequest& request);
     void answer_leases(const Asker& asker);
+    void answer_usage(const Asker& asker, const wire::UsageRequest& request);
     void begin_watch(const Asker& asker, Instant deadline, const wire::WatchRequest& watch);
     void lose_changes(Revision first);
 
@@ -111,6 +112,7 @@ class Reads {
     wire::NodeStatus& counters_;
 
     Group gathering_;
+    std::size_t gathered_last_ = 0;  // reads; the next group is likely as large
     std::deque<Group> groups_;
     std::deque<Group> backlog_;        // one scan each
     std::uint64_t scan_cost_ = 0;      // in this turn, in keys

@@ -38,6 +38,7 @@ class Snapshots {
                                Result<machine::Machine> machine);
 
     void applied(const raft::Entry& entry, std::uint64_t visited) { taker_.applied(entry, visited); }
+    void on_new_settings() { taker_.change_policy(config_.snapshots); }
     void turn(Instant now, bool is_trusted);
     void abandon(const Error& why);  // the snapshot that is being taken; waiting clients are refused
 

@@ -26,6 +26,7 @@ class SnapshotTaker {
                   const wire::SnapshotManifest* last, Index applied, std::uint64_t log_bytes,
                   std::uint64_t keys_visited);
 
+    void change_policy(const SnapshotPolicy& policy) { policy_ = policy; }
     void applied(const raft::Entry& entry, std::uint64_t keys_visited);
 
     struct Wishes {

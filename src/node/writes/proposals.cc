@@ -40,6 +40,11 @@ void Proposals::add_time(machine::ClusterTime time) {
     if (empty()) seal(time);
 }
 
+void Proposals::limit_history(const machine::HistoryLimits& limits, machine::ClusterTime time) {
+    if (!builder_.empty()) seal(time);
+    builder_ = wire::BatchBuilder(limits);
+}
+
 void Proposals::raise_level(machine::Level level, machine::ClusterTime time) {
     if (!builder_.empty()) seal(time);
     time_ = std::max(time, time_);

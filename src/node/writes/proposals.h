@@ -31,6 +31,7 @@ class Proposals {
 
     // An entry that raises the cluster's level.
     void raise_level(machine::Level level, machine::ClusterTime time);
+    void limit_history(const machine::HistoryLimits& limits, machine::ClusterTime time);  // in later entries
 
     // Proposes everything that was gathered; what the core refuses stays for the next call.
     void propose(Instant now, raft::Core& core, machine::ClusterTime time);

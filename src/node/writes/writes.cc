@@ -38,8 +38,9 @@ void Writes::serve(Instant now, Asker asker, Instant deadline, machine::Command&
     const auto bytes = wire::command_bytes_max(command);
     if (!answers_.admit_request(asker, bytes)) return;
     PendingWrite write{std::move(asker), deadline, static_cast<std::uint32_t>(bytes)};
-    if (replica_.leads()) return proposals_.add(command, std::move(write), clock_.at(now));
-    forwarding_.hold(command, std::move(write));
+    if (!replica_.leads()) return forwarding_.hold(command, std::move(write));
+    ++proposed_;
+    proposals_.add(command, std::move(write), clock_.at(now));
 }
 
 // An older node would end at an entry that it cannot read. A forwarded write has passed this check at its

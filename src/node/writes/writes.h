@@ -44,10 +44,12 @@ class Writes {
     std::size_t apply(Instant now, const raft::Entry& entry);
     void expire(Instant now);
 
+    void on_new_settings(Instant now) { proposals_.limit_history(config_.machine.history, clock_.at(now)); }
     void stopped_leading();
     void leader_changed() { forwarding_.leader_changed(); }
     void began_leading(Instant now);
 
+    [[nodiscard]] std::uint64_t proposed() const { return proposed_; }
     [[nodiscard]] bool any_pending() const { return !proposals_.empty() || !forwarding_.empty(); }
     [[nodiscard]] Instant deadline() const;  // when this leader has an entry of its own to propose
 
@@ -85,6 +87,7 @@ class Writes {
     std::pair<Term, machine::Level> level_proposed_;  // by this leader, and in which term
     std::uint64_t history_bytes_tried_ = 0;  // when the last entry was proposed to release some of them
     std::uint64_t leases_drawn_ = 0;
+    std::uint64_t proposed_ = 0;
 };
 
 }  // namespace kvbus::node

@@ -44,6 +44,15 @@ void log_record_fields(auto& io, Of<raft::Entry> auto& entry, auto& chain) {
     io("data", entry.data);
 }
 
+void archived_fields(auto& io, Of<raft::Entry> auto& entry, auto& written, auto& state_hash) {
+    io("written_ms", written);
+    io("state_hash", state_hash);
+    io("index", entry.id.index);
+    io("term", entry.id.term);
+    io("type", entry.type);
+    io("data", entry.data);
+}
+
 void fields(auto& io, Of<raft::HardState> auto& state) {
     io("term", state.term);
     io("vote", state.vote);

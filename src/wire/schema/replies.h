@@ -189,6 +189,43 @@ void fields(auto& io, Of<SnapshotReply> auto& reply) {
     io("manifest", reply.manifest);
 }
 
+void fields(auto& io, Of<ClientConnection> auto& connection) {
+    io("id", connection.id);
+    io("address", text(connection.address));
+    io("user", text(connection.user));
+    io("age_ms", connection.age_ms);
+    io("calls", connection.calls);
+    io("bytes", connection.bytes);
+    io("watches", connection.watches);
+    io("bytes_in", connection.bytes_in);
+    io("bytes_unread", connection.bytes_unread);
+}
+void fields(auto& io, Of<ConnectionList> auto& reply) {
+    io("count", reply.count);
+    io("connections", list(reply.connections, limits::connections_listed_max, Excess::skipped));
+}
+
+void fields(auto& io, Of<NodeSetting> auto& setting) {
+    io("name", text(setting.name));
+    io("value", setting.value);
+    io("origin", setting.origin);
+    io("pending", setting.pending);
+}
+void fields(auto& io, Of<SettingList> auto& reply) {
+    io("settings", list(reply.settings));
+}
+
+void fields(auto& io, Of<PrefixUsage> auto& usage) {
+    io("prefix", usage.prefix);
+    io("keys", usage.keys);
+    io("bytes", usage.bytes);
+    io("history_bytes", usage.history_bytes);
+}
+void fields(auto& io, Of<UsagePart> auto& reply) {
+    io("prefixes", list(reply.prefixes));
+    io("next", reply.next);
+}
+
 // The fields behind the head of a reply to a request that is no write.
 void body_fields(auto& io, auto& body) {
     fields(io, body);

@@ -330,4 +330,27 @@ void fields(auto& io, Of<Bearer> auto& bearer) {
     io("token", bearer.token, Size{token_bytes_max});
 }
 
+// --- looking into a node -----------------------------------------------------------------------------------
+
+template <>
+inline constexpr AnsweredBy<ConnectionList> kind_of<ConnectionsRequest>{RequestType::connections,
+                                                                        "connections"};
+void fields(auto& io, Of<ConnectionsRequest> auto& request) {
+    io.optional();
+    io("to_close", request.to_close);
+}
+
+template <>
+inline constexpr AnsweredBy<SettingList> kind_of<SettingsRequest>{RequestType::settings, "settings"};
+void fields(auto& /*io*/, Of<SettingsRequest> auto& /*request*/) {}
+
+template <>
+inline constexpr AnsweredBy<UsagePart> kind_of<UsageRequest>{RequestType::usage, "usage"};
+void fields(auto& io, Of<UsageRequest> auto& request) {
+    io("prefix", request.prefix, range_end_size);
+    io.optional();
+    io("separator", request.separator);
+    io("from", request.from, range_end_size);
+}
+
 }  // namespace kvbus::wire

@@ -1,5 +1,5 @@
 // The figures of a node's status, in the order of the wire (PROTOCOL.md, 4). A new one goes to the end; kvctl
-// prints it under its name.
+// prints it under its name, and /metrics under that of its Metric.
 #pragma once
 
 #include <kvbus/status.h>
@@ -7,6 +7,40 @@
 #include "wire/rules.h"
 
 namespace kvbus::wire {
+
+// Stands in the place of a field's rule. A field whose name ends in _us or _ms is exported in seconds.
+struct Metric {
+    const char* type;
+    const char* name;  // behind "kvbus_"
+    const char* help;
+    static bool holds(const auto& /*value*/) { return true; }
+    static Error error(const char* /*field*/, const auto& /*value*/) { return {}; }
+};
+constexpr Metric gauge(const char* name, const char* help) {
+    return {"gauge", name, help};
+}
+constexpr Metric counter(const char* name, const char* help) {
+    return {"counter", name, help};
+}
+
+void fields(auto& io, Of<Latencies> auto& latencies) {
+    io("sum_us", latencies.sum_us);
+    io("counts", list(latencies.counts, Latencies::buckets));
+}
+
+void fields(auto& io, Of<RequestLatencies> auto& requests) {
+    io("type", text(requests.type), name_size);
+    io("latencies", requests.latencies);
+}
+
+void fields(auto& io, Of<PeerStatus> auto& peer) {
+    io("id", peer.id);
+    io("name", text(peer.name), name_size);
+    io("is_learner", peer.is_learner);
+    io("silence_ms", peer.silence_ms);
+    io("lag", peer.lag);
+    io("runs_twice", peer.runs_twice);
+}
 
 void fields(auto& io, Of<Alarm> auto& alarm) {
     io("type", text(alarm.type), name_size);
@@ -19,58 +53,103 @@ void fields(auto& io, Of<EndpointStatus> auto& status) {
     io("name", text(status.name));
     io("version", text(status.version));
     io("role", text(status.role));
-    io("commit", status.commit);
-    io("applied", status.applied);
-    io("last", status.last);
-    io("durable", status.durable);
+    io("commit", status.commit, gauge("raft_commit_index", "The last log index that is committed."));
+    io("applied", status.applied, gauge("raft_applied_index", "The last log index that is applied."));
+    io("last", status.last, gauge("raft_last_index", "The last index in the log."));
+    io("durable", status.durable, gauge("raft_durable_index", "The last log index on disk."));
     io("state_hash", status.state_hash);
-    io("keys", status.keys);
-    io("bytes", status.bytes);
-    io("sessions", status.sessions);
-    io("disk_bytes", status.disk_bytes);
-    io("disk_free_bytes", status.disk_free_bytes);
-    io("cpu_us", status.cpu_us);
-    io("rss_peak_bytes", status.rss_peak_bytes);
-    io("uptime_ms", status.uptime_ms);
-    io("writes_applied", status.writes_applied);
-    io("reads_served", status.reads_served);
-    io("bad_client_frames", status.bad_client_frames);
-    io("bad_peer_frames", status.bad_peer_frames);
-    io("elections", status.elections);
-    io("disk_syncs", status.disk_syncs);
-    io("log_entries", status.log_entries);
-    io("loop_turns", status.loop_turns);
-    io("client_frames_in", status.client_frames_in);
-    io("client_frames_out", status.client_frames_out);
-    io("peer_frames_in", status.peer_frames_in);
-    io("peer_frames_out", status.peer_frames_out);
-    io("bad_client_connections", status.bad_client_connections);
-    io("bad_peer_connections", status.bad_peer_connections);
-    io("frames_dropped", status.frames_dropped);
-    io("wake_ups", status.wake_ups);
+    io("keys", status.keys, gauge("keys", "Live keys."));
+    io("bytes", status.bytes, gauge("data_bytes", "Size of the live keys and their values."));
+    io("sessions", status.sessions, gauge("sessions", "Clients whose writes are remembered."));
+    io("disk_bytes", status.disk_bytes, gauge("disk_used_bytes", "Disk space of log and snapshots."));
+    io("disk_free_bytes", status.disk_free_bytes,
+       gauge("disk_free_bytes", "Disk space that is left for them."));
+    io("cpu_us", status.cpu_us, counter("cpu_seconds_total", "User and system time of the process."));
+    io("rss_peak_bytes", status.rss_peak_bytes,
+       gauge("resident_memory_peak_bytes", "The most memory that the process had."));
+    io("uptime_ms", status.uptime_ms, gauge("uptime_seconds", "Time since the start."));
+    io("writes_applied", status.writes_applied,
+       counter("writes_applied_total", "Commands that were applied."));
+    io("reads_served", status.reads_served, counter("reads_served_total", "Reads that were answered."));
+    io("bad_client_frames", status.bad_client_frames,
+       counter("bus_bad_client_frames_total", "Malformed frames of clients."));
+    io("bad_peer_frames", status.bad_peer_frames,
+       counter("bus_bad_peer_frames_total", "Malformed frames of nodes."));
+    io("elections", status.elections, counter("raft_elections_won_total", "Elections that this node won."));
+    io("disk_syncs", status.disk_syncs, counter("disk_syncs_total", "Syncs of the log."));
+    io("log_entries", status.log_entries,
+       counter("raft_entries_written_total", "Entries that were written to the log."));
+    io("loop_turns", status.loop_turns, counter("loop_turns_total", "Turns of the loop thread."));
+    io("client_frames_in", status.client_frames_in,
+       counter("bus_client_frames_received_total", "Frames from clients."));
+    io("client_frames_out", status.client_frames_out,
+       counter("bus_client_frames_sent_total", "Frames to clients."));
+    io("peer_frames_in", status.peer_frames_in,
+       counter("bus_peer_frames_received_total", "Frames from nodes."));
+    io("peer_frames_out", status.peer_frames_out, counter("bus_peer_frames_sent_total", "Frames to nodes."));
+    io("bad_client_connections", status.bad_client_connections,
+       gauge("bus_bad_client_connections", "Connections of clients without a handshake so far."));
+    io("bad_peer_connections", status.bad_peer_connections,
+       gauge("bus_bad_peer_connections", "Connections of nodes without a handshake so far."));
+    io("frames_dropped", status.frames_dropped,
+       counter("bus_frames_dropped_total", "Frames whose receiver was gone or slow."));
+    io("wake_ups", status.wake_ups, counter("wake_ups_total", "Wake-ups of all threads."));
     io("loop_busy_permille", status.loop_busy_permille);
-    io("history_bytes", status.history_bytes);
-    io("compacted", status.compacted);
-    io("leases", status.leases);
-    io("watches", status.watches);
-    io("campaigns", status.campaigns);
-    io("log_start", status.log_start);
-    io("snapshot_index", status.snapshot_index);
-    io("snapshot_bytes", status.snapshot_bytes);
-    io("snapshots_installed", status.snapshots_installed);
-    io("memory_bytes", status.memory_bytes);
-    io("memory_limit_bytes", status.memory_limit_bytes);
+    io("history_bytes", status.history_bytes, gauge("history_bytes", "Memory of the history."));
+    io("compacted", status.compacted, gauge("compacted_revision", "The first revision that can be read."));
+    io("leases", status.leases, gauge("leases", "Live leases."));
+    io("watches", status.watches, gauge("watches", "Requests that wait for a change."));
+    io("campaigns", status.campaigns, gauge("campaigns", "Requests that wait for a lock."));
+    io("log_start", status.log_start, gauge("raft_log_start_index", "The index after which the log begins."));
+    io("snapshot_index", status.snapshot_index,
+       gauge("snapshot_index", "The last log index in the snapshot."));
+    io("snapshot_bytes", status.snapshot_bytes, gauge("snapshot_bytes", "Size of the snapshot."));
+    io("snapshots_installed", status.snapshots_installed,
+       counter("snapshots_installed_total", "Snapshots from other nodes."));
+    io("memory_bytes", status.memory_bytes, gauge("state_memory_bytes", "Memory of the state."));
+    io("memory_limit_bytes", status.memory_limit_bytes,
+       gauge("state_memory_limit_bytes", "Above it writes are refused; 0: no limit."));
     io("alarms", list(status.alarms, limits::alarms_max));
-    io("level", status.level);
-    io("reads_level", status.reads_level);
-    io("is_learner", status.is_learner);
-    io("has_keys", status.has_keys);
-    io("is_open_to_network", status.is_open_to_network);
-    io("refused_connections", status.refused_connections);
-    io("refused_requests", status.refused_requests);
-    io("plain_connections", status.plain_connections);
+    io("level", status.level, gauge("cluster_level", "The level of the cluster."));
+    io("reads_level", status.reads_level, gauge("readable_level", "The highest level that the node reads."));
+    io("is_learner", status.is_learner, gauge("is_learner", "1 when the node has no vote."));
+    io("has_keys", status.has_keys, gauge("has_keys", "1 when its ports are encrypted."));
+    io("is_open_to_network", status.is_open_to_network,
+       gauge("is_open_to_network", "1 when a port without keys is beyond loopback."));
+    io("refused_connections", status.refused_connections,
+       counter("refused_connections_total", "Connections with an unknown key."));
+    io("refused_requests", status.refused_requests,
+       counter("refused_requests_total", "Requests without a key or a permission."));
+    io("plain_connections", status.plain_connections,
+       gauge("plain_connections", "Open at the port without keys."));
     io("plain_idle_ms", status.plain_idle_ms);
     io("plain_client", text(status.plain_client));
+    io("leader_changes", status.leader_changes,
+       counter("raft_leader_changes_total", "Changes of the leader that the node has seen."));
+    io("proposals", status.proposals,
+       counter("raft_proposals_total", "Writes that it took up as the leader."));
+    io("requests_failed", status.requests_failed,
+       counter("requests_failed_total", "Requests that lacked a leader, a quorum, time or room."));
+    io("requests_slow", status.requests_slow,
+       counter("requests_slow_total", "Requests that took more than 100 ms."));
+    io("loop_busy_us", status.loop_busy_us,
+       counter("loop_busy_seconds_total",
+               "Time in which the loop thread worked; a rate of 1 is saturation."));
+    io("archive_entries_lost", status.archive_entries_lost,
+       counter("archive_entries_lost_total", "Entries that the archive could not take."));
+    io("syncs", status.syncs);
+    io("requests", list(status.requests, 256));
+    io("requests_under_way", status.requests_under_way,
+       gauge("requests_under_way", "Requests that wait for a quorum."));
+    io("client_connections", status.client_connections,
+       gauge("client_connections", "Open connections of clients."));
+    io("rss_bytes", status.rss_bytes, gauge("resident_memory_bytes", "Memory of the process."));
+    io("disk_free_min_bytes", status.disk_free_min_bytes,
+       gauge("disk_free_min_bytes", "With less free disk space NOSPACE is raised."));
+    io("sync_us", status.sync_us,
+       gauge("disk_sync_recent_seconds", "The average of the last syncs, or the one under way."));
+    io("time_of_day_ms", status.time_of_day_ms, gauge("time_seconds", "The clock of the node, since 1970."));
+    io("peers", list(status.peers, limits::members_max, Excess::skipped));
 }
 
 }  // namespace kvbus::wire

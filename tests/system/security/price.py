@@ -67,4 +67,5 @@ def main():
         print(f"| {point[0]}, {point[1]} in flight | " + " | ".join(cells) + f" | {share('keys, users on', 'keys, users off'):.0%} |")
 
 
-main()
+if __name__ == "__main__":
+    main()

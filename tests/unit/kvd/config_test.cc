@@ -1,7 +1,9 @@
 #include "kvd/config.h"
 
 #include <gtest/gtest.h>
+#include <unistd.h>
 
+#include "client/key_files.h"
 #include "kvd/setting_values.h"
 
 namespace kvbus::kvd {
@@ -245,6 +247,17 @@ TEST(Config, ReadsTimesAndSizes) {
     EXPECT_EQ(*parse_bytes("8589934592"), std::uint64_t{8} << 30);
     EXPECT_FALSE(parse_bytes("MiB").ok());
     EXPECT_FALSE(parse_bytes("99999999999GiB").ok());
+}
+
+TEST(Config, ANodeWithKeysShowsItsPagesToTheNetworkOnlyWhenTold) {
+    const std::string keys = testing::TempDir() + "kvbus-config-test-" + std::to_string(getpid()) + ".key";
+    ASSERT_TRUE(client::write_key_file(keys, client::make_cluster_keys({"n1"}, {}).nodes.front()).ok());
+    EXPECT_FALSE(check({.listen_http = "*:4372", .keys = keys})->is_http_public);
+    EXPECT_FALSE(check({.listen_http = "10.0.0.1:4372", .keys = keys})->is_http_public);
+    EXPECT_TRUE(check({.listen_http = "*:4372", .http_public = "true", .keys = keys})->is_http_public);
+    EXPECT_TRUE(check({.listen_http = "localhost:4372", .keys = keys})->is_http_public);
+    EXPECT_TRUE(check({.listen_http = "*:4372"})->is_http_public);
+    std::filesystem::remove(keys);
 }
 
 }  // namespace

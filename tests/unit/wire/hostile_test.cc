@@ -124,6 +124,21 @@ std::vector<std::string> valid_messages() {
         builder.add(remove);
         out = builder.finish(machine::ClusterTime{1'000'000});
     });
+    add([&](std::string& out) {
+        const Latencies latencies{70'000, {1, 2}};
+        append_status_reply(
+            out, {1, RequestType::status, {}},
+            {.syncs = latencies, .requests = {{"put", latencies}}, .peers = {{NodeId{2}, "n2"}}});
+    });
+    add([&](std::string& out) {
+        append_request(out, {7, 0, ConnectionsRequest{70'000}});
+        append_request(out, {8, 0, UsageRequest{"a/", ':', "a/b"}});
+    });
+    add([&](std::string& out) {
+        append_connections_reply(out, {1, RequestType::connections, {}}, {{}, 1, {{1, "a", "u"}}});
+        append_settings_reply(out, {2, RequestType::settings, {}}, {{}, {{"n", "v", "flag"}}});
+        append_usage_reply(out, {3, RequestType::usage, {}}, {{}, {{"a/", 1, 2, 70'000}}, "b"});
+    });
     const PeerHeader header{ClusterId{1}, {}, NodeId{2}, NodeId{3}};
     const raft::Entry entry{{Term{1}, Index{8}}, raft::EntryType::commands, Blob::copy_of(value)};
     add([&](std::string& out) {

@@ -139,8 +139,10 @@ TEST(ProtocolTables, PartsOfRequestsAndReplies) {
         {"*session* | " + cell_by([&](auto& io) { session_fields(io, session); }),
          "*error* | " + cell_by([&](auto& io) { error_fields(io, error.message, error.first_revision); }),
          "comparison | " + cell_of<machine::Compare>(), "record | " + cell_of<KeyValue>(),
-         "event | " + cell_of<WatchedEvent>(), "member | " + cell_of<Member>(),
-         "alarm | " + cell_of<Alarm>()});
+         "event | " + cell_of<WatchedEvent>(), "member | " + cell_of<Member>(), "alarm | " + cell_of<Alarm>(),
+         "latencies | " + cell_of<Latencies>(), "requests of a type | " + cell_of<RequestLatencies>(),
+         "peer | " + cell_of<PeerStatus>(), "connection | " + cell_of<ClientConnection>(),
+         "setting | " + cell_of<NodeSetting>(), "usage of a prefix | " + cell_of<PrefixUsage>()});
     TableRows answers;
     add_kinds(answers, machine::Answer{}.body, own_cell);
     expect_table("answer", answers);
@@ -186,7 +188,9 @@ TEST(ProtocolTables, StoredRecords) {
                   "manifest | " + cell_by([&](auto& io) {
                       manifest_fields(io, backup.manifest, manifest_version_with_level);
                   }),
-                  "head of a backup | " + cell_by([&](auto& io) { backup_fields(io, backup, manifest); })});
+                  "head of a backup | " + cell_by([&](auto& io) { backup_fields(io, backup, manifest); }),
+                  "archived entry | " +
+                      cell_by([&](auto& io) { archived_fields(io, log.entry, backup.taken, log.chain); })});
     TableRows parts;
     add_kinds(parts, ImagePart{}, own_cell);
     expect_table("part of an image", parts);

@@ -3,6 +3,7 @@
 
 #include "raft/membership.h"
 #include "unit/wire/auth_samples.h"
+#include "wire/archive.h"
 #include "wire/backup.h"
 #include "wire/batch.h"
 #include "wire/client_frames.h"
@@ -94,6 +95,11 @@ void add_other_requests(RecordedSamples& all) {
     request("snapshot_chunk", SnapshotChunkRequest{chunk});
     request("member_change", member_change());
     request("addressee", Addressee{ClusterId{5}, Index{6}});
+    request("connections", ConnectionsRequest{5});
+    request("settings", SettingsRequest{});
+    request("usage", UsageRequest{"a", ':', "ab"});
+    append_archived(add(all, "archive.entry"), ClusterId{5},
+                    {{{Term{6}, Index{7}}, raft::EntryType::commands, Blob::copy_of("data")}, 9s, 8});
 }
 
 void add_other_replies(RecordedSamples& all) {
@@ -121,6 +127,10 @@ void add_other_replies(RecordedSamples& all) {
                          .alarms = {{"MEMORY", 9s, "m"}},
                          .level = 2,
                          .reads_level = 3});
+    append_connections_reply(add(all, "reply.connections"), head(connections),
+                             {{}, 9, {{1, "a", "u", 2, 3, 4, 5, 6, 7}}});
+    append_settings_reply(add(all, "reply.settings"), head(settings), {{}, {{"n", "v", "o", "p"}}});
+    append_usage_reply(add(all, "reply.usage"), head(usage), {{}, {{"a", 1, 2, 3}}, "b"});
     WatchReplyBuilder events;
     events.add({true, record, record}, {.prev_kv = true});
     events.add({false, record, record}, {.keys_only = true});

@@ -1,0 +1,99 @@
+# Alert rules for Prometheus. They take the nodes to be the targets of a job called kvbus: see MONITORING.md.
+groups:
+  - name: kvbus
+    rules:
+      - alert: KvbusNodeDown
+        expr: up{job="kvbus"} == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} does not answer"
+          description: "Look at 'systemctl status kvd' there. One more failure may stop the cluster."
+      - alert: KvbusNoLeader
+        expr: kvbus_raft_has_leader == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has no leader"
+          description: "More than half of the members must run and hear each other; 'kvctl doctor' tells who does not."
+      - alert: KvbusAlarm
+        expr: kvbus_alarm == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} refuses work: {{ $labels.type }}"
+          description: "'kvctl alarm list' tells the way out."
+      - alert: KvbusUnhealthy
+        expr: kvbus_healthy == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not do all that it is asked for"
+          description: "Its /health tells why."
+      - alert: KvbusNodeRunsTwice
+        expr: kvbus_peer_runs_twice == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.peer }} runs twice, and writes can be lost"
+          description: "Stop the copy; the log of {{ $labels.instance }} says where it runs."
+      - alert: KvbusPeerSilent
+        expr: kvbus_peer_silence_seconds > 10
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} hears nothing from {{ $labels.peer }}"
+          description: "'kvctl doctor' tells a dead node from a broken link."
+      - alert: KvbusSlowDisk
+        expr: histogram_quantile(0.9, rate(kvbus_disk_sync_duration_seconds_bucket[1m])) > 0.1
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "Syncs of {{ $labels.instance }} take {{ $value | humanizeDuration }}"
+          description: "Look for other writers to its disk, or move data-dir to a disk of its own."
+      - alert: KvbusDiskNearlyFull
+        expr: kvbus_disk_free_bytes - 4 * kvbus_disk_free_min_bytes - 2 * (kvbus_data_bytes + kvbus_history_bytes) < 0
+        for: 30s
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is nearly full"
+          description: "Make room there: a snapshot needs as much as the data, and writes stop at disk-free-min."
+      - alert: KvbusMemoryNearlyFull
+        expr: kvbus_state_memory_bytes / (kvbus_state_memory_limit_bytes > 0) > 0.8
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory-limit"
+          description: "'kvctl du' shows what fills it."
+      - alert: KvbusLeaderChangesOften
+        expr: increase(kvbus_raft_leader_changes_total[15m]) > 5
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has seen {{ $value | humanize }} leaders in 15 minutes"
+          description: "Look for a slow disk, a lossy network, or a machine without time for its node."
+      - alert: KvbusFollowerBehind
+        expr: kvbus_raft_follower_lag_entries > 10000
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.peer }} is {{ $value | humanize }} entries behind"
+          description: "Its disk or its network is too slow for the load."
+      - alert: KvbusRequestsFail
+        expr: rate(kvbus_requests_failed_total[5m]) > 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} fails {{ $value | humanize }} requests a second"
+          description: "Run 'kvctl doctor'."
+      - alert: KvbusSaturated
+        expr: rate(kvbus_loop_busy_seconds_total[5m]) > 0.9
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} is as busy as it can be"
+          description: "'kvctl client list' shows who asks the most."
+      - alert: KvbusArchiveGap
+        expr: increase(kvbus_archive_entries_lost_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.instance }} has lost entries"
+          description: "Its log says why. Take a backup."

@@ -1,0 +1,107 @@
+#include "admin/metrics.h"
+
+#include <algorithm>
+#include <iterator>
+
+#include <fmt/format.h>
+
+#include "wire/schema/status.h"
+
+namespace kvbus::admin {
+namespace {
+
+// Label values are names of members, types and versions, of which none needs an escape.
+struct Exposition : wire::Visitor {
+    std::string text;
+
+    void describe(const wire::Metric& metric) {
+        fmt::format_to(std::back_inserter(text), "# HELP kvbus_{0} {1}\n# TYPE kvbus_{0} {2}\n", metric.name,
+                       metric.help, metric.type);
+    }
+    void sample(std::string_view name, std::string_view labels, const auto& value) {
+        fmt::format_to(std::back_inserter(text), "kvbus_{}{} {}\n", name,
+                       labels.empty() ? "" : fmt::format("{{{}}}", labels), value);
+    }
+    void single(const wire::Metric& metric, const auto& value, std::string_view labels = {}) {
+        describe(metric);
+        sample(metric.name, labels, value);
+    }
+
+    void histogram(std::string_view name, const std::string& labels, const Latencies& latencies) {
+        const std::string separated = labels.empty() ? "" : labels + ",";
+        std::uint64_t count = 0;
+        for (std::size_t bucket = 0; bucket < Latencies::buckets; ++bucket) {
+            count += bucket < latencies.counts.size() ? latencies.counts[bucket] : 0;
+            const std::string bound =
+                bucket + 1 == Latencies::buckets
+                    ? "+Inf"
+                    : fmt::format("{}", static_cast<double>(Latencies::first_us << bucket) / 1e6);
+            sample(fmt::format("{}_bucket", name), fmt::format("{}le=\"{}\"", separated, bound), count);
+        }
+        sample(fmt::format("{}_sum", name), labels, static_cast<double>(latencies.sum_us) / 1e6);
+        sample(fmt::format("{}_count", name), labels, count);
+    }
+
+    void each_peer(const wire::Metric& metric, const std::vector<PeerStatus>& peers, const auto& value_of) {
+        if (!peers.empty()) describe(metric);
+        for (const PeerStatus& peer : peers)
+            sample(metric.name, fmt::format("peer=\"{}\"", peer.name), value_of(peer));
+    }
+
+    void operator()(std::string_view field, std::uint64_t value, const wire::Metric& metric) {
+        if (!field.ends_with("_us") && !field.ends_with("_ms")) return single(metric, value);
+        single(metric, static_cast<double>(value) / (field.ends_with("_us") ? 1e6 : 1e3));
+    }
+    void operator()(std::string_view /*field*/, Revision revision, const wire::Metric& metric) {
+        single(metric, revision.value);
+    }
+    void operator()(std::string_view /*field*/, const auto& /*value*/) {}
+};
+
+void add_role(Exposition& out, const EndpointStatus& status) {
+    const bool leads = status.role == "leader";
+    out.single(wire::gauge("raft_term", "The current term."), status.header.term);
+    out.single(wire::gauge("raft_has_leader", "1 when the node knows a leader."),
+               status.header.leader ? 1 : 0);
+    out.single(wire::gauge("raft_is_leader", "1 when the node leads."), leads ? 1 : 0);
+    out.each_peer(wire::gauge("peer_silence_seconds", "Time since the last message of a member."),
+                  status.peers,
+                  [](const PeerStatus& peer) { return static_cast<double>(peer.silence_ms) / 1e3; });
+    out.each_peer(wire::gauge("peer_runs_twice", "1 when two processes speak as that member."), status.peers,
+                  [](const PeerStatus& peer) { return peer.runs_twice ? 1 : 0; });
+    if (!leads) return;
+    out.each_peer(wire::gauge("raft_follower_lag_entries", "Entries that a follower has not acknowledged."),
+                  status.peers, [](const PeerStatus& peer) { return peer.lag; });
+}
+
+void add_histograms(Exposition& out, const EndpointStatus& status) {
+    constexpr wire::Metric syncs{"histogram", "disk_sync_duration_seconds", "Synced writes of the log."};
+    constexpr wire::Metric requests{"histogram", "request_duration_seconds",
+                                    "Requests of this node's clients."};
+    out.describe(syncs);
+    out.histogram(syncs.name, "", status.syncs);
+    if (!status.requests.empty()) out.describe(requests);
+    for (const auto& [type, latencies] : status.requests)
+        out.histogram(requests.name, fmt::format("type=\"{}\"", type), latencies);
+}
+
+}  // namespace
+
+std::string metrics_of(const EndpointStatus& status, bool is_healthy) {
+    Exposition out;
+    out.single(wire::gauge("node_info", "Who the node is."), 1,
+               fmt::format(R"(name="{}",version="{}",cluster_id="{:x}")", status.name, status.version,
+                           status.header.cluster.value));
+    out.single(wire::gauge("healthy", "1 while /health says yes."), is_healthy ? 1 : 0);
+    out.single(wire::gauge("revision", "The last revision that the node has."), status.header.revision.value);
+    out.describe(wire::gauge("alarm", "1 while the node refuses work for this reason."));
+    for (const char* type : {"NOSPACE", "MEMORY", "CORRUPT", "SPLIT"})
+        out.sample("alarm", fmt::format("type=\"{}\"", type),
+                   std::ranges::count(status.alarms, type, &Alarm::type));
+    add_role(out, status);
+    wire::fields(out, status);
+    add_histograms(out, status);
+    return std::move(out.text);
+}
+
+}  // namespace kvbus::admin

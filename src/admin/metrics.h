@@ -1,0 +1,12 @@
+// A node's status in the text format of Prometheus. Names and help stand in wire/schema/status.h. Pure.
+#pragma once
+
+#include <string>
+
+#include <kvbus/status.h>
+
+namespace kvbus::admin {
+
+[[nodiscard]] std::string metrics_of(const EndpointStatus& status, bool is_healthy);
+
+}  // namespace kvbus::admin

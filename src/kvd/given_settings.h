@@ -1,0 +1,36 @@
+// The settings of kvd as they were written, and where: in a flag, a variable or a line of the file.
+#pragma once
+
+#include <map>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "kvd/config.h"
+
+namespace kvbus::kvd {
+
+struct FlagText {
+    const char* name;
+    std::string Flags::*value;
+    const char* help;
+    bool is_switch = false;
+};
+[[nodiscard]] std::span<const FlagText> flag_texts();
+[[nodiscard]] std::vector<std::string_view> flag_names();
+[[nodiscard]] bool changes_while_running(std::string_view name);
+
+struct GivenSettings {
+    Flags flags;
+    std::map<std::string, std::string> origins{};  // as NodeSetting::origin; none of those with their default
+};
+
+// What neither a flag nor a variable gave comes from the file, if there is a path. Errors, with the line: io,
+// invalid_argument.
+[[nodiscard]] Result<GivenSettings> with_file(GivenSettings given, const std::string& path);
+
+// As check() of the flags. An error begins with the line or the variable that it is about.
+[[nodiscard]] Result<Config> check(const GivenSettings& given);
+
+}  // namespace kvbus::kvd

@@ -1,0 +1,100 @@
+#include "kvd/node_config.h"
+
+#include <fstream>
+
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/random.h"
+#include "kvd/keys.h"
+#include "kvd/machine_name.h"
+
+namespace kvbus::kvd {
+namespace {
+
+std::uint64_t resident_bytes() {
+    std::uint64_t pages = 0;
+    std::ifstream("/proc/self/statm") >> pages >> pages;  // the second number
+    return pages * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
+}
+
+void add_process_figures(wire::NodeStatus& status, const Process& process) {
+    const bus::LoopStats bus = process.bus.stats();
+    rusage usage{};
+    getrusage(RUSAGE_SELF, &usage);
+    status.cpu_us = static_cast<std::uint64_t>(to_microseconds(process_cpu_time()));
+    status.rss_peak_bytes = static_cast<std::uint64_t>(usage.ru_maxrss) << 10;
+    status.wake_ups = static_cast<std::uint64_t>(usage.ru_nvcsw);
+    status.bad_client_connections = bus.client_connections - bus.client_handshakes;
+    status.bad_peer_connections = bus.peer_connections - bus.peer_handshakes;
+    status.plain_connections = bus.plain_connections;
+    status.frames_dropped = bus.client_frames_dropped + bus.peer_frames_dropped;
+    status.loop_busy_permille = static_cast<std::uint64_t>(bus.busy_share * 1000);
+    status.loop_busy_us = static_cast<std::uint64_t>(to_microseconds(bus.busy));
+    status.client_connections = bus.open_client_connections;
+    status.rss_bytes = resident_bytes();
+    status.time_of_day_ms = static_cast<std::uint64_t>(time_of_day().count());
+    status.archive_entries_lost = process.archive != nullptr ? process.archive->entries_lost() : 0;
+    process.disk.sync_meter().add_figures(monotonic_now(), status);
+}
+
+// Other machines may take this one for a member of their cluster only if they can reach it.
+Duration lone_wait(const Config& config) {
+    const auto peer_url = wire::tcp_url_of(config.advertise_peer);
+    return peer_url && wire::is_loopback(*peer_url) ? Duration{} : std::chrono::seconds{1};
+}
+
+// At the host that clients are told for the other port.
+std::string plain_url(const Config& config) {
+    auto url = wire::tcp_url_of(config.advertise_client);
+    if (!url || !config.listen_plain) return "";
+    url->port = config.listen_plain->port;
+    return text_of(wire::is_loopback(*config.listen_plain) ? *config.listen_plain : *url);
+}
+
+}  // namespace
+
+node::Config node_config(const Config& config, const wire::Identity& identity, const Process& process) {
+    node::Config node;
+    node.cluster = identity.cluster;
+    node.self = identity.node;
+    node.session = ClientId{random_seed()};
+    node.name = config.name;
+    node.client_url = config.advertise_client;
+    node.peer_url = config.advertise_peer;
+    node.machine_name = machine_name();
+    node.moved = config.moved;
+    node.lone_wait = lone_wait(config);
+    node.request_timeout = config.request_timeout;
+    node.disk_free_bytes_min = config.disk_free_bytes_min;
+    node.memory_limit_bytes = config.memory_limit_bytes;
+    node.machine.history = config.history;
+    node.snapshots = config.snapshots;
+    node.txn_operations_max = config.txn_operations_max;
+    node.keys = config.keys;
+    node.replaced_keys = config.replaced_keys;
+    node.plain_url = plain_url(config);
+    node.etcd_urls = config.advertise_etcd;
+    if (config.audit != AuditLevel::off)
+        node.audit = [process](const node::AuditRecord& record) { process.audit.write(record); };
+    node.audits_writes = config.audit == AuditLevel::writes;
+    node.add_process_figures = [process, is_open = !open_port_of(config).empty()](wire::NodeStatus& status) {
+        add_process_figures(status, process);
+        status.is_open_to_network = is_open;
+    };
+    if (process.archive != nullptr)
+        node.archive = [process](const raft::Entry& entry, std::uint64_t state_hash) {
+            process.archive->add(entry, state_hash);
+        };
+    node.raft.self = identity.node;
+    node.raft.heartbeat_interval = config.heartbeat_interval;
+    node.raft.election_timeout_min = config.election_timeout;
+    node.raft.election_timeout_max = 2 * config.election_timeout;
+    node.raft.stall_min = 3 * config.heartbeat_interval;
+    node.raft.leader_timeout = config.leader_timeout;
+    node.raft.seed = random_seed();
+    return node;
+}
+
+}  // namespace kvbus::kvd

@@ -1,0 +1,24 @@
+// What a node is told of its settings, and of the process around it.
+#pragma once
+
+#include "bus/loop.h"
+#include "kvd/audit_log.h"
+#include "kvd/config.h"
+#include "storage/archive/writer.h"
+#include "storage/disk_thread.h"
+#include "wire/log_record.h"
+
+namespace kvbus::kvd {
+
+// All of it outlives the node.
+struct Process {
+    const bus::Loop& bus;
+    const storage::DiskThread& disk;
+    AuditLog& audit;
+    storage::ArchiveWriter* archive;  // null: there is none
+};
+
+[[nodiscard]] node::Config node_config(const Config& config, const wire::Identity& identity,
+                                       const Process& process);
+
+}  // namespace kvbus::kvd

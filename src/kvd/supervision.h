@@ -1,0 +1,43 @@
+// Tells those who watch over a node how it is: systemd, and the HTTP side. Owned by the loop thread.
+//
+// Always true: systemd's watchdog is fed only by a turn of the loop, and only when the disk thread has moved
+// since it was fed last.
+#pragma once
+
+#include <string>
+
+#include "admin/published.h"
+#include "node/node.h"
+#include "storage/disk_thread.h"
+
+namespace kvbus::kvd {
+
+void tell_systemd_status(const std::string& status);
+
+class Supervision {
+  public:
+    Supervision(std::string name, const node::Node& node, const storage::DiskThread& disk,
+                admin::Published& published, bool has_http);
+
+    void turn(Instant now);
+    void begin_to_stop();
+    [[nodiscard]] Instant deadline() const { return next_report_; }
+
+  private:
+    void report(Instant now, node::Health health);
+
+    std::string name_;
+    const node::Node& node_;
+    const storage::DiskThread& disk_;
+    admin::Published& published_;
+    admin::Reporter reporter_;
+    bool has_watchdog_;
+    Instant next_report_;  // never: nobody listens
+    raft::Role role_;      // as of the last report
+    std::string status_;
+    Instant fed_for_{};  // the disk's last move then
+    bool is_ready_ = false;
+    bool is_stopping_ = false;
+};
+
+}  // namespace kvbus::kvd

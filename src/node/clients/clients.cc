@@ -1,0 +1,80 @@
+#include "node/clients/clients.h"
+
+#include <algorithm>
+#include <tuple>
+#include <unordered_map>
+
+#include "machine/permissions.h"
+
+namespace kvbus::node {
+
+// A list looks at all connections, so a turn makes one at most.
+void Clients::serve(Instant now, const Asker& asker, const wire::ConnectionsRequest& request) {
+    if (request.to_close != 0) return close(asker, request.to_close);
+    if (std::exchange(listed_, now) == now)
+        return answers_.overloaded(asker, "the node has just listed its connections; ask again");
+    const ConnectionList all = list(now);
+    answers_.large_reply(asker, all.connections.size() * sizeof(ClientConnection),
+                         wire::append_connections_reply, all);
+}
+
+ConnectionList Clients::list(Instant now) const {
+    std::unordered_map<std::uint32_t, ClientConnection> by_id;
+    for (const OpenConnection& open : port_.connections()) {
+        by_id[open.id] = {
+            .id = open.id,
+            .user = std::string(open.key.empty() ? "" : audit_.name_of(gate_.client_with(open.key))),
+            .age_ms = static_cast<std::uint64_t>(to_milliseconds(now - open.began)),
+            .bytes_in = open.bytes_in,
+            .bytes_unread = open.bytes_unread};
+    }
+    for (const Burst& burst : traffic_.bursts()) {
+        const auto found = by_id.find(burst.connection);
+        if (burst.tickets == 0 || found == by_id.end() || burst.type == wire::RequestType::connections)
+            continue;
+        const std::uint64_t open = std::min(burst.tickets, burst.requests);
+        (burst.type == wire::RequestType::watch ? found->second.watches : found->second.calls) += open;
+        if (burst.type != wire::RequestType::watch)
+            found->second.bytes += burst.bytes * open / burst.requests;
+    }
+    ConnectionList all{.count = by_id.size()};
+    for (auto& [id, connection] : by_id)
+        all.connections.push_back(std::move(connection));
+    std::ranges::sort(all.connections, std::greater{}, [](const ClientConnection& each) {
+        return std::tuple(each.bytes + each.bytes_unread, each.watches, each.bytes_in, each.id);
+    });
+    all.connections.resize(std::min(all.connections.size(), wire::limits::connections_listed_max));
+    for (ClientConnection& connection : all.connections)
+        connection.address = port_.address_of(static_cast<std::uint32_t>(connection.id));
+    return all;
+}
+
+void Clients::close(const Asker& asker, std::uint64_t id) {
+    const auto connection = static_cast<std::uint32_t>(id);
+    const std::string address = port_.address_of(connection);
+    if (id != connection || !port_.close(connection)) {
+        return answers_.error(asker, Code::name_not_found,
+                              "node " + config_.name + " has no connection " + std::to_string(id) +
+                                  "; 'kvctl client list' shows those that are open");
+    }
+    audit_.answered(asker, "client close", address);
+    answers_.reply(asker, wire::append_connections_reply, ConnectionList{});
+}
+
+void Clients::log_slow(Instant now, const Burst& burst, Duration took) {
+    const auto held_back = slow_gate_.pass(now);
+    if (!held_back) return;
+    std::string line = "node " + config_.name + ": a slow request took " +
+                       std::to_string(to_milliseconds(took)) +
+                       " ms: " + std::string(wire::name_of(burst.type));
+    if (!burst.keys.key.empty()) line += " of " + machine::described(burst.keys.view());
+    if (burst.requests > 1) line += " and " + std::to_string(burst.requests - 1) + " more";
+    line += ", by client " + std::to_string(burst.connection);
+    if (const std::string address = port_.address_of(burst.connection); !address.empty())
+        line += " at " + address;
+    if (burst.by) line += ", user " + std::string(audit_.name_of(burst.by));
+    if (*held_back > 0) line += " (" + std::to_string(*held_back) + " such lines were left out)";
+    log_warn(line);
+}
+
+}  // namespace kvbus::node

@@ -1,0 +1,122 @@
+// What clients have under way, and how long it took. Owned by the loop thread.
+//
+// Requests of one type that follow each other in a frame are one *burst*, unless they may visit many keys.
+// Each request holds a ticket of its burst for as long as the node keeps its Asker. The burst ends with its
+// last ticket, and all its requests count as having taken that long. So a request costs some additions, and
+// no clock.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <kvbus/status.h>
+
+#include "base/time.h"
+#include "machine/key_span.h"
+#include "wire/client_frames.h"
+
+namespace kvbus::node {
+
+constexpr Duration slow_request_min = std::chrono::milliseconds{100};
+
+class Traffic;
+
+struct Burst {
+    Traffic* owner = nullptr;
+    Instant arrived{};
+    wire::RequestType type{};
+    std::uint32_t connection = 0;
+    std::uint32_t tickets = 0;
+    std::uint32_t requests = 0;
+    std::uint32_t bytes = 0;
+    CredentialId by{};
+    machine::OwnedSpan keys{};  // of its first request, cut short
+};
+
+class Ticket {
+  public:
+    Ticket() = default;
+    explicit Ticket(Burst* burst) : burst_(burst) {
+        if (burst_ != nullptr) ++burst_->tickets;
+    }
+    Ticket(const Ticket& other) : Ticket(other.burst_) {}
+    Ticket(Ticket&& other) noexcept : burst_(std::exchange(other.burst_, nullptr)) {}
+    Ticket& operator=(Ticket other) noexcept {
+        std::swap(burst_, other.burst_);
+        return *this;
+    }
+    ~Ticket();
+
+  private:
+    Burst* burst_ = nullptr;
+};
+
+// It outlives all tickets.
+class Traffic {
+  public:
+    // Hands out the tickets of one frame.
+    class Frame {
+      public:
+        Frame(Traffic& traffic, Instant now, std::uint32_t connection)
+            : traffic_(traffic), now_(now), connection_(connection) {}
+
+        [[nodiscard]] Ticket add(const wire::Request& request, wire::RequestType type, CredentialId by,
+                                 std::size_t bytes) {
+            const bool is_alone = may_visit_many(request, type);
+            const bool goes_on = !is_alone && burst_ != nullptr && burst_->type == type && burst_->by == by;
+            Burst* burst = goes_on ? burst_ : begin(request, type, by, is_alone);
+            ++burst->requests;
+            burst->bytes += static_cast<std::uint32_t>(bytes);
+            return Ticket(burst);
+        }
+
+      private:
+        [[nodiscard]] static bool may_visit_many(const wire::Request& request, wire::RequestType type) {
+            if (const auto* range = std::get_if<wire::RangeRequest>(&request.body))
+                return !range->query.range_end.empty();
+            if (type != wire::RequestType::remove) return type == wire::RequestType::txn;
+            return !std::get<machine::Delete>(std::get<machine::Command>(request.body).operation)
+                        .range_end.empty();
+        }
+        [[nodiscard]] Burst* begin(const wire::Request& request, wire::RequestType type, CredentialId by,
+                                   bool is_alone);
+
+        Traffic& traffic_;
+        Instant now_;
+        std::uint32_t connection_;
+        Burst* burst_ = nullptr;  // that takes further requests
+        Ticket held_;             // so that it does not end before the frame does
+    };
+
+    // Counts the bursts that have ended since the last call as ending now.
+    using OnSlow = std::function<void(const Burst&, Duration took)>;
+    void settle(Instant now, const OnSlow& on_slow);
+    [[nodiscard]] bool is_settled() const { return ended_.empty(); }
+
+    [[nodiscard]] const std::deque<Burst>& bursts() const {
+        return bursts_;
+    }  // those without tickets are over
+    [[nodiscard]] std::vector<RequestLatencies> latencies() const;
+    [[nodiscard]] std::uint64_t slow_requests() const { return slow_requests_; }
+
+  private:
+    friend class Ticket;
+    [[nodiscard]] Burst& take_unused();
+
+    std::deque<Burst> bursts_;  // each is used again and again
+    std::vector<Burst*> unused_;
+    std::vector<Burst*> ended_;
+    std::array<Latencies, static_cast<std::size_t>(wire::RequestType::usage) + 1> by_type_;
+    std::uint64_t slow_requests_ = 0;
+};
+
+inline Ticket::~Ticket() {
+    if (burst_ != nullptr && --burst_->tickets == 0) burst_->owner->ended_.push_back(burst_);
+}
+
+}  // namespace kvbus::node

@@ -1,0 +1,22 @@
+// The segments in the directory of an archive (wire/archive.h). Any thread.
+#pragma once
+
+#include <filesystem>
+#include <vector>
+
+#include <kvbus/error.h>
+
+#include "wire/archive.h"
+
+namespace kvbus::storage {
+
+struct ArchiveSegment {
+    wire::SegmentName name;
+    std::filesystem::path path;
+    std::filesystem::file_time_type modified;
+};
+
+// By cluster, and then by first entry. Other files are passed over. Errors: io.
+[[nodiscard]] Result<std::vector<ArchiveSegment>> list_archive(const std::filesystem::path& dir);
+
+}  // namespace kvbus::storage

@@ -1,0 +1,84 @@
+// Writes the entries that a node applies into an archive, on a thread of its own, and removes old segments.
+// All calls come from the loop thread.
+//
+// The node never waits for it. Entries that the archive has no time or room for are lost to it, and counted;
+// the next segment then begins behind a gap.
+#pragma once
+
+#include <atomic>
+#include <condition_variable>
+#include <filesystem>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <thread>
+#include <vector>
+
+#include "base/log.h"
+#include "storage/file.h"
+#include "wire/archive.h"
+
+namespace kvbus::storage {
+
+constexpr std::size_t archive_waiting_bytes_max = 64 << 20;
+
+struct ArchiveOptions {
+    std::filesystem::path dir;  // made when missing
+    Duration age_max{};         // of a segment, since its last entry; 0: they stay
+    std::uint64_t disk_free_min = 0;
+};
+
+class ArchiveWriter {
+  public:
+    // Errors: in_use, no_space, io.
+    [[nodiscard]] static Result<std::unique_ptr<ArchiveWriter>> open(const ArchiveOptions& options);
+    ArchiveWriter(ArchiveOptions options, File locked_dir);  // for open()
+    ~ArchiveWriter();                                        // writes what waits
+
+    // Before start(): an entry that the node applies again from its log. A crash may have kept it from the
+    // archive.
+    void replayed(const raft::Entry& entry, std::uint64_t state_hash);
+    // A cluster that is founded again with the same settings has the same id, and other entries. So with a
+    // data directory that is new, segments of that id are set aside.
+    void start(ClusterId cluster, bool is_new);
+    void add(const raft::Entry& entry, std::uint64_t state_hash);
+    void leave_free(std::uint64_t bytes) { disk_free_min_ = bytes; }
+
+    [[nodiscard]] std::uint64_t entries_lost() const { return lost_; }
+
+  private:
+    struct Segment {
+        File file;
+        Index next;
+        Instant begun;
+        std::uint64_t bytes = 0;
+    };
+    [[nodiscard]] Result<void> find_end();
+    void set_aside(ClusterId cluster) const;
+    void run();
+    [[nodiscard]] bool store(const std::vector<wire::ArchivedEntry>& entries);  // false: some were lost
+    [[nodiscard]] Result<void> append(std::span<const wire::ArchivedEntry> entries);
+    [[nodiscard]] Result<void> begin_segment(Index first);
+    void sync();
+    void remove_old(bool has_failed) const;
+
+    const ArchiveOptions options_;
+    const File dir_;
+    ClusterId cluster_;
+    Index last_;  // that was added; the loop's
+    std::atomic<std::uint64_t> lost_ = 0;
+    std::atomic<std::uint64_t> disk_free_min_ = options_.disk_free_min;
+
+    std::mutex mutex_;
+    std::condition_variable wake_;
+    std::vector<wire::ArchivedEntry> waiting_;
+    std::size_t waiting_bytes_ = 0;
+    bool is_closing_ = false;
+
+    std::optional<Segment> segment_;  // these three are the thread's
+    bool is_synced_ = true;
+    LogGate failure_gate_{std::chrono::minutes{1}};
+    std::thread thread_;
+};
+
+}  // namespace kvbus::storage

@@ -1,0 +1,115 @@
+// What doctor finds, and what top shows.
+#include "kvctl/diagnosis.h"
+
+#include <gmock/gmock.h>
+
+#include "base/latencies.h"
+#include "kvctl/time_of_day.h"
+#include "kvctl/top_screen.h"
+
+namespace kvbus::kvctl {
+namespace {
+
+using namespace std::chrono_literals;
+
+class Doctor : public testing::Test {
+  protected:
+    Doctor() {
+        for (std::uint64_t id = 1; id <= 3; ++id) {
+            EndpointStatus status{.header = {.node = NodeId{id}, .leader = NodeId{1}},
+                                  .name = "n" + std::to_string(id),
+                                  .version = "1",
+                                  .role = id == 1 ? "leader" : "follower",
+                                  .disk_free_bytes = 1 << 30,
+                                  .uptime_ms = 10'000};
+            for (std::uint64_t other = 1; other <= 3; ++other)
+                if (other != id) status.peers.push_back({NodeId{other}, "n" + std::to_string(other)});
+            survey_.push_back({{NodeId{id}, status.name}, Seen{status}});
+        }
+    }
+
+    EndpointStatus& node(std::size_t id) { return survey_.at(id - 1).answer->status; }
+    [[nodiscard]] std::string found() const {
+        std::string all;
+        for (const Finding& finding : diagnose(survey_))
+            all += finding.kind + ": " + finding.what + "\n";
+        return all;
+    }
+
+    Survey survey_;
+};
+
+TEST_F(Doctor, FindsNothingInAHealthyCluster) {
+    EXPECT_EQ(found(), "");
+}
+
+TEST_F(Doctor, ADeadMemberLeavesNoMargin) {
+    survey_[2].answer = Error{Code::connection, "refused"};
+    EXPECT_EQ(found(), "no-answer: n3 does not answer: refused\n");  // its leader hears it
+    node(1).peers[1].silence_ms = 9000;
+    EXPECT_THAT(found(),
+                testing::EndsWith("no-margin: 2 of 3 voters run: one more failure stops the cluster\n"));
+    node(1).role = "follower";
+    EXPECT_THAT(found(), testing::HasSubstr("no-leader"));
+}
+
+TEST_F(Doctor, TellsALinkThatWorksOneWayFromOneThatDoesNot) {
+    node(3).peers[1].silence_ms = 9000;
+    EXPECT_EQ(found(), "one-way-link: n3 hears nothing from n2, which runs and hears it\n");
+    node(2).peers[1].silence_ms = 9000;
+    EXPECT_EQ(found(), "no-link: n2 and n3 run, and do not hear each other\n");
+}
+
+TEST_F(Doctor, BlamesTheClockThatDiffersFromMost) {
+    survey_[0].answer->clock_offset = -90s;
+    EXPECT_EQ(found(), "clock: the clock of n1 is 1m30s behind\n");
+    survey_[1].answer->clock_offset = survey_[2].answer->clock_offset = -90s;
+    EXPECT_EQ(found(), "clock: the clock of this machine is 1m30s ahead\n");
+}
+
+TEST_F(Doctor, FindsTheTroubleOfSingleNodes) {
+    node(1).sync_us = 500'000;
+    node(1).peers[0].runs_twice = node(3).peers[1].runs_twice = true;
+    node(2).disk_free_min_bytes = 300 << 20;
+    node(3).memory_bytes = 900;
+    node(3).memory_limit_bytes = 1000;
+    node(3).version = "2";
+    EXPECT_EQ(found(),
+              "copy: n2 runs twice, from a copied data directory; writes can be lost\n"
+              "slow-disk: a sync of n1 takes 500 ms\n"
+              "disk-nearly-full: the disk of n2 has only 1.1 GB free\n"
+              "memory-nearly-full: n3 uses 900 B of its 1.0 kB\n"
+              "mixed-versions: the members run different releases: 1 on n1 n2, 2 on n3\n");
+}
+
+TEST_F(Doctor, TopShowsTheRatesSinceItsLastScreen) {
+    TopScreen top;
+    node(1).requests = {{"put", {}}, {"watch", {}}};
+    record(node(1).requests[0].latencies, 1s, 77);
+    (void)top.next(survey_, 80);
+    node(1).uptime_ms += 2000;
+    node(1).peers[0].lag = 7;
+    record(node(1).requests[0].latencies, 2ms, 500);
+    record(node(1).requests[1].latencies, 5s, 500);
+    survey_[2].answer = Error{Code::connection, "refused"};
+    EXPECT_THAT(top.next(survey_, 80),
+                testing::HasSubstr("NAME  ROLE       LAG  REQ/S    P99  SYNC  BUSY  MEMORY    FREE  CONNS\n"
+                                   "n1    leader       -    250  2.0ms     -    0%     0 B  1.1 GB      0\n"
+                                   "n2    follower     7      0      -     -    0%     0 B  1.1 GB      0\n"
+                                   "n3    no answer\n\n"
+                                   "Requests a second: 250, at most 250\n"));
+}
+
+TEST(TimeOfDay, IsReadAsLogsAndPeopleWriteIt) {
+    constexpr std::chrono::seconds moment{1'798'293'780};
+    for (const char* text : {"2026-12-26T14:03:00Z", "2026-12-26 14:03Z", "2026-12-26T15:03:00+01:00",
+                             "2026-12-26 09:03:00 -0500", "2026-12-26 14:03:00 UTC"})
+        EXPECT_EQ(parse_time_of_day(text), moment) << text;
+    EXPECT_EQ(parse_time_of_day("2026-12-26T14:03:00.123456Z"), moment + 123ms);
+    for (const char* text : {"", "noon", "2026-12-26", "2026-02-30T14:03Z", "2026-12-26T24:03Z",
+                             "2026-12-26T14:03:Z", "26-12-26T14:03Z", "2026-12-26 14:03 CET"})
+        EXPECT_EQ(parse_time_of_day(text), std::nullopt) << text;
+}
+
+}  // namespace
+}  // namespace kvbus::kvctl
