@@ -1,16 +1,48 @@
 # `cmake --install` puts the programs, their units and their papers where Debian expects them. /etc is the
-# administrator's: the example configuration goes to share/doc.
-install(TARGETS kvd kvetcd kvctl kvbench RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+# administrator's: the example configuration goes to share/doc. The sandbox and the shared library are installed by
+# their components alone: lab, library and link.
+find_program(python python3 PATHS /usr/bin NO_DEFAULT_PATH NO_CMAKE_FIND_ROOT_PATH)
+find_program(python python3 REQUIRED)
 
-foreach(unit kvd.service kvd@.service kvetcd.service)
-  configure_file(systemd/${unit}.in ${CMAKE_CURRENT_BINARY_DIR}/${unit} @ONLY)
-  install(FILES ${CMAKE_CURRENT_BINARY_DIR}/${unit} DESTINATION lib/systemd/system)
-endforeach()
-install(FILES systemd/sysusers.conf DESTINATION lib/sysusers.d RENAME kvbus.conf)
+install(TARGETS kvd RUNTIME COMPONENT server)
+install(TARGETS kvetcd RUNTIME COMPONENT etcd)
+install(TARGETS kvctl kvbench RUNTIME COMPONENT tools)
+install(TARGETS kvlab kvsim RUNTIME COMPONENT lab EXCLUDE_FROM_ALL)
 
-install(FILES README.md CONFIGURATION.md ETCD.md LIMITS.md SECURITY.md ${PROJECT_SOURCE_DIR}/LICENSE ${PROJECT_SOURCE_DIR}/src/wire/PROTOCOL.md
-        DESTINATION ${CMAKE_INSTALL_DOCDIR})
-install(FILES kvd.toml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+file(READ systemd/sandbox.conf sandbox)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS systemd/sandbox.conf)
+function(install_units component user)
+  foreach(unit ${ARGN})
+    configure_file(systemd/${unit}.in ${unit} @ONLY)
+    install(FILES ${CMAKE_CURRENT_BINARY_DIR}/${unit} DESTINATION lib/systemd/system COMPONENT ${component})
+  endforeach()
+  install(FILES systemd/${user}.sysusers DESTINATION lib/sysusers.d RENAME ${user}.conf COMPONENT ${component})
+endfunction()
+install_units(server kvbus kvd.service kvd@.service kvbus-backup.service kvbus-backup.timer)
+install_units(etcd kvetcd kvetcd.service)
+
+install(FILES README.md BACKUP.md CONFIGURATION.md LIMITS.md MONITORING.md SECURITY.md ${PROJECT_SOURCE_DIR}/LICENSE
+              ${PROJECT_SOURCE_DIR}/src/wire/PROTOCOL.md TYPE DOC COMPONENT server)
+install(FILES ETCD.md TYPE DOC COMPONENT etcd)
+install(FILES kvd.toml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT server)
+install(FILES prometheus/alerts.yml prometheus/dashboard.json DESTINATION ${CMAKE_INSTALL_DATADIR}/kvbus COMPONENT server)
+
+# install_manual(LIST NAME SECTION PROGRAMS COMPONENT ...): adds its file to the list.
+function(install_manual written name section programs)
+  set(page ${CMAKE_CURRENT_BINARY_DIR}/${name}.${section}.gz)
+  add_custom_command(OUTPUT ${page} DEPENDS manual.py ${programs}
+    COMMAND ${python} -B ${CMAKE_CURRENT_SOURCE_DIR}/manual.py ${page} ${PROJECT_VERSION} ${CMAKE_RUNTIME_OUTPUT_DIRECTORY}
+            ${CMAKE_CROSSCOMPILING_EMULATOR})
+  install(FILES ${page} DESTINATION ${CMAKE_INSTALL_MANDIR}/man${section} OPTIONAL ${ARGN})
+  set(${written} ${${written}} ${page} PARENT_SCOPE)
+endfunction()
+install_manual(written_for_product kvd 8 kvd COMPONENT server)
+install_manual(written_for_product kvd.toml 5 "kvd;kvetcd" COMPONENT server)
+install_manual(written_for_product kvetcd 8 kvetcd COMPONENT etcd)
+install_manual(written_for_product kvctl 1 kvctl COMPONENT tools)
+install_manual(written_for_product kvbench 1 kvbench COMPONENT tools)
+install_manual(written_for_lab kvlab 1 kvlab COMPONENT lab EXCLUDE_FROM_ALL)
+install_manual(written_for_lab kvsim 1 kvsim COMPONENT lab EXCLUDE_FROM_ALL)
 
 # kvctl writes its completion scripts itself.
 set(shells bash zsh fish)
@@ -19,14 +51,16 @@ foreach(shell script IN ZIP_LISTS shells scripts)
   cmake_path(GET script FILENAME name)
   cmake_path(GET script PARENT_PATH directory)
   set(written ${CMAKE_CURRENT_BINARY_DIR}/completion.${shell})
-  add_custom_command(OUTPUT ${written} COMMAND env -i $<TARGET_FILE:kvctl> completion ${shell} > ${written} DEPENDS kvctl)
-  install(FILES ${written} DESTINATION ${CMAKE_INSTALL_DATADIR}/${directory} RENAME ${name} OPTIONAL)
-  list(APPEND completions ${written})
+  add_custom_command(OUTPUT ${written} COMMAND env -i ${CMAKE_CROSSCOMPILING_EMULATOR} $<TARGET_FILE:kvctl> completion ${shell} > ${written} DEPENDS kvctl)
+  install(FILES ${written} DESTINATION ${CMAKE_INSTALL_DATADIR}/${directory} RENAME ${name} COMPONENT tools OPTIONAL)
+  list(APPEND written_for_product ${written})
 endforeach()
 
-# All that is installed, without the tests.
-add_custom_target(product ALL DEPENDS ${completions})
+# All that `cmake --install` takes, and all that cpack does.
+add_custom_target(product ALL DEPENDS ${written_for_product})
 add_dependencies(product kvd kvetcd kvctl kvbench kvbus)
+add_custom_target(packaged DEPENDS ${written_for_lab})
+add_dependencies(packaged product kvlab kvbus_shared)
 
 # `cmake --install … --component client`: what a program that uses the client library is built with.
 include(CMakePackageConfigHelpers)
@@ -46,18 +80,7 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/kvbusConfig.cmake ${CMAKE_CURRENT_BINA
         DESTINATION ${package_dir} COMPONENT client)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/kvbus.pc DESTINATION ${pkgconfig_dir} COMPONENT client)
 
-# The same files as a Debian package: tools/package.
-set(CPACK_GENERATOR DEB)
-set(CPACK_PACKAGE_CONTACT "The kvbus developers")
-set(CPACK_PACKAGE_DESCRIPTION "The node kvd and kvetcd with their systemd units, kvctl, kvbench, and the C++ client library.")
-set(CPACK_STRIP_FILES ON)
-set(CPACK_INSTALL_DEFAULT_DIRECTORY_PERMISSIONS
-    OWNER_READ OWNER_WRITE OWNER_EXECUTE GROUP_READ GROUP_EXECUTE WORLD_READ WORLD_EXECUTE)
-set(CPACK_DEBIAN_FILE_NAME kvbus.deb)
-set(CPACK_DEBIAN_COMPRESSION_TYPE zstd)
-set(CPACK_DEBIAN_PACKAGE_SECTION database)
-set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS ON)
-set(CPACK_DEBIAN_PACKAGE_SUGGESTS libzmq3-dev)  # to link the client library
-set(CPACK_DEBIAN_PACKAGE_CONTROL_EXTRA ${CMAKE_CURRENT_SOURCE_DIR}/debian/postinst ${CMAKE_CURRENT_SOURCE_DIR}/debian/prerm)
-set(CPACK_DEBIAN_PACKAGE_CONTROL_STRICT_PERMISSION ON)
-include(CPack)
+install(TARGETS kvbus_shared EXPORT shared LIBRARY COMPONENT library NAMELINK_COMPONENT link EXCLUDE_FROM_ALL)
+install(EXPORT shared NAMESPACE kvbus:: FILE kvbusShared.cmake DESTINATION ${package_dir} COMPONENT link EXCLUDE_FROM_ALL)
+
+include(debian/packages.cmake)

@@ -32,15 +32,16 @@ die() {
 
 # --- what a bare Debian 12 lacks ----------------------------------------------------------------------------------
 
-packages_to_build=(
-    build-essential cmake ninja-build ccache pkg-config file
+libraries=(
     libzmq3-dev cppzmq-dev libmsgpack-cxx-dev librocksdb-dev libcli11-dev libspdlog-dev libfmt-dev
     libtomlplusplus-dev libabsl-dev robin-map-dev libxxhash-dev libsystemd-dev libmicrohttpd-dev
     nlohmann-json3-dev libedit-dev libisal-dev libsodium-dev
-    libnghttp2-dev libssl-dev libprotobuf-dev protobuf-compiler
+    libnghttp2-dev libssl-dev libprotobuf-dev
 )
+packages_to_build=(build-essential cmake ninja-build ccache pkg-config file protobuf-compiler python3 "${libraries[@]}")
 packages_to_test=("${packages_to_build[@]}" libgtest-dev libgmock-dev
-                  python3 python3-zmq python3-msgpack valgrind jq tmux iproute2 tcpdump openssl
+                  python3-zmq python3-msgpack valgrind jq tmux iproute2 tcpdump openssl
+                  lintian man-db abigail-tools systemd
                   libcpp-httplib-dev) # of the older release that tests/system/releases builds
 packages_to_check=("${packages_to_test[@]}" clang-format clang-tidy pyflakes3)
 packages_of_etcds_tests=(golang-go golang-etcd-server-dev curl)
@@ -92,6 +93,28 @@ unpack_packages() {
     for package in "$dir"/*.deb; do
         dpkg-deb -x "$package" "$dir" || return 1
     done
+}
+
+# unpack_sysroot DIR ARCHITECTURE NAME...: those packages of another architecture, with all that they need. Debian cannot
+# install RocksDB or ISA-L for two architectures at once. DIR/shlibs tells which package has which library.
+unpack_sysroot() {
+    local dir=$root/$1 package link
+    local apt=(-qq -o "APT::Architecture=$2" -o "APT::Architectures=$2" -o "Dir::State=$dir/apt" -o Dir::State::status=/dev/null
+               -o "Dir::Cache=$dir/apt" -o Debug::NoLocking=1 -o APT::Sandbox::User=root)
+    [[ ! -f $dir/shlibs ]] || return 0
+    mkdir -p "$dir"/apt/{lists,archives}/partial
+    apt-get "${apt[@]}" update && apt-get "${apt[@]}" install -y --download-only --no-install-recommends "${@:3}" >/dev/null ||
+        die "apt-get cannot fetch the libraries for $2"
+    for package in "$dir"/apt/archives/*.deb; do
+        dpkg-deb -x "$package" "$dir"
+        dpkg-deb --info "$package" shlibs 2>/dev/null || true
+    done >"$dir/shlibs.part"
+    while read -r link; do
+        ln -sfn "$dir$(readlink "$link")" "$link"
+    done < <(find "$dir" -lname '/*' ! -lname "$dir/*")
+    # Some packages tell CMake where they are installed.
+    find "$dir/usr" -name '*Targets*.cmake' -exec sed -i "s|\"/usr\([/\"]\)|\"$dir/usr\1|g" {} +
+    mv "$dir/shlibs.part" "$dir/shlibs"
 }
 
 # --- files that came since the linters did -------------------------------------------------------------------------
@@ -153,6 +176,11 @@ build_without_tests() {
     install_packages "${packages_to_build[@]}"
     [[ -f build/build.ninja ]] || configure release -DKVBUS_TESTS=OFF
     build release "$1"
+}
+
+prepare_arm64() {
+    install_packages "${packages_to_build[@]}" g++-aarch64-linux-gnu qemu-user-static
+    unpack_sysroot build-arm64/sysroot arm64 "${libraries[@]}" libgtest-dev libgmock-dev libstdc++-12-dev
 }
 
 # build_product: all that is installed.

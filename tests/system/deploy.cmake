@@ -1,6 +1,8 @@
 # What is installed, and whether it is sound: no cluster is needed.
-add_dependencies(tests_system product)
-set(deploy_parts install package units config settings)
+add_custom_target(packaged_for_tests ALL)
+add_dependencies(packaged_for_tests packaged)
+add_dependencies(tests_system packaged)
+set(deploy_parts install package packages manuals units config settings)
 get_target_property(kvctl_links_archives kvctl LINKS_ARCHIVES)
 if(kvctl_links_archives)
   list(APPEND deploy_parts libraries)
@@ -8,5 +10,5 @@ endif()
 foreach(part ${deploy_parts})
   add_test(NAME Deploy.${part}
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/deploy_test.sh ${part} ${PROJECT_BINARY_DIR} ${PROJECT_SOURCE_DIR}/deploy/kvd.toml)
-  set_tests_properties(Deploy.${part} PROPERTIES LABELS system SKIP_RETURN_CODE 77 TIMEOUT 60)
+  set_tests_properties(Deploy.${part} PROPERTIES LABELS system SKIP_RETURN_CODE 77 TIMEOUT 300)
 endforeach()

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # What `cmake --install` puts where, whether systemd can read it, and whether the example configuration is true.
-#   deploy_test.sh install|package|libraries|units|config|settings BUILD_DIR EXAMPLE
+#   deploy_test.sh install|package|packages|manuals|libraries|units|config|settings BUILD_DIR EXAMPLE
 # Needs no running cluster. Exits 0 when all holds, 77 when what is needed to tell is not on this machine.
 set -euo pipefail
 
@@ -28,6 +28,7 @@ test_install() {
 /usr/include/kvbus/backup.h
 /usr/include/kvbus/client.h
 /usr/include/kvbus/error.h
+/usr/include/kvbus/inspect.h
 /usr/include/kvbus/lock.h
 /usr/include/kvbus/members.h
 /usr/include/kvbus/operations.h
@@ -35,10 +36,13 @@ test_install() {
 /usr/include/kvbus/status.h
 /usr/include/kvbus/types.h
 /usr/include/kvbus/watch.h
+/usr/lib/systemd/system/kvbus-backup.service
+/usr/lib/systemd/system/kvbus-backup.timer
 /usr/lib/systemd/system/kvd.service
 /usr/lib/systemd/system/kvd@.service
 /usr/lib/systemd/system/kvetcd.service
 /usr/lib/sysusers.d/kvbus.conf
+/usr/lib/sysusers.d/kvetcd.conf
 LIBDIR/cmake/kvbus/kvbusConfig.cmake
 LIBDIR/cmake/kvbus/kvbusConfigVersion.cmake
 LIBDIR/cmake/kvbus/kvbusTargets-release.cmake
@@ -48,6 +52,15 @@ LIBDIR/pkgconfig/kvbus.pc
 /usr/share/bash-completion/completions/kvctl
 /usr/share/fish/vendor_completions.d/kvctl.fish
 /usr/share/zsh/vendor-completions/_kvctl
+/usr/share/kvbus/alerts.yml
+/usr/share/kvbus/dashboard.json
+/usr/share/man/man1/kvbench.1.gz
+/usr/share/man/man1/kvctl.1.gz
+/usr/share/man/man5/kvd.toml.5.gz
+/usr/share/man/man8/kvd.8.gz
+/usr/share/man/man8/kvetcd.8.gz
+/usr/share/doc/kvbus/BACKUP.md
+/usr/share/doc/kvbus/MONITORING.md
 /usr/share/doc/kvbus/CONFIGURATION.md
 /usr/share/doc/kvbus/ETCD.md
 /usr/share/doc/kvbus/LICENSE
@@ -68,9 +81,47 @@ LIBDIR/pkgconfig/kvbus.pc
     done
 }
 
-# The package has the programs, brings their libraries along, and makes the user.
+# needs PROGRAM PACKAGE
+needs() {
+    command -v "$1" >/dev/null || {
+        echo "skipped: $1 is not here; the package $2 has it"
+        exit 77
+    }
+}
+
+pack() { cpack --config "$build/CPackConfig.cmake" -B "$scratch" "$@" >"$scratch/cpack.log" 2>&1 || fail "$(cat "$scratch/cpack.log")"; }
+
+# The six packages pass lintian, and no file is in two of them.
+test_packages() {
+    needs lintian lintian
+    pack
+    diff <(printf '%s\n' kvbus-{client,etcd,lab,server} libkvbus-dev libkvbus0 | sort) <(cd "$scratch" && printf '%s\n' *.deb | cut -d_ -f1 | sort) >&2 ||
+        fail 'the packages (>) are not those expected (<)'
+    lintian --allow-root --fail-on error "$scratch"/*.deb >&2 || fail 'lintian finds errors'
+    local package
+    for package in "$scratch"/*.deb; do
+        dpkg-deb --fsys-tarfile "$package" | tar -t
+    done | grep -v '/$' | sort | uniq -d | { ! grep . >&2; } || fail 'these files are in two packages'
+}
+
+# Each page has all flags of its program, and man has nothing to say of it.
+test_manuals() {
+    needs man man-db
+    local page name text flag
+    for page in "$build"/deploy/*.[158].gz; do
+        text=$(LC_ALL=C.UTF-8 MANWIDTH=80 man --warnings -l "$page" 2>"$scratch/warnings") && [[ ! -s $scratch/warnings ]] ||
+            fail "man says of $page: $(cat "$scratch/warnings")"
+        name=$(basename "$page" | cut -d. -f1)
+        for flag in $("$build/bin/$name" --help | grep -oP '^  (-\w,)?--\K[a-z-]+' | grep -vE '^(help|version|check-config)$'); do
+            [[ $text == *"$flag"* ]] || fail "$page lacks $flag"
+        done
+    done
+    zgrep -q 'kvctl snapshot replay' "$build/deploy/kvctl.1.gz" || fail 'the page of kvctl lacks its commands'
+}
+
+# The whole package has the programs, brings their libraries along, and makes the user.
 test_package() {
-    cpack --config "$build/CPackConfig.cmake" -B "$scratch" >"$scratch/cpack.log" || fail "$(cat "$scratch/cpack.log")"
+    pack -D KVBUS_WHOLE=ON
     dpkg-deb --raw-extract "$scratch/kvbus.deb" "$stage"
     "$stage/usr/bin/kvd" --version >/dev/null || fail 'the kvd of the package does not run'
     grep -q '^Depends:.*librocksdb.*libzmq5' "$stage/DEBIAN/control" || fail 'the package does not name its libraries'
@@ -84,21 +135,20 @@ test_libraries() {
 }
 
 test_units() {
-    command -v systemd-analyze >/dev/null || {
-        echo 'skipped: systemd-analyze is not here; the package systemd has it'
-        exit 77
-    }
+    needs systemd-analyze systemd
     install_stage
     local unit complaints
-    for unit in kvd.service kvd@.service kvetcd.service; do
+    for unit in kvd.service kvd@.service kvetcd.service kvbus-backup.service kvbus-backup.timer; do
         # systemd looks for the program where the unit says.
         sed "s#^ExecStart=/[^ ]*/kv#ExecStart=$stage/usr/bin/kv#" "$stage/usr/lib/systemd/system/$unit" >"$scratch/$unit"
         complaints=$(systemd-analyze verify --man=no --recursive-errors=no "$scratch/$unit" 2>&1) ||
             fail "systemd does not accept $unit: $complaints"
         [[ -z $complaints ]] || fail "systemd says of $unit: $complaints"
+        [[ $unit == *.timer ]] || systemd-analyze security --offline=yes --threshold=15 "$scratch/$unit" | tail -n 1 ||
+            fail "the sandbox of $unit is rated worse than 1.5"
     done
-    complaints=$(systemd-sysusers --root="$stage" --dry-run "$stage/usr/lib/sysusers.d/kvbus.conf" 2>&1) ||
-        fail "systemd-sysusers does not accept kvbus.conf: $complaints"
+    complaints=$(systemd-sysusers --root="$stage" --dry-run "$stage"/usr/lib/sysusers.d/*.conf 2>&1) ||
+        fail "systemd-sysusers does not accept the users: $complaints"
 }
 
 # flags: the settings that kvd knows, one a line, "NAME=DEFAULT" or "NAME".

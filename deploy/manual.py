@@ -1,0 +1,137 @@
+"""manual.py PAGE VERSION BIN [EMULATOR...]: writes a manual page, such as DIR/kvd.8.gz, from --help of the programs in BIN.
+
+kvd.toml(5) has the flags of kvd and kvetcd as keys.
+"""
+import dataclasses
+import datetime
+import gzip
+import os
+import re
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+PAGES = {"kvd": (8, "a node of a kvbus cluster"), "kvetcd": (8, "serve the API of etcd from a kvbus cluster"),
+         "kvctl": (1, "ask and change a kvbus cluster"), "kvbench": (1, "measure a kvbus cluster"),
+         "kvlab": (1, "watch Raft at work, and break it"), "kvsim": (1, "simulate kvbus clusters under faults"),
+         "kvd.toml": (5, "configuration of a kvbus node")}
+NOT_IN_THE_FILE = {"help", "version", "config", "check-config"}
+
+
+@dataclasses.dataclass
+class Help:
+    about: list[str] = dataclasses.field(default_factory=list)
+    usage: str = ""
+    lists: dict[str, list[list[str]]] = dataclasses.field(default_factory=dict)  # of [term, meaning], by heading
+    examples: list[str] = dataclasses.field(default_factory=list)
+
+    def entries(self, *headings: str) -> list[list[str]]:
+        return [entry for heading, entries in self.lists.items() if heading in headings for entry in entries]
+
+
+def parse(text: str) -> Help:
+    parsed = Help()
+    heading = "Options"
+    for line in text.splitlines():
+        if line.startswith("Usage:"):
+            parsed.usage = line.removeprefix("Usage:").strip()
+        elif re.match("Examples?:", line):
+            heading = "Example"
+            parsed.examples += filter(None, [line.partition(":")[2].strip()])
+        elif re.fullmatch(r"\w[\w ]{0,30}:", line):
+            heading = line[:-1]
+        elif not line.startswith(" "):
+            parsed.about.append(line)
+        elif heading == "Example":
+            parsed.examples.append(line.strip())
+        elif line.startswith("    ") and parsed.lists.get(heading):
+            parsed.lists[heading][-1][1] += " " + line.strip()
+        else:
+            # The parser begins a meaning in column 30, also behind a single blank.
+            term, _, meaning = line.strip().partition("  ")
+            if not meaning and re.match(r".{29} [A-Z][a-z]", line):
+                term, meaning = line[:30].strip(), line[30:]
+            parsed.lists.setdefault(heading, []).append([term, meaning])
+    return parsed
+
+
+def roff(text: str) -> str:
+    text = text.strip().replace("\\", r"\e").replace("-", r"\-").replace("'", r"\(aq")
+    return r"\&" + "".join(letter if letter.isascii() else f"\\[u{ord(letter):04X}]" for letter in text)
+
+
+def listed(entries: list[list[str]]) -> Iterator[str]:
+    for term, meaning in entries:
+        yield f".TP\n\\fB{roff(term)}\\fR\n{roff(meaning)}"
+
+
+def prose(lines: list[str]) -> Iterator[str]:
+    for paragraph in filter(str.strip, "\n".join(lines).split("\n\n")):
+        yield ".PP\n" + roff(" ".join(paragraph.split()))
+
+
+def examples(lines: list[str]) -> Iterator[str]:
+    yield from (f".IP\n\\fI{roff(line)}\\fR" for line in lines)
+
+
+class Manual:
+    def __init__(self, page: str, version: str, programs: str, *emulator: str) -> None:
+        self.page, self.version, self.programs, self.emulator = Path(page), version, Path(programs), emulator
+
+    def help(self, program: str, *command: str) -> Help:
+        return parse(subprocess.run([*self.emulator, self.programs / program, *command, "--help"], env={"PATH": os.defpath},
+                                    check=True, stdout=subprocess.PIPE, encoding="utf-8").stdout)
+
+    def write(self) -> None:
+        name = self.page.name.rsplit(".", 2)[0]
+        section, purpose = PAGES[name]
+        body = self.configuration() if name == "kvd.toml" else self.program(name)
+        day = datetime.date.fromtimestamp((self.programs / name.removesuffix(".toml")).stat().st_mtime)
+        others = ", ".join(f"\\fB{other}\\fR({number})" for other, (number, _) in PAGES.items() if other != name)
+        page = [f'.TH {name.upper()} {section} {day} "kvbus {self.version}"', ".nh\n.ad l", f".SH NAME\n{name} \\- {purpose}", *body,
+                f".SH SEE ALSO\n{others}, and the pages in /usr/share/doc/kvbus.\n"]
+        self.page.write_bytes(gzip.compress("\n".join(page).encode(), 9, mtime=0))
+
+    def commands(self, words: list[str], parent: Help) -> Iterator[str]:
+        for names, _ in parent.entries("Subcommands"):
+            command = [*words, names.split(",")[0]]
+            own = self.help(*command)
+            if not own.entries("Subcommands"):
+                yield f'.SS "{roff(own.usage)}"'
+                yield from prose([own.about[0] + ".", *(line for line in own.about[1:] if "global options" not in line and line not in parent.about[1:] or not line)])
+                yield from listed([entry for entry in own.entries("Positionals", "Options") if "--help" not in entry[0]])
+                yield from examples([line for line in own.examples if line not in parent.examples or len(words) > 1])
+            yield from self.commands(command, own)
+
+    def program(self, name: str) -> Iterator[str]:
+        top = self.help(name)
+        yield f".SH SYNOPSIS\n{roff(top.usage or name)}\n.SH DESCRIPTION"
+        yield from prose(top.about)
+        for heading, entries in top.lists.items():
+            yield f".SH {heading.upper()}"
+            yield from listed(entries)
+        yield from self.commands([name], top)
+        if top.examples:
+            yield ".SH EXAMPLES"
+            yield from examples(top.examples)
+
+    def keys_of(self, program: str) -> Iterator[str]:
+        for term, meaning in self.help(program).entries("Options"):
+            key, default = re.search(r"--([\w-]+)(?: TEXT=(\S+))?", term).groups()
+            if key not in NOT_IN_THE_FILE and (program, key) != ("kvetcd", "log-level"):
+                yield from listed([[f'{key} = "{default}"' if default else key, meaning]])
+
+    def configuration(self) -> Iterator[str]:
+        yield ".SH SYNOPSIS\n/etc/kvbus/kvd.toml\n.SH DESCRIPTION"
+        yield from prose(["A file in TOML. Each key is a flag of kvd, which wins over it, as does a variable KVD_NAME.",
+                          "A running node takes those marked [SIGHUP] anew at that signal, or at systemctl reload kvd.",
+                          "kvd --config FILE --check-config says what is wrong with a file."])
+        yield ".SH KEYS"
+        yield from self.keys_of("kvd")
+        yield ".SH KEYS OF THE SECTION [etcd]"
+        yield from self.keys_of("kvetcd")
+
+
+if __name__ == "__main__":
+    Manual(*sys.argv[1:]).write()
