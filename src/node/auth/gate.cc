@@ -30,11 +30,14 @@ CredentialId Gate::client_with(std::string_view key) const {
 
 std::string_view Gate::known_node_with(std::string_view key) const {
     if (!config_.keys) return {};
-    const machine::Principal* known = auth().find(client_with(key));
-    if (known != nullptr && known->is_node()) return known->name;
     const wire::KeyFile& file = *config_.keys;
     const bool file_is_newer =
         file.cluster == config_.cluster && auth().state().revision < file.auth_revision;
+    // A node may get its file before it has applied that renewal. The others still have their old keys then.
+    const bool lacks_only_the_renewal = file_is_newer && auth().state().revision + 1 == file.auth_revision;
+    const machine::Principal* known =
+        auth().find(lacks_only_the_renewal ? auth().credential_of(key) : client_with(key));
+    if (known != nullptr && known->is_node()) return known->name;
     return file_is_newer || !has_taken_up_keys() ? name_with(file.nodes, key) : std::string_view{};
 }
 

@@ -39,6 +39,15 @@ class Renewal(SecureCase):
         self.check(steady, 1)
         self.check(after, 1)
 
+    def test_a_node_that_missed_the_renewal_is_the_first_with_its_new_file(self):
+        self.found()
+        for name in NAMES:  # a node starts with what it had applied when it last wrote
+            self.sh(f"kvctl put k {name}; kvctl move-leader {name}")
+        self.stop("n2")
+        self.sh("kvctl keys renew cluster --dir all; cp all/n2/kvd.key n2")
+        self.start("n2")
+        self.eventually("kvctl keys list | grep n2 > line; ! grep restart line")
+
     def test_a_stolen_node_is_replaced(self):
         self.found()
         writer = self.writer("steady")
