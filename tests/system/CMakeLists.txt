@@ -49,7 +49,7 @@ add_test(NAME powercut_test COMMAND powercut_test --cuts 40 --clusters 2)
 add_test(NAME failover_test COMMAND failover_test --trials 3 --at-most-ms 5000)
 add_test(NAME watch_test COMMAND watch_test --rounds 2 --slow-pairs 1 --slow-seconds 2)
 add_test(NAME overwrite_test
-         COMMAND overwrite_test --writes 1000000 --keys 1000 --value-bytes 64 --disk-max 200
+         COMMAND overwrite_test --writes 2000000 --keys 1000 --value-bytes 64 --disk-max 200
                  --kvd-flag=--history-bytes=1MiB --kvd-flag=--snapshot-log-bytes=4MiB)
 add_test(NAME restart_bench COMMAND restart_bench --keys 20000 --trials 1)
 add_test(NAME members_test COMMAND members_test --pause-max-ms 10000)
