@@ -90,9 +90,9 @@ class Client {
     Client& operator=(const Client&) = delete;
 
     // Errors of all calls: invalid_argument (an empty key, options that contradict each other), too_large (a
-    // key over 32 KiB, a value over 1.5 MiB, a result over 16 MiB), overloaded, unavailable, no_space,
-    // wrong_cluster, connection, timeout (reads), outcome_unknown (writes), closed; with keys,
-    // unauthenticated and permission_denied. Further ones stand at the call.
+    // key over 32 KiB, a value over the node's max-request-bytes, a result over 16 MiB), overloaded,
+    // unavailable, no_space, wrong_cluster, connection, timeout (reads), outcome_unknown (writes), closed;
+    // with keys, unauthenticated and permission_denied. Further ones stand at the call.
 
     // Errors: key_not_found (ignore_value, ignore_lease), lease_not_found.
     Result<PutResult> put(std::string_view key, std::string_view value, const PutOptions& options = {});

@@ -21,17 +21,18 @@ constexpr std::uint64_t unsent_bytes_lost_above = 128 << 20;
 constexpr std::size_t little_bytes = 64 << 10;
 
 constexpr Intake::Limits waiting_limits{.sender_bytes = 32 << 20, .bytes = 96 << 20};
-static_assert(wire::limits::client_frame_bytes_max < waiting_limits.sender_bytes);
+static_assert(wire::limits::client_frame_bytes_with(wire::limits::request_bytes_max) <
+              waiting_limits.sender_bytes);
 
 }  // namespace
 
 ClientEndpoint::ClientEndpoint(LoopStats& stats) : stats_(stats), intake_(waiting_limits) {}
 
 Result<void> ClientEndpoint::listen(const zmq::Context& context, const TcpUrl& url,
-                                    const std::string& secret_key) {
+                                    const std::string& secret_key, std::size_t frame_bytes_max) {
     const Listener::Options options{.name = "client",
                                     .socket = {.type = zmq::Type::router,
-                                               .frame_bytes_max = wire::limits::client_frame_bytes_max,
+                                               .frame_bytes_max = frame_bytes_max,
                                                .sent_max = 1000,
                                                .linger_ms = 200,  // the last answers of a node that stops
                                                .curve = {secret_key}},

@@ -16,6 +16,7 @@
 #include "bus/peer_sockets.h"
 #include "node/ports.h"
 #include "wire/key_file.h"
+#include "wire/limits.h"
 #include "wire/tcp_url.h"
 
 namespace kvbus::bus {
@@ -27,6 +28,7 @@ struct BusOptions {
     PeerSockets peer_sockets = PeerSockets::dealer_router;
     std::optional<wire::KeyFile> keys{};         // of a node: both ports then speak CURVE
     std::optional<wire::TcpUrl> listen_plain{};  // with keys: a third port, for clients without
+    std::size_t client_frame_bytes_max = wire::limits::client_frame_bytes_max;
 };
 
 // Counts since open().

@@ -6,14 +6,13 @@ namespace kvbus::client {
 
 Result<Connection> Connection::open(const zmq::Context& context, const std::string& url, const OwnKey& own,
                                     const std::string& cluster_key) {
-    const zmq::Options options{
-        .type = zmq::Type::dealer,
-        .frame_bytes_max = 2 * wire::limits::reply_bytes_max,  // the largest reply may join others in a frame
-        .received_max = 1024,
-        .sent_max = 256,
-        .linger_ms = 200,  // for the last requests
-        .reconnect_ms_max = 100,
-        .curve = {own.secret_key, own.public_key, cluster_key}};
+    const zmq::Options options{.type = zmq::Type::dealer,
+                               .frame_bytes_max = wire::limits::reply_frame_bytes_max,
+                               .received_max = 1024,
+                               .sent_max = 256,
+                               .linger_ms = 200,  // for the last requests
+                               .reconnect_ms_max = 100,
+                               .curve = {own.secret_key, own.public_key, cluster_key}};
     auto socket = zmq::Socket::connect(context, url, options);
     if (!socket) return socket.error();
     return Connection(std::move(*socket), own.path);

@@ -1,5 +1,7 @@
 #include "client/failure.h"
 
+#include "wire/rules.h"
+
 namespace kvbus::client {
 namespace {
 
@@ -65,7 +67,8 @@ Error failure_to_reach(EndpointId endpoint, const Endpoints& endpoints) {
 Error failure_from_answer(const Call& call, const Error& answer) {
     // What the machine says of a write it says of every try; so does a node of a place in a line.
     const bool of_a_place = answer.code == Code::not_first || answer.code == Code::place_lost;
-    if (!call.operation.is_write() || machine::is_evaluated(answer.code) || of_a_place) return answer;
+    const bool of_the_machine = machine::is_evaluated(answer.code) && !wire::is_beyond_setting(answer);
+    if (!call.operation.is_write() || of_the_machine || of_a_place) return answer;
     if (call.maybe_applied || answer.code == Code::stale_request) return unknown_despite(answer);
     return answer;
 }

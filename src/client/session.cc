@@ -125,6 +125,7 @@ std::string_view Session::next_frame(Instant now, EndpointId endpoint) {
     frame_.clear();
     if (frame_.capacity() > frame_bytes_kept) frame_.shrink_to_fit();
     frame_requests_ = 0;
+    frame_has_call_ = false;
     if (!has_frame(now, endpoint)) return {};
     const ClusterId cluster = endpoints_.cluster_at(endpoint);
     if (cluster) {
@@ -163,11 +164,15 @@ bool Session::pack_held(Instant now, EndpointId endpoint) {
 // Moves a call from its list into the frame; a write for which no sequence number is left is held instead.
 bool Session::pack(Instant now, EndpointId endpoint, Slot slot) {
     Call& call = calls_[slot];
+    if (!may_send(call)) {
+        withhold(now, slot);
+        return true;
+    }
     const bool needs_bearer = call.operation.token != frame_token_;
     const std::size_t bytes =
         call.operation.bytes() + request_overhead + (needs_bearer ? bearer_bytes_max : 0);
     if (frame_requests_ + (needs_bearer ? 1 : 0) >= wire::limits::requests_per_frame_max) return false;
-    if (frame_requests_ > 0 && frame_.size() + bytes > wire::limits::client_frame_bytes_max) return false;
+    if (frame_has_call_ && frame_.size() + bytes > wire::limits::client_frame_bytes_max) return false;
 
     calls_.remove(slot);
     const bool needs_sequence = call.operation.is_write() && !call.sequence;
@@ -192,7 +197,10 @@ void Session::append_bearer(const std::string& token) {
 // A node is asked to answer a little before the client stops waiting, so that its word is heard.
 Session::Patience Session::patience_of(Instant now, const Call& call) const {
     const bool is_watch = call.operation.is_watch();
-    const Duration longest = options_.try_timeout + (is_watch ? options_.watch_wait : Duration{});
+    // Another try of a very long request would only add to what is slow.
+    const auto shares =
+        static_cast<Duration::rep>(1 + call.operation.bytes() / wire::limits::batch_bytes_max);
+    const Duration longest = shares * options_.try_timeout + (is_watch ? options_.watch_wait : Duration{});
     const bool one_try = call.only || call.operation.is_campaign();
     const Instant until = one_try ? call.deadline : std::min(call.deadline, now + longest);
     const Duration hold = until - now - (until - now) / 10;
@@ -206,6 +214,7 @@ void Session::append_request(Instant now, EndpointId endpoint, Slot slot) {
     const std::uint64_t id = calls_.next_id(slot);
     call.operation.append_to(frame_, id, node_timeout_ms(patience.hold), session);
     ++frame_requests_;
+    frame_has_call_ = true;
     call.asked = endpoint;
     call.outstanding = true;
     call.last_error.reset();

@@ -170,6 +170,10 @@ class Session {
     void refresh_members(Instant now);
     void refresh_members_soon();  // though no more often than a try may take
     void learn_members(Instant now, const wire::MembersReply& reply);
+    // A node ends the connection at a longer message than it takes. Its answer to members tells how long.
+    [[nodiscard]] bool may_send(const Call& call) const;
+    void withhold(Instant now, Slot slot);  // a call that may not be sent
+    void try_again_if_taken(Slot slot);
 
     SessionOptions options_;
     Random random_;
@@ -185,7 +189,8 @@ class Session {
     StoredOperation spare_;  // the buffer for the next submit()
     std::string frame_;
     std::size_t frame_requests_ = 0;
-    std::string frame_token_;  // of the last call in the frame
+    bool frame_has_call_ = false;  // beside what the session asks for itself
+    std::string frame_token_;      // of the last call in the frame
     std::uint64_t bytes_ = 0;
     std::size_t watches_ = 0;  // under way
     std::uint64_t bad_replies_ = 0;
@@ -196,6 +201,8 @@ class Session {
     Instant foreign_until_{};  // when all endpoints are of other clusters: they are asked again then
     Index members_as_of_;      // the log index of the last members reply
     Index cluster_keys_as_of_;
+    std::optional<std::size_t> request_bytes_max_;  // the nodes' setting, as heard since the last connection
+    bool asks_request_bytes_max_ = false;
     bool refreshing_ = false;  // the members are being fetched
     Instant refreshed_at_{};   // the last time that was begun
     Instant refresh_at_{};

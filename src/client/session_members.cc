@@ -1,8 +1,11 @@
 // How a session learns where the members of its cluster are: it asks in the background, when it connects,
-// when it loses a connection, again while somebody's place is unknown, and now and then.
+// when it loses a connection, again while somebody's place is unknown, and now and then. The same
+// answer tells how long a request the nodes take.
 #include <algorithm>
 
+#include "client/failure.h"
 #include "client/session.h"
+#include "wire/rules.h"
 
 namespace kvbus::client {
 namespace {
@@ -13,7 +16,8 @@ constexpr Duration refresh_interval_max = std::chrono::minutes{1};
 
 bool Session::may_refresh() const {
     const bool learns_keys = !options_.cluster_keys.empty();
-    return (!options_.stay_on_endpoints || learns_keys) && !refreshing_ && endpoints_.any_usable();
+    const bool learns = !options_.stay_on_endpoints || learns_keys || asks_request_bytes_max_;
+    return learns && !refreshing_ && endpoints_.any_usable();
 }
 
 void Session::refresh_members(Instant now) {
@@ -36,6 +40,8 @@ void Session::learn_members(Instant now, const wire::MembersReply& reply) {
         cluster_keys_as_of_ = reply.as_of;
     }
     members_as_of_ = reply.as_of;
+    request_bytes_max_ = std::min<std::uint64_t>(reply.request_bytes_max, wire::limits::request_bytes_max);
+    asks_request_bytes_max_ = false;
     const bool all_are_placed = endpoints_.learn(reply.members);
     for (EndpointId id{1}; id.value <= endpoints_.count(); ++id.value) {
         if (endpoints_.is_connected(id) && !endpoints_.wanted(id))
@@ -48,6 +54,26 @@ void Session::learn_members(Instant now, const wire::MembersReply& reply) {
         refresh_at_ = now + refresh_interval_;
         refresh_interval_ = std::min(refresh_interval_ * 2, refresh_interval_max);
     }
+}
+
+bool Session::may_send(const Call& call) const {
+    return call.operation.bytes() + wire::limits::request_margin <=
+           wire::limits::client_frame_bytes_with(request_bytes_max_.value_or(0));
+}
+
+void Session::withhold(Instant now, Slot slot) {
+    calls_.remove(slot);
+    calls_.append(backoff_, slot, std::min(calls_[slot].deadline, now + options_.backoff_min));
+    if (request_bytes_max_ || refreshing_) return;
+    asks_request_bytes_max_ = true;
+    refresh_at_ = now;
+}
+
+void Session::try_again_if_taken(Slot slot) {
+    const Call& call = calls_[slot];
+    if (!request_bytes_max_ || may_send(call)) return try_again(slot);
+    const std::size_t bytes_max = *request_bytes_max_ + wire::limits::request_margin;
+    fail(slot, failure_from_answer(call, wire::beyond_setting("request", call.operation.bytes(), bytes_max)));
 }
 
 }  // namespace kvbus::client

@@ -21,6 +21,7 @@ bool worth_another_try(Code code) {
 
 void Session::connected(Instant now, EndpointId endpoint) {
     endpoints_.connected(endpoint);
+    request_bytes_max_.reset();  // the node may have been started with another
     refresh_members(now);
 }
 
@@ -154,7 +155,7 @@ void Session::tick(Instant now) {
         if (calls_[slot].deadline <= now) {
             expire(slot);
         } else {
-            try_again(slot);
+            try_again_if_taken(slot);
         }
     }
     for (std::size_t number = 1; number <= lists_.size(); ++number)

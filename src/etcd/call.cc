@@ -19,7 +19,7 @@ Call::Call(Gateway& gateway, const Method& method, RequestHead head, std::string
       certificate_name_(std::move(certificate_name)),
       reads_(std::move(reads)),
       responder_(&responder),
-      reader_(head_.is_grpc) {}
+      reader_(head_.is_grpc, gateway.options.request_bytes_max) {}
 
 Call::~Call() {
     gateway_.held_bytes -= held_;
@@ -173,7 +173,8 @@ void Call::note_end_of_requests() {
 }
 
 void Call::account() {
-    if (!takes_requests() && reader_.held_bytes() > 0) reader_ = MessageReader(head_.is_grpc);
+    if (!takes_requests() && reader_.held_bytes() > 0)
+        reader_ = MessageReader(head_.is_grpc, gateway_.options.request_bytes_max);
     gateway_.held_bytes += reader_.held_bytes() - std::exchange(held_, reader_.held_bytes());
 }
 

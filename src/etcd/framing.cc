@@ -44,8 +44,8 @@ void MessageReader::find_grpc_end() {
     const std::size_t length = wire::load_big_endian<std::uint32_t>(bytes_.view().data() + 1);
     if (bytes_.view().front() != 0) {
         flaw_ = {GrpcCode::unimplemented, "grpc: messages cannot be compressed here"};
-    } else if (length > grpc_message_bytes_max) {
-        flaw_ = larger_than(length, grpc_message_bytes_max);
+    } else if (length > bytes_max_) {
+        flaw_ = larger_than(length, bytes_max_);
     } else if (bytes_.size() >= grpc_prefix_bytes + length) {
         end_ = grpc_prefix_bytes + length;
     }
@@ -54,7 +54,7 @@ void MessageReader::find_grpc_end() {
 // Only as much of JSON as tells where an object ends; libprotobuf reads it.
 void MessageReader::find_json_end() {
     if (scan_.position == 0) bytes_.drop(std::min(bytes_.size(), bytes_.view().find_first_not_of(" \t\r\n")));
-    const std::string_view text = bytes_.view().substr(0, json_message_bytes_max);
+    const std::string_view text = bytes_.view().substr(0, bytes_max_);
     if (!text.empty() && text.front() != '{') {
         flaw_ = {GrpcCode::invalid_argument, R"(the body is no JSON object, such as {"key":"Zm9v"})"};
         return;
@@ -72,8 +72,7 @@ void MessageReader::find_json_end() {
             end_ = scan_.position;
         }
     }
-    if (end_ == 0 && bytes_.size() > json_message_bytes_max)
-        flaw_ = larger_than(bytes_.size(), json_message_bytes_max);
+    if (end_ == 0 && bytes_.size() > bytes_max_) flaw_ = larger_than(bytes_.size(), bytes_max_);
 }
 
 }  // namespace kvbus::etcd

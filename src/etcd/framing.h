@@ -12,12 +12,14 @@
 namespace kvbus::etcd {
 
 constexpr std::size_t grpc_prefix_bytes = 5;  // whether it is compressed, and the length
-constexpr std::size_t grpc_message_bytes_max = 2 << 20;
-constexpr std::size_t json_message_bytes_max = 3 << 20;  // the same in base64
+constexpr std::size_t message_margin = 512
+                                       << 10;  // by which a message may exceed max-request-bytes, as in etcd
 
 class MessageReader {
   public:
-    explicit MessageReader(bool is_grpc) : is_grpc_(is_grpc) {}
+    // JSON has its bytes in base64, so it may be half as long again.
+    MessageReader(bool is_grpc, std::size_t request_bytes_max)
+        : is_grpc_(is_grpc), bytes_max_((request_bytes_max + message_margin) * (is_grpc ? 2 : 3) / 2) {}
 
     void append(std::string_view piece);
     void pop();  // there must be a front
@@ -41,6 +43,7 @@ class MessageReader {
     void find_json_end();
 
     bool is_grpc_;
+    std::size_t bytes_max_;  // of one message
     ByteQueue bytes_;
     std::size_t end_ = 0;  // of the first message; 0: it is not whole
     JsonScan scan_;

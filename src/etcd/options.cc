@@ -43,6 +43,7 @@ constexpr Setting settings[] = {
     {"root-key", "FILE",
      "Of a user with the role root: for certificates that name one, and for changing users while "
      "authentication is off"},
+    {"max-request-bytes", "SIZE", "As the nodes have it (default: kvd's in the file, or 1572864)", true},
     {"log-level", "LEVEL", "debug, info, warn or error (default: kvd's in the file, or info)", true},
     {"check-config", "", "Check the settings and certificates, say what is wrong, and end", true},
     {"version", "", "Print the version", true},
@@ -96,8 +97,8 @@ Result<std::pair<Flags, Origins>> with_file(Flags flags) {
         if (!value.text) return value.text.error();
         if (flags.emplace(name, *value.text).second) origins[name] = value.place;
     }
-    if (const std::string level = kvd::text_in(file.node, "log-level"); !level.empty())
-        flags.emplace("log-level", level);
+    for (const char* name : {"max-request-bytes", "log-level"})
+        if (const std::string text = kvd::text_in(file.node, name); !text.empty()) flags.emplace(name, text);
     const std::filesystem::path config = flags["config"];
     flags.insert(
         {{"listen-client-urls", std::string(kvd::default_etcd_url)},
@@ -149,6 +150,11 @@ Result<void> read_bounds(Flags& flags, Options& options) {
         const Result<std::uint32_t> streams = count_in(flags, "max-concurrent-streams");
         if (!streams) return streams.error();
         options.streams_max = *streams;
+    }
+    if (const std::string& text = flags["max-request-bytes"]; !text.empty()) {
+        const Result<std::size_t> bytes = kvd::parse_request_bytes(text);
+        if (!bytes) return wrong("max-request-bytes: is " + bytes.error().message + ", not " + text);
+        options.request_bytes_max = *bytes;
     }
     if (const std::string& text = flags["quota-backend-bytes"]; !text.empty()) {
         const Result<std::uint64_t> bytes = kvd::parse_bytes(text);

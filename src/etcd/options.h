@@ -14,6 +14,7 @@
 #include "base/time.h"
 #include "etcd/tls.h"
 #include "kvd/etcd_urls.h"
+#include "wire/limits.h"
 
 namespace kvbus::etcd {
 
@@ -26,6 +27,7 @@ struct Options {
     Duration progress_interval{};
     std::optional<std::uint32_t> streams_max;  // of one connection, and of all calls by JSON together
     std::uint32_t learners_max = 0;
+    std::size_t request_bytes_max = wire::limits::usual_request_bytes;
     std::uint64_t quota_bytes = 0;  // 0: none
     LogLevel log_level = LogLevel::info;
 

@@ -404,6 +404,10 @@ Result<Config> check(const Flags& flags) {
     if (!memory.ok()) return memory.error();
     config.memory_limit_bytes = *memory;
     if (auto snapshots = check_snapshots(flags, config.snapshots); !snapshots.ok()) return snapshots.error();
+    const auto request_bytes = parse_request_bytes(flags.max_request_bytes);
+    if (!request_bytes)
+        return bad("max-request-bytes", flags.max_request_bytes, request_bytes.error().message);
+    config.request_bytes_max = *request_bytes;
     const auto operations =
         number_of<std::size_t>("max-txn-ops", flags.max_txn_ops, 1, wire::limits::txn_parts_max);
     if (!operations.ok()) return operations.error();

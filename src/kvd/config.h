@@ -57,6 +57,7 @@ struct Config {
     node::SnapshotPolicy snapshots;
     std::filesystem::path archive_dir;  // empty: none
     Duration archive_age{};             // zero: no bound
+    std::size_t request_bytes_max = 0;
     std::size_t txn_operations_max = 0;
     int io_threads = 1;
     LogLevel log_level = LogLevel::info;
@@ -104,6 +105,7 @@ struct Flags {
     std::string snapshot_log_kept = bytes_text(node::SnapshotPolicy{}.log_bytes_kept);
     std::string archive_dir;  // default: none
     std::string archive_age = "192h";
+    std::string max_request_bytes = bytes_text(node::Config{}.request_bytes_max);
     std::string max_txn_ops = std::to_string(node::Config{}.txn_operations_max);
     std::string io_threads = "1";
     std::string log_level = "info";

@@ -77,6 +77,8 @@ constexpr FlagText all_flags[] = {
     {"archive-dir", &Flags::archive_dir,
      "Where each applied entry is kept, to restore any moment after a backup (default: nowhere)"},
     {"archive-age", &Flags::archive_age, "How long the archive keeps an entry; 0s: for ever"},
+    {"max-request-bytes", &Flags::max_request_bytes,
+     "Longest value, and about the longest request, that the node takes from a client; up to 10MiB"},
     {"max-txn-ops", &Flags::max_txn_ops, "Comparisons or operations in one list of a transaction"},
     {"io-threads", &Flags::io_threads, "ZeroMQ I/O threads"},
     {"log-level", &Flags::log_level, "debug, info, warn or error"},

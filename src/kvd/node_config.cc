@@ -71,6 +71,7 @@ node::Config node_config(const Config& config, const wire::Identity& identity, c
     node.memory_limit_bytes = config.memory_limit_bytes;
     node.machine.history = config.history;
     node.snapshots = config.snapshots;
+    node.request_bytes_max = config.request_bytes_max;
     node.txn_operations_max = config.txn_operations_max;
     node.keys = config.keys;
     node.replaced_keys = config.replaced_keys;

@@ -369,12 +369,14 @@ Result<void> serve(const Config& config, const CommandLine& line) {
     if (!corrupt.ok()) return corrupt.error();
     tell_memory_limit(config);
     warn_of_open_port(config);
-    auto loop = bus::Loop::open({.listen_client = config.listen_client,
-                                 .listen_peer = config.listen_peer,
-                                 .io_threads = config.io_threads,
-                                 .peer_sockets = first_peer_sockets(config, *recovered),
-                                 .keys = config.keys,
-                                 .listen_plain = config.listen_plain});
+    auto loop = bus::Loop::open(
+        {.listen_client = config.listen_client,
+         .listen_peer = config.listen_peer,
+         .io_threads = config.io_threads,
+         .peer_sockets = first_peer_sockets(config, *recovered),
+         .keys = config.keys,
+         .listen_plain = config.listen_plain,
+         .client_frame_bytes_max = wire::limits::client_frame_bytes_with(config.request_bytes_max)});
     if (!loop.ok()) return given_up(*recovered, loop.error());
     const auto joined = join_if_told(config, *recovered, stop_signal.fd());
     if (!joined.ok() && joined.error().code == Code::member_exists)

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "wire/limits.h"
+
 namespace kvbus::kvd {
 
 std::vector<std::string_view> list_items(std::string_view text) {
@@ -27,6 +29,13 @@ Result<std::uint64_t> parse_bytes(const std::string& text) {
         if (number->second == "GiB") return number->first << 30;
     }
     return Error{Code::invalid_argument, "'" + text + "' is not a size such as 64MiB or 1GiB"};
+}
+
+Result<std::size_t> parse_request_bytes(const std::string& text) {
+    const Result<std::uint64_t> bytes = parse_bytes(text);
+    if (bytes && *bytes > 0 && *bytes <= wire::limits::request_bytes_max) return std::size_t{*bytes};
+    return Error{Code::invalid_argument,
+                 "a size from 1 to " + std::to_string(wire::limits::request_bytes_max >> 20) + "MiB"};
 }
 
 Result<Duration> parse_duration(const std::string& text) {

@@ -30,6 +30,9 @@ std::optional<std::pair<Number, std::string_view>> leading_number(std::string_vi
 // "64MiB", "1GiB", plain bytes.
 [[nodiscard]] Result<std::uint64_t> parse_bytes(const std::string& text);
 
+// Of max-request-bytes, which kvetcd reads too. The error says what is expected.
+[[nodiscard]] Result<std::size_t> parse_request_bytes(const std::string& text);
+
 // "50ms", "5s", "2m", "24h".
 [[nodiscard]] Result<Duration> parse_duration(const std::string& text);
 

@@ -23,28 +23,55 @@ bool reads(const Operation& operation) {
     return std::holds_alternative<RangeQuery>(operation.body);
 }
 
-Level level_of_value(std::string_view value) {
-    return value.size() > early_value_bytes_max ? level_large_commands : level_first;
-}
+// What the level of a put or a transaction depends on, over all branches.
+struct Extent {
+    std::size_t bytes = 0;  // of keys and values
+    std::size_t longest_value_bytes = 0;
+    std::size_t depth = 0;
+    bool has_level_trial = false;
 
-Level level_of_put(const Put& put) {
-    return std::max(level_of_value(put.value), put.is_level_trial ? level_of_trials : level_first);
-}
-
-Level level_of_txn(const Txn& txn, std::size_t depth) {
-    if (depth > early_txn_depth_max) return level_large_commands;
-    Level level = level_first;
-    for (const Compare& compare : txn.compares)
-        level = std::max(level, level_of_value(compare.value));
-    for (const auto* branch : {&txn.success, &txn.failure}) {
-        for (const Operation& operation : *branch) {
-            if (const auto* put = std::get_if<Put>(&operation.body))
-                level = std::max(level, level_of_put(*put));
-            if (const auto* inner = std::get_if<Txn>(&operation.body))
-                level = std::max(level, level_of_txn(*inner, depth + 1));
-        }
+    void add_value(std::string_view value) {
+        bytes += value.size();
+        longest_value_bytes = std::max(longest_value_bytes, value.size());
     }
-    return level;
+
+    void add(const Put& put) {
+        bytes += put.key.size();
+        add_value(put.value);
+        has_level_trial = has_level_trial || put.is_level_trial;
+    }
+
+    void add(const Txn& txn, std::size_t its_depth = 1) {
+        depth = std::max(depth, its_depth);
+        for (const Compare& compare : txn.compares) {
+            bytes += compare.key.size() + compare.range_end.size();
+            add_value(compare.value);
+        }
+        const Overloaded add_operation{
+            [&](const Put& put) { add(put); }, [&](const Txn& inner) { add(inner, its_depth + 1); },
+            [&](const Append& append) {
+                add(Put{append.key, append.value});
+            },
+            [&](const Increment& increment) { bytes += increment.key.size(); },
+            [&](const auto& ranged) { bytes += ranged.key.size() + ranged.range_end.size(); }};
+        for (const auto* branch : {&txn.success, &txn.failure})
+            for (const Operation& operation : *branch)
+                std::visit(add_operation, operation.body);
+    }
+
+    [[nodiscard]] Level level() const {
+        if (longest_value_bytes > former_value_bytes_max || bytes > former_txn_bytes_max)
+            return level_max_request_bytes;
+        if (longest_value_bytes > early_value_bytes_max || depth > early_txn_depth_max)
+            return level_large_commands;
+        return has_level_trial ? level_of_trials : level_first;
+    }
+};
+
+Extent extent_of(const auto& put_or_txn) {
+    Extent extent;
+    extent.add(put_or_txn);
+    return extent;
 }
 
 bool may_grow(const Txn& txn) {
@@ -67,9 +94,17 @@ bool only_reads(const Txn& txn) {
 }
 
 Level level_of(const Change& change) {
-    return std::visit(Overloaded{[](const Put& put) { return level_of_put(put); },
-                                 [](const Txn& txn) { return level_of_txn(txn, 1); },
+    return std::visit(Overloaded{[](const Put& put) { return extent_of(put).level(); },
+                                 [](const Txn& txn) { return extent_of(txn).level(); },
                                  []<class Other>(const Other&) { return Other::level; }},
+                      change);
+}
+
+std::size_t longest_value_bytes(const Change& change) {
+    return std::visit(Overloaded{[](const Put& put) { return put.value.size(); },
+                                 [](const Append& append) { return append.value.size(); },
+                                 [](const Txn& txn) { return extent_of(txn).longest_value_bytes; },
+                                 [](const auto&) { return std::size_t{0}; }},
                       change);
 }
 

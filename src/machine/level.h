@@ -12,16 +12,22 @@ namespace kvbus::machine {
 
 using Level = Strong<struct LevelTag>;
 
-constexpr Level level_first{1};           // of releases whose greeting names none
-constexpr Level level_many_sessions{2};   // Limits::sessions_max_later
-constexpr Level level_of_trials{3};       // Put::is_level_trial
-constexpr Level level_dealer_router{4};   // between nodes, in place of PUSH and PULL: bus/peer_sockets.h
-constexpr Level level_wal_only{5};        // the format of a data directory: storage/log_store.h
-constexpr Level level_auth{6};            // ChangeAuth, Command::by, and both in images
-constexpr Level level_large_commands{7};  // longer values and deeper transactions than these two:
-constexpr Level level_newest = level_large_commands;
+constexpr Level level_first{1};              // of releases whose greeting names none
+constexpr Level level_many_sessions{2};      // Limits::sessions_max_later
+constexpr Level level_of_trials{3};          // Put::is_level_trial
+constexpr Level level_dealer_router{4};      // between nodes, in place of PUSH and PULL: bus/peer_sockets.h
+constexpr Level level_wal_only{5};           // the format of a data directory: storage/log_store.h
+constexpr Level level_auth{6};               // ChangeAuth, Command::by, and both in images
+constexpr Level level_large_commands{7};     // longer values, deeper transactions
+constexpr Level level_max_request_bytes{8};  // longer values and commands yet; Limits::answer_bytes_max_later
+constexpr Level level_newest = level_max_request_bytes;
 
+// Below level_large_commands.
 constexpr std::size_t early_value_bytes_max = 1 << 20;
 constexpr std::size_t early_txn_depth_max = 8;
+
+// Below level_max_request_bytes.
+constexpr std::size_t former_value_bytes_max = 3 << 19;
+constexpr std::size_t former_txn_bytes_max = 1600 << 10;  // of its keys and values
 
 }  // namespace kvbus::machine

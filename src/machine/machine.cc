@@ -185,6 +185,8 @@ void Machine::limit_history(const HistoryLimits& limits) {
 void Machine::raise_level(Level level) {
     state_->level = std::max(state_->level, level);
     if (state_->level >= level_many_sessions) state_->sessions.allow(state_->limits.sessions_max_later);
+    if (state_->level >= level_max_request_bytes)
+        state_->limits.answer_bytes_max = state_->limits.answer_bytes_max_later;
 }
 
 ClusterTime Machine::next_expiry() const {

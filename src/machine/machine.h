@@ -47,6 +47,8 @@ struct Limits {
     std::uint64_t answer_record_overhead = 56;  // what a record counts beyond its key and value
     std::uint64_t answer_bytes_max = 8 << 20;   // of the records in one answer, which must fit a frame
     std::uint64_t range_bytes_max = 16 << 20;   // the same of range(), whose answer is no part of a command's
+    // From level_max_request_bytes on, so that the longest record fits an answer.
+    std::uint64_t answer_bytes_max_later = 10 << 20;
 
     HistoryLimits history{};  // until an entry brings others
 
@@ -223,6 +225,9 @@ class Machine {
 
 // The level that the cluster must have before the change may stand in its log.
 [[nodiscard]] Level level_of(const Change& change);
+
+// Of the longest value that the change puts or compares.
+[[nodiscard]] std::size_t longest_value_bytes(const Change& change);
 
 // Whether a transaction changes nothing, whichever branches it takes.
 [[nodiscard]] bool only_reads(const Txn& txn);

@@ -15,7 +15,9 @@ namespace {
 constexpr std::size_t forwarded_bytes_max = 4 << 20;
 static_assert(machine::Limits{}.value_bytes_max == wire::limits::short_value_bytes_max);
 static_assert(machine::Limits{}.range_bytes_max <= wire::limits::reply_bytes_max);
-static_assert(machine::Limits{}.answer_bytes_max + forwarded_bytes_max <= wire::limits::peer_frame_bytes_max);
+static_assert(machine::Limits{}.answer_bytes_max_later >= wire::limits::request_bytes_max);
+static_assert(machine::Limits{}.answer_bytes_max_later + forwarded_bytes_max <=
+              wire::limits::peer_frame_bytes_max);
 
 std::string_view explain(Code code) {
     switch (code) {

@@ -37,7 +37,7 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
     };
     if (node.config.keys) node.note_arrival(now, route);
     Result<CredentialId> caller = node.caller_of(route, {});  // of the following requests
-    wire::RequestReader reader(body);
+    wire::RequestReader reader(body, node.config.request_bytes_max);
     if (reader.done()) return refuse(0, {}, {Code::malformed, "the message has no request in it"});
     Traffic::Frame tickets(node.traffic, now, route.connection);
     bool is_ours = true;  // whether the following requests are for this cluster

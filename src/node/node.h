@@ -60,6 +60,7 @@ struct Config {
     bool audits_writes = false;
     raft::Config raft;
     machine::Limits machine;
+    std::size_t request_bytes_max = wire::limits::usual_request_bytes;  // of clients; not of forwarded writes
     std::size_t txn_operations_max =
         wire::limits::txn_operations_max;           // and comparisons, in one list of a transaction
     std::uint64_t in_flight_requests_max = 65'536;  // above them requests are refused as overloaded

@@ -195,6 +195,8 @@ void handle_fetched(State& state, const LogFetch& fetch, std::vector<Entry> entr
     const EntryId previous_id = previous_count == 1 ? entries.front().id : state.log_start;
     entries.resize(std::min(entries.size(), append_entries_max + previous_count));
     entries.erase(entries.begin(), entries.begin() + static_cast<std::ptrdiff_t>(previous_count));
+    // A fetch brings two entries however large they are, since the first is mostly the previous one.
+    if (entries.front().data.size() >= fetch.bytes_max) entries.resize(1);
     send_append(state, *progress, previous_id, std::move(entries));
 }
 

@@ -19,6 +19,7 @@
 
 #include "machine/command.h"
 #include "machine/machine.h"
+#include "wire/limits.h"
 #include "wire/members.h"
 #include "wire/snapshot.h"
 
@@ -200,7 +201,9 @@ class EncodedRequest {
 // read.
 class RequestReader {
   public:
-    explicit RequestReader(std::string_view body) : rest_(body) {}
+    // `bytes_max`: the node's max-request-bytes (limits::usual_request_bytes).
+    explicit RequestReader(std::string_view body, std::size_t bytes_max = limits::request_bytes_max)
+        : rest_(body), bytes_max_(bytes_max) {}
 
     [[nodiscard]] bool done() const { return rest_.empty(); }
     [[nodiscard]] std::size_t bytes_left() const { return rest_.size(); }
@@ -208,6 +211,7 @@ class RequestReader {
 
   private:
     std::string_view rest_;
+    std::size_t bytes_max_;
 };
 
 // --- replies -----------------------------------------------------------------------------------------------
@@ -240,7 +244,8 @@ void append_leases_reply(std::string& out, const ReplyHead& head, std::span<cons
 void append_status_reply(std::string& out, const ReplyHead& head, const NodeStatus& status);
 // Also to a change of members.
 void append_members_reply(std::string& out, const ReplyHead& head, const std::vector<Member>& members,
-                          Index as_of = {}, const std::vector<std::string>& cluster_keys = {});
+                          Index as_of = {}, const std::vector<std::string>& cluster_keys = {},
+                          std::size_t request_bytes_max = limits::usual_request_bytes);
 void append_auth_reply(std::string& out, const ReplyHead& head, const AuthResult& result);
 struct LoginReply;
 void append_login_reply(std::string& out, const ReplyHead& head, const LoginReply& reply);
@@ -282,7 +287,8 @@ class WatchReplyBuilder {
 struct MembersReply {
     std::vector<Member> members;
     Index as_of;  // the members are at least those of this log index; none: of an older release
-    std::vector<std::string> cluster_keys{};  // public, for a client with a key
+    std::vector<std::string> cluster_keys{};                        // public, for a client with a key
+    std::uint64_t request_bytes_max = limits::usual_request_bytes;  // the answering node's max-request-bytes
 };
 
 struct LoginReply {

@@ -9,6 +9,15 @@
 namespace kvbus::wire {
 namespace {
 
+std::optional<Error> excess_of(const Request& request, std::size_t bytes, std::size_t setting) {
+    const auto* command = std::get_if<machine::Command>(&request.body);
+    const std::size_t value_bytes = command != nullptr ? machine::longest_value_bytes(command->operation) : 0;
+    if (value_bytes > setting) return beyond_setting("value", value_bytes, setting);
+    const std::size_t bytes_max = setting + limits::request_margin;
+    if (bytes > bytes_max) return beyond_setting("request", bytes, bytes_max);
+    return std::nullopt;
+}
+
 // The fields behind the head and, in a write, behind the session.
 void own_fields(auto& io, Of<RequestBody> auto& body) {
     auto* command = std::get_if<machine::Command>(&body);
@@ -132,6 +141,11 @@ std::variant<Request, BadRequest> RequestReader::next() {
     if (!reader.ok()) {
         bad.error = reader.take_error();
         result = std::move(bad);
+    } else if (size > bytes_max_) {
+        if (auto excess = excess_of(std::get<Request>(result), size, bytes_max_)) {
+            bad.error = std::move(*excess);
+            result = std::move(bad);
+        }
     }
     return result;
 }

@@ -6,15 +6,20 @@
 
 namespace kvbus::wire::limits {
 
-constexpr std::size_t key_bytes_max = 32 << 10;         // keys are names, not content
-constexpr std::size_t value_bytes_max = 3 << 19;        // 1.5 MiB, which etcd allows a whole request
+constexpr std::size_t key_bytes_max = 32 << 10;      // keys are names, not content
+constexpr std::size_t request_bytes_max = 10 << 20;  // whatever a node is told
+constexpr std::size_t request_margin = 64 << 10;     // for the key and all else beside a value
+constexpr std::size_t value_bytes_max = request_bytes_max - request_margin;
+// The default of a node's max-request-bytes. A value may be so long, a request by the margin more.
+constexpr std::size_t usual_request_bytes = 3 << 19;
 constexpr std::size_t short_value_bytes_max = 1 << 20;  // of an append or a campaign
-constexpr std::size_t request_bytes_max = 1600 << 10;
-constexpr std::size_t client_frame_bytes_max =
-    4 << 20;  // one ZeroMQ message from a client; many requests may share it
+// One ZeroMQ message that every node takes from a client; many requests may share it. A larger request goes
+// alone, and only to a node that has said that it takes it.
+constexpr std::size_t client_frame_bytes_max = 4 << 20;
 constexpr std::size_t requests_per_frame_max = 4096;
 constexpr std::size_t reply_bytes_max = 16 << 20;  // one reply; a larger range must be asked for in parts
-constexpr std::size_t envelope_frames_max = 4;     // routing frames before the body
+constexpr std::size_t reply_frame_bytes_max = 32 << 20;  // one message to a client
+constexpr std::size_t envelope_frames_max = 4;           // routing frames before the body
 constexpr std::size_t url_bytes_max = 256;
 constexpr std::size_t etcd_urls_bytes_max = 1 << 10;  // of one member, together
 constexpr std::size_t name_bytes_max = 64;
@@ -38,7 +43,7 @@ constexpr std::size_t name_of_line_bytes_max = 4 << 10;  // what is campaigned f
 constexpr std::size_t watch_reply_bytes = 1 << 20;      // events in one reply, when the request names no size
 constexpr std::size_t watch_reply_bytes_max = 8 << 20;  // and at most; an event that reaches it still goes in
 
-constexpr std::size_t batch_bytes_max = 2 << 20;  // one log entry, one batch of commands
+constexpr std::size_t batch_bytes_max = 2 << 20;  // of commands in one log entry; a larger one goes alone
 constexpr std::size_t batch_commands_max = 16'384;
 constexpr std::size_t append_bytes_max = 1 << 20;  // entries in one Append; a larger single entry goes alone
 constexpr std::size_t append_entries_max = 4096;
@@ -55,19 +60,27 @@ constexpr std::size_t unpacked_values_max = snapshot_manifest_bytes_max;
 
 constexpr std::size_t frame_overhead = 4 << 10;  // more than any header, array or length prefix adds up to
 
-static_assert(key_bytes_max + value_bytes_max + frame_overhead <= request_bytes_max);
-static_assert(request_bytes_max <= client_frame_bytes_max);
-static_assert(watch_reply_bytes_max + 2 * (key_bytes_max + value_bytes_max) + frame_overhead <=
-              reply_bytes_max);
+// The longest message that a node with this max-request-bytes takes.
+constexpr std::size_t client_frame_bytes_with(std::size_t setting) {
+    const std::size_t bytes = setting + 2 * request_margin;
+    return bytes > client_frame_bytes_max ? bytes : client_frame_bytes_max;
+}
+
+// The longest log entry: the longest request, as the log writes it.
+constexpr std::size_t entry_bytes_max = request_bytes_max + txn_parts_max * part_growth_max + frame_overhead;
+
+static_assert(key_bytes_max + frame_overhead <= request_margin);
+static_assert(client_frame_bytes_with(usual_request_bytes) == client_frame_bytes_max);
+static_assert(watch_reply_bytes_max + 2 * request_bytes_max + watch_reply_bytes <= reply_frame_bytes_max,
+              "a reply to a watch may end with the longest event, and join others in a frame");
 static_assert(txn_operations_max <= txn_parts_max);
-static_assert(request_bytes_max + txn_parts_max * part_growth_max + frame_overhead <= batch_bytes_max,
-              "any accepted request fits one entry");
-static_assert(append_bytes_max + batch_bytes_max + frame_overhead * 16 <= peer_frame_bytes_max,
+static_assert(batch_bytes_max <= entry_bytes_max);
+static_assert(append_bytes_max + entry_bytes_max + frame_overhead * 16 <= peer_frame_bytes_max,
               "an Append ends with the entry that reaches its limit");
 static_assert(snapshot_chunk_bytes_max + snapshot_manifest_bytes_max + frame_overhead <=
               peer_frame_bytes_max);
 static_assert(snapshot_chunk_bytes_max + frame_overhead <= reply_bytes_max);
-static_assert(client_frame_bytes_max * 2 <= peer_frame_bytes_max,
-              "a frame of requests can be forwarded whole");
+static_assert(client_frame_bytes_max + entry_bytes_max + frame_overhead * 64 <= peer_frame_bytes_max,
+              "a frame of forwarded writes ends with the one that fills it");
 
 }  // namespace kvbus::wire::limits

@@ -10,6 +10,16 @@ Error too_large(std::string_view field, std::size_t bytes, std::size_t bytes_max
                                  std::to_string(bytes_max)};
 }
 
+constexpr std::string_view way_beyond_setting = "; for more, raise max-request-bytes on all nodes";
+
+Error beyond_setting(std::string_view field, std::size_t bytes, std::size_t bytes_max) {
+    return {Code::too_large, too_large(field, bytes, bytes_max).message.append(way_beyond_setting)};
+}
+
+bool is_beyond_setting(const Error& error) {
+    return error.code == Code::too_large && error.message.ends_with(way_beyond_setting);
+}
+
 Error broken_rule(std::string_view field, std::string_view found, std::string_view rule, Code code) {
     return {code, std::string(field).append(": ").append(found).append(", must ").append(rule)};
 }

@@ -14,6 +14,9 @@
 namespace kvbus::wire {
 
 [[nodiscard]] Error too_large(std::string_view field, std::size_t bytes, std::size_t bytes_max);
+// The same of a node's max-request-bytes, which another node may have higher.
+[[nodiscard]] Error beyond_setting(std::string_view field, std::size_t bytes, std::size_t bytes_max);
+[[nodiscard]] bool is_beyond_setting(const Error& error);
 // "FIELD: FOUND, must RULE"
 [[nodiscard]] Error broken_rule(std::string_view field, std::string_view found, std::string_view rule,
                                 Code code = Code::invalid_argument);

@@ -10,13 +10,13 @@
 
 #include "base/version.h"
 #include "kvbench/keys.h"
+#include "wire/limits.h"
 
 namespace kvbus::bench {
 namespace {
 
 constexpr std::uint32_t connections_max = 4096;
 constexpr std::uint64_t keys_max = 1'000'000'000;
-constexpr std::uint64_t value_bytes_max = 3 << 19;
 constexpr std::uint64_t rate_max = 10'000'000;
 constexpr std::size_t prefix_bytes_max = 1024;
 constexpr std::uint32_t connection_watchers_max = 8192;
@@ -138,7 +138,7 @@ void add_common_flags(CLI::App& app, Options& options, Words& words) {
         ->check(CLI::Range(std::uint64_t{1}, keys_max));
     app.add_option("--prefix", options.prefix, "Text before every key");
     app.add_option("--value-size", options.value_size, "Bytes of a value")
-        ->check(CLI::Range(std::uint64_t{0}, value_bytes_max));
+        ->check(CLI::Range(std::uint64_t{0}, std::uint64_t{wire::limits::value_bytes_max}));
     add_seconds(app, "--seconds", options.seconds, "Measured time of a run", 0.1, 86'400);
     add_seconds(app, "--warmup", options.warm_up, "Seconds before the measurement begins", 0, 3600);
     app.add_option("--runs", options.runs, "Measured runs, one line each")->check(CLI::Range(1u, 1000u));

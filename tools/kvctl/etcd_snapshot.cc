@@ -66,7 +66,7 @@ Result<machine::Record> record_of_change(std::string_view place, std::string_vie
         fields->bytes[5].size() > wire::limits::value_bytes_max)
         return Error{Code::unsupported,
                      "revision " + std::to_string(record.mod_revision.value) +
-                         " has a key of over 32 KiB or a value of over 1.5 MiB; delete that key "
+                         " has a key of over 32 KiB or a value of about 10 MiB or more; delete that key "
                          "in etcd, compact, and save again"};
     if (place.size() > revision_key_bytes) return record;
     record.create_revision = Revision{fields->numbers[2]};
@@ -135,21 +135,23 @@ class Conversion {
 
     Result<void> read_changes(const std::function<void(std::uint64_t)>& progress) {
         std::uint64_t count = 0;
-        return file_.for_each_in("key",
-                                 [&](std::string_view place, std::string_view message) -> Result<void> {
-                                     const Result<machine::Record> record = record_of_change(place, message);
-                                     if (!record) return record.error();
-                                     progress(++count);
-                                     header().revision = std::max(header().revision, record->mod_revision);
-                                     if (record->mod_revision > header().compacted) {
-                                         changes_.push_back(*record);
-                                     } else if (record->version == 0) {
-                                         bases_.erase(record->key);
-                                     } else {
-                                         bases_.insert_or_assign(record->key, *record);
-                                     }
-                                     return {};
-                                 });
+        return file_.for_each_in(
+            "key", [&](std::string_view place, std::string_view message) -> Result<void> {
+                const Result<machine::Record> record = record_of_change(place, message);
+                if (!record) return record.error();
+                progress(++count);
+                header().level =
+                    std::max(header().level, machine::level_of(machine::Put{record->key, record->value}));
+                header().revision = std::max(header().revision, record->mod_revision);
+                if (record->mod_revision > header().compacted) {
+                    changes_.push_back(*record);
+                } else if (record->version == 0) {
+                    bases_.erase(record->key);
+                } else {
+                    bases_.insert_or_assign(record->key, *record);
+                }
+                return {};
+            });
     }
 
     Result<void> tell_keys(machine::ImageBuilder& builder) {

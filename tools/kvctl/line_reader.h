@@ -9,13 +9,14 @@
 #include <kvbus/error.h>
 
 #include "kvctl/text_input.h"
+#include "wire/limits.h"
 
 namespace kvbus::kvctl {
 
 class LineReader {
   public:
-    // A value of 1.5 MiB and a key of 32 KiB, each byte written as \xNN, fit.
-    static constexpr std::size_t line_bytes_max = std::size_t{7} << 20;
+    // The longest key and value, each byte written as \xNN, fit.
+    static constexpr std::size_t line_bytes_max = 4 * wire::limits::request_bytes_max;
 
     explicit LineReader(std::istream& in) : in_(in) {}
 

@@ -13,11 +13,11 @@ namespace {
 
 Result<std::string> read_all(std::istream& in, const std::string& name) {
     constexpr std::size_t bytes_max = wire::limits::value_bytes_max;
-    std::string value(bytes_max + 1, '\0');
-    in.read(value.data(), static_cast<std::streamsize>(value.size()));
+    std::string value;
+    for (std::string block(64 << 10, '\0'); in && value.size() <= bytes_max;)
+        value.append(block, 0, static_cast<std::size_t>(in.read(block.data(), std::ssize(block)).gcount()));
     if (const auto reason = read_error(in))
         return Error{Code::io, name + " cannot be read to its end: " + *reason};
-    value.resize(static_cast<std::size_t>(in.gcount()));
     if (value.size() <= bytes_max) return value;
     return Error{Code::too_large, name + " has more than " + std::to_string(bytes_max) +
                                       " bytes, the most that a value may have"};

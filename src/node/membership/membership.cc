@@ -38,7 +38,8 @@ void Membership::serve(const Asker& asker) const {
             if (member.id == config_.self) member.client_url = config_.plain_url;
         }
     }
-    answers_.reply(asker, wire::append_members_reply, members, as_of_, cluster_keys);
+    answers_.reply(asker, wire::append_members_reply, members, as_of_, cluster_keys,
+                   config_.request_bytes_max);
 }
 
 void Membership::turn(Instant now) {

@@ -11,10 +11,10 @@
 namespace kvbus::node {
 namespace {
 
+// A write that is longer than a batch waits so long for each batch's worth of bytes.
 // Then twice as long each time: each copy costs the leader an entry in its log.
 constexpr Duration again_after = std::chrono::seconds{1};
 constexpr std::uint32_t doublings_max = 3;
-constexpr std::size_t frame_bytes_full = wire::limits::client_frame_bytes_max;
 
 }  // namespace
 
@@ -96,7 +96,7 @@ wire::Forward Forwarding::take_unsent(Instant now) {
     forward.origin = origin_;
     std::size_t bytes = 0;
     while (!unsent_.empty() && forward.commands.size() < wire::limits::forward_commands_max &&
-           bytes < frame_bytes_full) {
+           bytes < wire::limits::client_frame_bytes_max) {
         const auto id = unsent_.front();
         const auto found = entries_.find(id);
         if (found != entries_.end() && is_beyond_window(found->second)) break;
@@ -173,7 +173,8 @@ std::vector<Forwarding::Expired> Forwarding::expire(Instant now) {
             expired.push_back({take(position++).write, std::move(reason)});
             continue;
         }
-        const auto patience = again_after * (1 << std::min(entry.repeats, doublings_max));
+        const auto shares = static_cast<int>(1 + entry.held.write.bytes / wire::limits::batch_bytes_max);
+        const auto patience = again_after * (shares << std::min(entry.repeats, doublings_max));
         if (entry.stage != Stage::here && now - entry.since >= patience) {
             ++entry.repeats;
             queue_again(id, entry);

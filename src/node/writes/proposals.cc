@@ -21,8 +21,8 @@ void move_to(std::vector<PendingWrite>& all, std::vector<PendingWrite>& some) {
 }  // namespace
 
 void Proposals::add(const machine::Command& command, PendingWrite write, machine::ClusterTime time) {
-    const bool full = builder_.commands() >= wire::limits::batch_commands_max ||
-                      builder_.bytes() + wire::command_bytes_max(command) > wire::limits::batch_bytes_max;
+    const bool fits = builder_.bytes() + wire::command_bytes_max(command) <= wire::limits::batch_bytes_max;
+    const bool full = builder_.commands() >= wire::limits::batch_commands_max || (!fits && !builder_.empty());
     if (full) sometimes(Sometimes::batch_split_into_several_entries);
     if (mutated(Mutant::full_batch_of_an_earlier_time)) time = time_;
     if (full) seal(time);

@@ -87,6 +87,7 @@ func (m *member) standInFlags() []string {
 	}
 	flags := []string{"--name", s.name, "--user-id", fmt.Sprint(s.port), "--data-dir", m.DataDir + "/kvbus", "--initial-cluster", strings.Join(peers, ","),
 		"--max-txn-ops", fmt.Sprint(m.MaxTxnOps), "--quota-backend-bytes", fmt.Sprint(m.QuotaBackendBytes),
+		"--max-request-bytes", fmt.Sprint(m.MaxRequestBytes),
 		"--election-timeout", fmt.Sprint(m.ElectionTicks * int(m.TickMs)), "--heartbeat-interval", fmt.Sprint(2 * m.TickMs)}
 	if s.joins {
 		flags = append(flags, "--initial-cluster-state", "existing")

@@ -17,7 +17,7 @@ from urllib.parse import urlsplit
 
 BIN = Path(os.environ["KVBUS_TEST_BIN"])
 PASSED_ON = ["listen-client-urls", "cert-file", "key-file", "trusted-ca-file", "client-crl-file", "cipher-suites",
-             "watch-progress-notify-interval", "max-concurrent-streams", "quota-backend-bytes"]
+             "watch-progress-notify-interval", "max-concurrent-streams", "quota-backend-bytes", "max-request-bytes"]
 TIMES = ["election-timeout", "heartbeat-interval"]  # in milliseconds, for kvd
 SWITCHES = ["auto-tls", "client-cert-auth"]
 
@@ -86,6 +86,7 @@ def run(flags, children):
         [*as_user(flags["user-id"]), BIN / "kvd", "--name", name, "--data-dir", directory / "kvd", "--keys", key, "--log-level", "error",
          "--listen-client", endpoints[0], "--listen-peer", address_of(peers[name]), *cluster,
          "--advertise-etcd", flags["advertise-client-urls"], "--max-txn-ops", flags["max-txn-ops"] or "128",
+         "--max-request-bytes", flags["max-request-bytes"] or "1572864",
          *(f"--{flag}={flags[flag]}ms" for flag in TIMES if flags[flag])], preexec_fn=end_with_parent))
     add_user(f"kvetcd-{name}", "gateway", key, directory)
     add_user(f"admin-{name}", "root", key, directory)

@@ -3,6 +3,7 @@ import hashlib
 import http.client
 import itertools
 import json
+import random
 import signal
 import ssl
 import subprocess
@@ -10,6 +11,8 @@ import subprocess
 from etcd_api.fixture import EtcdCase, b64, prefix, text_of
 from everyday.fixture import KVD, PATIENCE, read_line, wait_for
 from harness.ports import reserve_ports
+
+VALUE_BYTES_MAX = (10 << 20) - (64 << 10)
 
 
 def create(watched, **fields):
@@ -30,6 +33,33 @@ class Keys(EtcdCase):
         self.sh("kvctl snapshot save b.kvb; kvctl snapshot verify b.kvb; kvctl export '' >all; kvctl del large; kvctl import all")
         self.restart("n1")
         self.assertEqual(text_of(self.call("kv/range", {"key": b64("large")})["kvs"][0]["value"]), value)
+
+    def test_the_longest_values_go_wherever_others_do(self):
+        self.serve(3, settings='max-request-bytes = "10MiB"\nsnapshot-log-bytes = "1MiB"\nsnapshot-log-kept = "0"\n')
+        leader = self.leader()
+        follower, absent = (name for name in self.ports if name != leader)
+        self.kill(absent)
+        first, second = (random.Random(seed).randbytes(VALUE_BYTES_MAX) for seed in (1, 2))
+        (self.dir / "first").write_bytes(first)
+        self.sh("kvctl put large --file first")
+        key = {"key": b64("large")}
+        reply = self.call("kv/txn", {"success": [{"request_put": key | {"value": b64(second), "prev_kv": True}}]}, node=follower)
+        self.assertTrue(reply["responses"][0]["response_put"]["prev_kv"]["value"] == b64(first))
+        self.assertEqual(self.refusal("kv/put", key | {"value": b64(first + b"v")}, node=leader), (400, 3, "etcdserver: request is too large"))
+
+        self.start_all([absent])
+        results = self.watch(create(key, start_revision=reply["header"]["revision"], prev_kv=True), node=absent)
+        event = next(result for result in results if "events" in result)["events"][0]
+        self.assertTrue((event["prev_kv"]["value"], event["kv"]["value"]) == (b64(first), b64(second)))
+        self.sh("kvctl snapshot save b.kvb; kvctl snapshot verify b.kvb; kvctl export '' >all; kvctl del large; kvctl import all")
+        self.sh(f"sed -i /max-request-bytes/d {absent}/kvd.toml")  # what was accepted stays readable: etcd's issue 14025
+        self.restart(absent)
+        self.assertTrue(self.call("kv/range", key, node=absent)["kvs"][0]["value"] == b64(second))
+
+    def test_a_longer_value_is_refused_with_the_way_out(self):
+        self.serve()
+        for size in (2_000_000, 9_000_000):  # the node refuses one, the client the other
+            self.says(f"head -c {size} /dev/zero | kvctl put large", 3, "for more, raise max-request-bytes on all nodes")
 
     def test_a_range_beyond_one_answer_of_a_node(self):
         self.serve()

@@ -45,8 +45,8 @@ class EtcdCase(SecureCase):
         if self.attempt("command -v etcd etcdctl").returncode != 0:
             self.skipTest("no etcd; beside_etcd_test fetches it")
 
-    def configure(self, count=1, keys=False, scheme="http", section=""):
-        """Returns the names of the nodes."""
+    def configure(self, count=1, keys=False, scheme="http", section="", settings=""):
+        """Returns the names of the nodes. `settings` are kvd's own, `section` is [etcd]."""
         self.ports = {f"n{number}": reserve_ports(1) for number in range(1, count + 1)}
         places = [self.place(name) for name in self.ports]
         self.sh("kvctl keys create " + " ".join(places))
@@ -55,7 +55,7 @@ class EtcdCase(SecureCase):
             self.env["KVCTL_ENDPOINTS"] = ",".join("tcp://" + place.partition("=")[2] for place in places)
         for name, port in self.ports.items():
             with (self.dir / name / "kvd.toml").open("a") as file:
-                file.write(f'[etcd]\nlisten-client-urls = "{scheme}://127.0.0.1:{port}"\n{section}')
+                file.write(f'{settings}[etcd]\nlisten-client-urls = "{scheme}://127.0.0.1:{port}"\n{section}')
         self.env["ETCDCTL_ENDPOINTS"] = ",".join(f"{scheme}://127.0.0.1:{port}" for port in self.ports.values())
         return list(self.ports)
 

@@ -103,6 +103,19 @@ class MovingOver(EtcdCase):
         self.call("maintenance/defragment", {}, node="etcd")
         self.assertEqual(len(self.contents("etcd")[1]), 1)
 
+    def test_a_value_beyond_the_usual_moves_both_ways(self):
+        names = self.configure()
+        url = self.start_etcd("--max-request-bytes", str(10 << 20))
+        self.put("large", random.Random(1).randbytes(9 << 20), node="etcd")
+        before = self.contents("etcd")
+        self.sh(f"ETCDCTL_ENDPOINTS={url} etcdctl snapshot save e.db; kvctl snapshot convert e.db e.kvb;"
+                "kvctl snapshot restore e.kvb --data-dir n1.data")
+        self.start_all(names)
+        self.start_kvetcd("n1")
+        self.assertTrue(self.contents("n1") == before)
+        self.move_back()
+        self.assertTrue(self.contents("etcd") == before)
+
     # The last revisions have left no record, and a restore must not go back behind them: etcd's issue 16028.
     def test_back_after_a_removal_that_was_compacted(self):
         self.needs_etcd()

@@ -50,6 +50,7 @@ class Backups(OperatedCase):
     def test_rotation_and_replay_with_careless_hands(self):
         self.operate(1, 'archive-dir = "archive"')
         self.sh("kvctl put k 1; kvctl snapshot rotate backups; mv backups/*.kvb backups/mine.kvb; kvctl put k 2")
+        self.eventually("test -s archive/*.kva")  # the node writes it every 100 ms
         self.assertIn("leads from mine.kvb", self.sh("kvctl snapshot rotate backups --archive archive"))
         self.sh("cd backups; mv kvbus-* kvbus-2001-01-01T000000Z.kvb; cp mine.kvb kvbus-2000-01-01T000000Z.kvb; touch kvbus-2002-01-01T000000Z.kvb.part")
         self.assertIn("old ones removed: 1", self.sh("kvctl snapshot rotate backups"))

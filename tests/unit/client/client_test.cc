@@ -309,10 +309,10 @@ TEST_F(ClientTest, RefusesWhatNoNodeWouldAccept) {
     ASSERT_EQ(code_of(client.get("a")), Code::ok);
     const std::uint64_t before = node->requests();  // for the members, too
     EXPECT_EQ(code_of(client.put("", "1")), Code::invalid_argument);
-    EXPECT_EQ(code_of(client.put("a", std::string((3 << 19) + 1, 'v'))), Code::too_large);
+    EXPECT_EQ(code_of(client.put("a", std::string(10 << 20, 'v'))), Code::too_large);
     Txn large;
     for (const char* key : {"a", "b", "c", "d", "e"})
-        large.success.push_back({TxnPut{key, std::string(1 << 20, 'v')}});
+        large.success.push_back({TxnPut{key, std::string(2 << 20, 'v')}});
     EXPECT_EQ(code_of(client.txn(large)), Code::too_large);
     EXPECT_EQ(code_of(client.status("nonsense")), Code::invalid_argument);
     ASSERT_EQ(code_of(client.get("a")), Code::ok);

@@ -135,9 +135,11 @@ class SessionTest : public testing::Test {
         receive(number, frame);
     }
     void answer_members(std::uint64_t number, const wire::Request& request,
-                        const std::vector<Member>& members) {
+                        const std::vector<Member>& members,
+                        std::size_t request_bytes_max = wire::limits::usual_request_bytes) {
         std::string frame;
-        wire::append_members_reply(frame, head(number, request, wire::RequestType::members), members);
+        wire::append_members_reply(frame, head(number, request, wire::RequestType::members), members, {}, {},
+                                   request_bytes_max);
         receive(number, frame);
     }
     void receive(std::uint64_t number, std::string_view frame) {

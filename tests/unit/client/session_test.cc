@@ -3,6 +3,7 @@
 
 #include "unit/client/session_fixture.h"
 #include "wire/limits.h"
+#include "wire/rules.h"
 
 namespace kvbus::client {
 namespace {
@@ -119,6 +120,50 @@ TEST_F(SessionTest, TellsTheNodeALittleLessTimeThanIsLeft) {
     EXPECT_EQ(one_sent_to(1).timeout_ms, 1U);
 }
 
+class LargeRequestTest : public SessionTest {
+  protected:
+    // Puts 9 MiB, and tells the session the nodes' setting once it asks.
+    void put_large(std::size_t request_bytes_max) {
+        start_connected();
+        put("large", std::string(9 << 20, 'v'), 60s);
+        expect_silence(1);
+        advance(1ms);
+        const wire::Request question = one_sent_to(1);
+        ASSERT_TRUE(std::holds_alternative<wire::MembersRequest>(question.body));
+        answer_members(1, question, {}, request_bytes_max);
+        advance(options.backoff_min);
+    }
+};
+
+TEST_F(LargeRequestTest, IsNotSentToANodeThatWouldEndTheConnection) {
+    put_large(wire::limits::usual_request_bytes);
+    EXPECT_THAT(outcomes(), ElementsAre(Pair(1, Code::too_large)));
+    expect_silence(1);
+}
+
+TEST_F(LargeRequestTest, GoesAloneAndIsWaitedForLonger) {
+    put_large(10 << 20);
+    put("behind", "v", 60s);
+    wire::RequestReader reader(session->next_frame(now, EndpointId{1}));
+    ASSERT_FALSE(reader.done());
+    EXPECT_TRUE(std::holds_alternative<wire::Addressee>(std::get<wire::Request>(reader.next()).body));
+    EXPECT_EQ(std::get<wire::Request>(reader.next()).timeout_ms, 4500U);
+    EXPECT_TRUE(reader.done());
+    EXPECT_EQ(one_sent_to(1).timeout_ms, 900U);
+}
+
+TEST_F(LargeRequestTest, MayHaveBeenAppliedWhenANodeWithALowerSettingRefusesItsRepetition) {
+    put_large(10 << 20);
+    one_sent_to(1);
+    lose(1);
+    const wire::Request again = one_sent_to(2);
+    std::string frame;
+    wire::append_error_reply(frame, head(2, again, wire::RequestType::put), Code::too_large,
+                             wire::beyond_setting("value", 9 << 20, 8 << 20).message, {});
+    receive(2, frame);
+    EXPECT_THAT(outcomes(), ElementsAre(Pair(1, Code::outcome_unknown)));
+}
+
 TEST_F(SessionTest, RefusesWhatNoNodeWouldAccept) {
     using namespace wire::limits;
     start_connected();
@@ -134,7 +179,7 @@ TEST_F(SessionTest, RefusesWhatNoNodeWouldAccept) {
                                         Pair(3, Code::too_large), Pair(4, Code::invalid_argument),
                                         Pair(5, Code::too_large), Pair(6, Code::invalid_argument)));
     expect_silence(1);
-    put(long_key.substr(1), long_value.substr(1));
+    put(long_key.substr(1), std::string(usual_request_bytes, 'v'));
     one_sent_to(1);
 }
 

@@ -156,8 +156,9 @@ TEST(Http2, GivesRoomOnlyToAReceiverThatWantsMore) {
     EXPECT_THAT(said, Not(HasSubstr(frame(window_update, 0, 1, room))));
 }
 
-std::vector<std::string> messages_in(std::string_view body, bool is_grpc, std::size_t piece) {
-    MessageReader reader(is_grpc);
+std::vector<std::string> messages_in(std::string_view body, bool is_grpc, std::size_t piece,
+                                     std::size_t request_bytes_max = 3 << 19) {
+    MessageReader reader(is_grpc, request_bytes_max);
     std::vector<std::string> messages;
     for (std::size_t at = 0; at < body.size(); at += piece) {
         for (reader.append(body.substr(at, piece)); reader.front(); reader.pop())
@@ -181,9 +182,13 @@ TEST(Framing, FindsMessagesHoweverTheyAreCut) {
 TEST(Framing, RefusesBeforeItHoldsTooMuch) {
     EXPECT_THAT(messages_in("\0\0\x20\0\x01"s, true, 5), ElementsAre("flaw 8"));
     EXPECT_THAT(messages_in("\x01\0\0\0\0"s, true, 5), ElementsAre("flaw 12"));
-    EXPECT_THAT(messages_in(std::string(json_message_bytes_max + 1, '{'), false, 1 << 20),
-                ElementsAre("flaw 8"));
+    EXPECT_THAT(messages_in(std::string((3 << 20) + 1, '{'), false, 1 << 20), ElementsAre("flaw 8"));
     EXPECT_THAT(messages_in("{}[]", false, 1), ElementsAre("{}", "flaw 3"));
+}
+
+TEST(Framing, TakesAsMuchAsTheNodesDoAndAMargin) {
+    EXPECT_THAT(messages_in("\0\0\xa8\0\0"s, true, 5, 10 << 20), ElementsAre());
+    EXPECT_THAT(messages_in("\0\0\xa8\0\x01"s, true, 5, 10 << 20), ElementsAre("flaw 8"));
 }
 
 std::string mutation_of(std::string bytes, Random& random) {

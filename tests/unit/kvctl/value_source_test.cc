@@ -32,7 +32,7 @@ TEST(ValueSource, RefusesMoreThanAValueMayHave) {
     EXPECT_EQ(value({}, std::string(limit, 'v'))->size(), limit);
     const auto more = value({}, std::string(limit + 100, 'v'));
     EXPECT_EQ(more.error().code, Code::too_large);
-    EXPECT_THAT(more.error().message, HasSubstr("stdin has more than 1572864 bytes"));
+    EXPECT_THAT(more.error().message, HasSubstr("stdin has more than 10420224 bytes"));
 }
 
 TEST(ValueSource, IsNoPartOfWhatCannotBeReadToItsEnd) {

@@ -130,6 +130,8 @@ INSTANTIATE_TEST_SUITE_P(
         BadFlag{&Flags::snapshot_log_bytes, "1000", "at least 1MiB"},
         BadFlag{&Flags::snapshot_log_percent, "-5", "from 0 to 1000"},
         BadFlag{&Flags::snapshot_log_kept, "much", "--snapshot-log-kept"},
+        BadFlag{&Flags::max_request_bytes, "0", "a size from 1 to 10MiB"},
+        BadFlag{&Flags::max_request_bytes, "10485761", "a size from 1 to 10MiB"},
         BadFlag{&Flags::max_txn_ops, "0", "from 1 to 16384"}, BadFlag{&Flags::io_threads, "0", "from 1 to 8"},
         BadFlag{&Flags::log_level, "loud", "one of debug"}));
 

@@ -107,6 +107,38 @@ TEST_F(LaterWriteTest, LongValuesAndDeepTransactionsWaitForTheirLevel) {
     }
 }
 
+TEST_F(LaterWriteTest, RequestsBeyondTheUsualWaitForTheirLevel) {
+    const std::string longer(machine::former_value_bytes_max + 1, 'v');
+    const std::string_view usual = std::string_view(longer).substr(1);
+    EXPECT_EQ(machine::level_of(machine::Put{"k", usual}), machine::level_large_commands);
+    const std::string_view part = usual.substr(0, 900'000);
+    const machine::Txn of_many{.success = {{machine::Put{"a", part}}, {machine::Append{"b", part}}}};
+    for (const machine::Change& change :
+         {machine::Change{machine::Put{"k", longer}}, machine::Change{of_many}}) {
+        for (const Level level : {machine::level_large_commands, machine::level_max_request_bytes}) {
+            Config config = reading(level);
+            config.request_bytes_max = 2 << 20;
+            Cluster cluster(3, config);
+            cluster.elect(1);
+            cluster.advance(seconds{1});
+            EXPECT_EQ(write(cluster, change).value().code,
+                      level == machine::level_large_commands ? Code::unsupported : Code::ok);
+        }
+    }
+}
+
+// Nodes of both releases apply the same entries, so the bound on an answer goes by the level.
+TEST(Level, DecidesHowLargeAnAnswerMayBe) {
+    machine::Machine machine({.answer_bytes_max = 100, .answer_bytes_max_later = 200});
+    const std::string value(100, 'v');
+    const auto put = machine::without_session(machine::Put{.key = "k", .value = value, .prev_kv = true});
+    ASSERT_EQ(machine.apply(put).code, Code::ok);
+    machine.raise_level(machine::level_large_commands);
+    EXPECT_EQ(machine.apply(put).code, Code::too_large);
+    machine.raise_level(machine::level_max_request_bytes);
+    EXPECT_EQ(machine.apply(put).code, Code::ok);
+}
+
 class ReadersTest : public ::testing::Test {
   protected:
     void greets(std::uint64_t node, Level reads) {

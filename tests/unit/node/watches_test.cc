@@ -357,7 +357,7 @@ TEST(WatchLimits, ChangesThatDoNotFitATurnAreToldInTheNext) {
     Cluster cluster(1);
     cluster.advance(milliseconds{10});
     constexpr int many = 60;
-    const std::string value(wire::limits::value_bytes_max, 'v');
+    const std::string value(wire::limits::usual_request_bytes, 'v');
     for (int i = 0; i < many; ++i)
         cluster.request(1, "w" + std::to_string(i),
                         {.id = 5, .timeout_ms = 5000, .body = WatchRequest{.key = "k", .from = Revision{2}}});

@@ -78,6 +78,19 @@ TEST(Section7, AFollowerThatHasAllThatIsGoneIsSentWhatFollows) {
     EXPECT_EQ(append.body.entries.front().id, at(1, 4));
 }
 
+// Two of the longest entries would not fit a frame.
+TEST(Section7, AnEntryThatFillsAnAppendGoesAloneFromTheStartOfTheLog) {
+    Config config;
+    config.append_bytes_max = 1;
+    Subject leader = leader_of_five(config);
+    leader.publish(2);
+    leader.receive(three, 2, rejected(4, at(1, 2)));
+    leader.answer_fetch();
+    const auto append = leader.only<Append>(three);
+    ASSERT_EQ(append.body.entries.size(), 1U);
+    EXPECT_EQ(append.body.entries.front().id, at(1, 3));
+}
+
 // "the leader must occasionally send snapshots to followers that lag behind. This happens when the leader has
 // already discarded the next log entry that it needs to send to a follower."
 TEST(Section7, ALeaderOffersItsSnapshotWhenTheNextEntryIsDiscarded) {

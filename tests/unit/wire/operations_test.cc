@@ -311,7 +311,7 @@ TEST(Operations, AreRefusedByTheFieldThatIsWrong) {
         {compare({.key = "k", .relation = static_cast<Relation>(4)}), Code::unsupported,
          "compares[0].relation: unknown"},
         {compare({.key = "k", .target = CompareTarget::value, .value = value}), Code::too_large,
-         "compares[0].value: 1572865 bytes"},
+         "compares[0].value: 10420225 bytes"},
     };
     for (const Refusal& expected : table) {
         const Error error = refusal_of(request_of(expected.operation));

@@ -162,10 +162,11 @@ TEST(Replies, BodiesReadBack) {
     EXPECT_EQ(range.kvs[0].lease, LeaseId{24});
     EXPECT_EQ(range.kvs[1].lease, LeaseId{});
 
-    const auto [members, as_of, cluster_keys] =
+    const auto [members, as_of, cluster_keys, request_bytes_max] =
         std::get<MembersReply>(read(members_reply({{NodeId{1}, "n", "p", "c"}})).body);
     EXPECT_EQ(as_of, Index{16});
     EXPECT_TRUE(cluster_keys.empty());
+    EXPECT_EQ(request_bytes_max, limits::usual_request_bytes);
     ASSERT_EQ(members.size(), 1U);
     EXPECT_EQ(members[0].id, NodeId{1});
     EXPECT_EQ(members[0].name + members[0].peer_url + members[0].client_url, "npc");

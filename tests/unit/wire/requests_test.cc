@@ -146,6 +146,30 @@ TEST(Requests, LimitsAreInclusive) {
     accepted(encoded({7, 0, RangeRequest{{.key = key, .range_end = key}}}));
 }
 
+TEST(Requests, AreBoundedByTheNodesSetting) {
+    constexpr std::size_t setting = limits::usual_request_bytes;
+    const auto refusal = [](const machine::Change& change) -> std::string {
+        const std::string bytes =
+            encoded({7, 0, Command{{}, {}, {}, change}}) + encoded(put_request("k", "v"));
+        RequestReader reader(bytes, setting);
+        const auto first = reader.next();
+        EXPECT_TRUE(std::holds_alternative<Request>(reader.next()));
+        const auto* bad = std::get_if<BadRequest>(&first);
+        if (bad == nullptr) return "";
+        EXPECT_EQ(bad->id, 7U);
+        EXPECT_EQ(bad->error.code, Code::too_large);
+        return bad->error.message;
+    };
+    const std::string key(limits::key_bytes_max, 'k'), value(setting, 'v'), longer(setting + 1, 'v');
+    EXPECT_EQ(refusal(Put{key, value}), "");
+    const char* of_value =
+        "value: 1572865 bytes, at most 1572864; for more, raise max-request-bytes on all nodes";
+    EXPECT_EQ(refusal(Put{"k", longer}), of_value);
+    EXPECT_EQ(refusal(machine::Txn{.failure = {{machine::Txn{.success = {{Put{"k", longer}}}}}}}), of_value);
+    EXPECT_THAT(refusal(machine::Txn{.success = {{Put{"a", value}}, {Put{"b", value}}}}),
+                HasSubstr("at most 1638400; for more"));
+}
+
 struct Refusal {
     std::string bytes;
     Code code;
@@ -158,7 +182,7 @@ TEST(Requests, AreRefusedWithTheFieldAndTheLimit) {
     const std::string extra(limits::request_bytes_max, 'x');
     const std::initializer_list<Refusal> table = {
         {encoded(put_request(key, "v")), Code::too_large, "key: 32769 bytes, at most 32768"},
-        {encoded(put_request("k", value)), Code::too_large, "value: 1572865 bytes, at most 1572864"},
+        {encoded(put_request("k", value)), Code::too_large, "value: 10420225 bytes, at most 10420224"},
         {encoded(put_request("", "v")), Code::invalid_argument, "key: empty"},
         {encoded(put_request("k", "v", ClientId{1}, 0, 0)), Code::invalid_argument, "sequence: 0"},
         {encoded(put_request("k", "v", ClientId{1}, 5, 0)), Code::invalid_argument, "first_unanswered: 0"},
@@ -170,7 +194,7 @@ TEST(Requests, AreRefusedWithTheFieldAndTheLimit) {
         {encoded({7, 0, RangeRequest{{.key = "k", .range_end = key}}}), Code::too_large,
          "range_end: 32769 bytes"},
         {array(1, 3, 7, 0, "k", "", 0, 16), Code::unsupported, "options: 16"},
-        {array(1, 4, 7, 0, extra), Code::too_large, "request: 1638"},
+        {array(1, 4, 7, 0, extra), Code::too_large, "request: 104857"},
         {array(2, 1, 7, 0), Code::unsupported, "version: 2, this node speaks version 1"},
         {array(1, 0, 7, 0), Code::unsupported, "type: 0, this node knows"},
         {array(1, 28, 7, 0), Code::unsupported, "type: 28, this node knows"},

@@ -158,7 +158,8 @@ TEST(Snapshots, HoldEveryKindOfAnswer) {
 
 TEST(Snapshots, TheLargestAnswerFitsAChunk) {
     Machine machine;
-    const std::string value(machine::Limits{}.answer_bytes_max / 8 - 1000, 'v');
+    machine.raise_level(machine::level_newest);
+    const std::string value(machine::Limits{}.answer_bytes_max_later / 8 - 1000, 'v');
     for (const char* key : {"a", "b", "c", "d", "e", "f", "g", "h"})
         machine.apply(put(key, value));
     ASSERT_EQ(machine.apply(by(1, 1, 1, command(machine::Delete{"a", "i", true}))).deleted, 8U);
