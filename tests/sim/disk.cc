@@ -212,7 +212,7 @@ SimulatedDisk::Usage SimulatedDisk::usage() const {
             .free_bytes = now < full_until_ ? full_bytes_ : roomy,
             .free_files = 1 << 20,
             .syncs = 0,
-            .chunk_bytes_waiting = now < slow_until_ ? roomy : 0};
+            .chunk_bytes_waiting = is_slow() || loading_ > 0 ? roomy : 0};
 }
 
 Result<SimulatedDisk::Found> SimulatedDisk::recover() {

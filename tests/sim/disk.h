@@ -1,7 +1,8 @@
 // The disk of a simulated node. As the real one it does everything in the order of submission, and makes all
 // that waits durable with one sync, which takes time; what a crash finds in flight is lost from some part on,
 // since a write-ahead log that is torn anywhere ends there. Syncs may be slow, or fail, which ends the
-// process. A machine is made of a snapshot's chunks, and of nothing else. One thread.
+// process. A machine is made of a snapshot's chunks, and of nothing else. Other chunks wait meanwhile, since
+// the real disk does both in one thread. One thread.
 #pragma once
 
 #include <cstdint>

@@ -9,6 +9,7 @@
 
 #include <gmock/gmock.h>
 
+#include "node/snapshot_policy.h"
 #include "scenario/violation.h"
 #include "simulated/mutants.h"
 
@@ -265,6 +266,7 @@ TEST_F(SimulatedDiskTest, AMachineIsBuiltOfWhatWasReceivedWhileWritesGoOn) {
     store(snapshot);
     disk_.load(snapshot.manifest);
     EXPECT_TRUE(disk_.is_busy());
+    EXPECT_GT(disk_.usage().chunk_bytes_waiting, node::chunk_bytes_waiting_max);
     submit_entry();
     run_for(std::chrono::microseconds{2 * plan_.sync_us_max});
     EXPECT_EQ(persisted_.size(), 1U);
@@ -276,6 +278,7 @@ TEST_F(SimulatedDiskTest, AMachineIsBuiltOfWhatWasReceivedWhileWritesGoOn) {
     EXPECT_EQ(loaded_[0]->revision(), machine_.revision());
     EXPECT_FALSE(disk_.snapshots().counting()) << "before a write installs it";
     EXPECT_FALSE(disk_.is_busy());
+    EXPECT_EQ(disk_.usage().chunk_bytes_waiting, 0U);
 }
 
 TEST_F(SimulatedDiskTest, AFlippedBitInWhatWasReceivedIsReportedAndTheNextTryIsGood) {

@@ -131,8 +131,10 @@ bool is_enough(const Options& options, const CampaignResult& result) {
         std::cout << "less than the minimum of " << *options.hours_min << " simulated hours was run\n";
         is_enough = false;
     }
-    if (const auto never = never_reached(result); options.coverage && never > 0) {
-        std::cout << never << " rare states were never reached\n";
+    if (const auto never = never_reached(result); options.coverage && !never.empty()) {
+        std::cout << never.size() << " rare states were never reached\n";
+        for (const std::string_view name : never)
+            std::cout << "  " << name << "\n";
         is_enough = false;
     }
     return is_enough;

@@ -67,8 +67,12 @@ std::string coverage_table(const CampaignResult& result) {
     return text;
 }
 
-std::uint64_t never_reached(const CampaignResult& result) {
-    return static_cast<std::uint64_t>(std::ranges::count(result.rare_states, 0U));
+std::vector<std::string_view> never_reached(const CampaignResult& result) {
+    std::vector<std::string_view> names;
+    const auto states = simulated::rare_states();
+    for (std::size_t i = 0; i < states.size(); ++i)
+        if (result.rare_states[i] == 0) names.push_back(states[i].name);
+    return names;
 }
 
 namespace {

@@ -5,6 +5,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "sim/campaign.h"
 #include "sim/mutant_trial.h"
@@ -28,7 +29,7 @@ namespace kvbus::sim {
 
 // The rare states with their counts, the rarest first.
 [[nodiscard]] std::string coverage_table(const CampaignResult& result);
-[[nodiscard]] std::uint64_t never_reached(const CampaignResult& result);
+[[nodiscard]] std::vector<std::string_view> never_reached(const CampaignResult& result);
 
 // All mutants, with what they do wrong.
 [[nodiscard]] std::string mutants_list();

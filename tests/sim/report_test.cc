@@ -4,6 +4,8 @@
 
 #include <gmock/gmock.h>
 
+#include "simulated/sometimes.h"
+
 namespace kvbus::sim {
 namespace {
 
@@ -43,6 +45,14 @@ TEST(Report, EveryOutcomeIsCounted) {
     EXPECT_EQ(trials_line(trials), "2 die, 1 pending, 1 survive\n");
     const MutantTrial void_one[] = {trial_with(Verdict::not_shown)};
     EXPECT_EQ(trials_line(void_one), "0 die, 0 pending, 0 survive, 1 not shown\n");
+}
+
+TEST(Report, ARareStateThatWasNeverReachedIsNamed) {
+    CampaignResult result;
+    result.rare_states.assign(simulated::rare_states().size(), 1);
+    EXPECT_THAT(never_reached(result), ::testing::IsEmpty());
+    result.rare_states[static_cast<std::size_t>(Sometimes::place_in_line_lost)] = 0;
+    EXPECT_THAT(never_reached(result), ::testing::ElementsAre("place-in-line-lost"));
 }
 
 TEST(Report, AFailingPlanCanBeReplayedThoughTheFailureHasManyLines) {
