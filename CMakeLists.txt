@@ -59,12 +59,16 @@ set(quick_to_compile $<IF:$<CONFIG:Release>,-O1,-O0>)
 # kvbus_library(NAME SOURCES... DEPENDS... [SIMULATED]): one static library per folder of src. What a folder may use
 # is what it links, so the direction of dependencies (src/README.md) is kept by the linker.
 # SIMULATED: the library has no I/O, and the simulator runs a build of its own, kvbus_NAME_simulated, which carries
-# mutants and marks (base/mutant.h, base/sometimes.h). No program links both.
+# mutants and marks (base/mutant.h, base/sometimes.h). No program links both. A build with AddressSanitizer is never
+# shipped and slow to compile, so there one library is both.
 function(kvbus_library name)
   cmake_parse_arguments(ARG "SIMULATED" "" "SOURCES;DEPENDS;PRIVATE_DEPENDS" ${ARGN})
   add_library(kvbus_${name} STATIC ${ARG_SOURCES})
   target_link_libraries(kvbus_${name} PUBLIC kvbus_options ${ARG_DEPENDS} PRIVATE ${ARG_PRIVATE_DEPENDS})
-  if(ARG_SIMULATED)
+  if(ARG_SIMULATED AND KVBUS_SANITIZE MATCHES address)
+    target_compile_definitions(kvbus_${name} PUBLIC KVBUS_SIMULATED)
+    add_library(kvbus_${name}_simulated ALIAS kvbus_${name})
+  elseif(ARG_SIMULATED)
     list(TRANSFORM ARG_DEPENDS REPLACE "^kvbus_.+$" "\\0_simulated")
     add_library(kvbus_${name}_simulated STATIC EXCLUDE_FROM_ALL ${ARG_SOURCES})
     target_compile_definitions(kvbus_${name}_simulated PUBLIC KVBUS_SIMULATED)

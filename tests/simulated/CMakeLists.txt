@@ -4,7 +4,12 @@ add_library(simulated_hooks STATIC EXCLUDE_FROM_ALL mutants.cc sometimes.cc)
 target_link_libraries(simulated_hooks PUBLIC kvbus_options)
 target_compile_definitions(simulated_hooks PUBLIC KVBUS_SIMULATED)
 target_include_directories(simulated_hooks PUBLIC ${PROJECT_SOURCE_DIR}/tests)
-target_link_libraries(kvbus_base_simulated INTERFACE simulated_hooks)
+get_target_property(aliased kvbus_base_simulated ALIASED_TARGET)
+if(aliased)
+  target_link_libraries(${aliased} INTERFACE simulated_hooks)
+else()
+  target_link_libraries(kvbus_base_simulated INTERFACE simulated_hooks)
+endif()
 
 # A program that is shipped has none of it. Without optimization the empty functions would remain.
 if(KVBUS_TESTS AND CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT KVBUS_SANITIZE)
