@@ -84,6 +84,8 @@ TEST_F(ClusterTest, TakesAnyBytesUpToTheLimits) {
     constexpr std::size_t key_bytes_max = 32 << 10, value_bytes_max = 3 << 19;
     harness::Cluster cluster(dir_);
     cluster.start_all();
+    for (int node = 0; node < 3; ++node)
+        cluster.wait_for_newest_level(node);
     Client client({.endpoints = cluster.endpoints()});
 
     std::string binary;

@@ -61,7 +61,7 @@ class EtcdCase(SecureCase):
 
     def serve(self, count=1, keys=False, **options):
         names = self.configure(count, keys, **options)
-        self.start_all(names)
+        self.start_new_cluster(names)
         if keys:
             self.sh("kvctl user add kvetcd; kvctl user grant-role kvetcd gateway; for n in n?; do cp kvetcd.key $n; done")
         for name in names:
@@ -81,6 +81,7 @@ class EtcdCase(SecureCase):
         self.nodes[name].wait()
 
     def leader(self):
+        self.eventually("kvctl endpoint status --cluster")  # a new node tells its endpoint when it serves already
         nodes = json.loads(self.sh("kvctl endpoint status --cluster -w json"))
         return next(name for name in self.ports for node in nodes
                     if node["Status"]["leader"] == node["Status"]["header"]["member_id"]

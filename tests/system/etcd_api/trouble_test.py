@@ -47,7 +47,7 @@ class Trouble(EtcdCase):
         self.assertLess(self.peak_mib(), 300)
 
     def test_snapshots_that_nobody_reads(self):
-        self.start_all(self.configure())
+        self.start_new_cluster(self.configure())
         self.env["TMPDIR"] = str(self.dir / "tmp")
         self.start_kvetcd("n1")
         def first_line():
@@ -102,7 +102,7 @@ class Trouble(EtcdCase):
         self.put("k", "v")
 
     def test_more_connections_than_descriptors(self):
-        self.start_all(self.configure())
+        self.start_new_cluster(self.configure())
         self.start_kvetcd("n1", prefix=["prlimit", "--nofile=200"])
         early = self.connect()
         early.connect()

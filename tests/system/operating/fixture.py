@@ -60,7 +60,7 @@ class OperatedCase(SecureCase):
         self.environment = environment
         for name in self.names:
             self.configure(name, f'listen-http = "{self.http[name]}"\n' + settings.replace("NAME", name))
-        self.start_all(self.names)
+        self.start_new_cluster(self.names)
 
     def start(self, name, *flags, **options):
         prefix = ["env", f"LD_PRELOAD={SLOW_DISK}", f"KVBUS_TEST_SYNC_DELAY={name}.delay", *self.environment]

@@ -1,5 +1,6 @@
 """A cluster with keys, set up as deploy/README.md says, and a client that writes all the time."""
 import os
+import re
 import shlex
 import subprocess
 import tempfile
@@ -12,6 +13,8 @@ from everyday.fixture import BUILD, KVCTL, KVD, PATIENCE, read_line, wait_for
 from harness.ports import reserve_ports
 
 OLDER = BUILD / "older/build/bin"
+LEVELS = (Path(__file__).resolve().parents[3] / "src/machine/level.h").read_text()
+LEVEL_NEWEST = max(map(int, re.findall(r"Level level_\w+{(\d+)}", LEVELS)))
 PAUSE_MAX = float(os.environ.get("KVBUS_TEST_PAUSE_MAX", 0))  # seconds; replaces each test's own bound
 
 
@@ -81,10 +84,15 @@ class SecureCase(unittest.TestCase):
         for name in names:
             wait_for(lambda: " serves" in self.log(name), self.logs)
 
+    def start_new_cluster(self, names, *flags):
+        """Nodes serve before the level is raised. Until then large values are refused, and a node that ends holds it down."""
+        self.start_all(names, *flags)
+        wait_for(lambda: all(f"is at level {LEVEL_NEWEST} now" in self.log(name) for name in names), self.logs)
+
     def found(self, count=3, *flags):
         names = [f"n{number}" for number in range(1, count + 1)]
         self.sh("kvctl keys create " + " ".join(self.place(name) for name in names))
-        self.start_all(names, *flags)
+        self.start_new_cluster(names, *flags)
 
     def add_alice(self):
         self.sh("kvctl user add alice; kvctl role add app; kvctl role grant-permission app readwrite app/ --prefix;"

@@ -135,6 +135,24 @@ TEST_P(Forwarding, WhenOnlyTheAnswerIsLostTheWriteIsAppliedOnceAndAnswered) {
     EXPECT_EQ(version_of(cluster, 1, "k"), 1U);
 }
 
+// Each copy would be one more large entry in the leader's log.
+TEST_P(Forwarding, ALargeWriteIsSentAgainLater) {
+    Config config;
+    config.request_bytes_max = 4 << 20;
+    Cluster cluster(3, config);
+    cluster.elect(1);
+    cluster.advance(milliseconds{1000});  // the level rises
+    cluster.cut(2);
+    cluster.disk(3).held = true;
+    const std::string value(wire::limits::batch_bytes_max, 'v');
+    const std::size_t before = cluster.sent<wire::Forward>(3).size();
+    cluster.request(3, "c", put(1, "k", value, GetParam(), GetParam() == no_session ? 0 : 1));
+    cluster.advance(milliseconds{1800});
+    EXPECT_EQ(cluster.sent<wire::Forward>(3).size(), before + 1);
+    cluster.advance(milliseconds{600});
+    EXPECT_EQ(cluster.sent<wire::Forward>(3).size(), before + 2);
+}
+
 // --- a former life -----------------------------------------------------------------------------------------
 
 TEST_P(Forwarding, AnAnswerToAFormerLifeIsNotTakenForOneToThis) {
