@@ -9,6 +9,7 @@
 #include <linux/tcp.h>
 #include <netdb.h>
 #include <netinet/in.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 namespace kvbus::bus {
@@ -23,6 +24,12 @@ std::optional<std::uint64_t> received_by(int descriptor) {
     if (getsockopt(descriptor, IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return std::nullopt;
     if (size < offsetof(tcp_info, tcpi_bytes_received) + sizeof info.tcpi_bytes_received) return std::nullopt;
     return info.tcpi_bytes_received;
+}
+
+// Of the received bytes, those that still wait in the kernel.
+std::uint64_t unread_at(int descriptor) {
+    int bytes = 0;
+    return ioctl(descriptor, FIONREAD, &bytes) == 0 ? static_cast<std::uint64_t>(bytes) : 0;
 }
 
 // libzmq notices, and closes it. Without the reset that this then sends, the other side would wait for room.
@@ -126,7 +133,9 @@ void Connections::end_unwanted(Instant now, const std::function<bool(std::string
         if (!connection.is_open) continue;
         ++looks;
         const int descriptor = static_cast<int>(next_);
-        if (!connection.key.empty() && is_refused(connection.key)) {
+        const bool was_refused = connection.is_refused;
+        connection.is_refused = !connection.key.empty() && is_refused(connection.key);
+        if (was_refused && connection.is_refused) {
             connection.key.clear();
             end(descriptor);
             continue;
@@ -134,9 +143,19 @@ void Connections::end_unwanted(Instant now, const std::function<bool(std::string
         const auto received = received_by(descriptor);
         if (!received) continue;
         if (std::exchange(connection.was_heard, false)) connection.received_at_heard = *received;
-        if (*received - connection.received_at_heard <= unseen_bytes_max_) continue;
-        connection.received_at_heard = *received;
-        end(descriptor);
+        const std::uint64_t unseen = *received - connection.received_at_heard;
+        if (unseen > unseen_bytes_max_ && unseen > unseen_bytes_max_ + unread_at(descriptor))
+            suspects_.push_back(connection.id);
+    }
+}
+
+void Connections::end_suspects(Instant now) {
+    update(now);  // a descriptor may be another connection's by now
+    for (const std::uint32_t id : std::exchange(suspects_, {})) {
+        const auto open = descriptors_.find(id);
+        if (open == descriptors_.end() || by_descriptor_[static_cast<std::size_t>(open->second)].was_heard)
+            continue;
+        end(open->second);
         if (gate_.pass(now))
             log_warn(fmt::format("a connection was ended that sent {} MiB without ending a message",
                                  unseen_bytes_max_ >> 20));

@@ -1,9 +1,11 @@
 // The connections that were accepted on a listening socket. Loop thread.
 //
 // libzmq shows a message only once its last part has come, keeps the parts until then, and bounds neither
-// their number nor their sum. So it is watched here what each connection receives while none of its messages
-// comes through, and one that receives more than any message may have is ended. So is one whose key was
-// removed.
+// their number nor their sum. So it is watched here what libzmq reads from each connection while none of its
+// messages comes through, and one that gives more than any message may have is ended.
+//
+// A connection whose key was removed is ended at the second look. The node serves it nothing meanwhile, and
+// libzmq has the time to send the replies that tell the client why.
 #pragma once
 
 #include <cstddef>
@@ -37,6 +39,10 @@ class Connections {
     std::uint32_t heard(int descriptor, std::string_view key, std::size_t bytes);
     // Now and then, when all messages that came through have been heard.
     void end_unwanted(Instant now, const std::function<bool(std::string_view key)>& is_refused);
+    // After the next wait, when all messages have been heard again. A connection that end_unwanted() suspects
+    // may have had a message on its way from libzmq's thread.
+    void end_suspects(Instant now);
+    [[nodiscard]] bool has_suspects() const { return !suspects_.empty(); }
     [[nodiscard]] bool any() const { return !descriptors_.empty(); }
     [[nodiscard]] std::size_t count() const { return descriptors_.size(); }
     [[nodiscard]] bool has_refused_handshake() const { return has_refused_handshake_; }
@@ -53,6 +59,7 @@ class Connections {
     struct Connection {
         bool is_open = false;
         bool was_heard = false;               // since it was looked at
+        bool is_refused = false;              // its key, at the last look
         std::uint64_t received_at_heard = 0;  // bytes, or a little later
         std::string key{};                    // known from its first message on
         std::uint32_t id = 0;
@@ -68,6 +75,7 @@ class Connections {
     Counts counts_;
     std::vector<Connection> by_descriptor_;
     std::unordered_map<std::uint32_t, int> descriptors_;  // of the open ones, by id
+    std::vector<std::uint32_t> suspects_;                 // ids
     std::size_t next_ = 0;                                // to be looked at
     LogGate gate_{std::chrono::minutes{1}};
     LogGate frames_gate_{std::chrono::seconds{1}};

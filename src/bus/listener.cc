@@ -39,7 +39,7 @@ void Listener::poll_for(PollSet& polled) const {
 
 Instant Listener::deadline() {
     // The first look reads the events to their end; only then does their descriptor signal further ones.
-    if (socket_.may_have_input() || next_look_ == at_once) return at_once;
+    if (socket_.may_have_input() || next_look_ == at_once || connections_.has_suspects()) return at_once;
     return connections_.any() ? next_look_ : never;
 }
 
@@ -53,6 +53,7 @@ node::Route Listener::route(std::string_view envelope, bool single) {
 
 bool Listener::look_after(Instant now, const PollSet& polled, const Handler& handler) {
     if (polled.is_ready(socket_.events_fd())) connections_.update(now);
+    if (is_drained_ && connections_.has_suspects()) connections_.end_suspects(now);
     if (!is_drained_ || now < next_look_) return false;
     next_look_ = now + look_interval;
     connections_.end_unwanted(
