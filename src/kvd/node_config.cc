@@ -93,6 +93,8 @@ node::Config node_config(const Config& config, const wire::Identity& identity, c
     node.raft.election_timeout_min = config.election_timeout;
     node.raft.election_timeout_max = 2 * config.election_timeout;
     node.raft.stall_min = 3 * config.heartbeat_interval;
+    node.raft.pacing_interval =
+        std::min<Duration>(std::chrono::milliseconds{5}, config.heartbeat_interval / 10);
     node.raft.leader_timeout = config.leader_timeout;
     node.raft.seed = random_seed();
     return node;

@@ -8,6 +8,7 @@ kvbus_library(raft SIMULATED
     leadership.cc
     log.cc
     membership.cc
+    pacing.cc
     persistence.cc
     progress.cc
     quorum.cc

@@ -9,6 +9,7 @@
 #include "raft/follower.h"
 #include "raft/handover.h"
 #include "raft/leadership.h"
+#include "raft/pacing.h"
 #include "raft/persistence.h"
 #include "raft/read_index.h"
 #include "raft/reconfiguration.h"
@@ -89,6 +90,7 @@ void handle(State& state, NodeId from, const HeartbeatReply& reply) {
     if (state.leadership) handle_heartbeat_reply(state, from, reply);
 }
 void handle(State& state, NodeId from, const ReadRequest& request) {
+    suspend_pacing(state, from);
     handle_read_request(state, from, request);
 }
 void handle(State& state, NodeId from, const ReadReply& reply) {
@@ -126,14 +128,8 @@ void lead(State& state) {
     go_on_with_change(state);
     if (state.leadership) go_on_with_handover(state);
     if (!state.leadership) return;
-    const bool round_started = start_read_round(state);
-    for (Progress& progress : state.leadership->followers) {
-        send_appends(state, progress);
-        // Followers answer reads too, so they learn of a new commit index at once: with the entries, if any
-        // go out.
-        const bool has_news = std::min(state.commit, progress.match()) > progress.sent_commit;
-        if (round_started || has_news) send_heartbeat(state, progress);
-    }
+    start_read_round(state);
+    send_news(state);
 }
 
 std::vector<Entry> take_committed(State& state) {
@@ -207,7 +203,7 @@ void Core::tick(Instant now) {
 }
 
 Instant Core::deadline() const {
-    if (state_->leadership) return leader_deadline(*state_);
+    if (state_->leadership) return std::min(leader_deadline(*state_), pacing_deadline(*state_));
     return std::min(state_->election.deadline, silence_deadline(*state_));
 }
 
@@ -278,6 +274,11 @@ void Core::peer_lost(Instant now, NodeId peer) {
     if (peer == state.config.self) return;
     if (peer && peer == state.leader) return leader_lost(state);
     follower_lost(state, peer);
+}
+
+void Core::suspend_pacing(Instant now, NodeId follower) {
+    state_->advance(now);
+    raft::suspend_pacing(*state_, follower);
 }
 
 Ready Core::take() {

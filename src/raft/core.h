@@ -144,6 +144,9 @@ class Core {
     // the timeout; safety never depends on it.
     void peer_lost(Instant now, NodeId peer);
 
+    // For a heartbeat interval, a leader sends all news to this follower at once (raft/pacing.h).
+    void suspend_pacing(Instant now, NodeId follower);
+
     [[nodiscard]] Ready take();
 
     [[nodiscard]] Status status() const;

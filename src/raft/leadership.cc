@@ -93,6 +93,7 @@ void follower_lost(State& state, NodeId id) {
 void send_heartbeat(State& state, Progress& follower) {
     const Index commit = std::min(state.commit, follower.match());
     follower.sent_commit = std::max(follower.sent_commit, commit);
+    follower.sent_round = state.leadership->round;
     state.send_to(follower.id(), Heartbeat{commit, state.leadership->round});
 }
 

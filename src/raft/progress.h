@@ -20,6 +20,15 @@ enum class Mode : std::uint8_t {
     snapshot,   // what comes next is gone: a snapshot is offered with each heartbeat
 };
 
+// For raft/pacing.h.
+struct Pace {
+    bool in_commit_quorum = true;  // the last one; before the first, all followers are
+    bool in_read_quorum = true;
+    Instant suspended_until = Instant::min();
+    Instant next_send = Instant::min();  // of paced news, at the earliest
+    bool has_waiting_news = false;
+};
+
 class Progress {
   public:
     Progress(NodeId id, Index next, Instant now) : id_(id), next_(next), heard_(now) {}
@@ -65,6 +74,8 @@ class Progress {
 
     std::uint64_t acknowledged_round = 0;  // of heartbeats
     Index sent_commit;                     // the highest commit index that a message to it carried
+    std::uint64_t sent_round = 0;
+    Pace pace;
 
   private:
     void probe_from(Index next);

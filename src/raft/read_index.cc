@@ -40,22 +40,18 @@ void handle_read_reply(State& state, NodeId from, const ReadReply& reply) {
     state.grants.push_back({reply.id, reply.index});
 }
 
-bool start_read_round(State& state) {
+void start_read_round(State& state) {
     LeaderState& leadership = *state.leadership;
-    if (leadership.waiting_reads.empty()) return false;
-    if (leadership.read_round) {
-        sometimes(Sometimes::reads_wait_for_round_under_way);
-        return false;
-    }
+    if (leadership.waiting_reads.empty()) return;
+    if (leadership.read_round) return sometimes(Sometimes::reads_wait_for_round_under_way);
     // "the leader must have the latest information on which entries are committed": it does once it has
     // committed an entry of its own term (6.4).
     bool knows_commit = state.log.term_of(state.commit) == state.term;
     if (!knows_commit) sometimes(Sometimes::read_waits_for_own_term_commit);
     if (mutated(Mutant::read_index_without_own_term_commit)) knows_commit = true;
-    if (!knows_commit) return false;
+    if (!knows_commit) return;
     leadership.read_round = {++leadership.round, state.commit, std::exchange(leadership.waiting_reads, {})};
     confirm_reads(state);
-    return true;
 }
 
 void confirm_reads(State& state) {
@@ -70,6 +66,8 @@ void confirm_reads(State& state) {
     });
     if (acknowledged < leadership.read_round->round) return;
     const ReadRound round = *std::exchange(leadership.read_round, std::nullopt);
+    for (Progress& progress : leadership.followers)
+        progress.pace.in_read_quorum = progress.acknowledged_round >= round.round;
     for (const WaitingRead& read : round.reads) {
         if (read.node == state.config.self) {
             state.grants.push_back({read.id, round.index});

@@ -12,9 +12,8 @@ namespace kvbus::raft {
 void handle_read_request(State& state, NodeId from, const ReadRequest& request);
 void handle_read_reply(State& state, NodeId from, const ReadReply& reply);
 
-// While leading. Starts a round for all reads that wait, unless one is under way; true when heartbeats must
-// go out.
-bool start_read_round(State& state);
+// While leading. Starts a round for all reads that wait, unless one is under way.
+void start_read_round(State& state);
 void confirm_reads(State& state);  // grants the round's reads once a quorum has answered it
 
 }  // namespace kvbus::raft

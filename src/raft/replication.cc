@@ -134,6 +134,8 @@ void advance_commit(State& state) {
     if (mutated(Mutant::commit_old_term_by_counting)) state.commit = reached;
     if (state.log.term_of(reached) != state.term) return sometimes(Sometimes::commit_waits_for_own_term);
     state.commit = reached;
+    for (Progress& progress : state.leadership->followers)
+        progress.pace.in_commit_quorum = progress.match() >= reached;
 }
 
 bool most_have_room(const State& state) {

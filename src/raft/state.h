@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -29,6 +30,8 @@ struct Election {
     NodeId lost_leader;        // until another is known
     Instant last_words_until;  // what it sent before it died may still arrive
     Instant hurry_until;       // campaigns are repeated quickly until then
+
+    std::set<NodeId> stale_candidates;  // voters that asked with a log behind ours, since a leader was heard
 };
 
 // silence.cc

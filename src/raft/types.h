@@ -110,6 +110,8 @@ struct Config {
     // Both are explained in raft/silence.h. Zero turns each off; leader_timeout needs stall_min.
     Duration stall_min{};       // above two heartbeat intervals
     Duration leader_timeout{};  // below election_timeout_min
+
+    Duration pacing_interval{};  // see raft/pacing.h; zero: all news goes at once
 };
 
 // Where a node continues after a restart. Entries up to `base` are on disk only; `entries` follow it without

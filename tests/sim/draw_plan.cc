@@ -81,6 +81,8 @@ void draw_consensus(Random dice, Plan& plan) {
     plan.deaths_heard = dice.chance(0.7) ? 1 : 0;
     if (dice.chance(0.8)) plan.stall_us = 3 * plan.heartbeat_us;
     if (plan.stall_us > 0 && dice.chance(0.7)) plan.leader_timeout_us = plan.election_us * 7 / 10;
+    // Longer than in kvd, so that the few clients of a plan use up a burst.
+    if (dice.chance(0.5)) plan.pacing_us = plan.heartbeat_us / dice.between(2, 10);
 }
 
 void draw_network(Random dice, Plan& plan) {

@@ -33,6 +33,7 @@ void visit_fields(P& plan, Visitor&& visit) {
     visit("election_us", plan.election_us);
     visit("stall_us", plan.stall_us);
     visit("leader_timeout_us", plan.leader_timeout_us);
+    visit("pacing_us", plan.pacing_us);
     visit("log_window_bytes", plan.log_window_bytes);
     visit("append_bytes_max", plan.append_bytes_max);
     visit("follower_window_bytes", plan.follower_window_bytes);

@@ -66,6 +66,7 @@ struct Plan {
     std::uint64_t election_us = 500'000;  // the least timeout; the greatest is twice that
     std::uint64_t stall_us = 0;           // raft/silence.h; 0: off, as in the release before
     std::uint64_t leader_timeout_us = 0;  // the same
+    std::uint64_t pacing_us = 0;          // raft/pacing.h; 0: off
     std::uint64_t log_window_bytes = 4096;
     std::uint64_t append_bytes_max = 4096;
     std::uint64_t follower_window_bytes = 65'536;

@@ -121,6 +121,7 @@ node::Config Replica::config() const {
     if (reads_ == machine::level_newest) {
         config.raft.stall_min = microseconds{plan.stall_us};
         config.raft.leader_timeout = microseconds{plan.leader_timeout_us};
+        config.raft.pacing_interval = microseconds{plan.pacing_us};
     }
     config.raft.append_bytes_max = plan.append_bytes_max;
     config.raft.follower_window_bytes = plan.follower_window_bytes;

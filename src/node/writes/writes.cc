@@ -9,12 +9,19 @@
 #include "base/random.h"
 #include "base/sometimes.h"
 #include "node/apply.h"
+#include "raft/membership.h"
 
 namespace kvbus::node {
 namespace {
 
 constexpr Duration release_interval = std::chrono::milliseconds{1};
 constexpr Duration unrecorded_max = std::chrono::minutes{5};  // of cluster time, lost at a change of leader
+
+// For a change of users or keys: each node admits clients by its own state.
+void suspend_all_pacing(Instant now, raft::Core& core) {
+    for (const NodeId member : raft::members_of(core.membership()))
+        core.suspend_pacing(now, member);
+}
 
 }  // namespace
 
@@ -39,6 +46,7 @@ void Writes::serve(Instant now, Asker asker, Instant deadline, machine::Command&
     if (!answers_.admit_request(asker, bytes)) return;
     PendingWrite write{std::move(asker), deadline, static_cast<std::uint32_t>(bytes)};
     if (!replica_.leads()) return forwarding_.hold(command, std::move(write));
+    if (std::holds_alternative<machine::ChangeAuth>(change)) suspend_all_pacing(now, replica_.core);
     ++proposed_;
     proposals_.add(command, std::move(write), clock_.at(now));
 }
@@ -88,6 +96,7 @@ void Writes::began_leading(Instant now) {
 
 // A frame that names a term is for the leader of that term alone, which decides once on each copy in it.
 void Writes::on_forward(Instant now, NodeId from, wire::Forward& forward) {
+    replica_.core.suspend_pacing(now, from);  // its clients may read there what they wrote
     const bool names_term = forward.term > Term{};
     const bool is_for_this =
         replica_.leads() && alarms_.is_trusted() && (!names_term || forward.term == replica_.role.term);
@@ -140,6 +149,7 @@ void Writes::propose_keys(Instant now) {
     if (!is_settled()) return;
     auto change = gate_.take_change(now, members_);
     if (!change) return;
+    suspend_all_pacing(now, replica_.core);
     const machine::ChangeAuth command{std::make_shared<const AuthChange>(std::move(*change))};
     proposals_.add(machine::without_session(command), {.asker = {}, .deadline = never, .answered = true},
                    clock_.at(now));

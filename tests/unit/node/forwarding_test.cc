@@ -342,5 +342,39 @@ TEST(ForwardingInSessions, MoreWritesThanOneSessionMayHaveUnderWayAllSucceed) {
     EXPECT_EQ(refused, 0);
 }
 
+// Node 1 leads, and holds back its last write from both followers.
+class BusyLeader : public ::testing::Test {
+  protected:
+    BusyLeader() {
+        cluster_.elect(1);
+        cluster_.advance(std::chrono::seconds{2});
+        for (std::uint64_t id = 1; id <= writes; ++id) {
+            cluster_.request(1, "load", put(id, "k", "v"));
+            cluster_.settle();
+        }
+        EXPECT_LT(version_of(cluster_, 2, "k"), writes);
+        EXPECT_LT(version_of(cluster_, 3, "k"), writes);
+    }
+
+    static constexpr std::uint64_t writes = 50;
+    Cluster cluster_{3, Config{.raft = {.pacing_interval = std::chrono::milliseconds{5}}}};
+};
+
+TEST_F(BusyLeader, AFollowerHasItsClientsWriteWithoutDelay) {
+    cluster_.request(3, "client", put(1, "k", "v"));
+    cluster_.settle();
+    EXPECT_EQ(version_of(cluster_, 3, "k"), writes + 1);
+}
+
+TEST_F(BusyLeader, AllFollowersHaveAChangeOfUsersWithoutDelay) {
+    const auto change =
+        std::make_shared<const AuthChange>(AuthChange{.kind = AuthChangeKind::add_role, .role = "app"});
+    wire::Forward forward;
+    forward.commands.push_back({1, 1000, machine::without_session(machine::ChangeAuth{change})});
+    cluster_.deliver(1, cluster_.frame(2, 1, forward));
+    cluster_.settle();
+    EXPECT_EQ(version_of(cluster_, 3, "k"), writes);
+}
+
 }  // namespace
 }  // namespace kvbus::node::testing

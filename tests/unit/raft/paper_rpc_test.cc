@@ -5,10 +5,6 @@
 namespace kvbus::raft::test {
 namespace {
 
-AppendReply accepted(std::uint64_t match) {
-    return {.accepted = true, .match = Index{match}, .hint = {}};
-}
-
 // State: "currentTerm: latest term server has seen (initialized to 0 on first boot)"; "votedFor … (or null if
 // none)"; "commitIndex … (initialized to 0)". 5.2: "When servers start up, they begin as followers."
 TEST(Figure2State, AServerStartsAsAFollowerInTermZeroWithNothingCommitted) {

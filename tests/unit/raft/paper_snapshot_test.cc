@@ -23,10 +23,6 @@ Subject follower_with(const std::vector<std::uint64_t>& log) {
     return follower;
 }
 
-AppendReply accepted(std::uint64_t match) {
-    return {.accepted = true, .match = Index{match}, .hint = {}};
-}
-
 AppendReply rejected(std::uint64_t match, EntryId hint) {
     return {.accepted = false, .match = Index{match}, .hint = hint};
 }

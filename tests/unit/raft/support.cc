@@ -69,6 +69,10 @@ std::vector<Entry> log_of(const std::vector<std::uint64_t>& terms) {
     return entries;
 }
 
+AppendReply accepted(std::uint64_t match) {
+    return {.accepted = true, .match = Index{match}, .hint = {}};
+}
+
 SnapshotMeta snapshot_of(NodeId holder, EntryId last) {
     return {.last = last, .membership = nodes_up_to(3), .holder = holder, .id = 100 + last.index.value};
 }
@@ -204,6 +208,13 @@ Result<EntryId> Subject::propose(std::string_view data) {
 Result<EntryId> Subject::reconfigure(Membership target) {
     begin_input();
     Result<EntryId> result = core_.reconfigure(now_, std::move(target));
+    collect();
+    return result;
+}
+
+Result<void> Subject::hand_over(NodeId to) {
+    begin_input();
+    Result<void> result = core_.hand_over(now_, to);
     collect();
     return result;
 }

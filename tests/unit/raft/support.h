@@ -42,6 +42,7 @@ inline constexpr Duration timeout_max = Config{}.election_timeout_max;
 // {1, 1, 2} gives 1/1 1/2 2/3.
 [[nodiscard]] std::vector<Entry> log_of(const std::vector<std::uint64_t>& terms);
 [[nodiscard]] Append append(EntryId previous, std::vector<Entry> entries, std::uint64_t commit = 0);
+[[nodiscard]] AppendReply accepted(std::uint64_t match);
 // That another node offers, of three.
 [[nodiscard]] SnapshotMeta snapshot_of(NodeId holder, EntryId last);
 
@@ -84,6 +85,7 @@ class Subject {
     Result<EntryId> propose(std::string_view data);
     Result<EntryId> reconfigure(Membership target);
     Result<ReadId> read();
+    Result<void> hand_over(NodeId to);
     void answer_fetch();  // the oldest
     // Takes a snapshot of all that is applied, and drops the log up to `drop_through`.
     SnapshotMeta publish(std::uint64_t drop_through);
