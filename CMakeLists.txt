@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(kvbus VERSION 0.11.0 LANGUAGES CXX DESCRIPTION "Replicated, strongly consistent key-value store on ZeroMQ")
+project(kvbus VERSION 0.12.0 LANGUAGES CXX DESCRIPTION "Replicated, strongly consistent key-value store on ZeroMQ")
 
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release)
@@ -47,7 +47,12 @@ endif()
 
 # Most of the time of a build goes into headers. Where files are compiled together they share it, so all presets but
 # debug do that. That a file includes what it needs is found by debug: tools/check compiles with it what was changed.
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 8)
+set(small_batch 8)
+set(CMAKE_UNITY_BUILD_BATCH_SIZE ${small_batch})
+if(KVBUS_SANITIZE)
+  # Each batch instruments the same templates anew. A target whose files share local names keeps the small batch.
+  set(CMAKE_UNITY_BUILD_BATCH_SIZE 32)
+endif()
 if(CMAKE_UNITY_BUILD)
   # gcc 12 takes a .cc that is included for a header.
   target_compile_options(kvbus_options INTERFACE -Wno-subobject-linkage)

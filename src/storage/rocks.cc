@@ -110,6 +110,8 @@ rocksdb::ColumnFamilyOptions meta_options() {
 
 rocksdb::ColumnFamilyOptions chunks_options() {
     rocksdb::ColumnFamilyOptions options = meta_options();
+    // Debian's RocksDB computes XXH3 without AVX2; CRC32C is the processor's (storage/crc32c.h).
+    options.table_factory->GetOptions<rocksdb::BlockBasedTableOptions>()->checksum = rocksdb::kCRC32c;
     options.disable_auto_compactions = true;  // tables come and go whole
     return options;
 }

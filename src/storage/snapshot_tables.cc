@@ -9,8 +9,10 @@
 #include <fmt/format.h>
 #include <rocksdb/convenience.h>
 #include <rocksdb/db.h>
+#include <rocksdb/file_system.h>
 #include <rocksdb/sst_file_writer.h>
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "storage/file.h"
 #include "storage/rocks.h"
@@ -22,12 +24,47 @@ namespace kvbus::storage {
 namespace {
 
 constexpr std::uint64_t number_max = std::numeric_limits<std::uint64_t>::max();
+// No snapshot has this id. Every release removes the files of unknown snapshots at its start.
+constexpr std::uint64_t spare_id = 0;
 constexpr std::size_t table_write_bytes = 256 << 10;  // a sync of the log may wait behind one such write
 
 Error table_error(const Rocks& rocks, std::string_view verb, const rocksdb::Status& status) {
     if (status.IsCorruption())
         return {Code::damaged, "a table of the snapshot: " + one_line(status.ToString())};
     return rocksdb_error(rocks.dir, fmt::format("{} a snapshot in {}", verb, rocks.dir.native()), status);
+}
+
+// Writes over a file that exists, where RocksDB would truncate it first.
+class Overwriting final : public rocksdb::FileSystemWrapper {
+  public:
+    Overwriting() : FileSystemWrapper(FileSystem::Default()) {}
+
+    [[nodiscard]] const char* Name() const override { return "Overwriting"; }
+    rocksdb::IOStatus NewWritableFile(const std::string& name, const rocksdb::FileOptions& options,
+                                      std::unique_ptr<rocksdb::FSWritableFile>* file,
+                                      rocksdb::IODebugContext* debug) override {
+        return target()->ReuseWritableFile(name, name, options, file, debug);
+    }
+};
+
+// A table is read from its end, and a spare may have been longer.
+Result<void> cut_table_at(const std::filesystem::path& path, std::uint64_t bytes) {
+    const auto file = File::open(path, O_WRONLY);
+    const auto size = file.ok() ? file->size() : file.error();
+    if (!size.ok()) return size.error();
+    if (*size == bytes) return {};
+    if (auto cut = file->truncate(bytes); !cut.ok()) return cut;
+    return file->sync();
+}
+
+// Empty when RocksDB has none.
+std::filesystem::path first_table_of(const Rocks& rocks, std::uint64_t snapshot) {
+    rocksdb::ColumnFamilyMetaData family;
+    rocks.db->GetColumnFamilyMetaData(rocks.chunks.get(), &family);
+    for (const rocksdb::LevelMetaData& level : family.levels)
+        for (const rocksdb::SstFileMetaData& table : level.files)
+            if (table.smallestkey == chunk_key(snapshot, 0)) return rocks.dir / table.relative_filename;
+    return {};
 }
 
 }  // namespace
@@ -63,10 +100,12 @@ struct SnapshotTables::Snapshot {
 
     std::map<wire::ChunkName, Place> chunks;
     std::uint64_t next_serial = 0;
+    bool is_own = true;  // written by this process; an older table may be a hard link of somebody's copy
+    std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(std::make_shared<Overwriting>());
     std::unique_ptr<rocksdb::SstFileWriter> table;  // that is not ingested yet
 };
 
-SnapshotTables::SnapshotTables(const Rocks& rocks) : rocks_(rocks) {}
+SnapshotTables::SnapshotTables(const Rocks& rocks) : rocks_(rocks), spare_(path_of(spare_id)) {}
 SnapshotTables::SnapshotTables(SnapshotTables&&) noexcept = default;
 SnapshotTables::~SnapshotTables() = default;
 
@@ -81,6 +120,7 @@ Result<bool> SnapshotTables::open(std::uint64_t id) {
     if (!last->status().ok()) return table_error(rocks_, "read", last->status());
     if (!last->Valid() || last->key().compare(first) < 0) return false;
     Snapshot& snapshot = snapshots_[id];
+    snapshot.is_own = false;
     if (last->key().size() != first.size() || !snapshot.decode_list(id, last->value().ToStringView()))
         return Error{Code::damaged, "the list of the snapshot's chunks cannot be read"};
     snapshot.next_serial = wire::load_big_endian<std::uint64_t>(last->key().data() + sizeof id) + 1;
@@ -88,7 +128,8 @@ Result<bool> SnapshotTables::open(std::uint64_t id) {
 }
 
 // By the default file system: a snapshot gets nothing of the log's reserve.
-Result<void> SnapshotTables::begin_table(std::uint64_t id, Snapshot& snapshot) const {
+Result<void> SnapshotTables::begin_table(std::uint64_t id, Snapshot& snapshot) {
+    spare_.move_to(path_of(id));
     const auto probe = File::open(path_of(id), O_WRONLY | O_CREAT);
     if (!probe.ok()) return probe.error();
     rocksdb::EnvOptions file;
@@ -96,7 +137,8 @@ Result<void> SnapshotTables::begin_table(std::uint64_t id, Snapshot& snapshot) c
     file.use_direct_writes = probe->takes_direct_io();
     file.writable_file_max_buffer_size = table_write_bytes;
     file.bytes_per_sync = table_write_bytes;  // where the page cache is in between
-    const rocksdb::Options options({}, rocks_.db->GetOptions(rocks_.chunks.get()));
+    rocksdb::Options options({}, rocks_.db->GetOptions(rocks_.chunks.get()));
+    options.env = snapshot.env.get();
     snapshot.table = std::make_unique<rocksdb::SstFileWriter>(file, options);
     const rocksdb::Status status = snapshot.table->Open(path_of(id));
     if (!status.ok()) return table_error(rocks_, "begin", status);
@@ -123,12 +165,14 @@ Result<void> SnapshotTables::sync(std::uint64_t id) {
     const auto table = std::move(snapshot.table);
     rocksdb::Status status = table->Put(chunk_key(id, snapshot.next_serial++), snapshot.encode_list());
     if (status.ok()) status = table->Finish();
+    if (!status.ok()) return table_error(rocks_, "sync", status);
+    if (auto cut = cut_table_at(path_of(id), table->FileSize()); !cut.ok()) return cut;
     // The table overlaps no other. So it takes no sequence number, which the durable mark counts.
     rocksdb::IngestExternalFileOptions ingestion;
     ingestion.move_files = true;
     ingestion.snapshot_consistency = false;
     ingestion.write_global_seqno = false;
-    if (status.ok()) status = rocks_.db->IngestExternalFile(rocks_.chunks.get(), {path_of(id)}, ingestion);
+    status = rocks_.db->IngestExternalFile(rocks_.chunks.get(), {path_of(id)}, ingestion);
     if (!status.ok()) return table_error(rocks_, "sync", status);
     return {};
 }
@@ -149,10 +193,17 @@ Result<std::string> SnapshotTables::read(const wire::ChunkName& chunk) const {
 }
 
 void SnapshotTables::remove(std::uint64_t snapshot) {
-    if (snapshots_.erase(snapshot) == 0) return;
+    if (!snapshots_.contains(snapshot)) return;
+    const bool is_own = snapshots_.extract(snapshot).mapped().is_own;
     std::error_code ignored;  // the next start tries again
     std::filesystem::remove(path_of(snapshot), ignored);
-    remove_tables(snapshot, snapshot);
+    if (!is_own) return remove_tables(snapshot, snapshot);
+    spare_.keep(monotonic_now(), first_table_of(rocks_, snapshot),
+                [&] { remove_tables(snapshot, snapshot); });
+}
+
+void SnapshotTables::trim_spare(Instant now, std::uint64_t free_bytes) {
+    spare_.trim(now, free_bytes, rocks_.reserve.floor());
 }
 
 void SnapshotTables::remove_all_but(std::optional<std::uint64_t> snapshot) {

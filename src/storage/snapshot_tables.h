@@ -16,6 +16,7 @@
 
 #include <kvbus/error.h>
 
+#include "storage/spare_table.h"
 #include "wire/snapshot.h"
 
 namespace kvbus::storage {
@@ -37,15 +38,17 @@ class SnapshotTables {
     [[nodiscard]] Result<std::string> read(const wire::ChunkName& chunk) const;
     void remove(std::uint64_t snapshot);
     void remove_all_but(std::optional<std::uint64_t> snapshot);
+    void trim_spare(Instant now, std::uint64_t free_bytes);
 
   private:
     struct Snapshot;
     [[nodiscard]] std::filesystem::path path_of(std::uint64_t snapshot) const;
-    [[nodiscard]] Result<void> begin_table(std::uint64_t id, Snapshot& snapshot) const;
+    [[nodiscard]] Result<void> begin_table(std::uint64_t id, Snapshot& snapshot);
     void remove_tables(std::uint64_t first, std::uint64_t last) const;
 
     const Rocks& rocks_;
     std::map<std::uint64_t, Snapshot> snapshots_;
+    SpareTable spare_;
 };
 
 }  // namespace kvbus::storage

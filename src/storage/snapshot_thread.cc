@@ -18,6 +18,7 @@ namespace {
 
 constexpr int niceness = 10;  // what clients wait for goes first
 constexpr Duration rest_max = std::chrono::milliseconds{50};
+constexpr Duration trim_interval = std::chrono::seconds{1};
 
 }  // namespace
 
@@ -82,14 +83,17 @@ void SnapshotThread::run() {
     // On Linux a thread has its own.
     setpriority(PRIO_PROCESS, static_cast<id_t>(gettid()), niceness);
     for (;;) {
+        files_.trim_spare(monotonic_now(), reports_.free_bytes());
         std::unique_lock lock(mutex_);
-        work_arrived_.wait(lock, [this] { return closing_ || !queue_.empty(); });
-        if (queue_.empty()) return;
+        if (!work_arrived_.wait_for(lock, trim_interval, [this] { return closing_ || !queue_.empty(); }))
+            continue;
+        if (queue_.empty()) break;
         const Work work = std::move(queue_.front());
         queue_.pop_front();
         lock.unlock();
         if (auto done = work(); !done.ok()) return reports_.failed(done.error());
     }
+    files_.trim_spare(monotonic_now(), /*free_bytes=*/0);  // no later process can use it
 }
 
 void SnapshotThread::rest(Duration took) {

@@ -77,3 +77,4 @@ kvbus_test(sim_tests
           number_test.cc options_test.cc plan_test.cc report_test.cc run_test.cc shared_state_test.cc
           shrink_by_running_test.cc shrink_test.cc watch_check_test.cc story/story_test.cc
   LINKS story)
+set_target_properties(sim_tests PROPERTIES UNITY_BUILD_BATCH_SIZE ${small_batch})

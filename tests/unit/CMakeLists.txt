@@ -11,3 +11,4 @@ foreach(part base raft machine wire node client kvd bolt etcd_http kvctl kvbench
   endif()
 endforeach()
 target_compile_definitions(unit_wire PRIVATE KVBUS_SOURCE_DIR="${PROJECT_SOURCE_DIR}")
+set_target_properties(unit_raft unit_machine unit_wire unit_node PROPERTIES UNITY_BUILD_BATCH_SIZE ${small_batch})

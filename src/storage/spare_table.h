@@ -1,0 +1,43 @@
+// The file of the snapshot that was removed last, kept for the next snapshot to overwrite. Freeing its blocks
+// and taking new ones would hold up the syncs of the log, most of all on a disk that discards or is thinly
+// provisioned. Owned by one thread at a time.
+//
+// Always true: RocksDB has durably forgotten a spare. Only the process that kept a spare uses it, since after
+// a crash its name may be a second name of a table in use.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <utility>
+
+#include "base/time.h"
+
+namespace kvbus::storage {
+
+class SpareTable {
+  public:
+    static constexpr std::uint64_t bytes_min = 1 << 20;  // a smaller file is freed quickly
+    static constexpr Duration idle_max = std::chrono::minutes{1};
+
+    explicit SpareTable(std::filesystem::path path) : path_(std::move(path)) {}
+
+    // Calls `remove`, and keeps the blocks of `table` if that has removed it.
+    void keep(Instant now, const std::filesystem::path& table, const std::function<void()>& remove);
+
+    // Gives the spare this name, if there is one. It has its old size and content.
+    void move_to(const std::filesystem::path& path);
+
+    // Frees a spare that has waited for idle_max, or whose room may be needed soon.
+    void trim(Instant now, std::uint64_t free_bytes, std::uint64_t floor);
+
+  private:
+    void drop();
+
+    std::filesystem::path path_;
+    std::uint64_t bytes_ = 0;  // 0: there is none
+    Instant kept_at_{};
+};
+
+}  // namespace kvbus::storage
