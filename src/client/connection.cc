@@ -3,12 +3,18 @@
 #include "wire/limits.h"
 
 namespace kvbus::client {
+namespace {
+
+// libzmq counts frames, whatever their size. Further ones wait at the node, which bounds their bytes.
+constexpr int unread_frames_max = 32;
+
+}  // namespace
 
 Result<Connection> Connection::open(const zmq::Context& context, const std::string& url, const OwnKey& own,
                                     const std::string& cluster_key) {
     const zmq::Options options{.type = zmq::Type::dealer,
                                .frame_bytes_max = wire::limits::reply_frame_bytes_max,
-                               .received_max = 1024,
+                               .received_max = unread_frames_max,
                                .sent_max = 256,
                                .linger_ms = 200,  // for the last requests
                                .reconnect_ms_max = 100,

@@ -18,6 +18,11 @@ namespace kvbus::client {
 namespace {
 
 constexpr int frames_per_turn_max = 256;  // of one connection: the others and sending get their turn too
+constexpr std::size_t bytes_per_turn_max = 4
+                                           << 20;  // of those frames: replies are held until their callbacks
+// With a key, the calls that so many callbacks have started leave at once. They are encrypted and decrypted
+// while further callbacks run. Without a key, the smaller batches would cost the nodes more than that gains.
+constexpr std::size_t callbacks_per_send = 128;
 constexpr std::size_t fixed_fds = 3;
 constexpr std::size_t fds_per_link = 2;
 // libzmq connects again by itself, but not to what has once spoken something else; and a name may stand for
@@ -141,7 +146,7 @@ void Loop::wait() {
         const bool news = link.events_pending || fds_[fixed_fds + i * fds_per_link + 1].revents != 0;
         // Frames first: what came before the connection was lost is still an answer.
         if (news || link.frames_pending || fds_[fixed_fds + i * fds_per_link].revents != 0)
-            receive(endpoint, link);
+            receive(endpoint, link, news ? SIZE_MAX : bytes_per_turn_max);
         if (news) take_events(endpoint, link);
     }
 }
@@ -157,13 +162,15 @@ void Loop::take_submissions() {
     submissions_.clear();
 }
 
-void Loop::receive(EndpointId endpoint, Link& link) {
-    for (int count = 0; count < frames_per_turn_max; ++count) {
+void Loop::receive(EndpointId endpoint, Link& link, std::size_t bytes_max) {
+    std::size_t bytes = 0;
+    for (int count = 0; count < frames_per_turn_max && bytes < bytes_max; ++count) {
         const auto frame = link.connection->socket().receive();
         if (!frame) {
             link.frames_pending = false;
             return;
         }
+        bytes += frame->bytes.size();
         session_.received(now_, endpoint, frame->bytes);
     }
     link.frames_pending = true;
@@ -192,8 +199,11 @@ void Loop::take_events(EndpointId endpoint, Link& link) {
 // work.
 void Loop::deliver_completions() {
     completions_ = session_.take_completions(std::move(completions_));
+    const bool sends_early = !key_.secret_key.empty() && !stopping_;
+    std::size_t delivered = 0;
     for (Completion& completion : completions_) {
         deliver(callbacks_.take(completion.token), std::move(completion.reply));
+        if (sends_early && ++delivered % callbacks_per_send == 0) send();
     }
     completions_.clear();
 }

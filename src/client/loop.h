@@ -88,7 +88,7 @@ class Loop {
     void run();
     void wait();
     void take_submissions();
-    void receive(EndpointId endpoint, Link& link);
+    void receive(EndpointId endpoint, Link& link, std::size_t bytes_max);
     void take_events(EndpointId endpoint, Link& link);
     void deliver_completions();
     void keep_connections();

@@ -1,12 +1,15 @@
-// The client library's backups and locks against real nodes. Where a test names an issue, users of that
-// project ran into its case.
+// The client library's backups, locks and watches against real nodes. Where a test names an issue, users of
+// that project ran into its case.
+#include <atomic>
 #include <filesystem>
 #include <future>
 
 #include <gmock/gmock.h>
+#include <malloc.h>
 
 #include <kvbus/backup.h>
 #include <kvbus/lock.h>
+#include <kvbus/watch.h>
 
 #include "system/system_test.h"
 
@@ -106,6 +109,46 @@ TEST_F(SaveBackupTest, RefusesImpossibleCalls) {
     EXPECT_FALSE(std::filesystem::exists(part_));
     EXPECT_EQ(save({.progress = [&](auto...) { EXPECT_EQ(save(), Code::in_use); }}), Code::ok);
     expect_whole();
+}
+
+class SlowCallbackTest : public SystemTest, public ::testing::WithParamInterface<bool> {};
+INSTANTIATE_TEST_SUITE_P(NodeDies, SlowCallbackTest, ::testing::Bool());
+
+TEST_P(SlowCallbackTest, PilesNoRepliesUpAndMissesNone) {
+    constexpr std::size_t keys = 100;
+    harness::Cluster cluster(dir_, {.nodes = 1});
+    cluster.start_all();
+    Client writer({.endpoints = cluster.endpoints(), .timeout = std::chrono::seconds{20}});
+    Client slow({.endpoints = cluster.endpoints()});
+    std::atomic<std::size_t> events = 0;
+    std::vector<Watch> watches;
+    std::promise<void> go_on;  // its end frees the callback too
+    const auto count = [&, gate = go_on.get_future().share()](const Result<WatchBatch>& batch) {
+        ASSERT_TRUE(batch.ok()) << batch.error().message;
+        if (!batch->events.empty()) gate.wait();
+        events += batch->events.size();
+    };
+    watches.reserve(keys);
+    for (std::size_t key = 0; key < keys; ++key)
+        watches.push_back(slow.watch(std::to_string(key), {.revision = Revision{2}}, count));
+    harness::wait_for("the watches", harness::patience, [&] {
+        const auto status = cluster.status(0);
+        return status.ok() && status->watches == keys ? "" : "some are missing";
+    });
+
+    const auto allocated = [] { return mallinfo2().uordblks + mallinfo2().hblkhd; };
+    const std::size_t before = allocated();
+    for (std::size_t key = 0; key < keys; ++key)
+        put(writer, std::to_string(key), std::string(800'000, 'v'));
+    EXPECT_LT(allocated(), before + (55 << 20));
+    if (GetParam()) {  // zeromq/libzmq#3937: a connection that is lost while its queue is full
+        cluster.kill(0);
+        cluster.start(0);
+        cluster.wait_for_leader();
+    }
+    go_on.set_value();
+    harness::wait_for("the events", harness::patience,
+                      [&] { return events == keys ? "" : "some are missing"; });
 }
 
 using HeldLockTest = SystemTest;

@@ -1,4 +1,5 @@
 // The client library over real sockets.
+#include <filesystem>
 #include <latch>
 #include <optional>
 
@@ -8,12 +9,37 @@
 #include <kvbus/client.h>
 
 #include "client/blocking.h"
+#include "client/key_files.h"
 #include "unit/client/client_fixture.h"
 
 namespace kvbus::client {
 namespace {
 
 using testing::HasSubstr;
+
+TEST_F(ClientTest, WithAKeySendsWhileCallbacksStillRun) {
+    const ClusterKeys keys = make_cluster_keys({"n1"}, {});
+    const std::string path = testing::TempDir() + "kvbus-" + std::to_string(getpid()) + ".key";
+    ASSERT_TRUE(write_key_file(path, keys.root).ok());
+    const FakeServer node(cluster, NodeId{1}, 0, FakeServer::Mode::serve, keys.nodes[0].server_secret_key);
+    constexpr std::size_t gets = 200;
+    std::size_t answered = 0;
+    Tally tally;
+    Client client({.endpoints = {node.url()}, .keys = path});
+    std::filesystem::remove(path);
+
+    const auto on_get = [&](const auto& result) {
+        if (++answered == 1) client.put_async("k", "v", {}, [](const auto&) {});
+        if (answered == gets) node.wait_for_write();  // holds the client's thread
+        tally.add(code_of(result));
+    };
+    // Calls that one callback starts leave in one frame, and are answered in one.
+    client.get_async("k", {}, [&](const auto&) {
+        for (std::size_t i = 0; i < gets; ++i)
+            client.get_async("k", {}, on_get);
+    });
+    EXPECT_THAT(tally.wait_for(gets), testing::Each(Code::ok));
+}
 
 TEST_F(ClientTest, PutsGetsAndRemoves) {
     const auto node = start_node(1);

@@ -42,8 +42,9 @@ class FakeServer {
         overloaded
     };
 
-    // Port 0: a free one.
-    FakeServer(FakeCluster& cluster, NodeId node, int port = 0, Mode mode = Mode::serve)
+    // Port 0: a free one. With a secret key it speaks CURVE, to any client.
+    FakeServer(FakeCluster& cluster, NodeId node, int port = 0, Mode mode = Mode::serve,
+               const std::string& secret_key = {})
         : cluster_(cluster),
           node_(node),
           context_(zmq_ctx_new()),
@@ -53,6 +54,10 @@ class FakeServer {
         const int wait_ms = 20;  // how often the thread looks at stopping_
         zmq_setsockopt(socket_, ZMQ_LINGER, &linger, sizeof linger);
         zmq_setsockopt(socket_, ZMQ_RCVTIMEO, &wait_ms, sizeof wait_ms);
+        if (const int yes = 1; !secret_key.empty()) {
+            zmq_setsockopt(socket_, ZMQ_CURVE_SERVER, &yes, sizeof yes);
+            zmq_setsockopt(socket_, ZMQ_CURVE_SECRETKEY, secret_key.data(), secret_key.size());
+        }
         const std::string address = "tcp://127.0.0.1:" + (port == 0 ? "*" : std::to_string(port));
         if (zmq_bind(socket_, address.c_str()) != 0) ADD_FAILURE() << address << ": " << zmq_strerror(errno);
         char bound[256];
