@@ -2,11 +2,15 @@ find_package(spdlog REQUIRED)
 find_package(nlohmann_json REQUIRED)
 find_library(SODIUM_LIBRARY sodium REQUIRED)
 kvbus_library(base SIMULATED
-  SOURCES background.cc blob.cc check.cc clock.cc error.cc flag_words.cc hash.cc histogram.cc latencies.cc log.cc log_writer.cc random.cc resolver.cc
+  SOURCES background.cc blob.cc check.cc clock.cc error.cc flag_words.cc hash.cc hash_avx2.cc histogram.cc latencies.cc log.cc log_writer.cc random.cc resolver.cc
           nearest_name.cc saved_text.cc secrets.cc standard_files.cc wake.cc write_within.cc
   DEPENDS Threads::Threads
   PRIVATE_DEPENDS spdlog::spdlog nlohmann_json::nlohmann_json ${SODIUM_LIBRARY})
 # Left out of what is installed (src/client/CMakeLists.txt), so they are objects of their own.
 set_source_files_properties(log.cc log_writer.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+# libxxhash can choose by the processor itself, but programs that link our archive would have to name it.
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+  set_source_files_properties(hash_avx2.cc PROPERTIES COMPILE_OPTIONS "-mavx2;-fpeel-loops")
+endif()
 # A program that has no use for passwords need not link libsodium.
 set_source_files_properties(secrets.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -40,12 +40,18 @@ struct Value {
     // So that a step of an image takes about the same time, whatever the size of values.
     [[nodiscard]] std::size_t image_parts() const { return 1 + size / 4096; }
 
-    // But for the beginning, which is in the cache. What is large arrives while its beginning is copied.
+    [[gnu::always_inline]] void prefetch_head() const {
+        __builtin_prefetch(this);
+        __builtin_prefetch(&older);
+    }
+    // The head must be in the cache. What is large arrives while its beginning is copied.
     [[gnu::always_inline]] void prefetch_content() const {
         constexpr std::size_t line = 64;
         constexpr std::size_t bytes_max = 512;
-        for (std::size_t at = line; at < std::min<std::size_t>(size, bytes_max); at += line)
+        const std::size_t end = std::min<std::size_t>(size, bytes_max);
+        for (std::size_t at = 0; at < end; at += line)
             __builtin_prefetch(view().data() + at);
+        __builtin_prefetch(view().data() + end);
     }
 
     static Value* make(std::string_view content);

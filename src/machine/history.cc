@@ -11,7 +11,10 @@
 namespace kvbus::machine {
 namespace {
 
-constexpr std::size_t prefetch_distance = 8;  // in changes; enough to hide the wait for memory
+// Changes whose values are prefetched together. A prefetch waits for the translation of its address, and
+// those of a group wait side by side.
+constexpr std::size_t prefetch_group = 16;
+constexpr std::size_t contents_ahead = 4;  // changes
 
 }  // namespace
 
@@ -66,7 +69,9 @@ void History::release_some(std::size_t events_max, const std::function<void(Key*
         if (mutated(Mutant::image_without_what_went_meanwhile)) image_runs = false;
         if (image_runs) [[unlikely]]
             tell_before_release();
-        prefetch_after(changes_.first());
+        if (const Change* soon = prefetch_after(changes_.first());
+            soon != nullptr && soon->value->older != nullptr)
+            soon->value->older->prefetch_content();  // a put will get that block, and fill it
         changes_.pop_front();
         bytes_ -= weights::change;
         change.value->released = telling_.mark();
@@ -79,14 +84,18 @@ void History::release_some(std::size_t events_max, const std::function<void(Key*
     }
 }
 
-// For a walk along the changes that touches each value, and the value that it replaced. gcc drops the call of
-// a function that only prefetches, unless it is inlined first.
-[[gnu::always_inline]] inline void History::prefetch_after(Position change) const {
-    if (change + 2 * prefetch_distance >= first_gap()) return;
-    const Value* far = changes_[change + 2 * prefetch_distance].value;
-    __builtin_prefetch(far);
-    __builtin_prefetch(&far->older);
-    __builtin_prefetch(changes_[change + prefetch_distance].value->older);
+// For a walk along the changes that touches each value, and the value that it replaced. Returns the change
+// whose contents are worth a prefetch now, if any.
+inline const History::Change* History::prefetch_after(Position change) const {
+    if (change + 3 * prefetch_group > first_gap()) return nullptr;
+    if (change % prefetch_group == 0) {
+        for (Position at = change + prefetch_group; at < change + 2 * prefetch_group; ++at) {
+            changes_[at + prefetch_group].value->prefetch_head();
+            __builtin_prefetch(changes_[at].value->older);
+            if (telling_.running()) __builtin_prefetch(changes_[at].key);
+        }
+    }
+    return &changes_[change + contents_ahead];
 }
 
 void History::release_value(Value* value) {
@@ -128,10 +137,11 @@ void History::begin_image(ImageSink& sink) {
 
 void History::continue_image(std::size_t& parts) {
     while (telling_.running() && parts > 0) {
-        prefetch_after(changes_.first() + told_);
-        if (const Position at = changes_.first() + told_ + prefetch_distance; at < first_gap()) {
-            __builtin_prefetch(changes_[at].key);
-            changes_[at].value->prefetch_content();
+        if (const Change* soon = prefetch_after(changes_.first() + told_)) {
+            __builtin_prefetch(soon->key->view().data() + soon->key->size);
+            soon->value->prefetch_content();
+            const Value* older = soon->value->older;
+            if (older != nullptr && was_released(*older)) older->prefetch_content();
         }
         parts -= std::min(parts, tell_next());
     }

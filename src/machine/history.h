@@ -87,7 +87,7 @@ class History {
     [[nodiscard]] std::deque<Reserved>::const_iterator gap_from(
         Position at) const;  // the first that ends after it
     [[nodiscard]] Position first_gap() const { return gaps_.empty() ? changes_.end() : gaps_.front().first; }
-    void prefetch_after(Position change) const;
+    [[nodiscard]] const Change* prefetch_after(Position change) const;
     void release_value(Value* value);
     std::size_t tell_next();  // returns the parts that it counts as
     void tell_before_release();

@@ -80,6 +80,7 @@ std::optional<Record> Keys::find(std::string_view name) const {
 // Three waits for memory, one after the other within a key but at once for all keys: slot, key, value.
 void Keys::prefetch(std::span<const std::string_view> keys) const {
     constexpr std::size_t group_max = 64;
+    constexpr std::size_t compared_at_once = 32;  // memcmp reads so many bytes of a shorter name too
     std::array<std::uint64_t, group_max> hashes;
     std::array<Key*, group_max> found;
     while (!keys.empty()) {
@@ -92,10 +93,20 @@ void Keys::prefetch(std::span<const std::string_view> keys) const {
         // A hash of 64 bits names the key well enough for this.
         for (std::size_t i = 0; i < group.size(); ++i) {
             found[i] = points_.find(hashes[i], [](const Key&) { return true; });
-            if (found[i] != nullptr) __builtin_prefetch(found[i]);
+            if (found[i] == nullptr) continue;
+            __builtin_prefetch(found[i]);
+            __builtin_prefetch(reinterpret_cast<const char*>(found[i] + 1) +
+                               std::max(group[i].size(), compared_at_once) - 1);
         }
         for (std::size_t i = 0; i < group.size(); ++i) {
-            if (found[i] != nullptr) __builtin_prefetch(found[i]->newest);
+            if (found[i] == nullptr) continue;
+            __builtin_prefetch(found[i]->newest);
+            __builtin_prefetch(&found[i]->newest->hash);  // may be in the next cache line
+            if (restoring_) continue;
+            const Zone& zone = zones_.zone_of(*found[i]);
+            __builtin_prefetch(&zone.bounds);
+            __builtin_prefetch(&zone.is_tight);
+            __builtin_prefetch(&zone.live_since);
         }
     }
 }

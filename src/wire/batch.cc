@@ -3,6 +3,7 @@
 #include <variant>
 
 #include "wire/big_endian.h"
+#include "wire/prefetch.h"
 #include "wire/reader.h"
 #include "wire/schema/records.h"
 #include "wire/schema/requests.h"
@@ -74,7 +75,9 @@ BatchReader::BatchReader(std::string_view bytes) {
 
 std::optional<machine::Command> BatchReader::next() {
     if (rest_.empty()) return std::nullopt;
+    const std::size_t before = rest_.size();
     std::optional<machine::Command> command = take_command(rest_);
+    prefetch_ahead(rest_, before - rest_.size());
     if (command && lacks_lease(*command)) command.reset();
     ok_ = command.has_value();
     if (!ok_) rest_ = {};

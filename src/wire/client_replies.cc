@@ -80,11 +80,11 @@ void append_write_reply(std::string& out, const ReplyHead& head, const machine::
     KV_CHECK(is_write, "no type of a write");
 }
 
-void append_range_reply(std::string& out, const ReplyHead& head, const machine::RangeResult& result,
-                        bool keys_only) {
+// flatten: most fields take one byte, which costs less than the call that writes it.
+[[gnu::flatten]] void append_range_reply(std::string& out, const ReplyHead& head,
+                                         const machine::RangeResult& result, bool keys_only) {
     KV_CHECK(result.code == Code::ok, "a refusal is an error reply");
-    std::vector<machine::Record> keys;
-    if (keys_only) keys = result.records;
+    auto keys = keys_only ? result.records : std::vector<machine::Record>{};
     for (machine::Record& record : keys)
         record.value = {};
     const auto& records = keys_only ? keys : result.records;

@@ -2,6 +2,7 @@
 #include <limits>
 
 #include "wire/client_frames.h"
+#include "wire/prefetch.h"
 #include "wire/reader.h"
 #include "wire/schema/requests.h"
 #include "wire/writer.h"
@@ -136,6 +137,7 @@ std::variant<Request, BadRequest> RequestReader::next() {
     reader.array([&](auto& io) { read_request(io, std::get<Request>(result), bad); });
     rest_ = reader.ok() ? reader.rest() : after_one_array(bytes);
     const std::size_t size = bytes.size() - rest_.size();
+    prefetch_ahead(rest_, size);
     reader.require(size <= limits::request_bytes_max,
                    [=] { return too_large("request", size, limits::request_bytes_max); });
     if (!reader.ok()) {

@@ -1,6 +1,7 @@
 #include <utility>
 
 #include "base/mutant.h"
+#include "wire/prefetch.h"
 #include "wire/schema/image.h"
 #include "wire/snapshot.h"
 #include "wire/writer.h"
@@ -23,10 +24,12 @@ void ImageWriter::add(const Part& part) {
     std::string& bytes = sections_[index_of(section_of<Part>)].open;
     // Most records are small beside a chunk, which then grows no more.
     if (bytes.empty()) bytes.reserve(chunk_bytes_ + chunk_bytes_ / 16);
+    const std::size_t before = bytes.size();
     append_array(bytes, [&](auto& io) {
         io("kind", kind_of<Part>.number);
         fields(io, part);
     });
+    prefetch_ahead({bytes.data() + bytes.size(), bytes.capacity() - bytes.size()}, bytes.size() - before);
     if (bytes.size() >= chunk_bytes_) store(section_of<Part>);
 }
 

@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::uint64_t peer_version = 1;
 constexpr std::size_t kind_index = 5;
-// In a frame without operations. It keeps garbage at the peer port cheap to refuse.
+// In a frame that serves no operation. It keeps garbage at the peer port cheap to refuse.
 constexpr std::size_t control_values_max = 1024;
 static_assert(control_values_max >= 2 * limits::members_max);
 
@@ -19,6 +19,23 @@ void check_indexes(const raft::Message& message) {
     for (std::size_t i = 0; append != nullptr && i < append->entries.size(); ++i) {
         KV_CHECK(append->entries[i].id.index == append->previous.index + (i + 1),
                  "the index of an entry goes over the wire as its position");
+    }
+}
+
+// Writes and reads wait for frames of these kinds.
+bool serves_operations(std::uint64_t kind) {
+    switch (kind) {
+        case kind_of<raft::Append>.number:
+        case kind_of<raft::AppendReply>.number:
+        case kind_of<raft::Heartbeat>.number:
+        case kind_of<raft::HeartbeatReply>.number:
+        case kind_of<raft::ReadRequest>.number:
+        case kind_of<raft::ReadReply>.number:
+        case kind_of<Forward>.number:
+        case kind_of<ForwardReply>.number:
+            return true;
+        default:
+            return false;
     }
 }
 
@@ -64,11 +81,9 @@ std::string encode_peer_frame(const PeerHeader& header, const PeerBody& body) {
 }
 
 Result<PeerFrame> decode_peer_frame(std::string_view bytes) {
-    const std::uint64_t kind = peek_number(bytes, kind_index);
-    const bool has_operations = kind == kind_of<raft::Append>.number || kind == kind_of<Forward>.number ||
-                                kind == kind_of<ForwardReply>.number;
-    return has_operations ? read_peer_frame(Cursor(bytes))
-                          : read_peer_frame(Unpacker(bytes, control_values_max));
+    return serves_operations(peek_number(bytes, kind_index))
+               ? read_peer_frame(Cursor(bytes))
+               : read_peer_frame(Unpacker(bytes, control_values_max));
 }
 
 }  // namespace kvbus::wire

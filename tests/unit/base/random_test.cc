@@ -2,6 +2,7 @@
 
 #include <array>
 #include <limits>
+#include <string>
 
 #include <gtest/gtest.h>
 
@@ -54,6 +55,19 @@ TEST(Hash, IsXxh3) {
     EXPECT_EQ(hash_bytes(""), 0x2d06800538d394c2U);
     EXPECT_EQ(hash_bytes("abc"), 0x78af5f94892f3950U);
     EXPECT_NE(hash_bytes("abc", 1), hash_bytes("abc"));
+}
+
+// Long inputs take other code, by the processor. The sum is that of Debian's libxxhash.
+TEST(Hash, IsXxh3AtEveryLengthAndAlignment) {
+    std::string bytes;
+    for (int i = 0; i < 5000; ++i)
+        bytes += static_cast<char>(i % 251);
+    std::uint64_t sum = 0;
+    for (std::size_t size = 0; size < 4900; ++size) {
+        const std::string_view input = std::string_view(bytes).substr(size % 33, size);
+        sum += hash_bytes(input) + hash_bytes(input, size);
+    }
+    EXPECT_EQ(sum, 0x8215f33f459a5ca3U);
 }
 
 }  // namespace
