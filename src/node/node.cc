@@ -81,13 +81,16 @@ void Node::State::turn(Instant now) {
     health.log_outage(now, newcomer.has_nothing(), snapshots.is_fetching());
     if (health.verify(now)) on_standing_changed(now);
     replica.machine.sweep();
-    snapshots.turn(now, alarms.is_trusted());
     reads.answer(now);
     if (const auto refusal = full_disk.refusal_of_waiting_reads()) reads.refuse_waiting_for_entries(*refusal);
     expire(now);
 
     for (auto& reply : answers.take_forwarded())
         peers.send(reply.to, std::move(reply.body));
+    counters.client_frames_out += answers.flush();
+
+    // No reply waits for a step of a snapshot, but those to requests for a backup.
+    snapshots.turn(now, alarms.is_trusted());
     counters.client_frames_out += answers.flush();
 }
 

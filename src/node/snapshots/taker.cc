@@ -31,6 +31,7 @@ SnapshotTaker::SnapshotTaker(const SnapshotPolicy& policy, NodeId self, std::uin
     if (last != nullptr) {
         last_index_ = last->meta.last.index;
         last_bytes_ = last->bytes;
+        in_step_with_.reset();
     }
     samples_.push_back({applied, log_bytes_});
 }
@@ -45,14 +46,25 @@ void SnapshotTaker::applied(const raft::Entry& entry, std::uint64_t keys_visited
         samples_.pop_front();
 }
 
-bool SnapshotTaker::is_due(const Wishes& wishes, Index applied) const {
+// Nodes that apply one log would all take their snapshots at once, and no quorum would be free of that work.
+// So each voter takes its first one early, by another share of the interval; the distances then stay.
+std::uint64_t SnapshotTaker::head_start(const raft::Membership& membership, std::uint64_t interval) const {
+    if (!in_step_with_) return 0;
+    const auto& voters = membership.voters;
+    const auto rank = [&](NodeId node) {  // a node that is no voter counts as the first
+        return static_cast<std::size_t>(std::ranges::find(voters, node) - voters.begin());
+    };
+    return interval / voters.size() * ((voters.size() + rank(self_) - rank(*in_step_with_)) % voters.size());
+}
+
+bool SnapshotTaker::is_due(const Wishes& wishes, Index applied, const raft::Membership& membership) const {
     if (publishing_ != 0 || applied <= last_index_) return false;
     const bool is_wanted = wishes.wanted > last_index_ && wishes.wanted <= applied;
     if (is_wanted && !wishes.last_is_fetched) return true;
     if (policy_.log_bytes_min == 0) return false;
     const std::uint64_t limit = std::max(policy_.log_bytes_min, last_bytes_ / 100 * policy_.log_percent);
     const std::uint64_t grown = cost_ - cost_at_last_;
-    if (grown < limit) return false;
+    if (grown + head_start(membership, limit) < limit) return false;
     if (wishes.last_is_fetched) sometimes(Sometimes::snapshot_put_off_while_fetched);
     return !wishes.last_is_fetched || grown >= growth_while_fetched * limit;
 }
@@ -87,7 +99,7 @@ void SnapshotTaker::turn(Instant now, raft::EntryId applied, const raft::Members
     if (walk_ == nullptr) {
         if (machine.unswept_through()) return;  // an image would first sweep it all, in this turn
         const bool knows_members = !membership.voters.empty();  // a node that joins learns them from the log
-        if (!knows_members || !is_due(wishes, applied.index) || !has_room(machine, disk)) return;
+        if (!knows_members || !is_due(wishes, applied.index, membership) || !has_room(machine, disk)) return;
         begin(applied, membership, machine, disk);
     }
     if (disk.usage().chunk_bytes_waiting > chunk_bytes_waiting_max) {
@@ -117,6 +129,7 @@ bool SnapshotTaker::published(const wire::SnapshotManifest& manifest) {
     last_index_ = manifest.meta.last.index;
     last_bytes_ = manifest.bytes;
     cost_at_last_ = cost_at_walk_;
+    in_step_with_.reset();
     return true;
 }
 
@@ -140,6 +153,7 @@ void SnapshotTaker::superseded(const wire::SnapshotManifest& manifest, machine::
     last_index_ = manifest.meta.last.index;
     last_bytes_ = manifest.bytes;
     cost_at_last_ = cost_;
+    in_step_with_ = manifest.meta.holder;
     samples_.assign(1, {last_index_, log_bytes_});
 }
 

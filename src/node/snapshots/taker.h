@@ -67,7 +67,8 @@ class SnapshotTaker {
     };
     void begin(raft::EntryId applied, const raft::Membership& membership, machine::Machine& machine,
                Disk& disk);
-    [[nodiscard]] bool is_due(const Wishes& wishes, Index applied) const;
+    [[nodiscard]] std::uint64_t head_start(const raft::Membership& membership, std::uint64_t interval) const;
+    [[nodiscard]] bool is_due(const Wishes& wishes, Index applied, const raft::Membership& membership) const;
     [[nodiscard]] bool has_room(const machine::Machine& machine, const Disk& disk);
     [[nodiscard]] std::uint64_t draw_id();
     [[nodiscard]] Index drop_through(Index last) const;
@@ -84,6 +85,8 @@ class SnapshotTaker {
     std::uint64_t cost_ = 0;          // of applying all that, in bytes of log that take as long
     std::uint64_t cost_at_last_ = 0;  // up to the current snapshot
     std::uint64_t cost_at_walk_ = 0;
+    // The node that counts its interval from the same entry; zero: all do, as at the beginning.
+    std::optional<NodeId> in_step_with_ = NodeId{};
     std::deque<Sample> samples_;
     Instant due_ = never;
 };

@@ -61,6 +61,7 @@ void FakeDisk::finish_snapshots(Instant now, Node& node) {
             drop(*side, drop_through);
             side->snapshot = manifest;
         }
+        hard_state.commit = std::max(hard_state.commit, manifest.meta.last.index);
         node.published(now, manifest, durable.start);
     }
     for (auto& manifest : std::exchange(loads, {})) {

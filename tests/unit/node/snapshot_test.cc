@@ -1,4 +1,6 @@
 // Snapshots in a node: when they are taken, what they replace, and how they come to who is too far behind.
+#include <algorithm>
+#include <cstdlib>
 #include <string>
 
 #include <gmock/gmock.h>
@@ -19,6 +21,45 @@ TEST_F(Snapshots, AreTakenWhenTheLogHasGrownAndReplaceIt) {
         EXPECT_LE(status(node).log_start, status(node).snapshot_index);
         EXPECT_LT(cluster.disk(node).durable.entries.size(), 30U);
     }
+}
+
+class StaggeredSnapshots : public Snapshots {
+  protected:
+    // In entries; an interval has 24.
+    std::int64_t distance(int one, int other) {
+        return std::abs(static_cast<std::int64_t>(status(one).snapshot_index - status(other).snapshot_index));
+    }
+    // Slowly, so that a snapshot is over long before the next is due.
+    void overwrite(int leader = 1) {
+        for (int i = 0; i < 50; ++i) {
+            cluster.request(leader, "c", put(++requests_, "k", std::string(256, 'v')));
+            cluster.advance(milliseconds{20});
+        }
+    }
+
+  private:
+    std::uint64_t requests_ = 0;
+};
+
+TEST_F(StaggeredSnapshots, StayApartAlsoAfterARestart) {
+    for (int round = 0; round < 3; ++round) {
+        overwrite();
+        EXPECT_GE(std::min({distance(1, 2), distance(2, 3), distance(1, 3)}), 5) << "round " << round;
+        cluster.restart(2);
+    }
+}
+
+TEST_F(StaggeredSnapshots, AReceiverPartsFromTheHolder) {
+    overwrite();
+    cluster.cut(1);
+    cluster.advance(seconds{5});
+    const int leader = static_cast<int>(status(2).header.leader.value);
+    overwrite(leader);
+    cluster.heal();
+    cluster.advance(seconds{60});  // until the holder puts off no snapshot
+    ASSERT_EQ(status(1).snapshots_installed, 1U);
+    overwrite(leader);
+    EXPECT_GE(std::min(distance(1, 2), distance(1, 3)), 5);
 }
 
 TEST_F(Snapshots, AreNotTakenOfALogThatDoesNotGrow) {
