@@ -47,7 +47,7 @@ class SecureCase(unittest.TestCase):
         self.assertEqual(done.returncode, status, done.stderr)
 
     def eventually(self, script):
-        wait_for(lambda: self.attempt(script).returncode == 0, lambda: script + self.logs())
+        wait_for(lambda: self.attempt(script).returncode == 0, lambda: f"{self.attempt(script)}{self.logs()}")
 
     def logs(self):
         return "".join(f"\n{log.name}:\n{log.read_text()[-1500:]}" for log in sorted(self.dir.glob("*.log")))

@@ -180,7 +180,7 @@ class Nodes(SecureCase):
             self.stop(name)
         self.sh("mv n1.data lost; kvctl cluster recover lost --into n1.data; sed -i /initial-cluster/d n1/kvd.toml")
         self.start("n1")
-        self.eventually("list=$(kvctl keys list); [[ $list != *n2* ]]")
+        self.eventually("kvctl keys list > list; ! grep ^n2, list")
         self.says("kvctl --keys n2/kvd.key get k", 4, "does not know the key")
         self.sh(f"rm -r n2 n2.data; kvctl keys add {self.place('n2')}")
         self.start("n2")

@@ -46,7 +46,7 @@ class Renewal(SecureCase):
         self.stop("n2")
         self.sh("kvctl keys renew cluster --dir all; cp all/n2/kvd.key n2")
         self.start("n2")
-        self.eventually("kvctl keys list | grep n2 > line; ! grep restart line")
+        self.eventually("kvctl keys list | grep ^n2, > line; ! grep restart line")
 
     def test_a_stolen_node_is_replaced(self):
         self.found()
