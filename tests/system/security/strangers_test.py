@@ -36,6 +36,13 @@ def packed(request):
     return msgpack.packb([1, request[0], 1, 0, *request[1:]])
 
 
+def send_until_refused(dealer):
+    """One request of each kind. libzmq takes no further ones once the node has refused a handshake."""
+    with contextlib.suppress(zmq.Again):
+        for request, _ in REQUESTS:
+            dealer.send(packed(request), zmq.DONTWAIT)
+
+
 def replies_at(dealer):
     while dealer.poll(0):
         yield from msgpack.Unpacker(io.BytesIO(dealer.recv()))
@@ -80,8 +87,7 @@ class StrangersCase(SecureCase):
 
     def gets_nothing(self, key, url):
         dealer, events = self.connect(key, url)
-        for request, _ in REQUESTS:
-            dealer.send(packed(request))
+        send_until_refused(dealer)
         recv_monitor_message(events)
         self.assertFalse(dealer.poll(0))
         dealer.close()
@@ -94,6 +100,7 @@ class StrangersCase(SecureCase):
         host, _, port = url.removeprefix("tcp://").rpartition(":")
         peer_url = f"tcp://{host}:{int(port) + 1}"
 
+        self.catch_up(url)
         dealer, events = self.connect(eve, url)
         for request, is_allowed in REQUESTS:
             dealer.send(packed(request))
@@ -107,13 +114,10 @@ class StrangersCase(SecureCase):
         early.recv()
         self.sh("kvctl user delete eve")
         # Her node may be a follower that has yet to apply that. It then tells of itself, and of nothing else.
-        for request, _ in REQUESTS:
-            early.send(packed(request))
+        send_until_refused(early)
         self.catch_up(url)
         for connection, its_events in ((dealer, events), (early, early_events)):
-            with contextlib.suppress(zmq.Again):  # it is closed already
-                for request, _ in REQUESTS:
-                    connection.send(packed(request), zmq.DONTWAIT)
+            send_until_refused(connection)
             recv_monitor_message(its_events)
         for reply in replies_at(early):
             self.assertIn(reply[3], (UNAUTHENTICATED, 0 if [reply[1]] in (STATUS, MEMBERS) else PERMISSION_DENIED), reply)
