@@ -10,7 +10,9 @@ kvbus_library(base SIMULATED
 set_source_files_properties(log.cc log_writer.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # libxxhash can choose by the processor itself, but programs that link our archive would have to name it.
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
-  set_source_files_properties(hash_avx2.cc PROPERTIES COMPILE_OPTIONS "-mavx2;-fpeel-loops")
+  # clang refuses the second flag, and so does clang-tidy, which reads the commands of the debug build.
+  set_source_files_properties(hash_avx2.cc PROPERTIES COMPILE_OPTIONS
+                              "-mavx2;$<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Debug>>>:-fpeel-loops>")
 endif()
 # A program that has no use for passwords need not link libsodium.
 set_source_files_properties(secrets.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
