@@ -1,4 +1,5 @@
 // kvctl as its users meet it: what each command prints in each format, and how it ends.
+#include <future>
 #include <ostream>
 #include <string>
 #include <vector>
@@ -209,6 +210,23 @@ TEST_F(UnreachableTest, TellsOfEndpointsOfTwoClusters) {
                     {"different clusters", cluster.client_url(0), other.client_url(0), "initial-cluster"}));
         EXPECT_EQ(run_kvctl(cluster.client_url(0), {"endpoint", command}).status(), 0);
     }
+}
+
+TEST_F(UnreachableTest, WaitsForAMemberToTellItsEndpoint) {
+    harness::Cluster cluster(dir_);
+    cluster.start_all();
+    cluster.kill({0, 1, 2});
+    cluster.start(0);
+    cluster.start(1);
+    cluster.wait_until_serving(0);
+    const auto health = [url = cluster.client_url(0)](const char* dial_timeout) {
+        return run_kvctl(url, {"endpoint", "health", "--cluster", "--dial-timeout", dial_timeout});
+    };
+    auto patient = std::async(std::launch::async, health, "20s");
+    EXPECT_TRUE(refuses(health("1s"), exit_unhealthy, {"n3"}));
+    cluster.start(2);
+    const auto finished = patient.get();
+    EXPECT_EQ(finished.status(), 0) << finished.err;
 }
 
 TEST_F(UnreachableTest, TellsThatThereIsNoQuorum) {

@@ -1,5 +1,9 @@
 #include "kvctl/each_endpoint.h"
 
+#include <algorithm>
+#include <thread>
+
+#include "base/clock.h"
 #include "kvctl/exit_status.h"
 
 namespace kvbus::kvctl {
@@ -10,11 +14,7 @@ std::string about(const std::string& endpoint, const std::string& message) {
     return message.find(endpoint) == std::string::npos ? endpoint + ": " + message : message;
 }
 
-}  // namespace
-
-Result<Targets> targets(const Globals& globals, bool whole_cluster) {
-    if (!whole_cluster) return Targets{globals.endpoints, {}};
-    Client& client = connect(globals);
+Result<Targets> members_known_to(Client& client) {
     const auto list = client.members();
     if (!list.ok()) return list.error();
     Targets result;
@@ -23,6 +23,22 @@ Result<Targets> targets(const Globals& globals, bool whole_cluster) {
             .push_back(member.client_url.empty() ? member.name : member.client_url);
     }
     return result;
+}
+
+}  // namespace
+
+// A node may serve before the others have told it their endpoints. It asks them twice a second.
+Result<Targets> targets(const Globals& globals, bool whole_cluster) {
+    if (!whole_cluster) return Targets{globals.endpoints, {}};
+    const Duration patience = globals.dial_chosen ? globals.dial_timeout : std::chrono::seconds{1};
+    Client& client = connect(globals);
+    Result<Targets> members = members_known_to(client);
+    const Instant until = monotonic_now() + std::min(patience, globals.timeout);
+    while (members.ok() && !members->unknown.empty() && monotonic_now() < until) {
+        std::this_thread::sleep_for(std::chrono::milliseconds{20});
+        members = members_known_to(client);
+    }
+    return members;
 }
 
 Statuses ask_for_status(const Globals& globals, const Targets& targets) {
