@@ -30,10 +30,8 @@ Slot CallTable::take() {
 void CallTable::release(Slot slot) {
     Call& call = calls_[slot];
     KV_CHECK(call.list == nullptr);
-    StoredOperation operation = std::move(call.operation);
-    operation.clear();
-    call = Call{};
-    call.operation = std::move(operation);
+    static_cast<CallState&>(call) = {};
+    call.operation.clear();
     free_.push_back(slot);
     --in_use_;
 }

@@ -35,9 +35,8 @@ struct CallList {
     [[nodiscard]] bool empty() const { return head == no_slot; }
 };
 
-struct Call {
+struct CallState {
     Token token = 0;
-    StoredOperation operation;
     Instant deadline;
     Sequence sequence;  // of a write, from its first try on
 
@@ -60,6 +59,10 @@ struct Call {
     CallList* list = nullptr;
     Slot previous = no_slot;
     Slot next = no_slot;
+};
+
+struct Call : CallState {
+    StoredOperation operation;  // its buffer stays for the next call in the slot
 };
 
 class CallTable {

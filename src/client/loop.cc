@@ -18,8 +18,8 @@ namespace kvbus::client {
 namespace {
 
 constexpr int frames_per_turn_max = 256;  // of one connection: the others and sending get their turn too
-constexpr std::size_t bytes_per_turn_max = 4
-                                           << 20;  // of those frames: replies are held until their callbacks
+// Of those frames, since replies are held until their callbacks.
+constexpr std::size_t bytes_per_turn_max = 4 << 20;
 // With a key, the calls that so many callbacks have started leave at once. They are encrypted and decrypted
 // while further callbacks run. Without a key, the smaller batches would cost the nodes more than that gains.
 constexpr std::size_t callbacks_per_send = 128;
