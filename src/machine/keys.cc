@@ -78,7 +78,8 @@ std::optional<Record> Keys::find(std::string_view name) const {
 }
 
 // Three waits for memory, one after the other within a key but at once for all keys: slot, key, value.
-void Keys::prefetch(std::span<const std::string_view> keys) const {
+// Then a read needs the content, and a write the zone.
+void Keys::prefetch(std::span<const std::string_view> keys, Access access) const {
     constexpr std::size_t group_max = 64;
     constexpr std::size_t compared_at_once = 32;  // memcmp reads so many bytes of a shorter name too
     std::array<std::uint64_t, group_max> hashes;
@@ -102,12 +103,15 @@ void Keys::prefetch(std::span<const std::string_view> keys) const {
             if (found[i] == nullptr) continue;
             __builtin_prefetch(found[i]->newest);
             __builtin_prefetch(&found[i]->newest->hash);  // may be in the next cache line
-            if (restoring_) continue;
+            if (restoring_ || access == Access::read) continue;
             const Zone& zone = zones_.zone_of(*found[i]);
             __builtin_prefetch(&zone.bounds);
             __builtin_prefetch(&zone.is_tight);
             __builtin_prefetch(&zone.live_since);
         }
+        if (access != Access::read) continue;
+        for (std::size_t i = 0; i < group.size(); ++i)
+            if (found[i] != nullptr) found[i]->newest->prefetch_content();
     }
 }
 

@@ -86,7 +86,7 @@ class Keys {
     [[nodiscard]] const Key* restore(const Record& record);
 
     // Starts to bring what a look-up of these keys touches into the cache.
-    void prefetch(std::span<const std::string_view> keys) const;
+    void prefetch(std::span<const std::string_view> keys, Access access = Access::write) const;
 
     // `now` is the revision of the machine: a query above it is one of the future.
     [[nodiscard]] RangeResult range(const RangeQuery& query, Revision now,

@@ -234,8 +234,8 @@ Outcome Machine::read(const Txn& txn) const {
     return state_->write(txn);
 }
 
-void Machine::prefetch(std::span<const std::string_view> keys) const {
-    state_->contents.keys.prefetch(keys);
+void Machine::prefetch(std::span<const std::string_view> keys, Access access) const {
+    state_->contents.keys.prefetch(keys, access);
 }
 
 RangeResult Machine::range(const RangeQuery& query) const {

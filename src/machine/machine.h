@@ -153,7 +153,7 @@ class Machine {
     [[nodiscard]] Outcome read(const Txn& txn) const;
 
     // A hint that these keys are about to be read or written; worth it for more than a few.
-    void prefetch(std::span<const std::string_view> keys) const;
+    void prefetch(std::span<const std::string_view> keys, Access access = Access::write) const;
 
     [[nodiscard]] RangeResult range(const RangeQuery& query) const;
     // The same in parts. The query has a range end, and outlives the scan.

@@ -66,7 +66,7 @@ bool is_failure_of_the_cluster(Code code) {
 constexpr std::size_t gathered_bytes_max = 1 << 20;
 constexpr std::size_t body_bytes_full = 256 << 10;  // a fuller frame would only make the client wait
 // A frame for a client with a key goes at this size. It is encrypted and decrypted while the next is made.
-constexpr std::size_t encrypted_body_bytes_full = 32 << 10;
+constexpr std::size_t encrypted_body_bytes_full = 48 << 10;
 
 }  // namespace
 

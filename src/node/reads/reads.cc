@@ -1,6 +1,8 @@
 #include "node/reads/reads.h"
 
 #include <algorithm>
+#include <array>
+#include <span>
 #include <utility>
 
 #include "base/mutant.h"
@@ -16,6 +18,7 @@ constexpr Duration ask_again_after = std::chrono::milliseconds{200};
 constexpr std::uint64_t number_bytes_max = 9;       // of any integer in msgpack
 constexpr std::uint64_t scan_cost_per_turn = 4096;  // keys: one part of a large read
 constexpr std::uint64_t reads_per_removal = 4;      // of keys, in the same time
+constexpr std::size_t reads_per_prefetch = 32;      // more would leave the cache before their use
 
 bool is_scan(const Reads::Query& query) {
     const auto* range = std::get_if<wire::RangeRequest>(&query);
@@ -213,17 +216,21 @@ void Reads::answer(Instant now) {
 void Reads::answer_group(Group& group) {
     if (group.is_probe) has_caught_up_ = true;
     group.restore_views();
-    std::vector<std::string_view> keys;
-    keys.reserve(group.reads.size());
-    for (const Pending& read : group.reads)
-        if (const auto* range = std::get_if<wire::RangeRequest>(&read.query))
-            keys.push_back(range->query.key);
-    replica_.machine.prefetch(keys);
-    for (Pending& read : group.reads) {
-        if (must_wait(read.query)) {
-            backlog_.emplace_back().add(std::move(read));
-        } else {
-            answer_pending(read);
+    std::array<std::string_view, reads_per_prefetch> keys;
+    for (std::span<Pending> rest = group.reads; !rest.empty();) {
+        const auto reads = rest.first(std::min(keys.size(), rest.size()));
+        rest = rest.subspan(reads.size());
+        std::size_t keyed = 0;
+        for (const Pending& read : reads)
+            if (const auto* range = std::get_if<wire::RangeRequest>(&read.query))
+                keys[keyed++] = range->query.key;
+        replica_.machine.prefetch(std::span(keys).first(keyed), Access::read);
+        for (Pending& read : reads) {
+            if (must_wait(read.query)) {
+                backlog_.emplace_back().add(std::move(read));
+            } else {
+                answer_pending(read);
+            }
         }
     }
 }
