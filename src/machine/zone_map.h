@@ -12,11 +12,12 @@
 #include <algorithm>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <span>
 #include <string>
 #include <string_view>
 #include <vector>
+
+#include <absl/container/btree_map.h>
 
 #include "machine/chain.h"
 #include "machine/key_span.h"
@@ -73,7 +74,8 @@ class ZoneMap {
     void split_off(std::span<Key* const> keys);
 
   private:
-    using ByName = std::map<std::string, std::uint32_t, std::less<>>;
+    // A read walks thousands of zones. In a binary tree each step would wait for memory.
+    using ByName = absl::btree_map<std::string, std::uint32_t, std::less<>>;
 
     [[nodiscard]] ByName::const_iterator covering(std::string_view name) const;
     [[nodiscard]] KeySpan span_of(ByName::const_iterator zone) const;
