@@ -14,7 +14,7 @@ namespace kvbus::node {
 // Commands that go through many keys count as the bytes of puts that take as long to apply, so that a start
 // never takes long.
 struct SnapshotPolicy {
-    std::uint64_t log_bytes_min = 64 << 20;  // 0: never
+    std::uint64_t log_bytes_min = 112 << 20;  // 0: never
     std::uint64_t log_percent = 50;
     // Left in the log behind a snapshot, for followers that are not far behind; never more than what came
     // after the snapshot before.

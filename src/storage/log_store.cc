@@ -202,6 +202,7 @@ const std::filesystem::path& LogStore::dir() const {
 }
 
 DiskFigures LogStore::measure() {
+    state_->rocks_->reserve.shrink_if_upgraded();
     state_->rocks_->reserve.keep();
     DiskFigures figures = storage::measure(state_->rocks_->dir);
     figures.free = state_->rocks_->reserve.free_beside(figures.free);

@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "node/ports.h"
 #include "storage/rocks.h"
+#include "storage/wal/log_file.h"
 
 namespace kvbus::storage {
 namespace {
@@ -23,6 +24,9 @@ namespace fs = std::filesystem;
 // for theirs, the one that the entries fill which are under way then (raft::Config::uncommitted_bytes_max),
 // and another write-ahead log. What comes later has the room that these gave back. Less beside a small floor.
 constexpr std::uint64_t large_max = 6;
+// From level 5 on no entry is flushed. The entries under way may overfill a segment, the next segment
+// follows, and a restart begins a third.
+constexpr std::uint64_t upgraded_large_max = 3;
 constexpr std::uint64_t floor_per_large = 8 << 20;
 // A start makes five, which tell of what is in the log, with what options, and where.
 constexpr std::uint64_t small_max = 12;
@@ -60,6 +64,17 @@ Reserve::Reserve(fs::path dir, std::uint64_t floor)
     if (was_kept_) fs::resize_file(dir_ / reserve_name, 0, error);
     for (const FileSize size : sizes)
         find(size);
+    shrink_if_upgraded();
+}
+
+void Reserve::shrink_if_upgraded() {
+    const std::lock_guard lock(mutex_);
+    std::uint64_t& max = max_[static_cast<std::size_t>(FileSize::large)];
+    if (max <= upgraded_large_max) return;
+    if (!has_log_file(dir_, segment_extension) || has_log_file(dir_, plain_wal_extension)) return;
+    for (max = upgraded_large_max; kept(FileSize::large) > max; --kept(FileSize::large))
+        (void)unlink(
+            path_of(dir_, FileSize::large, kept(FileSize::large)).c_str());  // or the next start does
 }
 
 void Reserve::find(FileSize size) {

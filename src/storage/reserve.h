@@ -34,6 +34,8 @@ class Reserve {
     [[nodiscard]] std::uint64_t floor() const { return floor_; }
 
     void keep();  // takes it if there is plenty, and takes back what went if there is room
+    // Frees the room for flushes of entries, once the write-ahead log consists of segments alone.
+    void shrink_if_upgraded();
 
     // These are false when none is left.
     [[nodiscard]] bool give(FileSize size, const std::filesystem::path& name);  // in the place of any other

@@ -12,17 +12,10 @@ namespace kvbus::storage {
 namespace {
 
 // Entries reach a table only from a write-ahead log that is no segment.
-bool may_flush_entries(const std::filesystem::path& dir) {
-    std::error_code error;
-    for (std::filesystem::directory_iterator file(dir, error), end; !error && file != end;
-         file.increment(error))
-        if (file_number(file->path(), plain_wal_extension)) return true;
-    return false;
-}
-
 FileSize size_of(const std::filesystem::path& file) {
-    const bool is_large = file.extension() == plain_wal_extension ||
-                          (file.extension() == ".sst" && may_flush_entries(file.parent_path()));
+    const bool is_large =
+        file.extension() == plain_wal_extension ||
+        (file.extension() == ".sst" && has_log_file(file.parent_path(), plain_wal_extension));
     return is_large ? FileSize::large : FileSize::small;
 }
 

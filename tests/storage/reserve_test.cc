@@ -53,6 +53,23 @@ TEST_F(ReserveTest, IsSmallBesideASmallFloorAndNotMoreThanTheLogNeeds) {
     EXPECT_LT(room(), 3 * large) << "a smaller floor gives some back";
 }
 
+TEST_F(ReserveTest, ShrinksOnceNoEntryWaitsForAFlush) {
+    std::ofstream(path("000004.log")) << "entries from before the upgrade";
+    std::ofstream(path("000007.wal")) << "entries";
+    Reserve reserve(dir_.data(), 64 * mebibyte);
+    reserve.keep();
+    reserve.shrink_if_upgraded();
+    EXPECT_EQ(room() / large, 6U);
+
+    fs::remove(path("000004.log"));
+    reserve.shrink_if_upgraded();
+    reserve.keep();
+    EXPECT_EQ(room() / large, 3U);
+    EXPECT_EQ(free_beside(reserve, 64 * mebibyte), 64 * mebibyte) << "nothing is missing";
+    EXPECT_EQ(free_beside(Reserve(dir_.data(), 64 * mebibyte), 64 * mebibyte), 64 * mebibyte)
+        << "nor for the next process";
+}
+
 TEST_F(ReserveTest, GivesFilesThatHaveTheirRoomAndTakesItBack) {
     Reserve reserve(dir_.data(), 16 * mebibyte);
     EXPECT_FALSE(reserve.give(FileSize::large, path("1.log"))) << "none is kept yet";

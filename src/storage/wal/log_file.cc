@@ -20,6 +20,14 @@ std::string file_name(std::uint64_t number, std::string_view extension) {
     return fmt::format("{:06}{}", number, extension);
 }
 
+bool has_log_file(const std::filesystem::path& dir, std::string_view extension) {
+    std::error_code error;
+    for (std::filesystem::directory_iterator file(dir, error), end; !error && file != end;
+         file.increment(error))
+        if (file_number(file->path(), extension)) return true;
+    return false;
+}
+
 Result<LogFile> LogFile::open(const std::filesystem::path& path) {
     auto file = File::open(path, O_RDWR);
     if (!file.ok()) return file.error();

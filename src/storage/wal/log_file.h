@@ -21,6 +21,7 @@ constexpr std::string_view plain_wal_extension = ".log";
 [[nodiscard]] std::optional<std::uint64_t> file_number(const std::filesystem::path& path,
                                                        std::string_view extension);
 [[nodiscard]] std::string file_name(std::uint64_t number, std::string_view extension);
+[[nodiscard]] bool has_log_file(const std::filesystem::path& dir, std::string_view extension);
 
 class LogFile {
   public:

@@ -14,7 +14,7 @@ namespace kvbus::storage {
 namespace {
 
 // Enough for the log between two snapshots, with the default settings.
-constexpr std::size_t spares_max = 5;
+constexpr std::size_t spares_max = 8;
 
 // A filesystem frees the blocks when the last descriptor is closed. That takes long, so a thread of RocksDB
 // does it.

@@ -217,7 +217,7 @@ void Cluster::wait_for_upgraded_directory(int node) {
         if (now->reads_level < machine::level_wal_only.value) return "";  // an older release has no upgrade
         for (const auto& file : std::filesystem::directory_iterator(data_dir(node)))
             if (file.path().extension() == ".log") return "it still has " + file.path().native();
-        return "";
+        return std::filesystem::exists(data_dir(node) / "RESERVE.4") ? "its reserve has not shrunk" : "";
     });
 }
 

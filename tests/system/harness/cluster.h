@@ -92,7 +92,7 @@ class Cluster {
     void wait_until_voting(
         int node, const std::function<void()>& meanwhile = [] {});
     void wait_for_newest_level(int node);
-    // A new node upgrades its data directory when it serves already, and gives back some 35 MiB at the end.
+    // A new node upgrades its data directory when it serves already, and gives back some 90 MiB at the end.
     void wait_for_upgraded_directory(int node);
     void wait_for_agreement();  // all that run: same applied index, same state hash
 

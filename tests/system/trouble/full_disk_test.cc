@@ -160,9 +160,11 @@ TEST_F(FullDiskTest, DoesNotKeepANodeFromStarting) {
     const int full = follower();
     leave_free(full, 0);
     wait_for_alarm(full);
-    cluster_->kill(full);
-    cluster_->start(full);
-    cluster_->wait_until_serving(full);
+    for (int starts = 0; starts < 5; ++starts) {  // more than the reserve has segments
+        cluster_->kill(full);
+        cluster_->start(full);
+        cluster_->wait_until_serving(full);
+    }
     Client local({.endpoints = {cluster_->client_url(full)}});
     EXPECT_EQ(get(local, "k7").size(), 256U << 10);
     put(*client_, "while it is full", "v");

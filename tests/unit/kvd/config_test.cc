@@ -209,7 +209,7 @@ TEST(Config, HistoryIsBoundedByMemoryUnlessToldMore) {
 
 TEST(Config, SnapshotsCanBeTurnedOff) {
     Flags flags;
-    EXPECT_EQ(check(flags)->snapshots.log_bytes_min, 64U << 20);
+    EXPECT_EQ(check(flags)->snapshots.log_bytes_min, 112U << 20);
     flags.snapshot_log_bytes = "0";
     EXPECT_EQ(check(flags)->snapshots.log_bytes_min, 0U);
 }
