@@ -56,9 +56,10 @@ int run(const Options& options, const TlsContext& tls) {
     sigset_t ending = handled;
     sigdelset(&ending, SIGHUP);
     pthread_sigmask(SIG_BLOCK, &handled, nullptr);
+    kvd::raise_open_files_limit();
+    kvd::reserve_descriptor_table();
     write_log_aside();
     warn_if_open(options);
-    kvd::raise_open_files_limit();
     Gateway gateway(options);
     pthread_sigmask(SIG_UNBLOCK, &ending, nullptr);
     if (const Result<void> ready = gateway.await_cluster(); !ready)

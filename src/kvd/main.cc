@@ -13,6 +13,7 @@
 #include "kvd/dev.h"
 #include "kvd/exit_status.h"
 #include "kvd/huge_pages.h"
+#include "kvd/open_files.h"
 #include "kvd/recover.h"
 #include "kvd/server.h"
 
@@ -70,6 +71,8 @@ int main(int argc, char** argv) {
         return exit_ok;
     }
     set_log_level(config->log_level);
+    raise_open_files_limit();
+    reserve_descriptor_table();
     write_log_aside();
     const auto served = serve(*config, line);
     if (!served.ok()) return fail(served.error());

@@ -6,4 +6,8 @@ namespace kvbus::kvd {
 // Takes all that this process is allowed to ask for; a shell gives 1,024 to begin with.
 void raise_open_files_limit();
 
+// Has the kernel grow its table of descriptors now, before there are threads. With threads, each doubling
+// waits for an RCU grace period: some 15 ms in which the thread that accepts connections serves no client.
+void reserve_descriptor_table();
+
 }  // namespace kvbus::kvd

@@ -17,7 +17,6 @@
 #include "kvd/join.h"
 #include "kvd/keys.h"
 #include "kvd/node_config.h"
-#include "kvd/open_files.h"
 #include "kvd/reload.h"
 #include "kvd/signals.h"
 #include "kvd/supervision.h"
@@ -344,7 +343,6 @@ void run(const Config& config, const CommandLine& line, const Opened& opened) {
 }  // namespace
 
 Result<void> serve(const Config& config, const CommandLine& line) {
-    raise_open_files_limit();
     const Signals stop_signal{SIGTERM, SIGINT};
     const Signals reload_signal{SIGHUP};  // one that comes while the node starts is followed once it runs
     tell_systemd_status(std::string(admin::reason_of(node::Health::starting)));
