@@ -6,6 +6,7 @@
 #include <compare>
 #include <cstdint>
 #include <functional>
+#include <optional>
 #include <string>
 #include <tuple>
 #include <type_traits>
@@ -69,6 +70,13 @@ struct KeyValue {
                                      &KeyValue::mod_revision, &KeyValue::version, &KeyValue::lease};
         return std::forward<Record>(kv).*std::get<member>(members);
     }
+};
+
+// One change of a key, as a watch delivers it (kvbus/watch.h).
+struct WatchEvent {
+    bool is_put = true;
+    KeyValue kv;                       // as it is now; of a removal only key and mod_revision count
+    std::optional<KeyValue> previous;  // with prev_kv: the record that the change replaced
 };
 
 // Part of every answer: the state of the answering node.

@@ -46,12 +46,6 @@ struct WatchOptions {
                             // every few seconds while nothing happens
 };
 
-struct WatchEvent {
-    bool is_put = true;
-    KeyValue kv;                       // as it is now; of a removal only key and mod_revision count
-    std::optional<KeyValue> previous;  // with prev_kv: the record that the change replaced
-};
-
 struct WatchBatch {
     Header header;  // of the answering node
     std::vector<WatchEvent> events;

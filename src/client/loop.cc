@@ -18,11 +18,13 @@ namespace kvbus::client {
 namespace {
 
 constexpr int frames_per_turn_max = 256;  // of one connection: the others and sending get their turn too
-// Of those frames, since replies are held until their callbacks.
-constexpr std::size_t bytes_per_turn_max = 4 << 20;
-// With a key, the calls that so many callbacks have started leave at once. They are encrypted and decrypted
-// while further callbacks run. Without a key, the smaller batches would cost the nodes more than that gains.
-constexpr std::size_t callbacks_per_send = 128;
+// Of those frames. Decoded replies wait for their callbacks, and should stay in the processor's cache:
+// otherwise a client gets slower just when it has fallen behind.
+constexpr std::size_t bytes_per_turn_max = 128 << 10;
+// The calls that so many callbacks have started leave at once, so that the nodes work while further callbacks
+// run. Smaller batches cost the nodes more than that gains, unless there is encryption to overlap too.
+constexpr std::size_t callbacks_per_send = 256;
+constexpr std::size_t callbacks_per_encrypted_send = 128;
 constexpr std::size_t fixed_fds = 3;
 constexpr std::size_t fds_per_link = 2;
 // libzmq connects again by itself, but not to what has once spoken something else; and a name may stand for
@@ -199,11 +201,11 @@ void Loop::take_events(EndpointId endpoint, Link& link) {
 // work.
 void Loop::deliver_completions() {
     completions_ = session_.take_completions(std::move(completions_));
-    const bool sends_early = !key_.secret_key.empty() && !stopping_;
+    const std::size_t per_send = key_.secret_key.empty() ? callbacks_per_send : callbacks_per_encrypted_send;
     std::size_t delivered = 0;
     for (Completion& completion : completions_) {
         deliver(callbacks_.take(completion.token), std::move(completion.reply));
-        if (sends_early && ++delivered % callbacks_per_send == 0) send();
+        if (++delivered % per_send == 0 && !stopping_) send();
     }
     completions_.clear();
 }

@@ -32,11 +32,8 @@ std::optional<WatchBatch> WatchPlace::advance(const Header& header, wire::WatchR
     if (reply.events.empty() && !options_.progress && !(was_in_fragment && !in_fragment_))
         return std::nullopt;
 
-    WatchBatch batch{.header = header, .next = reply.next, .fragment = in_fragment_};
-    batch.events.reserve(reply.events.size());
-    for (wire::WatchedEvent& event : reply.events)
-        batch.events.push_back({event.is_put, std::move(event.kv), std::move(event.previous)});
-    return batch;
+    return WatchBatch{
+        .header = header, .events = std::move(reply.events), .next = reply.next, .fragment = in_fragment_};
 }
 
 bool goes_on(const wire::WatchRequest& request, const wire::WatchReply& reply) {
@@ -45,7 +42,7 @@ bool goes_on(const wire::WatchRequest& request, const wire::WatchReply& reply) {
         return false;
     }
     Revision last = request.from;
-    for (const wire::WatchedEvent& event : reply.events) {
+    for (const WatchEvent& event : reply.events) {
         if (event.kv.mod_revision < last) return false;
         last = event.kv.mod_revision;
     }

@@ -314,17 +314,11 @@ struct SnapshotChunkReply {
     std::uint64_t hash = 0;  // hash_of() the chunk
 };
 
-struct WatchedEvent {
-    bool is_put = true;
-    KeyValue kv;  // of a removal only key and mod_revision
-    std::optional<KeyValue> previous;
-};
-
 // All that was asked for and came before (next, next_offset) has been told, here or in the replies before.
 struct WatchReply {
     Revision next;
     std::uint64_t next_offset = 0;  // > 0: some changes of revision `next` were told, the others are to come
-    std::vector<WatchedEvent> events;
+    std::vector<WatchEvent> events;
 };
 
 struct Reply {

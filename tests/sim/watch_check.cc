@@ -53,7 +53,7 @@ std::vector<Change> changes_between(const Committed& committed, const wire::Watc
     return wanted;
 }
 
-Change change_of(const wire::WatchedEvent& event) {
+Change change_of(const WatchEvent& event) {
     Change change{event.is_put, event.kv, event.previous};
     if (event.is_put) return change;
     change.record = {};

@@ -20,11 +20,11 @@ using ::testing::ThrowsMessage;
 
 constexpr std::string_view all{"\0", 1};
 
-wire::WatchedEvent put_event(std::string key, std::string value, std::uint64_t create, std::uint64_t mod,
-                             std::uint64_t version) {
+WatchEvent put_event(std::string key, std::string value, std::uint64_t create, std::uint64_t mod,
+                     std::uint64_t version) {
     return {true, {std::move(key), std::move(value), Revision{create}, Revision{mod}, version}, {}};
 }
-wire::WatchedEvent removal(std::string key, std::uint64_t mod) {
+WatchEvent removal(std::string key, std::uint64_t mod) {
     return {false, {.key = std::move(key), .mod_revision = Revision{mod}}, {}};
 }
 
@@ -47,11 +47,11 @@ class WatchCheck : public ::testing::Test {
     }
 
     Committed committed_;
-    const wire::WatchedEvent a1_ = put_event("a", "1", 2, 2, 1);
-    const wire::WatchedEvent b2_ = put_event("b", "2", 3, 3, 1);
-    const wire::WatchedEvent a3_ = put_event("a", "3", 2, 4, 2);
-    const wire::WatchedEvent no_a_ = removal("a", 5);
-    const wire::WatchedEvent no_b_ = removal("b", 5);
+    const WatchEvent a1_ = put_event("a", "1", 2, 2, 1);
+    const WatchEvent b2_ = put_event("b", "2", 3, 3, 1);
+    const WatchEvent a3_ = put_event("a", "3", 2, 4, 2);
+    const WatchEvent no_a_ = removal("a", 5);
+    const WatchEvent no_b_ = removal("b", 5);
 };
 
 TEST_F(WatchCheck, AllThatStandsBetweenTwoPlacesIsRight) {
@@ -94,7 +94,7 @@ TEST_F(WatchCheck, OnlyWhatWasAskedForIsTold) {
 
 TEST_F(WatchCheck, WhatWasThereBeforeIsToldIfItIsWanted) {
     wire::WatchRequest request = from(4);
-    wire::WatchedEvent a3 = a3_;
+    WatchEvent a3 = a3_;
     a3.previous = a1_.kv;
     expect_wrong(request, {Revision{5}, 0, {a3}});
     request.prev_kv = true;

@@ -130,7 +130,7 @@ void outcome_fields(auto& io, Of<machine::Outcome> auto& outcome) {
 
 // --- other replies -----------------------------------------------------------------------------------------
 
-void fields(auto& io, Of<machine::Event, WatchedEvent> auto& event) {
+void fields(auto& io, Of<machine::Event, WatchEvent> auto& event) {
     auto& [is_put, record, previous] = event;
     RequestType type = is_put ? RequestType::put : RequestType::remove;
     io("type", type);

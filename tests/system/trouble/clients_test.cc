@@ -1,5 +1,7 @@
 // Clients as they come: with heartbeats, killed in the middle, by the hundred, without reading what they
 // asked for.
+#include <algorithm>
+#include <future>
 #include <memory>
 #include <string>
 #include <vector>
@@ -57,6 +59,36 @@ std::string range_request(std::uint64_t id, std::string_view key, std::string_vi
 std::string ping() {
     const std::string body("\4PING\0\0", 7);
     return std::string("\x04\x07", 2) + body;
+}
+
+TEST_F(ClientsTest, NeverWaitForTheDescriptorTableToGrow) {
+    start();
+    rlimit limit{};
+    ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &limit), 0);
+    const std::string status = harness::read_file("/proc/" + std::to_string(cluster_->pid(0)) + "/status");
+    const std::string field = "FDSize:";
+    EXPECT_GE(std::stoull(status.substr(status.find(field) + field.size())),
+              std::min<rlim_t>(limit.rlim_max, 65'536));
+}
+
+// The calls of one callback share a frame, and so do their replies.
+TEST_F(ClientsTest, SendNewCallsBeforeALongRowOfCallbacksEnds) {
+    start();
+    const Revision before = client_->put("before", "v")->header.revision;
+    Watcher watcher(*client_, "early", {.revision = before});
+    constexpr int calls = 600;
+    int answered = 0;
+    std::promise<bool> has_arrived;
+    Client busy({.endpoints = cluster_->endpoints()});
+    busy.put_async("k", "v", {}, [&](const auto&) {
+        for (int call = 0; call < calls; ++call) {
+            busy.put_async("k", "v", {}, [&](const auto&) {
+                if (++answered == 1) busy.put_async("early", "v", {}, [](const auto&) {});
+                if (answered == calls) has_arrived.set_value(watcher.next(std::chrono::seconds{20}).ok());
+            });
+        }
+    });
+    EXPECT_TRUE(has_arrived.get_future().get());
 }
 
 TEST_F(ClientsTest, WithHeartbeatsMayBeKilledWhileTheyAskForMuch) {

@@ -10,11 +10,11 @@ namespace {
 using testing::ElementsAre;
 using testing::IsEmpty;
 
-wire::WatchedEvent event(std::uint64_t revision, std::string key = "k") {
+WatchEvent event(std::uint64_t revision, std::string key = "k") {
     return {.kv = {.key = std::move(key), .mod_revision = Revision{revision}}};
 }
 
-wire::WatchReply reply(std::uint64_t next, std::vector<wire::WatchedEvent> events = {},
+wire::WatchReply reply(std::uint64_t next, std::vector<WatchEvent> events = {},
                        std::uint64_t next_offset = 0) {
     return {Revision{next}, next_offset, std::move(events)};
 }

@@ -27,7 +27,7 @@ class WatchedMap {
         (void)map.apply(machine::without_session(std::move(change)));
         std::uint64_t index = 0;
         map.visit_events(first, [&](const machine::Event& event) {
-            wire::WatchedEvent& kept = changes_[{first, index}] = {event.is_put, owned(event.record), {}};
+            WatchEvent& kept = changes_[{first, index}] = {event.is_put, owned(event.record), {}};
             if (event.previous) kept.previous = owned(*event.previous);
             if (!is_lost) watches.on_change(event, index);
             ++index;
@@ -97,7 +97,7 @@ class WatchedMap {
         auto got = reply.events.begin();
         for (auto at = changes_.lower_bound(from); at != changes_.end() && at->first < next; ++at) {
             if (!machine::KeySpan{client.key, client.range_end}.contains(at->second.kv.key)) continue;
-            wire::WatchedEvent wanted = at->second;
+            WatchEvent wanted = at->second;
             if (wanted.is_put ? request.no_put : request.no_delete) continue;
             if (!request.prev_kv) wanted.previous.reset();
             if (request.keys_only) wanted.kv.value.clear();
@@ -113,7 +113,7 @@ class WatchedMap {
         request.offset = reply.next_offset;
     }
 
-    std::map<WatchPosition, wire::WatchedEvent> changes_;
+    std::map<WatchPosition, WatchEvent> changes_;
     FakeReplies port_;
     Answers answers_{port_, 1, 1};
     Instant now_;

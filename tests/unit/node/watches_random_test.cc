@@ -41,7 +41,7 @@ struct Watcher {
     WatchRequest request;  // without its views
     int node = 1;
     bool asked = false;
-    std::vector<wire::WatchedEvent> events;
+    std::vector<WatchEvent> events;
     struct Mark {
         Revision next;
         std::uint64_t offset;

@@ -23,7 +23,7 @@ machine::Operation put_of(std::string_view key, std::string_view value = "v") {
 }
 
 // "4 put k=v", "5 removed k", with " over u" for a previous value.
-std::string line(const wire::WatchedEvent& event) {
+std::string line(const WatchEvent& event) {
     return std::to_string(event.kv.mod_revision.value) +
            (event.is_put ? " put " + event.kv.key + "=" + event.kv.value : " removed " + event.kv.key) +
            (event.previous ? " over " + event.previous->value : "");
