@@ -52,6 +52,10 @@ int order_of(const Record& a, const Record& b, SortTarget target) {
 
 }  // namespace
 
+bool takes_all(const RangeQuery& query) {
+    return query.limit == 0 && !query.count_only && !query.keys_only && !has_filter(query);
+}
+
 RangeResult arrange_one(const RangeQuery& query, const AnswerBounds& bounds, Record record) {
     if (query.count_only || !passes(query, record)) return {.count = 1};
     if (query.keys_only) record.value = {};

@@ -20,6 +20,9 @@ struct AnswerBounds {
     std::uint64_t record_overhead = 0;
 };
 
+// Whether the answer holds every record of the range, with its value.
+[[nodiscard]] bool takes_all(const RangeQuery& query);
+
 // The answer for a range that has this record and no other.
 [[nodiscard]] RangeResult arrange_one(const RangeQuery& query, const AnswerBounds& bounds, Record record);
 

@@ -41,7 +41,6 @@ Revision Keys::unswept_through() const {
     return removals_.empty() ? Revision{} : removals_.back().revision;
 }
 
-// Of the live records in the span: all of them, or those of one lease.
 Tally Keys::tally_of(KeySpan span, LeaseId lease) const {
     Tally tally;
     zones_.visit_pieces(span, [&](const ZoneMap::Piece& piece) {

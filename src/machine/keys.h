@@ -69,6 +69,8 @@ class Keys {
     void sweep(std::uint64_t keys_max);
     void sweep_all() { sweep(std::numeric_limits<std::uint64_t>::max()); }
     [[nodiscard]] Revision unswept_through() const;
+    // Of the live records in a span that is not empty: all of them, or those of one lease.
+    [[nodiscard]] Tally tally_of(KeySpan span, LeaseId lease) const;
     // Of those of the lease's keys that no removal covers.
     [[nodiscard]] Tally tally_of(LeaseId lease, const Lease::Keys& names) const;
     // The keys that remove() would visit: the live and the covered ones.
@@ -208,7 +210,6 @@ class Keys {
     [[nodiscard]] bool is_covered(const Key& key, Revision at) const;
     [[nodiscard]] Coverage coverage(const ZoneMap::Piece& piece, Revision at) const;
     [[nodiscard]] bool touches_removal(KeySpan span) const;
-    [[nodiscard]] Tally tally_of(KeySpan span, LeaseId lease) const;
     void add_removal(Removal removal, const Tally& tally);
     // Both return the number of keys that they visited.
     std::uint64_t sweep_range(Removal& removal, std::uint64_t keys_max);

@@ -7,6 +7,7 @@
 #include <type_traits>
 
 #include "base/check.h"
+#include "machine/arrange.h"
 #include "machine/key_span.h"
 
 namespace kvbus::machine {
@@ -149,6 +150,16 @@ class Check {
     }
     void count_record(std::uint64_t bytes) { answer_bytes_ += bytes + limits_.answer_record_overhead; }
 
+    // The zones know the size of a whole range as it is now. False: the records have to be read.
+    bool count_by_zones(const RangeQuery& query) {
+        const KeySpan span{query.key, query.range_end};
+        if (mode_ != Mode::quick || is_too_large()) return false;
+        if (span.is_point() || span.is_empty() || query.revision || !takes_all(query)) return false;
+        const Tally tally = contents_.keys.tally_of(span, {});
+        answer_bytes_ += tally.bytes + tally.keys * limits_.answer_record_overhead;
+        return true;
+    }
+
     template <class Body>  // Put, Append, Increment
     Code check(const Body& write) {
         const Code code = machine::check(contents_, limits_, write);
@@ -161,7 +172,8 @@ class Check {
     Code check(const Delete& remove) {
         if (remove.prev_kv) {
             const RangeQuery query{.key = remove.key, .range_end = remove.range_end};
-            const RangeResult result = read(query, removed_.empty());
+            const bool is_counted = removed_.empty() && count_by_zones(query);
+            const RangeResult result = is_counted ? RangeResult{} : read(query, removed_.empty());
             if (result.code != Code::ok) return result.code;
             for (const Record& record : result.records) {
                 if (!is_removed(record.key)) count_record(bytes_of(record));
@@ -173,6 +185,7 @@ class Check {
 
     Code check(const RangeQuery& query) {
         const bool sees_changes = !query.revision && (!written_.empty() || !removed_.empty());
+        if (!sees_changes && count_by_zones(query)) return Code::ok;
         RangeQuery before = query;
         if (sees_changes && query.limit > 0) before.limit = limit_before_changes(query.limit);
         const RangeResult result = read(before, !sees_changes);

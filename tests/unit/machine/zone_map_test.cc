@@ -149,6 +149,22 @@ TEST_F(LargeRangeTest, ATransactionStopsReadingOnceItsAnswerIsTooLarge) {
     EXPECT_LT(newly_visited(), 1'000U);
 }
 
+TEST_F(LargeRangeTest, ATransactionKnowsTheSizeOfAWholeRangeWithoutReadingIt) {
+    const std::uint64_t bytes = keys * (name(0).size() + 1 + Limits{}.answer_record_overhead);
+    for (const Operation& operation : {Operation{RangeQuery{.key = "k", .range_end = "l"}},
+                                       Operation{Delete{.key = "k", .range_end = "l", .prev_kv = true}}}) {
+        machine_ = Machine({.answer_bytes_max = bytes});
+        put_all();
+        machine_.apply(put(name(keys / 2), "vv"));
+        newly_visited();
+        EXPECT_EQ(machine_.apply(command(txn({}, {operation}))).code, Code::too_large);
+        EXPECT_LT(newly_visited(), few);
+
+        machine_.apply(put(name(keys / 2), "v"));
+        EXPECT_EQ(machine_.apply(command(txn({}, {operation}))).code, Code::ok);
+    }
+}
+
 TEST_F(LargeRangeTest, OfTwoFaultsATransactionNamesTheOneThatAllReleasesName) {
     const Operation large{RangeQuery{.key = "k", .range_end = "l", .limit = 1'000}};
     const Operation huge{RangeQuery{.key = "k", .range_end = "l"}};
