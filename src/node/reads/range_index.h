@@ -7,9 +7,12 @@
 #include <cstddef>
 #include <functional>
 #include <map>
+#include <memory>
 #include <string>
 #include <string_view>
-#include <unordered_map>
+#include <utility>
+
+#include <tsl/robin_map.h>
 
 #include "base/hash.h"
 #include "machine/key_span.h"
@@ -22,21 +25,20 @@ class RangeIndex {
   public:
     // Adds the range if it is new.
     Value& operator[](machine::KeySpan range) {
-        if (range.is_point()) return points_[std::string(range.key)];
+        if (range.is_point()) return find_or_add(points_, range.key);
         if (!range.is_prefix()) return intervals_[range];
-        const auto [found, is_new] = prefixes_.try_emplace(std::string(range.key));
-        if (is_new) ++prefix_lengths_[range.key.size()];
-        return found->second;
+        if (!prefixes_.contains(range.key)) ++prefix_lengths_[range.key.size()];
+        return find_or_add(prefixes_, range.key);
     }
 
     // The range must be there.
     void erase(machine::KeySpan range) {
         if (range.is_point()) {
-            points_.erase(points_.find(range.key));
+            points_.erase(range.key);
         } else if (!range.is_prefix()) {
             intervals_.erase(range);
         } else {
-            prefixes_.erase(prefixes_.find(range.key));
+            prefixes_.erase(range.key);
             const auto length = prefix_lengths_.find(range.key.size());
             if (--length->second == 0) prefix_lengths_.erase(length);
         }
@@ -47,7 +49,7 @@ class RangeIndex {
         std::size_t probes = 0;
         const auto probe = [&](const ByKey& map, std::string_view wanted) {
             ++probes;
-            if (const auto entry = map.find(wanted); entry != map.end()) found(entry->second);
+            if (const auto entry = map.find(wanted); entry != map.end()) found(entry->second->value);
         };
         if (!points_.empty()) probe(points_, key);
         for (const auto& [length, prefixes] : prefix_lengths_) {
@@ -59,10 +61,23 @@ class RangeIndex {
 
   private:
     struct Hash {
-        using is_transparent = void;
         std::size_t operator()(std::string_view key) const { return hash_bytes(key); }
     };
-    using ByKey = std::unordered_map<std::string, Value, Hash, std::equal_to<>>;
+    struct Entry {
+        std::string key;
+        Value value{};
+    };
+    // Most changed keys have no watch. The table stores hashes, so that it can tell without reading an entry.
+    using Slot = std::pair<std::string_view, std::unique_ptr<Entry>>;  // the view is of the entry's key
+    using ByKey = tsl::robin_map<std::string_view, std::unique_ptr<Entry>, Hash, std::equal_to<>,
+                                 std::allocator<Slot>, /*StoreHash=*/true>;
+
+    static Value& find_or_add(ByKey& map, std::string_view key) {
+        if (const auto known = map.find(key); known != map.end()) return known->second->value;
+        auto entry = std::make_unique<Entry>(Entry{std::string(key)});
+        const std::string_view kept = entry->key;
+        return map.emplace(kept, std::move(entry)).first->second->value;
+    }
 
     ByKey points_;
     ByKey prefixes_;
