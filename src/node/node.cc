@@ -80,17 +80,22 @@ void Node::State::turn(Instant now) {
     member_changes.answer(now);
     health.log_outage(now, newcomer.has_nothing(), snapshots.is_fetching());
     if (health.verify(now)) on_standing_changed(now);
+    // Replies to writes do not wait for this turn's part of a sweep, a large read or the watches.
+    if (replica.machine.unswept_through() || reads.deadline() <= now) send_replies();
     replica.machine.sweep();
     reads.answer(now);
     if (const auto refusal = full_disk.refusal_of_waiting_reads()) reads.refuse_waiting_for_entries(*refusal);
     expire(now);
-
-    for (auto& reply : answers.take_forwarded())
-        peers.send(reply.to, std::move(reply.body));
-    counters.client_frames_out += answers.flush();
+    send_replies();
 
     // No reply waits for a step of a snapshot, but those to requests for a backup.
     snapshots.turn(now, alarms.is_trusted());
+    counters.client_frames_out += answers.flush();
+}
+
+void Node::State::send_replies() {
+    for (auto& reply : answers.take_forwarded())
+        peers.send(reply.to, std::move(reply.body));
     counters.client_frames_out += answers.flush();
 }
 

@@ -34,6 +34,7 @@ struct Node::State {
 
     // node.cc
     void turn(Instant now);
+    void send_replies();
     void carry_out(Instant now, raft::Ready ready);
     void keep_promises(Instant now, raft::WriteId through);
     void apply(Instant now, const raft::Entry& entry);

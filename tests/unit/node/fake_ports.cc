@@ -111,6 +111,7 @@ void FakeTransport::send(NodeId to, std::string frame, Lane lane) {
 }
 
 void FakeReplies::send(const Route& route, std::string body) {
+    on_send();
     ++frames;
     for (wire::ReplyReader reader(body); !reader.done();) {
         auto reply = reader.next();

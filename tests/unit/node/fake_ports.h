@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -93,6 +94,7 @@ class FakeReplies final : public Replies {
     std::map<std::string, std::vector<wire::Reply>> by_address;
     std::set<std::string> deaf;  // addresses whose clients leave much unread
     std::size_t frames = 0;
+    std::function<void()> on_send = [] {};
 };
 
 class Cluster {

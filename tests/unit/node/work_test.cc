@@ -72,6 +72,28 @@ TEST_F(LargeRequest, ReadsAgainAfterACompactionUnlessItNamedItsRevision) {
     EXPECT_EQ(std::get<Error>(reply_to("past").body).code, Code::compacted);
 }
 
+TEST_F(LargeRequest, ReadsOnAfterTheReplyToAWriteHasLeft) {
+    read_all("reader");
+    std::uint64_t visited_at_reply = 0;
+    cluster.reply_port(1).on_send = [&] { visited_at_reply = map().keys_visited(); };
+    write(machine::Put{"x", "v"});
+    EXPECT_LT(visited_at_reply, map().keys_visited());
+}
+
+TEST_F(LargeRequest, SweepsOnAfterTheReplyToAWriteHasLeft) {
+    const auto swept = [this, removal = Revision{map().revision().value + 1}] {
+        std::size_t events = 0;
+        map().visit_events(
+            removal, [&](const machine::Event&) { return ++events > 0; }, 0,
+            [](const machine::Gap&) { return false; });
+        return events;
+    };
+    std::size_t swept_at_reply = 0;
+    cluster.reply_port(1).on_send = [&] { swept_at_reply = swept(); };
+    write(machine::Delete{"k", "l"});
+    EXPECT_LT(swept_at_reply, swept());
+}
+
 TEST_F(LargeRequest, ReadsTimesToLive) {
     write(machine::Put{.key = "kz", .ttl = std::chrono::minutes{1}});
     ask("reader", wire::RangeRequest{.query = {"k", "l"}, .with_ttl = true});
