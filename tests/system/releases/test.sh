@@ -16,7 +16,11 @@ if [ ! -x "$older/build/bin/kvd" ] || [ ! -x "$older/build/bin/kvctl" ]; then
     rm -rf "$older"
     mkdir -p "$older"
     git -C "$source" archive "$oldest" | tar -x -C "$older"
-    (cd "$older" && cmake --preset release && cmake --build build --target kvd kvctl) >"$build/older.log" 2>&1 || {
+    ( # as in CMakeLists.txt, so that checkouts share ccache's results
+        cd "$older" &&
+            CXXFLAGS="'-fdebug-prefix-map=$PWD=.' '-fmacro-prefix-map=$PWD/='" cmake --preset release &&
+            CCACHE_BASEDIR=$PWD cmake --build build --target kvd kvctl kvbus
+    ) >"$build/older.log" 2>&1 || {
         tail -n 30 "$build/older.log"
         exit 1
     }
