@@ -4,10 +4,13 @@
 #include <utility>
 #include <vector>
 
+#include <sched.h>
+
 #include "base/check.h"
 #include "base/clock.h"
 #include "bus/client_endpoint.h"
 #include "bus/peer_mesh.h"
+#include "bus/yield_budget.h"
 #include "bus/zap_handler.h"
 
 namespace kvbus::bus {
@@ -71,6 +74,7 @@ struct Loop::State final : node::Replies {
     }
     [[nodiscard]] bool is_plain(const node::Route& route) const { return plain && route.key_bytes == 0; }
 
+    void yield(Instant from);
     void wait(Instant from, Instant deadline);
     void dispatch(Handler& handler);
 
@@ -84,6 +88,7 @@ struct Loop::State final : node::Replies {
     bool stopped = false;
     Instant now = monotonic_now();
     BusyGauge gauge{now};
+    YieldBudget yields;
 };
 
 Result<void> Loop::State::listen(const zmq::Context& context, const BusOptions& options) {
@@ -142,7 +147,9 @@ void Loop::run(Handler& handler) {
     Instant turn_end = monotonic_now();
     while (!state.stopped) {
         state.peers.update(turn_end);
-        state.wait(turn_end, handler.deadline());
+        const Instant deadline = handler.deadline();
+        if (deadline <= turn_end) state.yield(turn_end);
+        state.wait(turn_end, deadline);
         const Instant turn_begin = state.now = monotonic_now();
         state.dispatch(handler);
         state.now = monotonic_now();  // handling what came in may have taken milliseconds
@@ -151,6 +158,14 @@ void Loop::run(Handler& handler) {
         turn_end = monotonic_now();
         state.gauge.add(turn_end - turn_begin, turn_end);
     }
+}
+
+// Long work goes from turn to turn without a wait. The kernel may have queued the disk thread or libzmq's on
+// this core, and would keep them there until its next tick, 4 ms on Debian.
+void Loop::State::yield(Instant from) {
+    if (!yields.allows(from)) return;
+    sched_yield();
+    yields.yielded(from, monotonic_now());
 }
 
 void Loop::State::wait(Instant from, Instant deadline) {

@@ -24,7 +24,7 @@ class IntervalTree {
     // Adds the range if it is new. It must have a range end.
     Value& operator[](machine::KeySpan range) { return insert(root_, range); }
     // The range must be there.
-    void erase(machine::KeySpan range) { erase(root_, range); }
+    void erase(machine::KeySpan range) { extract(root_, range); }
 
     // Calls `found` with the value of each range that contains the key. Returns the number of nodes visited.
     std::size_t visit(std::string_view key, const auto& found) const {
@@ -98,15 +98,13 @@ class IntervalTree {
         return value;
     }
 
-    static void erase(Link& node, machine::KeySpan range) {
+    static Link extract(Link& node, machine::KeySpan range) {
         KV_CHECK(node != nullptr, "the range is not in the tree");
         const int order = compare(range, *node);
-        if (order == 0) {
-            node = join(std::move(node->left), std::move(node->right));
-            return;
-        }
-        erase(order < 0 ? node->left : node->right, range);
-        node->update();
+        if (order == 0) return std::exchange(node, join(std::move(node->left), std::move(node->right)));
+        Link extracted = extract(order < 0 ? node->left : node->right, range);
+        if (node->ends_last == extracted.get()) node->update();
+        return extracted;
     }
 
     static std::size_t visit(const Node* node, std::string_view key, const auto& found) {

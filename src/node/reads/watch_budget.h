@@ -8,7 +8,7 @@
 namespace kvbus::node {
 
 struct WatchPace {
-    std::uint64_t work_per_stage = 500'000;       // a turn has eight stages: watches.cc
+    std::uint64_t work_per_stage = 200'000;       // a turn has eight stages: watches.cc
     std::uint64_t held_bytes_max = 16 << 20;      // of unsent events; further changes wait in the history
     std::uint64_t changes_per_request = 200'000;  // of the history; then the client learns its new position
     std::uint64_t recent_revisions = 4'096;       // a request that is no further behind counts as recent
