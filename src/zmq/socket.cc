@@ -204,7 +204,11 @@ Result<Socket> Socket::listen(const Context& context, const std::string& url, co
         fcntl(copy, F_SETFL, O_NONBLOCK);  // both sockets wake for a connection, and only one gets it
         socket.set(option::use_fd, copy);
     }
+    // The listener copies its options, and applies its linger to connections that have ended. Each would get
+    // a timer, and to cancel one libzmq searches all. Closing the socket takes the socket's linger.
+    socket.set(option::linger, 0);
     socket.bind(url);
+    socket.set(option::linger, options.linger_ms);
     return Socket(std::move(state));
 } catch (const error_t& error) {
     return listen_error(url, error);

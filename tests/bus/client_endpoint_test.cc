@@ -116,6 +116,33 @@ TEST(ClientEndpoint, DropsTheAnswerToAClientThatIsGone) {
     EXPECT_TRUE(node.await_record([](const Record& record) { return record.requests.size() == 2; }));
 }
 
+TEST(ClientEndpoint, TakesTheLastRequestsOfAClientThatIsGone) {
+    TestNode node;
+    node.on_loop([&](Loop&) {  // the loop reads nothing meanwhile
+        RawConnection hasty(node.client_port());
+        ASSERT_TRUE(hasty.shake_hands("DEALER"));
+        ASSERT_TRUE(hasty.send(zmtp_frame("unlock", false) + zmtp_frame("goodbye", false)));
+    });
+    EXPECT_TRUE(node.await_record([](const Record& record) { return record.requests.size() == 2; }));
+}
+
+TEST(ClientEndpoint, SendsItsLastAnswersWhenItCloses) {
+    auto node = std::make_unique<TestNode>();
+    ClientSocket dealer(Kind::dealer, node->client_url());
+    ASSERT_TRUE(dealer.send("anything else?"));
+    ASSERT_TRUE(node->await_record([](const Record& record) { return !record.requests.empty(); }));
+    const auto route = node->record().requests[0].route;
+    constexpr int answers = 200;
+    const std::string answer(10 << 10, 'x');
+    node->on_loop([&](Loop& loop) {
+        for (int i = 0; i < answers; ++i)
+            loop.replies().send(route, answer);
+    });
+    node.reset();
+    for (int i = 0; i < answers; ++i)
+        ASSERT_TRUE(dealer.receive() == answer) << i;
+}
+
 TEST(ClientEndpoint, NeverWaitsForAClientThatDoesNotRead) {
     TestNode node;
     RawConnection deaf(node.client_port());
