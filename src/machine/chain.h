@@ -38,7 +38,7 @@ struct Value {
     [[nodiscard]] std::uint64_t bytes_held() const { return weights::value + size; }
 
     // So that a step of an image takes about the same time, whatever the size of values.
-    [[nodiscard]] std::size_t image_parts() const { return 1 + size / 4096; }
+    [[nodiscard]] std::size_t image_parts() const { return 1 + size / 1024; }
 
     [[gnu::always_inline]] void prefetch_head() const {
         __builtin_prefetch(this);

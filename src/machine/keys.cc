@@ -48,9 +48,16 @@ std::uint64_t Keys::prefix_of(std::string_view key) {
 // Most keys begin alike. Eight bytes from where they part decide nearly every comparison, and are read once.
 void Keys::sort(std::vector<Ordered>& entries) {
     if (entries.empty()) return;
+    const auto name_at = [&](std::size_t at) {
+        constexpr std::size_t keys_ahead = 32;
+        const Key* soon = entries[std::min(at + keys_ahead, entries.size() - 1)].key;
+        __builtin_prefetch(soon);
+        __builtin_prefetch(soon + 2);  // its name may be in the next cache line
+        return entries[at].name();
+    };
     std::string_view common = entries.front().name();
-    for (const Ordered& entry : entries) {
-        const std::string_view name = entry.name().substr(0, common.size());
+    for (std::size_t at = 0; at < entries.size(); ++at) {
+        const std::string_view name = name_at(at).substr(0, common.size());
         common = common.substr(0, std::ranges::mismatch(common, name).in1 - common.begin());
     }
     struct Parted {
@@ -59,8 +66,8 @@ void Keys::sort(std::vector<Ordered>& entries) {
     };
     std::vector<Parted> parted;
     parted.reserve(entries.size());
-    for (const Ordered& entry : entries)
-        parted.push_back({prefix_of(entry.name().substr(common.size())), entry});
+    for (std::size_t at = 0; at < entries.size(); ++at)
+        parted.push_back({prefix_of(name_at(at).substr(common.size())), entries[at]});
     std::ranges::sort(parted, [](const Parted& a, const Parted& b) {
         return a.rest != b.rest ? a.rest < b.rest : a.entry.name() < b.entry.name();
     });

@@ -101,5 +101,15 @@ TEST(LargeValues, TakeAStepOfAnImageEach) {
     EXPECT_EQ(steps, 4);
 }
 
+TEST(LargeValues, FillAMebibyteInAThousandPartsOfAnImage) {
+    Machine machine;
+    for (int i = 0; i < 64; ++i)
+        machine.apply(put(std::to_string(i), std::string(128 << 10, 'v')));
+    RecordedImage image;
+    (void)machine.begin_image(image);
+    EXPECT_FALSE(machine.continue_image(64 + 1024));  // the keys count too
+    EXPECT_EQ(image.parts().size(), 8U);
+}
+
 }  // namespace
 }  // namespace kvbus::machine
