@@ -12,8 +12,9 @@ kvbus_library(daemon
   PRIVATE_DEPENDS tomlplusplus::tomlplusplus)
 
 kvbus_library(kvd
-  SOURCES audit_log.cc command_line.cc config.cc dev.cc environment.cc given_settings.cc huge_pages.cc join.cc
-          keys.cc machine_memory.cc machine_name.cc node_config.cc recover.cc reload.cc server.cc supervision.cc
+  SOURCES audit_log.cc command_line.cc config.cc dev.cc environment.cc freed_memory.cc given_settings.cc
+          huge_pages.cc join.cc keys.cc machine_memory.cc machine_name.cc node_config.cc process_id.cc recover.cc
+          reload.cc server.cc supervision.cc
   DEPENDS kvbus_base kvbus_raft kvbus_machine kvbus_wire kvbus_node kvbus_storage kvbus_bus kvbus_admin
           kvbus_client kvbus_daemon
   PRIVATE_DEPENDS CLI11::CLI11 PkgConfig::SYSTEMD fmt::fmt nlohmann_json::nlohmann_json)

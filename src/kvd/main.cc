@@ -14,6 +14,7 @@
 #include "kvd/exit_status.h"
 #include "kvd/huge_pages.h"
 #include "kvd/open_files.h"
+#include "kvd/process_id.h"
 #include "kvd/recover.h"
 #include "kvd/server.h"
 
@@ -73,6 +74,7 @@ int main(int argc, char** argv) {
     set_log_level(config->log_level);
     raise_open_files_limit();
     reserve_descriptor_table();
+    remember_process_id();
     write_log_aside();
     const auto served = serve(*config, line);
     if (!served.ok()) return fail(served.error());

@@ -14,6 +14,7 @@
 #include "bus/loop.h"
 #include "kvd/audit_log.h"
 #include "kvd/exit_status.h"
+#include "kvd/freed_memory.h"
 #include "kvd/join.h"
 #include "kvd/keys.h"
 #include "kvd/node_config.h"
@@ -26,6 +27,7 @@
 #include "storage/disk_thread.h"
 #include "storage/log_store.h"
 #include "storage/mark.h"
+#include "storage/restore.h"
 #include "wire/members.h"
 
 namespace kvbus::kvd {
@@ -363,6 +365,7 @@ Result<void> serve(const Config& config, const CommandLine& line) {
     if (!http.ok()) return given_up(*recovered, http.error());
     if (recovered->is_new && !config.moved.empty()) return given_up(*recovered, nothing_moved(config));
     malloc_trim(0);  // what reading the snapshot took, and nobody needs any more
+    keep_freed_memory();
     auto corrupt = storage::read_mark(config.data_dir, storage::Mark::corrupt);
     if (!corrupt.ok()) return corrupt.error();
     tell_memory_limit(config);

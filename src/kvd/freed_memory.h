@@ -1,0 +1,10 @@
+// What malloc does with memory that was freed.
+#pragma once
+
+namespace kvbus::kvd {
+
+// Keeps up to 64 MiB at the top of the heap for reuse. By default malloc gives large buffers back to the
+// kernel, and the next frame or chunk waits for fresh pages: milliseconds for each on a virtual machine.
+void keep_freed_memory();
+
+}  // namespace kvbus::kvd
