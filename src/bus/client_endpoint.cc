@@ -17,6 +17,8 @@ constexpr std::uint64_t unsent_bytes_of_one = 32 << 20;
 constexpr std::uint64_t unsent_bytes_of_all = 96 << 20;
 // The answer to a write that was applied cannot be refused any more. Above this, a client loses it.
 constexpr std::uint64_t unsent_bytes_lost_above = 128 << 20;
+// With more, the node makes answers faster than the client takes them.
+constexpr std::uint64_t unsent_bytes_ahead_above = 2 << 20;
 // Who asks for little is answered, however much others leave waiting.
 constexpr std::size_t little_bytes = 64 << 10;
 
@@ -46,6 +48,7 @@ Result<void> ClientEndpoint::listen(const zmq::Context& context, const TcpUrl& u
 
 void ClientEndpoint::turn(Instant now, const PollSet& polled, Handler& handler) {
     intake_.begin_turn();
+    is_ahead_ = false;
     while (const auto frame = intake_.next()) {
         ++stats_.client_frames_in;
         handler.client_frame(now, frame->route, frame->body);
@@ -129,6 +132,7 @@ void ClientEndpoint::send(const node::Route& route, std::string body) {
         KV_CHECK(socket.send_copy(take_part(address), /*more=*/true));
     KV_CHECK(socket.send(std::move(body), unsent));
     ++stats_.client_frames_out;
+    if (unsent && unsent->bytes > unsent_bytes_ahead_above) is_ahead_ = true;
 }
 
 }  // namespace kvbus::bus

@@ -39,6 +39,8 @@ class ClientEndpoint final : public node::Replies {
     void poll_for(PollSet& polled) const { listener_->poll_for(polled); }
     [[nodiscard]] Instant deadline() { return intake_.empty() ? listener_->deadline() : at_once; }
     void turn(Instant now, const PollSet& polled, Handler& handler);
+    // Whether this turn has sent to a client that has much left to read.
+    [[nodiscard]] bool is_ahead_of_a_client() const { return is_ahead_; }
 
   private:
     void take(Instant now, std::string_view body, Handler& handler);
@@ -55,6 +57,7 @@ class ClientEndpoint final : public node::Replies {
     };
     std::unordered_map<std::string, Unread> unsent_;
     std::shared_ptr<zmq::Unsent> all_unsent_ = std::make_shared<zmq::Unsent>();
+    bool is_ahead_ = false;
 };
 
 }  // namespace kvbus::bus

@@ -18,6 +18,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
+// Long work rests so long, or until input comes, while its answers pile up. They would only take fresh
+// memory, and the cores that their reader needs.
+constexpr Duration rest_for_readers = 1ms;
+
 // How much of its time the loop does not wait, over stretches of a second.
 class BusyGauge {
   public:
@@ -73,6 +77,9 @@ struct Loop::State final : node::Replies {
         return clients.close(connection) || (plain && plain->close(connection));
     }
     [[nodiscard]] bool is_plain(const node::Route& route) const { return plain && route.key_bytes == 0; }
+    [[nodiscard]] bool is_ahead_of_a_client() const {
+        return clients.is_ahead_of_a_client() || (plain && plain->is_ahead_of_a_client());
+    }
 
     void yield(Instant from);
     void wait(Instant from, Instant deadline);
@@ -147,7 +154,8 @@ void Loop::run(Handler& handler) {
     Instant turn_end = monotonic_now();
     while (!state.stopped) {
         state.peers.update(turn_end);
-        const Instant deadline = handler.deadline();
+        Instant deadline = handler.deadline();
+        if (deadline <= turn_end && state.is_ahead_of_a_client()) deadline = turn_end + rest_for_readers;
         if (deadline <= turn_end) state.yield(turn_end);
         state.wait(turn_end, deadline);
         const Instant turn_begin = state.now = monotonic_now();

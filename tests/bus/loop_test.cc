@@ -1,12 +1,14 @@
 #include "bus/loop.h"
 
 #include <filesystem>
+#include <utility>
 
 #include <gtest/gtest.h>
 
 #include "base/clock.h"
 #include "base/wake.h"
 #include "bus/support/client_socket.h"
+#include "bus/support/raw_connection.h"
 #include "bus/support/test_node.h"
 
 namespace kvbus::bus::test {
@@ -108,6 +110,31 @@ TEST(Loop, DoesNotSpin) {
     EXPECT_TRUE(node.await_record([&](const Record& record) { return record.last_turn >= end; }));
     EXPECT_LE(node.record().turns, 20U);
     EXPECT_LT(node.stats().busy, 200ms);
+}
+
+TEST(Loop, RestsWhileItsAnswersPileUp) {
+    bool has_work = false;  // the loop thread's
+    TestNode node({.deadline = [&](Instant now) { return std::exchange(has_work, false) ? now : never; }});
+    RawConnection deaf(node.client_port());
+    ASSERT_TRUE(deaf.shake_hands("DEALER"));
+    ASSERT_TRUE(deaf.send(zmtp_frame("tell me everything", false)));
+    ASSERT_TRUE(node.await_record([](const Record& record) { return !record.requests.empty(); }));
+    const auto route = node.record().requests[0].route;
+    node.reply(route, std::string(16 << 20, 'x'));
+
+    int rests = 0;
+    for (int i = 0; i < 20; ++i) {
+        std::size_t turn = 0;
+        node.on_loop([&](Loop& loop) {
+            loop.replies().send(route, std::string(64 << 10, 'x'));
+            has_work = true;
+            turn = loop.stats().turns;
+        });
+        ASSERT_TRUE(node.await_record([&](const Record& record) { return record.turns > turn + 1; }));
+        const auto times = node.record().turn_times;
+        if (times.at(turn + 1) - times.at(turn) >= 1ms) ++rests;
+    }
+    EXPECT_GE(rests, 15) << "input, or a look at the connections, may end a few of them";
 }
 
 TEST(Loop, SaysHowBusyItIs) {
