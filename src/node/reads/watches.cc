@@ -101,7 +101,7 @@ void Watches::answer(Instant now, const machine::Machine& machine, Answers& answ
     send(outbox_, machine, answers);
 
     // A scan has to be faster than the writes, so a turn that applied many gives it more.
-    const std::uint64_t stages = 1 + std::min<std::uint64_t>(written / 1'000, 2);
+    const std::uint64_t stages = 1 + std::min<std::uint64_t>(written / 400, 7);
     for (HistoryScan* scan : {&recent_, &distant_}) {
         scan->advance(machine, budget(stages), caught_up_);
         send(scan->outbox(), machine, answers);

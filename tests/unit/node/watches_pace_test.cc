@@ -5,6 +5,7 @@
 #include "base/random.h"
 #include "node/reads/watches.h"
 #include "unit/node/fake_ports.h"
+#include "wire/limits.h"
 
 namespace kvbus::node::testing {
 namespace {
@@ -166,6 +167,7 @@ TEST(WatchPace, NoBudgetLosesRepeatsOrReordersAnEvent) {
 TEST(WatchPace, WatchesThatAreBehindShareAScanAndHoldUpNoNews) {
     WatchedMap bed({.work_per_stage = 50'000, .recent_revisions = 10});
     bed.fill(5'000);
+    bed.turn();  // the turn that follows many writes gives a scan more
     const std::size_t caught_up = bed.watch("news", "", bed.end());
     for (std::uint64_t i = 0; i < 100; ++i)
         bed.watch("k" + std::to_string(4'000 + i), "", Revision{2 + i});
@@ -176,6 +178,31 @@ TEST(WatchPace, WatchesThatAreBehindShareAScanAndHoldUpNoNews) {
     EXPECT_EQ(bed.clients[caught_up].events + bed.clients[recent].events, 2U);
     EXPECT_LE(bed.settle(), 20) << "a scan for each would take 600 turns";
     EXPECT_TRUE(std::ranges::all_of(bed.clients, [](const auto& client) { return client.events == 1; }));
+}
+
+TEST(WatchPace, AScanGainsOnSteadyWrites) {
+    const std::string value(256, 'v');
+    for (const int writes_per_turn : {390, 790, 990, 2'900}) {
+        WatchedMap bed;
+        const auto write = [&](int keys) {
+            for (int i = 0; i < keys; ++i)
+                bed.write(machine::Put{"k" + std::to_string(i), value});
+        };
+        write(10'000);
+        bed.turn();
+        bed.watch("k", "l", Revision{2});
+        bed.clients[0].request.bytes_max = wire::limits::watch_reply_bytes_max;
+        constexpr int turns = 16;
+        for (int turn = 0; turn < turns; ++turn) {
+            write(writes_per_turn);
+            bed.turn();
+            if (!bed.clients[0].is_asking) bed.ask(0);
+        }
+        // This ends the scan, and its reply tells how far it has come.
+        bed.write(machine::Compact{bed.map.revision()});
+        bed.settle();
+        EXPECT_GT(bed.clients[0].events, std::size_t{turns} * writes_per_turn) << writes_per_turn;
+    }
 }
 
 TEST(WatchPace, ALongScanReportsItsProgress) {
