@@ -10,23 +10,15 @@
 #include "base/hash.h"
 #include "base/sometimes.h"
 #include "machine/image.h"
+#include "machine/mix.h"
 
 namespace kvbus::machine {
 namespace {
 
-std::uint64_t mix(std::uint64_t hash, std::uint64_t word) {
-    hash = (hash ^ word) * 0x9e3779b97f4a7c15;
-    return hash ^ (hash >> 32);
-}
-
 // The content is taken from where it came: its copy in the value is not in the cache yet.
 std::uint64_t hash_of(std::uint64_t key_hash, std::string_view content, const Value& value) {
-    std::uint64_t hash = 0;
-    for (const std::uint64_t word : {key_hash, hash_bytes(content), value.create_revision.value,
-                                     value.mod_revision.value, value.version, value.lease.value}) {
-        hash = mix(hash, word);
-    }
-    return hash;
+    return mix(0, key_hash, hash_bytes(content), value.create_revision.value, value.mod_revision.value,
+               value.version, value.lease.value);
 }
 
 }  // namespace

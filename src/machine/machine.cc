@@ -11,6 +11,7 @@
 #include "machine/expiry.h"
 #include "machine/line.h"
 #include "machine/machine_state.h"
+#include "machine/mix.h"
 #include "machine/permissions.h"
 #include "machine/range_scan.h"
 #include "machine/transaction.h"
@@ -340,12 +341,8 @@ std::uint64_t Machine::state_hash() const {
 }
 
 std::uint64_t Machine::replica_hash() const {
-    std::uint64_t hash = state_hash();
-    for (const std::uint64_t word : {compacted().value, static_cast<std::uint64_t>(time().count()),
-                                     session_count(), state_->sessions.hash()}) {
-        hash = (hash ^ word) * 0x9e3779b97f4a7c15;
-        hash ^= hash >> 32;
-    }
+    std::uint64_t hash = mix(state_hash(), compacted().value, static_cast<std::uint64_t>(time().count()),
+                             session_count(), state_->sessions.hash());
     if (level() > level_first) hash ^= level().value * 0x9e3779b97f4a7c15;
     return hash;
 }

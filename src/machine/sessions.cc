@@ -9,24 +9,21 @@
 #include "base/sometimes.h"
 #include "machine/answers.h"
 #include "machine/image.h"
+#include "machine/mix.h"
 
 namespace kvbus::machine {
 namespace {
 
 std::uint64_t hash_of(ClientId client, Sequence sequence, const Outcome& outcome) {
-    std::uint64_t hash = client.value;
-    for (const std::uint64_t word : {sequence.value, static_cast<std::uint64_t>(outcome.code),
-                                     outcome.revision.value, outcome.deleted}) {
-        hash = (hash ^ word) * 0x9e3779b97f4a7c15;
-        hash ^= hash >> 32;
-    }
-    return hash;
+    return mix(client.value, sequence.value, static_cast<std::uint64_t>(outcome.code), outcome.revision.value,
+               outcome.deleted);
 }
 
 }  // namespace
 
 void Session::forget_below(Sequence first) {
-    first_ = std::max(first_, first);
+    if (first <= first_) return;  // the commands of one frame all name the same
+    first_ = first;
     for (; forgotten_ < kept_.size() && kept_[forgotten_].sequence < first_; ++forgotten_) {
         hash_ -= hash_of(client_, kept_[forgotten_].sequence, kept_[forgotten_].outcome);
         auto& answer = kept_[forgotten_].outcome.answer;

@@ -1,4 +1,5 @@
 // Numbers as msgpack and the log's keys write them: most significant byte first, at any alignment.
+// Unrolled, each loop becomes one access and one byte swap; -O2 alone keeps the loops.
 #pragma once
 
 #include <concepts>
@@ -9,6 +10,7 @@ namespace kvbus::wire {
 
 template <std::unsigned_integral T>
 constexpr void store_big_endian(char* to, T number) {
+#pragma GCC unroll 8
     for (std::size_t i = 0; i < sizeof(T); ++i)
         to[i] = static_cast<char>(number >> (8 * (sizeof(T) - 1 - i)));
 }
@@ -16,9 +18,9 @@ constexpr void store_big_endian(char* to, T number) {
 template <std::unsigned_integral T>
 constexpr T load_big_endian(const char* from) {
     T number = 0;
-    for (std::size_t i = 0; i < sizeof(T); ++i) {
-        number = static_cast<T>((std::uint64_t{number} << 8) | static_cast<unsigned char>(from[i]));
-    }
+#pragma GCC unroll 8
+    for (std::size_t i = 0; i < sizeof(T); ++i)
+        number |= static_cast<T>(T{static_cast<unsigned char>(from[i])} << (8 * (sizeof(T) - 1 - i)));
     return number;
 }
 

@@ -93,6 +93,7 @@ struct Options {
     std::array<Bool*, count> flags;
     [[nodiscard]] std::uint64_t bits() const {
         std::uint64_t bits = 0;
+#pragma GCC unroll 8
         for (std::size_t bit = 0; bit < count; ++bit)
             if (flags[bit] != nullptr && *flags[bit]) bits |= 1U << bit;
         return bits;
