@@ -123,7 +123,7 @@ void deliver(Callback callback, Error error) {
     std::visit([&](auto& call) { call(std::move(error)); }, callback);
 }
 
-void deliver(Callback callback, wire::Reply reply) {
+void deliver(Callback callback, wire::Reply&& reply) {
     if (Error* error = std::get_if<Error>(&reply.body))
         return deliver(std::move(callback), std::move(*error));
     std::visit([&](auto& call) { call(result_for(call, reply)); }, callback);

@@ -28,7 +28,7 @@ using Callback = std::variant<Client::OnPut, Client::OnGet, Client::OnRemove, Cl
 
 // Calls it with the error, or with the reply in the form that the interface promises.
 void deliver(Callback callback, Error error);
-void deliver(Callback callback, wire::Reply reply);
+void deliver(Callback callback, wire::Reply&& reply);
 
 class Callbacks {
   public:

@@ -227,7 +227,7 @@ void Session::append_request(Instant now, EndpointId endpoint, Slot slot) {
 
 // --- completing ------------------------------------------------------------------------------------------
 
-void Session::complete(Slot slot, wire::Reply reply) {
+void Session::complete(Slot slot, wire::Reply&& reply) {
     Call& call = calls_[slot];
     if (call.internal) {
         refreshing_ = false;

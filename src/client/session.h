@@ -140,12 +140,12 @@ class Session {
     void append_bearer(const std::string& token);
     void append_request(Instant now, EndpointId endpoint, Slot slot);
     [[nodiscard]] std::optional<Error> too_much_under_way(bool is_watch) const;
-    void complete(Slot slot, wire::Reply reply);
+    void complete(Slot slot, wire::Reply&& reply);
     void fail(Slot slot, Error error);
     void refuse(Token token, Error error);
 
     // session_retry.cc: what a reply, a lost connection or the passage of time means for it
-    void answered(Instant now, EndpointId from, wire::Reply reply);
+    void answered(Instant now, EndpointId from, wire::Reply&& reply);
     void refused(Instant now, Slot slot, Error error);
     void leave(EndpointId endpoint, std::string_view reason);
     void unanswered(Slot slot);

@@ -59,7 +59,7 @@ void Session::received(Instant now, EndpointId endpoint, std::string_view body) 
     }
 }
 
-void Session::answered(Instant now, EndpointId from, wire::Reply reply) {
+void Session::answered(Instant now, EndpointId from, wire::Reply&& reply) {
     const Slot slot = calls_.find(reply.head.id);
     const Error* refusal = std::get_if<Error>(&reply.body);
     if (!check_.has_passed() && reply.head.id == no_call)
