@@ -135,10 +135,9 @@ node::Disk::Usage DiskThread::usage() const {
 }
 
 DiskThread::Completions DiskThread::take_completions() {
-    const std::lock_guard lock(mutex_);
-    if (!reported_) return {};
-    reported_ = false;
     wake_.clear();
+    const std::lock_guard lock(mutex_);
+    reported_ = false;
     return std::exchange(completions_, {});
 }
 
@@ -233,11 +232,13 @@ void DiskThread::remove_replaced(std::optional<std::uint64_t> before) {
 
 template <class Add>
 void DiskThread::report(Add add) {
-    const std::lock_guard lock(mutex_);
-    if (failed_) return;
-    add(completions_);
-    // Under the lock, so that the eventfd is readable exactly while there is something to take.
-    if (!std::exchange(reported_, true)) wake_.wake();
+    {
+        const std::lock_guard lock(mutex_);
+        if (failed_) return;
+        add(completions_);
+        if (std::exchange(reported_, true)) return;
+    }
+    wake_.wake();  // outside the lock: the loop may take this thread's core, and would then wait for it
 }
 
 void DiskThread::measure_when_due() {

@@ -80,10 +80,9 @@ class DiskThread final : public node::Disk {
         std::vector<wire::SnapshotChunk> chunks_read;
     };
 
-    [[nodiscard]] int completions_fd() const {
-        return wake_.fd();
-    }                                              // readable exactly while there are completions
-    [[nodiscard]] Completions take_completions();  // no system call when there are none
+    // Becomes readable when there are completions. Taken before that, they leave one empty wake-up.
+    [[nodiscard]] int completions_fd() const { return wake_.fd(); }
+    [[nodiscard]] Completions take_completions();
 
   private:
     struct Publication {
@@ -143,7 +142,7 @@ class DiskThread final : public node::Disk {
     std::vector<wire::SnapshotManifest> loaded_;  // and not told to the store yet
     bool upgrades_ = false;
     Completions completions_;
-    bool reported_ = false;  // the eventfd is readable
+    bool reported_ = false;  // the eventfd is readable, or about to be
     bool closing_ = false;
     bool failed_ = false;
     Wake wake_;
