@@ -13,7 +13,7 @@ void SpareTable::keep(Instant now, const std::filesystem::path& table, const std
     remove();
     if (error || std::filesystem::exists(table, error) || error) return drop();
     bytes_ = bytes;
-    kept_at_ = now;
+    next_step_ = now + idle_max;
 }
 
 void SpareTable::move_to(const std::filesystem::path& path) {
@@ -25,7 +25,20 @@ void SpareTable::move_to(const std::filesystem::path& path) {
 
 // The next snapshot asks for its room as if there were no spare, and may be larger.
 void SpareTable::trim(Instant now, std::uint64_t free_bytes, std::uint64_t floor) {
-    if (bytes_ > 0 && (now - kept_at_ >= idle_max || free_bytes < 4 * bytes_ + 2 * floor)) drop();
+    if (bytes_ == 0) return;
+    if (free_bytes < 4 * bytes_ + 2 * floor) return drop();
+    if (now < next_step_) return;
+    next_step_ = now + std::chrono::seconds{1};
+    shorten();
+}
+
+// A further name is somebody's copy.
+void SpareTable::shorten() {
+    std::error_code error;
+    const std::uint64_t left = std::filesystem::file_size(path_, error);
+    if (error || left <= bytes_per_step || std::filesystem::hard_link_count(path_, error) != 1) return drop();
+    std::filesystem::resize_file(path_, left - bytes_per_step, error);
+    if (error) drop();
 }
 
 void SpareTable::drop() {

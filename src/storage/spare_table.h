@@ -19,6 +19,7 @@ namespace kvbus::storage {
 class SpareTable {
   public:
     static constexpr std::uint64_t bytes_min = 1 << 20;  // a smaller file is freed quickly
+    static constexpr std::uint64_t bytes_per_step = 4 << 20;
     static constexpr Duration idle_max = std::chrono::minutes{1};
 
     explicit SpareTable(std::filesystem::path path) : path_(std::move(path)) {}
@@ -26,18 +27,20 @@ class SpareTable {
     // Calls `remove`, and keeps the blocks of `table` if that has removed it.
     void keep(Instant now, const std::filesystem::path& table, const std::function<void()>& remove);
 
-    // Gives the spare this name, if there is one. It has its old size and content.
+    // Gives the spare this name, if there is one. It has its old content.
     void move_to(const std::filesystem::path& path);
 
-    // Frees a spare that has waited for idle_max, or whose room may be needed soon.
+    // Frees a spare at once when its room may be needed soon. Of one that has waited for idle_max, each
+    // second frees bytes_per_step: a disk that discards holds up the log's syncs for as long as that takes.
     void trim(Instant now, std::uint64_t free_bytes, std::uint64_t floor);
 
   private:
+    void shorten();
     void drop();
 
     std::filesystem::path path_;
-    std::uint64_t bytes_ = 0;  // 0: there is none
-    Instant kept_at_{};
+    std::uint64_t bytes_ = 0;  // when it was kept; 0: there is none
+    Instant next_step_{};
 };
 
 }  // namespace kvbus::storage

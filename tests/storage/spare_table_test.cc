@@ -67,6 +67,22 @@ TEST_F(SpareTableTest, GoesWhenNoSnapshotFollows) {
     EXPECT_FALSE(exists(spare_));
 }
 
+TEST_F(SpareTableTest, ALargeOneGoesInStepsAndLeavesACopyWhole) {
+    store(snapshots(), snapshot_of_mib(2, 10));
+    snapshots().remove(2);
+    const std::uint64_t left = file_size(spare_) - SpareTable::bytes_per_step;
+    const Instant idle = monotonic_now() + SpareTable::idle_max;
+    snapshots().trim_spare(idle, plenty);
+    snapshots().trim_spare(idle, plenty);
+    EXPECT_EQ(file_size(spare_), left) << "one step a second";
+
+    const std::filesystem::path copy = dir_.path() / "copy";
+    create_hard_link(spare_, copy);
+    snapshots().trim_spare(idle + std::chrono::seconds{1}, plenty);
+    EXPECT_FALSE(exists(spare_));
+    EXPECT_EQ(file_size(copy), left);
+}
+
 TEST_F(SpareTableTest, GoesWhenRoomIsScarce) {
     snapshots().trim_spare(monotonic_now(), 2 * file_size(spare_));
     EXPECT_FALSE(exists(spare_));
