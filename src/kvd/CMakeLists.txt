@@ -13,7 +13,7 @@ kvbus_library(daemon
 
 kvbus_library(kvd
   SOURCES audit_log.cc command_line.cc config.cc dev.cc environment.cc freed_memory.cc given_settings.cc
-          huge_pages.cc join.cc keys.cc machine_memory.cc machine_name.cc node_config.cc process_id.cc recover.cc
+          heap_prefault.cc huge_pages.cc join.cc keys.cc machine_memory.cc machine_name.cc node_config.cc process_id.cc recover.cc
           reload.cc server.cc supervision.cc
   DEPENDS kvbus_base kvbus_raft kvbus_machine kvbus_wire kvbus_node kvbus_storage kvbus_bus kvbus_admin
           kvbus_client kvbus_daemon

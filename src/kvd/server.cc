@@ -15,6 +15,7 @@
 #include "kvd/audit_log.h"
 #include "kvd/exit_status.h"
 #include "kvd/freed_memory.h"
+#include "kvd/heap_prefault.h"
 #include "kvd/join.h"
 #include "kvd/keys.h"
 #include "kvd/node_config.h"
@@ -222,6 +223,7 @@ Result<storage::LogStore::Opened> recover(const Config& config, storage::Archive
         options.newcomer = [&] { return newcomer(config); };
     }
     const bool is_restored = storage::is_restored(config.data_dir);
+    const std::jthread prefault = prefault_heap();
     auto opened =
         storage::LogStore::open(options, [archive](machine::Machine& machine, const raft::Entry& entry) {
             Result<void> applied = node::apply_entry(machine, entry);

@@ -60,6 +60,13 @@ Result<void> File::sync() const {
     return {};
 }
 
+void File::prefetch() const {
+    constexpr off_t step = 1 << 20;  // the kernel takes no more at once than the disk's largest request
+    const auto bytes = size();
+    for (off_t at = 0; bytes.ok() && at < static_cast<off_t>(*bytes); at += step)
+        posix_fadvise(fd_, at, step, POSIX_FADV_WILLNEED);
+}
+
 Result<std::uint64_t> File::size() const {
     struct stat file {};
     if (fstat(fd_, &file) != 0) return error("read");

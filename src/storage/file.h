@@ -29,6 +29,9 @@ class File {
     [[nodiscard]] Result<void> sync() const;
     [[nodiscard]] Result<std::uint64_t> size() const;
 
+    // Has the kernel begin to read it all into the page cache.
+    void prefetch() const;
+
     // Whether the kernel vouches that aligned pages can be written past the page cache.
     [[nodiscard]] bool takes_direct_io() const;
 

@@ -186,7 +186,9 @@ Result<void> Loader::load_snapshot() {
         return {};
     }
     const wire::SnapshotManifest& manifest = *recovered.snapshot;
-    auto machine = open_machine(files_, manifest, options_.machine);
+    auto machine = open_machine(files_, manifest, options_.machine, [this] {
+        if (!loaded_.map.empty()) rocks_.segments.prefetch_from(loaded_.map.runs().front().position.segment);
+    });
     if (!machine.ok()) return located(rocks_.dir, "", machine.error());
     recovered.machine = std::move(*machine);
     return {};

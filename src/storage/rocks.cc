@@ -68,6 +68,7 @@ rocksdb::DBOptions database_options(bool create) {
     options.manifest_preallocation_size = room_of(FileSize::small);
     options.advise_random_on_open = false;  // tables are read from end to end
     options.max_background_jobs = 2;
+    options.max_file_opening_threads = 1;  // or a start makes a hundred threads for a handful of tables
     // Write SSTs out as they grow: at the end of a flush the WAL's syncs would queue behind all of it.
     options.bytes_per_sync = 1 << 20;
 

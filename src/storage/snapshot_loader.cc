@@ -26,12 +26,13 @@ Result<std::string> read_present(const SnapshotStore& files, const wire::ChunkNa
 }  // namespace
 
 Result<machine::Machine> load_machine(const SnapshotStore& files, const wire::SnapshotManifest& manifest,
-                                      const machine::Limits& limits) {
+                                      const machine::Limits& limits, const std::function<void()>& when_read) {
     ReadAhead<Result<std::string>> ahead(chunks_ahead_max);
     const std::jthread reading([&] {
         for (std::uint64_t place = 0; const auto name = wire::chunk_at(manifest, place); ++place) {
             if (!ahead.push(read_present(files, *name))) return;
         }
+        if (when_read) when_read();
     });
 
     wire::ImageReader reader(limits, manifest);
@@ -51,12 +52,12 @@ Result<machine::Machine> load_machine(const SnapshotStore& files, const wire::Sn
 }
 
 Result<machine::Machine> open_machine(SnapshotStore& files, const wire::SnapshotManifest& manifest,
-                                      const machine::Limits& limits) {
+                                      const machine::Limits& limits, const std::function<void()>& when_read) {
     const bool has_file = wire::chunk_at(manifest, 0).has_value();
     if (has_file) {
         if (auto opened = files.open(manifest.meta.id); !opened.ok()) return opened.error();
     }
-    return load_machine(files, manifest, limits);
+    return load_machine(files, manifest, limits, when_read);
 }
 
 }  // namespace kvbus::storage

@@ -2,6 +2,8 @@
 // hashes some chunks ahead, so that the first has nothing to do but to build.
 #pragma once
 
+#include <functional>
+
 #include <kvbus/error.h>
 
 #include "machine/machine.h"
@@ -11,13 +13,16 @@
 namespace kvbus::storage {
 
 // Logs its progress. Errors: damaged (a chunk is missing or is not what the manifest says), io.
+// `when_read` is called on another thread once all chunks are read. The disk is idle from then on.
 [[nodiscard]] Result<machine::Machine> load_machine(const SnapshotStore& files,
                                                     const wire::SnapshotManifest& manifest,
-                                                    const machine::Limits& limits);
+                                                    const machine::Limits& limits,
+                                                    const std::function<void()>& when_read = {});
 
 // The same, of a snapshot that an earlier process stored.
 [[nodiscard]] Result<machine::Machine> open_machine(SnapshotStore& files,
                                                     const wire::SnapshotManifest& manifest,
-                                                    const machine::Limits& limits);
+                                                    const machine::Limits& limits,
+                                                    const std::function<void()>& when_read = {});
 
 }  // namespace kvbus::storage

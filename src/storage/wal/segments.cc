@@ -58,6 +58,13 @@ std::optional<std::uint64_t> Segments::first_from(std::uint64_t segment) const {
     return found == segments_.end() ? std::nullopt : std::optional(found->first);
 }
 
+void Segments::prefetch_from(std::uint64_t segment) const {
+    auto next = first_from(segment);
+    for (std::size_t count = 0; next && count < spares_max; ++count, next = first_from(*next + 1))
+        if (const auto file = File::open(path_of(*next), O_RDONLY); file.ok() && *next != end().segment)
+            file->prefetch();
+}
+
 Result<SegmentWriter> Segments::begin(std::uint64_t segment) {
     const std::lock_guard lock(mutex_);
     if (segments_.contains(segment))

@@ -32,6 +32,7 @@ class Segments {
 
     [[nodiscard]] std::filesystem::path path_of(std::uint64_t segment) const;
     [[nodiscard]] std::optional<std::uint64_t> first_from(std::uint64_t segment) const;
+    void prefetch_from(std::uint64_t segment) const;  // as much as a log usually has; for a start
     [[nodiscard]] bool contains(std::uint64_t segment) const { return first_from(segment) == segment; }
 
     // For RocksDB's side (file_system.h).
