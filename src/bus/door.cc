@@ -16,15 +16,18 @@
 #include <unistd.h>
 
 #include "base/log.h"
+#include "bus/hang_ups.h"
 #include "bus/identity_filter.h"
 
 namespace kvbus::bus {
 
 struct Door::State {
-    State(int listening, int kept_back) : listener(listening), kept(kept_back) {}
+    State(int listening, int kept_back, bool for_clients)
+        : listener(listening), kept(kept_back), is_for_clients(for_clients) {}
 
     const int listener;
     const int kept;
+    const bool is_for_clients;
     std::atomic<bool> is_shut = false;
     std::atomic<bool> accepts = true;
 };
@@ -78,7 +81,8 @@ void open(Door::State& door) {
 
 }  // namespace
 
-Door::Door(int listener, int kept) : state_(std::make_shared<State>(listener, kept)) {
+Door::Door(int listener, int kept, bool is_for_clients)
+    : state_(std::make_shared<State>(listener, kept, is_for_clients)) {
     Doors& known = doors();
     const std::lock_guard lock(known.mutex);
     known.all.push_back(state_);
@@ -124,6 +128,7 @@ extern "C" int accept4(int listener, sockaddr* address, socklen_t* length, int f
     if (accepted < 0 || door == nullptr) return accepted;
     if (accepted < kvbus::bus::first_not_for(*door)) {
         kvbus::bus::filter_identity_of(accepted);
+        if (door->is_for_clients) kvbus::bus::pace_hang_up_of(accepted);
         return accepted;
     }
     close(accepted);

@@ -14,7 +14,8 @@ namespace kvbus::bus {
 class Door {
   public:
     // `listener` is a listening descriptor, and `kept` are the descriptors that it leaves to others.
-    Door(int listener, int kept);
+    // It paces the hang-ups of clients (hang_ups.h).
+    Door(int listener, int kept, bool is_for_clients);
     ~Door();
     Door(const Door&) = delete;
     Door& operator=(const Door&) = delete;

@@ -30,7 +30,7 @@ Listener::Listener(zmq::Socket socket, int descriptor, const Options& options)
       port_(options.port),
       has_keys_(!options.socket.curve.secret_key.empty()),
       connections_(socket_, options.name, options.socket.frame_bytes_max, options.counts),
-      door_(descriptor, options.descriptors_kept) {}
+      door_(descriptor, options.descriptors_kept, options.port == node::Port::clients) {}
 
 void Listener::poll_for(PollSet& polled) const {
     polled.add(socket_.fd());

@@ -6,7 +6,7 @@ target_link_libraries(bus_child PRIVATE kvbus_bus)
 
 kvbus_test(bus_tests
   SOURCES abuse_test.cc change_over_test.cc client_endpoint_test.cc connections_test.cc envelope_test.cc intake_test.cc loop_test.cc
-          identity_filter_test.cc peer_mesh_test.cc peer_watch_test.cc
+          hang_ups_test.cc identity_filter_test.cc peer_mesh_test.cc peer_watch_test.cc
           support/child_process.cc support/client_socket.cc support/raw_connection.cc support/reserved_port.cc
           support/test_node.cc url_test.cc yield_budget_test.cc
   LINKS kvbus_bus ${ZMQ_LIBRARY} THREADS)

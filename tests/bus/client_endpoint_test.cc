@@ -126,6 +126,17 @@ TEST(ClientEndpoint, TakesTheLastRequestsOfAClientThatIsGone) {
     EXPECT_TRUE(node.await_record([](const Record& record) { return record.requests.size() == 2; }));
 }
 
+TEST(ClientEndpoint, TakesTheLastRequestsOfACrowdThatLeaves) {
+    constexpr std::size_t clients = 200;
+    TestNode node;
+    std::vector<RawConnection> crowd;
+    while (crowd.size() < clients)
+        ASSERT_TRUE(crowd.emplace_back(node.client_port()).shake_hands("DEALER"));
+    for (; !crowd.empty(); crowd.pop_back())
+        ASSERT_TRUE(crowd.back().send(zmtp_frame("goodbye", false)));
+    EXPECT_TRUE(node.await_record([](const Record& record) { return record.requests.size() == clients; }));
+}
+
 TEST(ClientEndpoint, SendsItsLastAnswersWhenItCloses) {
     auto node = std::make_unique<TestNode>();
     ClientSocket dealer(Kind::dealer, node->client_url());
