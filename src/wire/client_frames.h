@@ -267,6 +267,7 @@ class WatchReplyBuilder {
         bytes_ += encoded.bytes_;
         count_ += encoded.count_;
     }
+    void reserve(std::size_t bytes) { bytes_.reserve(bytes); }
     void clear() {
         bytes_.clear();
         count_ = 0;

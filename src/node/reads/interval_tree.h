@@ -24,7 +24,13 @@ class IntervalTree {
     // Adds the range if it is new. It must have a range end.
     Value& operator[](machine::KeySpan range) { return insert(root_, range); }
     // The range must be there.
-    void erase(machine::KeySpan range) { extract(root_, range); }
+    void erase(machine::KeySpan range) {
+        extract(root_, range);
+        --size_;
+    }
+    // One pass over all ranges, which compares no keys on its way down.
+    void erase_if(const auto& is_unwanted) { size_ -= erase_if(root_, is_unwanted); }
+    [[nodiscard]] std::size_t size() const { return size_; }
 
     // Calls `found` with the value of each range that contains the key. Returns the number of nodes visited.
     std::size_t visit(std::string_view key, const auto& found) const {
@@ -88,6 +94,7 @@ class IntervalTree {
                                                .end = std::string(range.range_end),
                                                .priority = priorities_.next()});
             node->update();
+            ++size_;
         }
         const int order = compare(range, *node);
         if (order == 0) return node->value;
@@ -107,6 +114,17 @@ class IntervalTree {
         return extracted;
     }
 
+    static std::size_t erase_if(Link& node, const auto& is_unwanted) {
+        if (!node) return 0;
+        const std::size_t below = erase_if(node->left, is_unwanted) + erase_if(node->right, is_unwanted);
+        if (is_unwanted(node->value)) {
+            node = join(std::move(node->left), std::move(node->right));
+            return below + 1;
+        }
+        if (below > 0) node->update();
+        return below;
+    }
+
     static std::size_t visit(const Node* node, std::string_view key, const auto& found) {
         std::size_t visited = 0;
         for (; node && node->ends_last->ends_after(key); ++visited) {
@@ -122,6 +140,7 @@ class IntervalTree {
     }
 
     Link root_;
+    std::size_t size_ = 0;
     Random priorities_{1};  // a fixed seed keeps the simulator deterministic
 };
 

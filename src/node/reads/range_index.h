@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -42,6 +43,15 @@ class RangeIndex {
             const auto length = prefix_lengths_.find(range.key.size());
             if (--length->second == 0) prefix_lengths_.erase(length);
         }
+    }
+
+    // The same for several ranges. `is_one_of_them` must hold for their values, and for no other.
+    void erase(std::span<const machine::KeySpan> ranges, const auto& is_one_of_them) {
+        constexpr std::size_t visits_per_erase = 16;  // in the same time
+        const bool in_one_pass = ranges.size() * visits_per_erase > intervals_.size();
+        if (in_one_pass) intervals_.erase_if(is_one_of_them);
+        for (const machine::KeySpan range : ranges)
+            if (!in_one_pass || range.is_point() || range.is_prefix()) erase(range);
     }
 
     // Calls `found` with the value of each range that contains the key. Returns the number of probes.

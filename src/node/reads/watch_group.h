@@ -36,6 +36,7 @@ class WatchEvents {
 
     void add(const machine::Event& event, const wire::WatchRequest& options) { tail_.add(event, options); }
     void add(const wire::WatchReplyBuilder& encoded) { tail_.add(encoded); }
+    void reserve(std::size_t bytes) { tail_.reserve(bytes); }
     void share(Shared encoded) {
         parts_bytes_ += tail_.bytes() + encoded->bytes();
         if (tail_.events() > 0)

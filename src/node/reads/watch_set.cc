@@ -103,22 +103,40 @@ std::uint64_t WatchSet::add_encoded(const machine::Event& event, WatchGroup& gro
         group.events.share(encoding.shared);
         return work;
     }
+    // Buffers of one size would all double at the same event, and take megabytes of fresh memory in one turn.
+    if (const std::size_t bytes = encoding.event.bytes(); group.events.empty())
+        group.events.reserve(2 * (bytes + woken_.size() % bytes));
     group.events.add(encoding.event);
     return work + watch_cost::copy(encoding.event.bytes());
 }
 
 WatchGroups WatchSet::take(Group group, WatchPosition position) {
+    WatchGroups taken;
+    if (move_out(group, position, taken)) by_range_.erase(group->range());
+    return taken;
+}
+
+WatchGroups WatchSet::take(std::span<const Group> groups, WatchPosition position) {
+    WatchGroups taken;
+    std::vector<machine::KeySpan> unwatched;
+    unwatched.reserve(groups.size());
+    for (const auto group : groups)
+        if (move_out(group, position, taken)) unwatched.push_back(group->range());
+    by_range_.erase(unwatched, [](const std::vector<Group>& bucket) { return bucket.empty(); });
+    return taken;
+}
+
+// True when it was the last group of its range, which the caller then erases from the index.
+bool WatchSet::move_out(Group group, WatchPosition position, WatchGroups& to) {
     std::vector<Group>& bucket = *std::exchange(group->bucket, nullptr);
     bucket.back()->index_in_bucket = group->index_in_bucket;
     bucket[group->index_in_bucket] = bucket.back();
     bucket.pop_back();
-    if (bucket.empty()) by_range_.erase(group->range());
     if (group->events.empty()) by_deadline_.erase(group->by_deadline);
     bytes_ -= group->events.bytes();
     group->position = position;
-    WatchGroups taken;
-    taken.splice(taken.end(), list_of(*group), group);
-    return taken;
+    to.splice(to.end(), list_of(*group), group);
+    return bucket.empty();
 }
 
 WatchGroups WatchSet::take_any(WatchPosition position) {

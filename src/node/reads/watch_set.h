@@ -7,6 +7,7 @@
 #include <array>
 #include <cstdint>
 #include <map>
+#include <span>
 #include <vector>
 
 #include "node/reads/range_index.h"
@@ -40,6 +41,9 @@ class WatchSet {
     [[nodiscard]] WatchGroups take_any(WatchPosition position);      // a full one first, an idle one last
     [[nodiscard]] WatchGroups take_expired(WatchPosition position);  // only the request of deadline()
 
+    // The same for several groups. Thousands leave faster so than one by one.
+    [[nodiscard]] WatchGroups take(std::span<const Group> groups, WatchPosition position);
+
     [[nodiscard]] bool has_full() const { return !full_.empty(); }
     [[nodiscard]] bool has_woken() const { return !woken_.empty(); }
     [[nodiscard]] bool empty() const { return idle_.empty() && woken_.empty() && full_.empty(); }
@@ -52,6 +56,7 @@ class WatchSet {
         WatchEvents::Shared shared;  // a copy, if the event is large
     };
     [[nodiscard]] std::uint64_t add_encoded(const machine::Event& event, WatchGroup& group);
+    [[nodiscard]] bool move_out(Group group, WatchPosition position, WatchGroups& to);
     [[nodiscard]] WatchGroups& list_of(const WatchGroup& group);
     void update_deadline(Group group);
 

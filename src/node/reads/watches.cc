@@ -59,24 +59,30 @@ void Watches::on_change(const machine::Event& event, std::uint64_t index) {
     if (groups.empty()) return;
     const Revision revision = event.record.mod_revision;
     const bool has_memory = caught_up_.bytes() + outbox_.bytes < limits_.pace.held_bytes_max;
+    std::vector<WatchSet::Group> behind;
     std::erase_if(groups, [&](WatchSet::Group group) {
         const bool is_idle = group->events.empty();
         if (has_memory && !group->is_full() && (is_idle || !on_change_budget_.is_spent())) return false;
-        fall_behind(group, {revision, index});
+        behind.push_back(group);
         return true;
     });
+    if (!behind.empty()) fall_behind(behind, {revision, index});
     on_change_budget_.spend(caught_up_.deliver(event, groups));
 }
 
 void Watches::on_gap(const machine::Gap& gap, std::uint64_t index) {
-    for (const auto group : caught_up_.match(gap))
-        fall_behind(group, {gap.revision, index});
+    fall_behind(caught_up_.match(gap), {gap.revision, index});
 }
 
 // A reply names an offset only if it holds a part of that revision.
-void Watches::fall_behind(WatchSet::Group group, WatchPosition position) {
-    if (!group->events.empty() && group->last_event != position.revision) position.offset = 0;
-    fall_behind(caught_up_.take(group, position));
+void Watches::fall_behind(std::span<const WatchSet::Group> groups, WatchPosition position) {
+    for (WatchGroups taken = caught_up_.take(groups, position); !taken.empty();) {
+        WatchGroup& group = taken.front();
+        if (!group.events.empty() && group.last_event != position.revision) group.position.offset = 0;
+        WatchGroups one;
+        one.splice(one.end(), taken, taken.begin());
+        fall_behind(std::move(one));
+    }
 }
 
 void Watches::lost_changes(Revision first) {

@@ -8,6 +8,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <span>
 
 #include "machine/machine.h"
 #include "node/answers.h"
@@ -57,7 +58,7 @@ class Watches {
 
   private:
     void fall_behind(WatchGroups taken);
-    void fall_behind(WatchSet::Group group, WatchPosition position);
+    void fall_behind(std::span<const WatchSet::Group> groups, WatchPosition position);
     void sort_arrivals(const machine::Machine& machine, Answers& answers);
     [[nodiscard]] static bool refuse_unless_allowed(const WatchGroup& group, const Asker& asker,
                                                     const machine::Machine& machine, Answers& answers);

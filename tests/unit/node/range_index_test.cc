@@ -29,6 +29,14 @@ TEST(RangeIndex, FindsWhatASearchOfAllFinds) {
                 index.erase({gone->first.first, gone->first.second});
                 all.erase(gone);
             }
+            if (step % 40 == 0) {
+                const auto goes = [every = 1 << random.below(7)](int value) { return value % every == 0; };
+                std::vector<machine::KeySpan> ranges;
+                for (const auto& [span, value] : all)
+                    if (goes(value)) ranges.push_back({span.first, span.second});
+                index.erase(ranges, goes);
+                std::erase_if(all, [&](const auto& each) { return goes(each.second); });
+            }
             const std::string key = draw(1);
             std::multiset<int> found, expected;
             index.visit(key, [&](int value) { found.insert(value); });
