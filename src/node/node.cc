@@ -59,6 +59,7 @@ Node::State::State(Config settings, Boot boot, Ports outside, Instant now)
 void Node::State::turn(Instant now) {
     ++counters.loop_turns;
     last_turn = now;
+    right_of_way.turn_began(now, writes.any_pending(), counters.writes_applied);
     audit.set_time(now);
     clients.settle(now);
     replica.core.tick(now);
@@ -82,14 +83,18 @@ void Node::State::turn(Instant now) {
     if (health.verify(now)) on_standing_changed(now);
     // Replies to writes do not wait for this turn's part of a sweep, a large read or the watches.
     if (replica.machine.unswept_through() || reads.deadline() <= now) send_replies();
-    replica.machine.sweep();
-    reads.answer(now);
+    if (right_of_way.holds()) {
+        reads.answer_granted(now);
+    } else {
+        replica.machine.sweep();
+        reads.answer(now);
+    }
     if (const auto refusal = full_disk.refusal_of_waiting_reads()) reads.refuse_waiting_for_entries(*refusal);
     expire(now);
     send_replies();
 
     // No reply waits for a step of a snapshot, but those to requests for a backup.
-    snapshots.turn(now, alarms.is_trusted());
+    if (!right_of_way.holds()) snapshots.turn(now, alarms.is_trusted());
     counters.client_frames_out += answers.flush();
 }
 
@@ -217,6 +222,7 @@ void Node::turn(Instant now) {
 }
 void Node::turn_ended(Instant now) {
     state_->clients.settle(now);
+    state_->right_of_way.turn_ended(now, state_->counters.writes_applied);
 }
 
 void Node::change_settings(Instant now, const Config& config) {
@@ -265,11 +271,14 @@ void Node::chunk_read(Instant, const wire::SnapshotChunk& chunk) {
 
 Instant Node::deadline() const {
     const State& node = *state_;
-    if (node.replica.machine.unswept_through()) return at_once;
+    // Only a turn that is not paused can tell that there is no long work, such as a snapshot that is due.
+    const bool is_due = node.replica.machine.unswept_through() || node.right_of_way.holds();
+    const Instant long_work = is_due ? at_once : std::min(node.reads.deadline(), node.snapshots.deadline());
     return std::min({node.replica.core.deadline(), node.membership.members().deadline(),
-                     node.member_changes.deadline(), node.health.deadline(), node.snapshots.deadline(),
-                     node.reads.deadline(), node.writes.deadline(), node.resignation.deadline(),
-                     node.next_expiry, node.last_turn + standstill_max(node.config) / 2});
+                     node.member_changes.deadline(), node.health.deadline(),
+                     std::max(long_work, node.right_of_way.pause_end(node.writes.any_pending())),
+                     node.writes.deadline(), node.resignation.deadline(), node.next_expiry,
+                     node.last_turn + standstill_max(node.config) / 2});
 }
 
 bool Node::stood_still(Instant now) const {

@@ -130,7 +130,7 @@ class Node {
 
     void turn(Instant now);
     // For the latency of the requests that the turn answered. Without it they end with the beginning of the
-    // next turn.
+    // next turn, and no turn counts as slow (right_of_way.h).
     void turn_ended(Instant now);
 
     // Takes request_timeout, disk_free_bytes_min, memory_limit_bytes, machine.history, snapshots,

@@ -13,6 +13,7 @@
 #include "node/node.h"
 #include "node/promises.h"
 #include "node/refusal_log.h"
+#include "node/right_of_way.h"
 #include "node/writes/writes.h"
 
 namespace kvbus::node {
@@ -79,6 +80,7 @@ struct Node::State {
 
     RefusalLog client_refusals{"node " + config.name + " refuses a client's request"};
     RefusalLog peer_refusals{"node " + config.name + " drops a frame at its peer port"};
+    RightOfWay right_of_way;
     Instant next_expiry = never;
     Instant started;
     Instant last_turn = started;

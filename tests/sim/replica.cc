@@ -298,6 +298,8 @@ void Replica::turn() {
     turn_due_ = never;
     if (environment_.agenda.now() < paused_until_) return;
     node_->turn(clock());
+    if (const std::uint64_t every = environment_.plan.slow_turn_every; every > 0 && turn_ % every == 0)
+        node_->turn_ended(clock() + std::chrono::milliseconds{4});
     disk_.looked_at();
     environment_.checker.turned(id_, *node_);
     if (node_->machine().level() > reads_)

@@ -198,11 +198,7 @@ void Reads::answer(Instant now) {
     time_left_.turn(now);
     ranges_.advance(now);
     answer_backlog();
-    std::erase_if(groups_, [&](Group& group) {
-        if (!is_ready(group)) return false;
-        answer_group(group);
-        return true;
-    });
+    answer_ready_groups();
     scan_cost_ = 0;
     if (const auto revision = replica_.machine.auth().state().revision;
         std::exchange(auth_revision_, revision) != revision) {
@@ -211,6 +207,21 @@ void Reads::answer(Instant now) {
     }
     watches_.answer(now, replica_.machine, answers_);
     lock_queues_.answer(now, replica_.machine, answers_);
+}
+
+void Reads::answer_granted(Instant now) {
+    now_ = now;
+    time_left_.turn(now);
+    answer_ready_groups();
+    scan_cost_ = 0;
+}
+
+void Reads::answer_ready_groups() {
+    std::erase_if(groups_, [&](Group& group) {
+        if (!is_ready(group)) return false;
+        answer_group(group);
+        return true;
+    });
 }
 
 void Reads::answer_group(Group& group) {

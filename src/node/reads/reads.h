@@ -46,8 +46,9 @@ class Reads {
     void submit(Instant now);  // asks the core for a ReadIndex, for each group that needs one
     void granted(const raft::ReadGrant& grant);
     void leader_changed();
-    void answer(Instant now);  // at the end of a turn
-    void expire(Instant now);  // also has an overdue ReadIndex asked for again
+    void answer(Instant now);          // at the end of a turn
+    void answer_granted(Instant now);  // in its place: no work that earlier turns have left, and no watches
+    void expire(Instant now);          // also has an overdue ReadIndex asked for again
 
     // Passes the map's new changes to watches and lock queues. After each command: the next may compact them.
     void notify();
@@ -90,6 +91,7 @@ class Reads {
         [[nodiscard]] bool empty() const { return reads.empty() && !is_probe; }
     };
     [[nodiscard]] bool is_ready(const Group& group) const;
+    void answer_ready_groups();
     void answer_group(Group& group);
     [[nodiscard]] bool must_wait(const Query& query) const;
     [[nodiscard]] bool may_scan() const;

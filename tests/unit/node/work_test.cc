@@ -1,6 +1,7 @@
 // Large reads and removals take many turns, and other clients are served between them.
 #include <gtest/gtest.h>
 
+#include "node/right_of_way.h"
 #include "unit/node/fake_ports.h"
 
 namespace kvbus::node::testing {
@@ -92,6 +93,36 @@ TEST_F(LargeRequest, SweepsOnAfterTheReplyToAWriteHasLeft) {
     cluster.reply_port(1).on_send = [&] { swept_at_reply = swept(); };
     write(machine::Delete{"k", "l"});
     EXPECT_LT(swept_at_reply, swept());
+}
+
+TEST_F(LargeRequest, PausesForAWriteAfterASlowTurnButNotForLong) {
+    using namespace std::chrono_literals;
+    read_all("reader");
+    Node& node = cluster.node(1);
+    const auto reads_on = [&](Duration begin, Duration took = {}) {
+        const std::uint64_t before = map().keys_visited();
+        node.turn(cluster.now() + begin);
+        node.turn_ended(cluster.now() + begin + took);
+        return map().keys_visited() > before;
+    };
+    EXPECT_TRUE(reads_on(0ms, 4ms));
+    EXPECT_TRUE(reads_on(4ms)) << "no write waits";
+    ask("writer", machine::without_session(machine::Put{"x", "v"}));
+    EXPECT_FALSE(reads_on(5ms));
+    EXPECT_EQ(node.deadline(), cluster.now() + 6ms);
+    EXPECT_TRUE(reads_on(6ms, 1ms)) << "the write finds no quorum";
+    EXPECT_TRUE(reads_on(7ms)) << "that turn was quick";
+}
+
+TEST(RightOfWay, IsNotGivenAfterManyWrites) {
+    for (const std::uint64_t writes : {1, 100}) {
+        RightOfWay right_of_way;
+        const Instant end{std::chrono::milliseconds{4}};
+        right_of_way.turn_began({}, true, 0);
+        right_of_way.turn_ended(end, writes);
+        right_of_way.turn_began(end, true, writes);
+        EXPECT_EQ(right_of_way.holds(), writes == 1);
+    }
 }
 
 TEST_F(LargeRequest, ReadsTimesToLive) {
