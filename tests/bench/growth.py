@@ -13,8 +13,12 @@ import signal
 import statistics
 import sys
 import time
+from pathlib import Path
 
 from growth_node import Client, Node, Refused, idle_connection
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tools/comparison"))
+import steal
 
 PUT, REMOVE, RANGE, TXN, GRANT, REVOKE, COMPACT, WATCH = 1, 2, 3, 8, 9, 10, 12, 15
 NO_SESSION = (0, 0, 0)
@@ -369,6 +373,7 @@ def main():
         signal.signal(ending, lambda number, _: sys.exit(128 + number))  # unwinds, so that the node's data goes
     _, descriptors_max = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors_max, descriptors_max))
+    ticks = steal.cpu_ticks()
     print("| row | work | N | ms at N / 10 N | node's CPU, ms | more memory, MiB | longest other put, ms |")
     print("|---" * 7 + "|")
     for name, size, text, steps in ROWS:
@@ -377,6 +382,7 @@ def main():
             figures = zip(*(medians(measure(arguments.kvd, steps, n, is_refused="too large" in text)
                                     for _ in range(arguments.rounds)) for n in (size, 10 * size)))
             print(" | ".join(" / ".join(pair) for pair in figures), "|", flush=True)
+    print("\n" + steal.report(ticks, steal.cpu_ticks()))
 
 
 if __name__ == "__main__":

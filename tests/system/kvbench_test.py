@@ -15,6 +15,7 @@ from xml.etree import ElementTree
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tools/comparison"))
 import clusters
+import steal
 import tables
 from harness.ports import reserve_ports
 
@@ -200,6 +201,11 @@ class CompareTables(unittest.TestCase):
                   for fault, ms in (("kill", 5), ("stop", 350), ("stop", 700), ("stop", 360))]
         self.assertIn("| silent (SIGSTOP) | 3 | 360 ms | 361 ms | 701 ms |", " ".join(tables.failover(trials).split()))
         self.assertIn("2 runs under load: 3.", tables.elections([{"elections": 1}, {"elections": 2}, *trials]))
+
+    def test_a_busy_host_is_named(self):
+        before = [100] * 8
+        self.assertEqual(steal.report(before, [199, *before[1:7], 101]), "Steal time: 1.0 % of the cores.")
+        self.assertRegex(steal.report(before, [175, *before[1:7], 125]), "25.0 %.*measure again")
 
 
 unittest.main()

@@ -16,6 +16,7 @@ from pathlib import Path
 
 import scaling
 import scaling_plot
+import steal
 import tables
 from clusters import KEYS, PORTS, VALUE_BYTES, Etcd, Failure, Kvbus, Run, output_of, require_free
 
@@ -122,12 +123,13 @@ def compare(flags: argparse.Namespace, cleanup: ExitStack) -> str:
         side.settle()
 
     runs = []
+    ticks = steal.cpu_ticks()
     for number in range(1, flags.rounds + 1):
         for run in run_round(number, kvbus, etcd, flags):
             tell(f"[{number}/{flags.rounds}] {progress_line(run)}")
             print(json.dumps(run), file=lines, flush=True)
             runs.append(run)
-    return f"{setting}\n\n{tables.report(runs)}"
+    return f"{setting}\n\n{tables.report(runs)}\n\n{steal.report(ticks, steal.cpu_ticks())}"
 
 
 def become_growth_benchmark(flags: argparse.Namespace) -> None:
@@ -144,6 +146,7 @@ def measure_scaling(flags: argparse.Namespace, cleanup: ExitStack) -> str:
     resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors_max, descriptors_max))
     points: dict[str, list[scaling.Point]] = {}
     failures = []
+    ticks = steal.cpu_ticks()
     for name, loads in scaling.series(flags.keys_max).items():
         for load in loads:
             tell(f"{name}: {load.label}")
@@ -160,7 +163,7 @@ def measure_scaling(flags: argparse.Namespace, cleanup: ExitStack) -> str:
                 tell(f"  {progress_line(run)}")
                 print(json.dumps(run), file=lines, flush=True)
     flags.scaling.write_text(scaling_plot.svg(points))
-    return "\n\n".join([scaling.table(points), *failures])
+    return "\n\n".join([scaling.table(points), *failures, steal.report(ticks, steal.cpu_ticks())])
 
 
 def main() -> None:
