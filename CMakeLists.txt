@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(kvbus VERSION 0.12.3 LANGUAGES CXX DESCRIPTION "Replicated, strongly consistent key-value store on ZeroMQ")
+project(kvbus VERSION 0.12.4 LANGUAGES CXX DESCRIPTION "Replicated, strongly consistent key-value store on ZeroMQ")
 
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release)

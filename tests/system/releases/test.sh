@@ -16,9 +16,11 @@ if [ ! -x "$older/build/bin/kvd" ] || [ ! -x "$older/build/bin/kvctl" ]; then
     rm -rf "$older"
     mkdir -p "$older"
     git -C "$source" archive "$oldest" | tar -x -C "$older"
-    ( # as in CMakeLists.txt, so that checkouts share ccache's results
+    ( # The paths are mapped as in CMakeLists.txt, so that checkouts share ccache's results.
+        # The tests ask little speed of this release, and -Og takes two fifths less time to compile.
         cd "$older" &&
-            CXXFLAGS="'-fdebug-prefix-map=$PWD=.' '-fmacro-prefix-map=$PWD/='" cmake --preset release &&
+            CXXFLAGS="-Og -w '-fdebug-prefix-map=$PWD=.' '-fmacro-prefix-map=$PWD/='" \
+                cmake --preset release -DCMAKE_BUILD_TYPE=None &&
             CCACHE_BASEDIR=$PWD cmake --build build --target kvd kvctl kvbus
     ) >"$build/older.log" 2>&1 || {
         tail -n 30 "$build/older.log"
