@@ -28,7 +28,8 @@ class RightOfWay {
         const Duration took = now - began_;
         if (writes_applied - applied_before_ > writes_max) {
             until_ = now;
-        } else if (took >= slow_turn && !holds_) {
+            busy_until_ = now + busy_time;
+        } else if (took >= slow_turn && !holds_ && now >= busy_until_) {
             until_ = now + std::min(took / 2, pause_max);
         }
     }
@@ -42,11 +43,13 @@ class RightOfWay {
   private:
     static constexpr Duration slow_turn = std::chrono::milliseconds{2};
     static constexpr Duration pause_max = std::chrono::milliseconds{5};
-    // Of one turn. Under more, watches need each turn to keep up.
-    static constexpr std::uint64_t writes_max = 16;
+    // After a turn with more writes nothing pauses for a while: watches then need each turn to keep up.
+    static constexpr std::uint64_t writes_max = 8;
+    static constexpr Duration busy_time = std::chrono::milliseconds{100};
 
     Instant began_{};
     Instant until_ = at_once;
+    Instant busy_until_ = at_once;
     std::uint64_t applied_before_ = 0;
     bool holds_ = false;
 };

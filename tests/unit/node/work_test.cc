@@ -119,6 +119,8 @@ TEST(RightOfWay, IsNotGivenAfterManyWrites) {
         RightOfWay right_of_way;
         const Instant end{std::chrono::milliseconds{4}};
         right_of_way.turn_began({}, true, 0);
+        right_of_way.turn_ended({}, writes);
+        right_of_way.turn_began({}, true, writes);
         right_of_way.turn_ended(end, writes);
         right_of_way.turn_began(end, true, writes);
         EXPECT_EQ(right_of_way.holds(), writes == 1);
