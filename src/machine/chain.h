@@ -44,6 +44,11 @@ struct Value {
         __builtin_prefetch(this);
         __builtin_prefetch(&older);
     }
+    // The allocator keeps the size of a block just before it, which may be another cache line.
+    [[gnu::always_inline]] void prefetch_for_release() const {
+        __builtin_prefetch(reinterpret_cast<const std::size_t*>(this) - 1);
+        __builtin_prefetch(this);
+    }
     // The head must be in the cache. What is large arrives while its beginning is copied.
     [[gnu::always_inline]] void prefetch_content() const {
         constexpr std::size_t line = 64;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
 #include <utility>
 
 #include "base/mutant.h"
@@ -91,7 +92,7 @@ inline const History::Change* History::prefetch_after(Position change) const {
     if (change % prefetch_group == 0) {
         for (Position at = change + prefetch_group; at < change + 2 * prefetch_group; ++at) {
             changes_[at + prefetch_group].value->prefetch_head();
-            __builtin_prefetch(changes_[at].value->older);
+            if (const Value* older = changes_[at].value->older) older->prefetch_for_release();
             if (telling_.running()) __builtin_prefetch(changes_[at].key);
         }
     }
@@ -189,12 +190,11 @@ const Value* History::value_at(const Key& key, Revision revision) const {
     }
 }
 
-std::optional<Revision> History::oldest() const {
+Revision History::oldest() const {
     Position change = changes_.first();
     if (!changes_.empty() && revision_at(change) <= compacted_)
         change = first_from(Revision{compacted_.value + 1});
-    if (change == changes_.end()) return std::nullopt;
-    return revision_at(change);
+    return change == changes_.end() ? Revision{} : revision_at(change);
 }
 
 Revision History::newest() const {

@@ -11,7 +11,6 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <optional>
 
 #include "machine/chain.h"
 #include "machine/sparse_queue.h"
@@ -66,8 +65,8 @@ class History {
     }
 
     [[nodiscard]] Revision compacted() const { return compacted_; }
-    [[nodiscard]] std::optional<Revision> oldest() const;  // of the changes that are not compacted
-    [[nodiscard]] Revision newest() const;                 // none: no change is held
+    [[nodiscard]] Revision oldest() const;  // of the changes that are not compacted; none: all are
+    [[nodiscard]] Revision newest() const;  // none: no change is held
     [[nodiscard]] std::uint64_t bytes() const { return bytes_; }
 
   private:

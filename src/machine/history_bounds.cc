@@ -22,9 +22,9 @@ void HistoryBounds::enforce(Keys& keys, Revision now) const {
         if (before <= limits_.bytes_max) return;
         keys.release_some(events_per_step);
         if (keys.history_bytes() < before) continue;  // what was compacted before goes first
-        const auto oldest = keys.oldest_event();
-        if (!oldest || *oldest <= keys.compacted()) return;
-        keys.compact(*oldest);
+        const Revision oldest = keys.oldest_event();
+        if (oldest <= keys.compacted()) return;
+        keys.compact(oldest);
     }
 }
 

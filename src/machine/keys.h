@@ -114,8 +114,8 @@ class Keys {
         if (history_.may_release()) release_compacted(events_max);
     }
     [[nodiscard]] Revision compacted() const { return history_.compacted(); }
-    // The lowest revision whose changes are not compacted.
-    [[nodiscard]] std::optional<Revision> oldest_event() const { return history_.oldest(); }
+    // The lowest revision whose changes are not compacted; none if there is no such change.
+    [[nodiscard]] Revision oldest_event() const { return history_.oldest(); }
 
     // An image (machine/image.h) of bases and changes.
     void begin_image(ImageSink& sink);

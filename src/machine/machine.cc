@@ -48,9 +48,7 @@ Outcome Machine::State::write(const Put& put) {
     if (previous_bytes(contents, limits, put) > limits.answer_bytes_max) return refuse(Code::too_large);
     Write write(contents);
     PutAnswer answer = write.apply(put);
-    Outcome outcome{Code::ok, write.finish(), 0};
-    if (put.prev_kv) outcome.answer = shared(std::move(answer));
-    return outcome;
+    return {Code::ok, write.finish(), 0, put.prev_kv ? shared(std::move(answer)) : nullptr};
 }
 
 Code Machine::State::check_removal(const Delete& remove) const {
@@ -125,11 +123,18 @@ Outcome Machine::State::write(const ChangeAuth& command) {
 
 Outcome Machine::State::write(const Command& command) {
     if (command.by && !check_command(auth, contents, command)) return refuse(Code::permission_denied);
+    if (const auto* put = std::get_if<Put>(&command.operation)) return write(*put);  // spares a move
     Outcome outcome =
         std::visit([this](const auto& operation) { return write(operation); }, command.operation);
     const auto* grant = command.by ? std::get_if<LeaseGrant>(&command.operation) : nullptr;
     if (grant != nullptr && outcome.code == Code::ok)
         contents.leases.give(grant->lease, auth.find(command.by)->id);
+    return outcome;
+}
+
+Outcome Machine::State::write_and_keep(Session& session, const Command& command) {
+    Outcome outcome = write(command);
+    session.keep(command.sequence, outcome);
     return outcome;
 }
 
@@ -147,9 +152,7 @@ Outcome Machine::State::write_once(Session& session, const Command& command) {
     if (mutated(Mutant::session_forgets_outcome)) kept.reset();
     if (kept) return *kept;
     if (session.answer_bytes() > limits.unanswered_bytes_max) return refuse(Code::overloaded);
-    const Outcome outcome = write(command);
-    session.keep(command.sequence, outcome);
-    return outcome;
+    return write_and_keep(session, command);
 }
 
 Outcome Machine::State::write_in_session(const Command& command) {

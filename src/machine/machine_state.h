@@ -24,6 +24,7 @@ struct Machine::State {
     [[nodiscard]] Code check_removal(const Delete& remove) const;
 
     Outcome write(const Command& command);
+    Outcome write_and_keep(Session& session, const Command& command);
     Outcome write_once(Session& session, const Command& command);
     Outcome write_in_session(const Command& command);
     [[nodiscard]] Outcome refuse(Code code) const { return {code, contents.revision, 0}; }

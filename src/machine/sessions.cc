@@ -56,8 +56,12 @@ std::optional<Outcome> Session::find(Sequence sequence) const {
 void Session::keep(Sequence sequence, const Outcome& outcome) {
     KV_CHECK(sequence >= first_ && outcome.code != Code::stale_request && outcome.code != Code::overloaded);
     const auto place = place_of(sequence);
-    if (place != kept_.end()) sometimes(Sometimes::sequences_out_of_order);
-    kept_.insert(place, Kept{sequence, outcome});
+    if (place == kept_.end()) {
+        kept_.emplace_back(sequence, outcome);
+    } else {
+        sometimes(Sometimes::sequences_out_of_order);
+        kept_.emplace(place, sequence, outcome);
+    }
     hash_ += hash_of(client_, sequence, outcome);
     if (outcome.answer) answer_bytes_ += memory_of(*outcome.answer);
 }

@@ -51,6 +51,7 @@ class Session {
 
   private:
     struct Kept {
+        Kept(Sequence number, const Outcome& of) : sequence(number), outcome(of) {}
         Sequence sequence;
         Outcome outcome;
     };

@@ -138,7 +138,7 @@ TEST(History, CompactionNeverMovesBack) {
 
 TEST(History, TheOldestEventIsTheFirstThatIsNotCompacted) {
     Store store;
-    EXPECT_EQ(store.keys.oldest_event(), std::nullopt);
+    EXPECT_EQ(store.keys.oldest_event(), Revision{});
     store.put("a", "1");
     store.remove("x");  // a revision without a change
     store.put("a", "2");
@@ -148,7 +148,7 @@ TEST(History, TheOldestEventIsTheFirstThatIsNotCompacted) {
     store.release_all();
     EXPECT_EQ(store.keys.oldest_event(), Revision{4});
     store.compact(4);
-    EXPECT_EQ(store.keys.oldest_event(), std::nullopt);
+    EXPECT_EQ(store.keys.oldest_event(), Revision{});
 }
 
 TEST(History, MemoryIsGivenBackInStepsAndReadersDoNotNotice) {

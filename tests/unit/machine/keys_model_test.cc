@@ -197,7 +197,7 @@ class Pair {
     void compare_history() {
         const std::uint64_t first = compacted_ + 1 + random_.below(store_.now.value - compacted_ + 1);
         ASSERT_EQ(store_.events(first), model_.events(first));
-        ASSERT_EQ(store_.keys.oldest_event(), model_.oldest_event(compacted_));
+        ASSERT_EQ(store_.keys.oldest_event(), model_.oldest_event(compacted_).value_or(Revision{}));
         ASSERT_EQ(store_.keys.bytes(), model_.bytes());
         const RangeQuery everything{.key = {}, .range_end = Store::all};
         ASSERT_EQ(store_.keys.count(), model_.range(everything, store_.now.value, 0).count);
