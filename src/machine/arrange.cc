@@ -150,6 +150,7 @@ bool Arrangement::sort_some(std::uint64_t records_max) {
         return is_sorted_;
     }
     const auto run = std::span(records_).subspan(in_runs_, std::min(records_max, records_.size() - in_runs_));
+    std::ranges::for_each(run, [](const Record& record) { prefetch(record); });
     std::ranges::sort(run, [this](const auto& a, const auto& b) { return before(a, b); });
     in_runs_ += run.size();
     is_sorted_ = run.size() == records_.size();
@@ -168,6 +169,8 @@ void Arrangement::merge_some(std::uint64_t records_max) {
         if (runs_.back().empty()) {
             runs_.pop_back();
         } else {
+            // That record is compared when this run has won again.
+            if (runs_.back().size() > 1) prefetch(runs_.back()[1]);
             std::ranges::push_heap(runs_, begins_later);
         }
     }

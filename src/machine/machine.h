@@ -8,6 +8,7 @@
 // not on the way there.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -74,6 +75,12 @@ struct Record {
     LeaseId lease{};
 };
 [[nodiscard]] KeyValue owned(const Record& record);
+// Starts to bring its key and the beginning of its value into the cache.
+[[gnu::always_inline]] inline void prefetch(const Record& record) {
+    __builtin_prefetch(record.key.data());
+    __builtin_prefetch(record.value.data());
+    __builtin_prefetch(record.value.data() + std::min<std::size_t>(record.value.size(), 63));
+}
 
 struct RangeResult {
     Code code = Code::ok;         // ok, compacted, future_revision, too_large

@@ -97,9 +97,13 @@ void begin_range_reply(std::string& out, const ReplyHead& head, const machine::R
     append_array(out, behind_head(head, Code::ok, [&](auto& io) { range_fields(io, result, records); }));
 }
 
-void append_records(std::string& out, std::span<const machine::Record> records) {
-    for (const machine::Record& record : records)
-        append_array(out, [&](auto& io) { fields(io, record); });
+// The records of a large answer were found many turns ago, and have left the cache.
+[[gnu::flatten]] void append_records(std::string& out, std::span<const machine::Record> records) {
+    constexpr std::size_t records_ahead = 16;
+    for (std::size_t at = 0; at < records.size(); ++at) {
+        if (at + records_ahead < records.size()) machine::prefetch(records[at + records_ahead]);
+        append_array(out, [&](auto& io) { fields(io, records[at]); });
+    }
 }
 
 void append_range_reply_with_ttl(std::string& out, const ReplyHead& head, const machine::RangeResult& result,
