@@ -27,7 +27,9 @@ class Blob {
     [[nodiscard]] std::size_t size() const { return view().size(); }
     [[nodiscard]] bool empty() const { return size() == 0; }
 
-    friend bool operator==(const Blob& a, const Blob& b) { return a.view() == b.view(); }
+    friend bool operator==(const Blob& a, const Blob& b) {
+        return a.block_ == b.block_ || a.view() == b.view();
+    }
 
   private:
     struct Block;

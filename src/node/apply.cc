@@ -1,11 +1,11 @@
 #include "node/apply.h"
 
-#include <array>
-#include <span>
 #include <string>
 #include <string_view>
 #include <variant>
 #include <vector>
+
+#include <absl/container/inlined_vector.h>
 
 #include "machine/auth.h"
 #include "raft/membership.h"
@@ -50,19 +50,17 @@ Result<void> apply_entry(machine::Machine& machine, const raft::Entry& entry, co
         machine.advance(batch.time());
     }
     // In groups, so that the look-ups of a group wait for memory together.
-    std::array<machine::Command, group_max> commands;
-    std::array<std::string_view, group_max> keys;
-    for (std::size_t count = group_max; count == group_max;) {
-        count = 0;
-        std::size_t keyed = 0;
-        while (count < group_max) {
-            auto command = batch.next();
-            if (!command) break;
-            if (const auto key = key_of(*command); !key.empty()) keys[keyed++] = key;
-            commands[count++] = *std::move(command);
+    for (bool has_more = true; has_more;) {
+        absl::InlinedVector<machine::Command, group_max> commands;
+        absl::InlinedVector<std::string_view, group_max> keys;
+        while (has_more && commands.size() < group_max) {
+            has_more = batch.read(commands.emplace_back());
+            if (!has_more) commands.pop_back();
         }
-        machine.prefetch(std::span(keys).first(keyed));
-        for (const auto& command : std::span(commands).first(count)) {
+        for (const auto& command : commands)
+            if (const auto key = key_of(command); !key.empty()) keys.push_back(key);
+        machine.prefetch(keys);
+        for (const auto& command : commands) {
             const auto outcome = machine.apply(command);
             if (on_outcome) on_outcome(command, outcome);
         }

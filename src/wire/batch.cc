@@ -20,6 +20,14 @@ bool lacks_lease(const machine::Command& command) {
     return grant != nullptr && !grant->lease;
 }
 
+// Takes the first command off `bytes`. False when they do not begin with a valid one.
+bool read_command(std::string_view& bytes, machine::Command& command) {
+    Reader<Cursor> reader("command", bytes);
+    reader.array([&](auto& io) { fields(io, command); });
+    bytes = reader.rest();
+    return reader.ok();
+}
+
 }  // namespace
 
 void append_command(std::string& out, const machine::Command& command) {
@@ -28,10 +36,7 @@ void append_command(std::string& out, const machine::Command& command) {
 
 std::optional<machine::Command> take_command(std::string_view& bytes) {
     std::optional<machine::Command> command(std::in_place);
-    Reader<Cursor> reader("command", bytes);
-    reader.array([&](auto& io) { fields(io, *command); });
-    bytes = reader.rest();
-    if (!reader.ok()) command.reset();
+    if (!read_command(bytes, *command)) command.reset();
     return command;
 }
 
@@ -74,14 +79,18 @@ BatchReader::BatchReader(std::string_view bytes) {
 }
 
 std::optional<machine::Command> BatchReader::next() {
-    if (rest_.empty()) return std::nullopt;
-    const std::size_t before = rest_.size();
-    std::optional<machine::Command> command = take_command(rest_);
-    prefetch_ahead(rest_, before - rest_.size());
-    if (command && lacks_lease(*command)) command.reset();
-    ok_ = command.has_value();
-    if (!ok_) rest_ = {};
+    std::optional<machine::Command> command(std::in_place);
+    if (!read(*command)) command.reset();
     return command;
+}
+
+bool BatchReader::read(machine::Command& fresh) {
+    if (rest_.empty()) return false;
+    const std::size_t before = rest_.size();
+    ok_ = read_command(rest_, fresh) && !lacks_lease(fresh);
+    prefetch_ahead(rest_, before - rest_.size());
+    if (!ok_) rest_ = {};
+    return ok_;
 }
 
 }  // namespace kvbus::wire

@@ -50,6 +50,8 @@ class BatchReader {
     [[nodiscard]] const machine::HistoryLimits& history_limits() const { return history_limits_; }
     [[nodiscard]] machine::Level raised_to() const { return raised_to_; }  // none: the level stays
     [[nodiscard]] std::optional<machine::Command> next();  // nothing at the end, or when !ok()
+    // The same into a command that was just constructed, since one is large to move. False: drop it.
+    [[nodiscard]] bool read(machine::Command& fresh);
 
   private:
     std::string_view rest_;

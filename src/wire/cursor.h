@@ -39,6 +39,7 @@ class Cursor {
     unsigned tag() { return at_ == end_ ? invalid : static_cast<unsigned char>(*at_++); }
     template <std::unsigned_integral T>
     T number();
+    std::uint64_t wide_uint(unsigned kind);  // behind its tag
     std::string_view take(std::size_t size);
     std::size_t count(std::size_t announced, std::size_t values_each);
     void skip(int depth);
@@ -72,9 +73,12 @@ inline std::string_view Cursor::take(std::size_t size) {
     return view;
 }
 
-inline std::uint64_t Cursor::uint() {
+[[gnu::always_inline]] inline std::uint64_t Cursor::uint() {
     const unsigned kind = tag();
-    if (kind < 0x80) return kind;
+    return kind < 0x80 ? kind : wide_uint(kind);
+}
+
+inline std::uint64_t Cursor::wide_uint(unsigned kind) {
     switch (kind) {
         case 0xcc:
             return number<std::uint8_t>();

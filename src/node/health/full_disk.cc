@@ -1,5 +1,7 @@
 #include "node/health/full_disk.h"
 
+#include <utility>
+
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/sometimes.h"
@@ -8,6 +10,7 @@ namespace kvbus::node {
 
 void FullDisk::turn(Instant now) {
     measure(now);
+    measured_for_writes_ = never;  // entries may be applied now; new settings also count from here
     most_have_room_ = replica_.core.most_have_room();
     if (replica_.leads()) hand_over_if_full(now);
 }
@@ -29,7 +32,7 @@ void FullDisk::hand_over_if_full(Instant now) {
 
 // Only a leader's disk matters, since other nodes forward their writes. Memory is equally full on all nodes.
 std::optional<Error> FullDisk::refusal_of_write(Instant now, const machine::Change& change) {
-    measure(now);
+    if (std::exchange(measured_for_writes_, now) != now) measure(now);
     if (auto refusal = replica_.leads() ? refusal_by_disks(now, change) : std::nullopt) return refusal;
     return alarms_.refusal_by_memory(change);
 }

@@ -47,6 +47,7 @@ class FullDisk {
     Alarms& alarms_;
 
     Succession succession_{config_.raft.election_timeout_min};
+    Instant measured_for_writes_ = never;  // the writes that come in together share one measurement
     bool most_have_room_ = true;  // as of the last turn, since it asks about all voters; only a leader knows
 };
 

@@ -33,6 +33,7 @@ void Proposals::add(const machine::Command& command, PendingWrite write, machine
 void Proposals::seal(machine::ClusterTime time) {
     time_ = std::max(time, time_);
     sealed_.push_back({{}, Blob::copy_of(builder_.finish(time_)), std::exchange(gathered_, {})});
+    gathered_.reserve(sealed_.back().writes.size());  // the next batch is likely to be as large
     builder_.clear();
 }
 

@@ -127,6 +127,22 @@ class Room : public ::testing::Test {
     Cluster cluster;
 };
 
+TEST_F(Room, IsMeasuredAnewAfterATurnThoughTheClockStands) {
+    Cluster alone(1, with_little_room());
+    alone.elect(1);
+    alone.advance(seconds{1});
+    alone.request(1, "c", put(1, "large", std::string(100 << 10, 'v')));
+    alone.node(1).turn(alone.now());
+    alone.node(1).persisted(alone.now(), alone.disk(1).finish());
+    alone.node(1).turn(alone.now());  // applies it
+    alone.request(1, "c", put(2, "one", "more"));
+    alone.settle();
+    const auto replies = alone.replies(1, "c");
+    ASSERT_EQ(replies.size(), 2U);
+    EXPECT_FALSE(std::holds_alternative<Error>(replies[0].body));
+    EXPECT_EQ(std::get<Error>(replies[1].body).code, Code::no_space);
+}
+
 TEST_F(Room, OfMemoryThatIsFullTakesOnlyWhatDoesNotGrow) {
     fill();
     const auto refused = refusal_of(1, put(1, "one", "more"));
