@@ -17,6 +17,7 @@
 #include "storage/room_ahead.h"
 #include "storage/wal/file_system.h"
 #include "wire/big_endian.h"
+#include "wire/limits.h"
 #include "wire/stored_chunk.h"
 
 namespace kvbus::storage {
@@ -112,7 +113,10 @@ rocksdb::ColumnFamilyOptions meta_options() {
 rocksdb::ColumnFamilyOptions chunks_options() {
     rocksdb::ColumnFamilyOptions options = meta_options();
     // Debian's RocksDB computes XXH3 without AVX2; CRC32C is the processor's (storage/crc32c.h).
-    options.table_factory->GetOptions<rocksdb::BlockBasedTableOptions>()->checksum = rocksdb::kCRC32c;
+    auto& table = *options.table_factory->GetOptions<rocksdb::BlockBasedTableOptions>();
+    table.checksum = rocksdb::kCRC32c;
+    // RocksDB copies a block once more when it outgrows this size. A usual chunk fits, and fills it alone.
+    table.block_size = wire::limits::snapshot_chunk_bytes * 17 / 16;
     options.disable_auto_compactions = true;  // tables come and go whole
     return options;
 }
