@@ -12,6 +12,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "client/send_interval.h"
 #include "wire/tcp_url.h"
 
 namespace kvbus::client {
@@ -21,10 +22,6 @@ constexpr int frames_per_turn_max = 256;  // of one connection: the others and s
 // Of those frames. Decoded replies wait for their callbacks, and should stay in the processor's cache:
 // otherwise a client gets slower just when it has fallen behind.
 constexpr std::size_t bytes_per_turn_max = 128 << 10;
-// The calls that so many callbacks have started leave at once, so that the nodes work while further callbacks
-// run. Smaller batches cost the nodes more than that gains, unless there is encryption to overlap too.
-constexpr std::size_t callbacks_per_send = 256;
-constexpr std::size_t callbacks_per_encrypted_send = 128;
 constexpr std::size_t fixed_fds = 3;
 constexpr std::size_t fds_per_link = 2;
 // libzmq connects again by itself, but not to what has once spoken something else; and a name may stand for
@@ -201,7 +198,8 @@ void Loop::take_events(EndpointId endpoint, Link& link) {
 // work.
 void Loop::deliver_completions() {
     completions_ = session_.take_completions(std::move(completions_));
-    const std::size_t per_send = key_.secret_key.empty() ? callbacks_per_send : callbacks_per_encrypted_send;
+    const std::size_t per_send =
+        callbacks_per_send(session_.calls_under_way() + completions_.size(), !key_.secret_key.empty());
     std::size_t delivered = 0;
     for (Completion& completion : completions_) {
         deliver(callbacks_.take(completion.token), std::move(completion.reply));

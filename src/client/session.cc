@@ -83,9 +83,13 @@ void Session::start(Instant now, Token token, StoredOperation& operation, Instan
     calls_.append(only ? lists(only).pinned : queued_, slot, unsent_until);
 }
 
+std::size_t Session::calls_under_way() const {
+    return calls_.in_use() - watches_ - (refreshing_ ? internal_calls : 0);
+}
+
+// One slot is kept for the session's own call.
 std::optional<Error> Session::too_much_under_way(bool is_watch) const {
-    // One slot is kept for the session's own call.
-    const std::size_t calls = calls_.in_use() - watches_ - (refreshing_ ? internal_calls : 0);
+    const std::size_t calls = calls_under_way();
     if (is_watch && watches_ >= options_.watches_max) {
         return Error{Code::overloaded, "this client has " + std::to_string(watches_) +
                                            " watches under way; use another client for more"};

@@ -86,6 +86,7 @@ class Session {
     // The same for an operation that another thread has stored. Swaps its buffer for an unused one.
     void submit_stored(Instant now, Token token, StoredOperation& operation, Instant deadline,
                        std::string_view url = {});
+    [[nodiscard]] std::size_t calls_under_way() const;  // without watches, and without the session's own
     // Everything under way completes with Code::closed.
     void close();
 

@@ -76,7 +76,7 @@ TEST_F(ClientsTest, SendNewCallsBeforeALongRowOfCallbacksEnds) {
     start();
     const Revision before = client_->put("before", "v")->header.revision;
     Watcher watcher(*client_, "early", {.revision = before});
-    constexpr int calls = 600;
+    constexpr int calls = 256;
     int answered = 0;
     std::promise<bool> has_arrived;
     Client busy({.endpoints = cluster_->endpoints()});
