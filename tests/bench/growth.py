@@ -331,6 +331,7 @@ def measure_start(node):
 
 
 def measure(kvd, steps, size, is_refused):
+    os.sync()  # what a build has left to write back would hold up the node's syncs for 100 ms
     with Node(kvd) as node:
         work = steps(Client(node.url), size)
         if next(work) == RESTART:

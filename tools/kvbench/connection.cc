@@ -1,5 +1,6 @@
 #include "kvbench/connection.h"
 
+#include <algorithm>
 #include <cstring>
 #include <utility>
 
@@ -124,8 +125,13 @@ void Connection::lock(std::uint32_t slot) {
     client_.campaign_async(key_.text(), plan_.leases[client], "", lock_timeout, release);
 }
 
+// The value after this one is drawn now, so that it is in the cache when its turn comes.
 std::string_view Connection::random_value() {
-    return {source_.noise.data() + random_.next() % noise_bytes, plan_.value_size};
+    constexpr std::size_t line = 64, prefetched_max = 1024;
+    const char* value = source_.noise.data() + std::exchange(next_value_, random_.next() % noise_bytes);
+    for (std::size_t at = 0; at <= std::min<std::size_t>(plan_.value_size, prefetched_max); at += line)
+        __builtin_prefetch(source_.noise.data() + next_value_ + at);
+    return {value, plan_.value_size};
 }
 
 // Only the watchers of this process read the stamp, so its byte order does not matter.

@@ -54,6 +54,7 @@ class Connection {
     Share share_;
     Listener& listener_;
     Random random_;
+    std::size_t next_value_ = 0;  // its offset in the noise
     Key key_;
     std::string stamped_;
     PutOptions write_options_;
