@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(kvbus VERSION 0.12.4 LANGUAGES CXX DESCRIPTION "Replicated, strongly consistent key-value store on ZeroMQ")
+project(kvbus VERSION 0.12.5 LANGUAGES CXX DESCRIPTION "Replicated, strongly consistent key-value store on ZeroMQ")
 
 if(NOT CMAKE_BUILD_TYPE)
   set(CMAKE_BUILD_TYPE Release)
@@ -38,6 +38,11 @@ if(KVBUS_SANITIZE)
   target_compile_options(kvbus_options INTERFACE -fsanitize=${KVBUS_SANITIZE} -fno-sanitize-recover=all
                                                  -Wno-maybe-uninitialized)
   target_link_options(kvbus_options INTERFACE -fsanitize=${KVBUS_SANITIZE})
+endif()
+
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64 AND CMAKE_CXX_COMPILER_ID STREQUAL GNU AND NOT KVBUS_SANITIZE)
+  # gcc would clear and copy a few hundred bytes by `rep stos` and `rep movs`, which start slower than glibc finishes.
+  target_compile_options(kvbus_options INTERFACE $<$<CONFIG:Release>:-mstringop-strategy=libcall>)
 endif()
 
 if(KVBUS_SANITIZE STREQUAL "thread")
