@@ -15,6 +15,7 @@ import sys
 import time
 from pathlib import Path
 
+from balloon import Balloon
 from growth_node import Client, Node, Refused, idle_connection
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tools/comparison"))
@@ -330,13 +331,14 @@ def measure_start(node):
     return (time.monotonic() - began) * 1e3, node.cpu_seconds() * 1e3, node.memory_mib("VmHWM"), None
 
 
-def measure(kvd, steps, size, is_refused):
+def measure(kvd, balloon, steps, size, is_refused):
     os.sync()  # what a build has left to write back would hold up the node's syncs for 100 ms
-    with Node(kvd) as node:
+    with Node(kvd, balloon) as node:
         work = steps(Client(node.url), size)
         if next(work) == RESTART:
             return measure_start(node)
         node.wait_until_idle()
+        balloon.wait_until_quiet()
         node.start_probe()
         node.reset_peak_memory()
         began, cpu_before, memory_before = time.monotonic(), node.cpu_seconds(), node.memory_mib("VmRSS")
@@ -374,13 +376,14 @@ def main():
         signal.signal(ending, lambda number, _: sys.exit(128 + number))  # unwinds, so that the node's data goes
     _, descriptors_max = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors_max, descriptors_max))
+    balloon = Balloon()
     ticks = steal.cpu_ticks()
     print("| row | work | N | ms at N / 10 N | node's CPU, ms | more memory, MiB | longest other put, ms |")
     print("|---" * 7 + "|")
     for name, size, text, steps in ROWS:
         if any(word in name for word in arguments.words or [""]):
             print(f"| {name} | {text} | {size:,} | ", end="", flush=True)
-            figures = zip(*(medians(measure(arguments.kvd, steps, n, is_refused="too large" in text)
+            figures = zip(*(medians(measure(arguments.kvd, balloon, steps, n, is_refused="too large" in text)
                                     for _ in range(arguments.rounds)) for n in (size, 10 * size)))
             print(" | ".join(" / ".join(pair) for pair in figures), "|", flush=True)
     print("\n" + steal.report(ticks, steal.cpu_ticks()))

@@ -125,7 +125,8 @@ def free_urls():
 
 
 class Node:
-    def __init__(self, kvd):
+    def __init__(self, kvd, balloon):
+        self.balloon = balloon
         self.directory = tempfile.TemporaryDirectory(prefix="kvbus-growth-")
         self.url, peer_url = free_urls()
         self.command = ["setpriv", "--pdeathsig=KILL", kvd, "--data-dir", self.directory.name, "--log-level", "error",
@@ -145,6 +146,8 @@ class Node:
         return self
 
     def __exit__(self, *_):
+        if self.process.poll() is None:
+            self.balloon.note_freed(self.memory_mib("VmHWM"))
         self.kill()
         self.directory.cleanup()
 
