@@ -11,12 +11,16 @@
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <rocksdb/file_system.h>
 
 #include "base/random.h"
+#include "storage/reserve.h"
 #include "storage/snapshot_support.h"
 #include "storage/support.h"
+#include "storage/wal/file_system.h"
 #include "storage/wal/log_file.h"
 #include "storage/wal/sectors.h"
+#include "storage/wal/segments.h"
 
 namespace kvbus::storage {
 namespace {
@@ -66,6 +70,23 @@ TEST(Sectors, TheSizeOfASegmentIsThatOfItsContent) {
         fs::resize_file(segment, 100'000);
         EXPECT_EQ(*LogFile::open(segment)->content_size(), size);
     }
+}
+
+TEST(Segments, TheNextOneTakesTheBufferOfOneThatRocksDbHasClosed) {
+    const TempDir dir;
+    Reserve reserve(dir.path(), 0);
+    Segments segments(dir.path());
+    segments.enable(reserve);
+    const std::string content(100, 'c');
+    std::unique_ptr<rocksdb::FSWritableFile> first;
+    const auto files = with_segments(rocksdb::FileSystem::Default(), segments);
+    ASSERT_TRUE(files->NewWritableFile(dir.path() / "000001.log", {}, &first, nullptr).ok());
+    ASSERT_TRUE(first->Append(content, {}, nullptr).ok());
+    first.reset();
+    auto second = segments.begin(2);
+    ASSERT_TRUE(second.ok()) << second.error().message;
+    const auto buffer = std::move(*second).take_buffer();
+    EXPECT_EQ(std::string_view(buffer->data(), content.size()), content);
 }
 
 // A store, and what it must hold.

@@ -30,6 +30,7 @@ class WrittenSegment final : public rocksdb::FSWritableFile {
   public:
     WrittenSegment(SegmentWriter writer, std::uint64_t segment, Segments& segments)
         : writer_(std::move(writer)), segment_(segment), segments_(segments) {}
+    ~WrittenSegment() override { segments_.closed(std::move(writer_)); }
 
     using FSWritableFile::Append;
     IOStatus Append(const rocksdb::Slice& bytes, const IOOptions&, IODebugContext*) override {

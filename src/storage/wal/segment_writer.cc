@@ -30,18 +30,19 @@ Result<File> open_with_room(const std::filesystem::path& path, Reserve& reserve)
 }  // namespace
 
 Result<SegmentWriter> SegmentWriter::open(const std::filesystem::path& path, std::uint64_t segment,
-                                          Reserve& reserve) {
+                                          Reserve& reserve, std::unique_ptr<Buffer> buffer) {
     auto file = open_with_room(path, reserve);
     if (!file.ok()) return file.error();
     if (file->takes_direct_io()) fcntl(file->fd(), F_SETFL, O_DIRECT);
-    return SegmentWriter(std::move(*file), segment, reserve);
+    return SegmentWriter(std::move(*file), segment, reserve, std::move(buffer));
 }
 
-SegmentWriter::SegmentWriter(File file, std::uint64_t segment, Reserve& reserve)
+SegmentWriter::SegmentWriter(File file, std::uint64_t segment, Reserve& reserve,
+                             std::unique_ptr<Buffer> buffer)
     : file_(std::move(file)),
       stamp_(segment),
       reserve_(reserve),
-      buffer_(std::make_unique_for_overwrite<Buffer>()),
+      buffer_(std::move(buffer)),
       room_(room_of(FileSize::large)) {}
 
 std::size_t SegmentWriter::open_sector() const {

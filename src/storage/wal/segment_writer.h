@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <memory>
 #include <string_view>
+#include <utility>
 
 #include "storage/file.h"
 #include "storage/wal/sectors.h"
@@ -17,20 +18,21 @@ class Reserve;
 
 class SegmentWriter {
   public:
+    // Whole pages are written, so that the kernel reads nothing first.
+    struct alignas(page_bytes) Buffer : std::array<char, 2 << 20> {};
+
     // Begins at the start of the file, which is made if it is missing. On a full disk its room comes from
     // `reserve`. Errors, of all functions: no_space, io.
     [[nodiscard]] static Result<SegmentWriter> open(const std::filesystem::path& path, std::uint64_t segment,
-                                                    Reserve& reserve);
+                                                    Reserve& reserve, std::unique_ptr<Buffer> buffer);
 
     [[nodiscard]] Result<void> append(std::string_view bytes);
     [[nodiscard]] Result<void> sync();
     [[nodiscard]] std::uint64_t size() const { return size_; }  // of the content
+    [[nodiscard]] std::unique_ptr<Buffer> take_buffer() && { return std::move(buffer_); }
 
   private:
-    // Whole pages are written, so that the kernel reads nothing first.
-    struct alignas(page_bytes) Buffer : std::array<char, 2 << 20> {};
-
-    SegmentWriter(File file, std::uint64_t segment, Reserve& reserve);
+    SegmentWriter(File file, std::uint64_t segment, Reserve& reserve, std::unique_ptr<Buffer> buffer);
     [[nodiscard]] std::size_t open_sector() const;  // in the buffer: where the next byte of content belongs
     [[nodiscard]] Result<void> write_buffer(std::size_t bytes);
 

@@ -74,7 +74,10 @@ Result<SegmentWriter> Segments::begin(std::uint64_t segment) {
         std::filesystem::rename(path_of(spares_.back()), path_of(segment), ignored);
         spares_.pop_back();
     }
-    auto writer = SegmentWriter::open(path_of(segment), segment, *reserve_);
+    if (idle_buffers_.empty())
+        idle_buffers_.push_back(std::make_unique_for_overwrite<SegmentWriter::Buffer>());
+    auto writer = SegmentWriter::open(path_of(segment), segment, *reserve_, std::move(idle_buffers_.back()));
+    idle_buffers_.pop_back();
     if (writer.ok()) {
         segments_[segment] = {.is_own = true};
         end_ = {segment, 0};
@@ -85,6 +88,11 @@ Result<SegmentWriter> Segments::begin(std::uint64_t segment) {
 void Segments::appended(wire::WalPosition end) {
     const std::lock_guard lock(mutex_);
     end_ = end;
+}
+
+void Segments::closed(SegmentWriter writer) {
+    const std::lock_guard lock(mutex_);
+    idle_buffers_.push_back(std::move(writer).take_buffer());
 }
 
 void Segments::flushed(std::uint64_t segment) {

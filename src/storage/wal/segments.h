@@ -12,6 +12,7 @@
 #include <filesystem>
 #include <functional>
 #include <map>
+#include <memory>
 #include <mutex>
 #include <optional>
 #include <vector>
@@ -38,6 +39,7 @@ class Segments {
     // For RocksDB's side (file_system.h).
     [[nodiscard]] Result<SegmentWriter> begin(std::uint64_t segment);
     void appended(wire::WalPosition end);
+    void closed(SegmentWriter writer);
     void flushed(std::uint64_t segment);
 
     // For the log's side. Its next record begins at end(), or in a later segment.
@@ -60,6 +62,9 @@ class Segments {
     Reserve* reserve_ = nullptr;  // once enabled
     std::map<std::uint64_t, Segment> segments_;
     std::vector<std::uint64_t> spares_;
+    // Of closed writers. glibc 2.36 fits no aligned block into the hole that an equal one has left, so a new
+    // buffer for each segment would make the heap grow.
+    std::vector<std::unique_ptr<SegmentWriter::Buffer>> idle_buffers_;
     wire::WalPosition end_;
 };
 
