@@ -28,16 +28,18 @@ find_package(Threads REQUIRED)
 
 add_library(kvbus_options INTERFACE)
 # gcc 12 also counts designated initializers as incomplete, where leaving fields at their defaults is the point.
-target_compile_options(kvbus_options INTERFACE -Wall -Wextra -Werror -Wno-missing-field-initializers
-                                               -fno-omit-frame-pointer)
+target_compile_options(kvbus_options INTERFACE -Wall -Wextra $<$<BOOL:${KVBUS_WERROR}>:-Werror>
+                                               -Wno-missing-field-initializers -fno-omit-frame-pointer)
 target_include_directories(kvbus_options INTERFACE ${PROJECT_SOURCE_DIR}/include ${PROJECT_SOURCE_DIR}/src)
 configure_file(src/base/version.h.in generated/base/version.h)
 target_include_directories(kvbus_options INTERFACE ${PROJECT_BINARY_DIR}/generated)
 if(KVBUS_SANITIZE)
-  # Instrumented code hides from gcc 12 what is initialized; the release build has the warning on.
-  target_compile_options(kvbus_options INTERFACE -fsanitize=${KVBUS_SANITIZE} -fno-sanitize-recover=all
-                                                 -Wno-maybe-uninitialized)
+  target_compile_options(kvbus_options INTERFACE -fsanitize=${KVBUS_SANITIZE} -fno-sanitize-recover=all)
   target_link_options(kvbus_options INTERFACE -fsanitize=${KVBUS_SANITIZE})
+endif()
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND (KVBUS_SANITIZE OR CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13))
+  # False alarms: in instrumented code, and in newer gcc for the inactive alternatives of a moved std::variant.
+  target_compile_options(kvbus_options INTERFACE -Wno-maybe-uninitialized)
 endif()
 
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64 AND CMAKE_CXX_COMPILER_ID STREQUAL GNU AND NOT KVBUS_SANITIZE)
@@ -60,7 +62,7 @@ if(KVBUS_SANITIZE)
   # Each batch instruments the same templates anew. A target whose files share local names keeps the small batch.
   set(CMAKE_UNITY_BUILD_BATCH_SIZE 32)
 endif()
-if(CMAKE_UNITY_BUILD)
+if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # gcc 12 takes a .cc that is included for a header.
   target_compile_options(kvbus_options INTERFACE -Wno-subobject-linkage)
 endif()

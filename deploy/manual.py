@@ -118,7 +118,11 @@ class Manual:
 
     def keys_of(self, program: str) -> Iterator[str]:
         for term, meaning in self.help(program).entries("Options"):
-            key, default = re.search(r"--([\w-]+)(?: TEXT=(\S+))?", term).groups()
+            # CLI11 2.1 prints a default as TEXT=n1, and later versions as TEXT [n1].
+            flag = re.search(r"--([\w-]+)(?: TEXT(?:=(\S+)| \[(\S+)\]))?", term)
+            if flag is None:
+                raise ValueError(f"{program} --help has no flag in {term!r}")
+            key, default = flag[1], flag[2] or flag[3]
             if key not in NOT_IN_THE_FILE and (program, key) != ("kvetcd", "log-level"):
                 yield from listed([[f'{key} = "{default}"' if default else key, meaning]])
 

@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "storage/data_dir.h"
+#include "storage/format/newer_library.h"
 
 namespace kvbus::storage {
 
@@ -25,6 +26,7 @@ Error no_space(const std::filesystem::path& dir, std::string_view doing) {
 }
 
 Error damaged(const std::filesystem::path& dir, std::string_view what) {
+    if (auto newer = newer_library_error(dir, what)) return *newer;
     return {
         Code::damaged,
         fmt::format(

@@ -9,7 +9,8 @@
 
 namespace kvbus::storage {
 
-// The stored log cannot be what this node once made durable.
+// The stored log cannot be what this node once made durable. `unsupported` instead when a newer RocksDB
+// wrote it (storage/format/newer_library.h).
 [[nodiscard]] Error damaged(const std::filesystem::path& dir, std::string_view what);
 
 // The last write that is there is `found`, and a later one was durable.

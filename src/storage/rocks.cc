@@ -1,17 +1,21 @@
 #include "storage/rocks.h"
 
 #include <algorithm>
+#include <type_traits>
+#include <utility>
 #include <vector>
 
 #include <rocksdb/db.h>
 #include <rocksdb/file_system.h>
 #include <rocksdb/listener.h>
 #include <rocksdb/table.h>
+#include <rocksdb/version.h>
 
 #include "base/check.h"
 #include "base/log.h"
 #include "storage/crc32c.h"
 #include "storage/errors.h"
+#include "storage/format/pinned_options.h"
 #include "storage/rocks_errors.h"
 #include "storage/rocks_logger.h"
 #include "storage/room_ahead.h"
@@ -31,6 +35,9 @@ constexpr int memtables_max = 4;
 // So this name is also what an older release says, before it has changed any file.
 constexpr const char* chunks_family = "level 5, stored by a newer version of kvbus; start that version";
 
+// How DB::Open() returns a database.
+using OpenedDb = std::conditional_t<(ROCKSDB_MAJOR >= 10), std::unique_ptr<rocksdb::DB>, rocksdb::DB*>;
+
 // After an error the process ends, and its successor verifies what is there. RocksDB by itself would wait for
 // free space and then flush and write again, as if the failed sync had not dropped anything.
 class NoRecovery final : public rocksdb::EventListener {
@@ -41,7 +48,7 @@ class NoRecovery final : public rocksdb::EventListener {
 };
 
 rocksdb::DBOptions database_options(bool create) {
-    rocksdb::DBOptions options;
+    rocksdb::DBOptions options = pinned_database_options();
     options.create_if_missing = create;
     options.create_missing_column_families = true;
 
@@ -80,33 +87,27 @@ rocksdb::DBOptions database_options(bool create) {
 }
 
 rocksdb::ColumnFamilyOptions log_options() {
-    rocksdb::BlockBasedTableOptions table;
-    table.checksum = rocksdb::kXXH3;  // fast on any processor
-    table.no_block_cache = true;      // read from end to end at start, and by followers that are far behind
+    rocksdb::BlockBasedTableOptions table = pinned_table_options();
+    table.no_block_cache = true;  // read from end to end at start, and by followers that are far behind
     table.block_size = 64 << 10;
 
-    rocksdb::ColumnFamilyOptions options;
-    options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+    rocksdb::ColumnFamilyOptions options = pinned_family_options(table);
     options.write_buffer_size = memtable_bytes;
     options.max_write_buffer_number = memtables_max;
     // Keys arrive in order, so compaction only moves files. At once, since what has been dropped is deleted
     // by whole files, and not in level 0.
     options.level0_file_num_compaction_trigger = 1;
     options.target_file_size_base = memtable_bytes;
-    options.compression = rocksdb::kNoCompression;
     return options;
 }
 
 rocksdb::ColumnFamilyOptions meta_options() {
-    rocksdb::BlockBasedTableOptions table;
-    table.checksum = rocksdb::kXXH3;
+    rocksdb::BlockBasedTableOptions table = pinned_table_options();
     table.no_block_cache = true;
 
-    rocksdb::ColumnFamilyOptions options;
-    options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
+    rocksdb::ColumnFamilyOptions options = pinned_family_options(table);
     options.write_buffer_size = 4 << 20;
     options.max_write_buffer_number = memtables_max;
-    options.compression = rocksdb::kNoCompression;
     return options;
 }
 
@@ -173,7 +174,7 @@ Result<std::unique_ptr<Rocks>> Rocks::open(const std::filesystem::path& dir, boo
         {"log", log_options()},
         {"meta", meta_options()}};
     std::vector<rocksdb::ColumnFamilyHandle*> handles;
-    rocksdb::DB* db = nullptr;
+    OpenedDb db = nullptr;
     auto rocks = std::make_unique<Rocks>(dir, disk_free_min);
     rocksdb::DBOptions options = database_options(create);
     options.env = rocks->env.get();
@@ -185,7 +186,7 @@ Result<std::unique_ptr<Rocks>> Rocks::open(const std::filesystem::path& dir, boo
     if (!status.ok()) return rocksdb_error(dir, "open the log in " + dir.native(), status);
     KV_CHECK(handles.size() == families.size());
 
-    rocks->db.reset(db);
+    rocks->db = std::unique_ptr<rocksdb::DB>(std::move(db));
     rocks->unused.reset(handles[0]);
     rocks->log.reset(handles[1]);
     rocks->meta.reset(handles[2]);
@@ -217,15 +218,15 @@ Result<std::uint64_t> Rocks::last_whole_write(const std::filesystem::path& dir) 
         families.insert(families.end(), {{"meta", meta_options()}, {chunks_family, chunks_options()}});
     }
     std::vector<rocksdb::ColumnFamilyHandle*> handles;
-    rocksdb::DB* db = nullptr;
+    OpenedDb db = nullptr;
     const rocksdb::Status status =
         rocksdb::DB::OpenForReadOnly(options, dir.native(), families, &handles, &db);
     if (!status.ok()) return rocksdb_error(dir, "read the log in " + dir.native(), status);
-    const std::unique_ptr<rocksdb::DB> closing(db);
+    const std::unique_ptr<rocksdb::DB> closing(std::move(db));
     const std::vector<std::unique_ptr<rocksdb::ColumnFamilyHandle>> owned(handles.begin(), handles.end());
-    if (is_upgraded && lacks_its_snapshot(dir, *db, handles[1], handles[2]))
+    if (is_upgraded && lacks_its_snapshot(dir, *closing, handles[1], handles[2]))
         return damaged(dir, "the chunks of its snapshot are missing");
-    return db->GetLatestSequenceNumber();
+    return closing->GetLatestSequenceNumber();
 }
 
 void Rocks::destroy(const std::filesystem::path& dir) {

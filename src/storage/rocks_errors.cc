@@ -8,6 +8,7 @@
 
 #include "base/check.h"
 #include "storage/errors.h"
+#include "storage/format/newer_library.h"
 
 namespace kvbus::storage {
 
@@ -22,6 +23,9 @@ Error rocksdb_error(const std::filesystem::path& dir, std::string_view doing, co
     if (status.IsNoSpace()) return no_space(dir, doing);
     const std::string reason = one_line(status.ToString());
     if (status.IsCorruption() || status.IsPathNotFound()) return damaged(dir, reason);
+    if (status.IsNotSupported() || status.IsInvalidArgument()) {
+        if (auto newer = newer_library_error(dir, reason)) return *newer;
+    }
     return {Code::io, fmt::format("cannot {}: {}; see the system's log for a failing disk", doing, reason)};
 }
 

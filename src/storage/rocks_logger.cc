@@ -22,6 +22,8 @@ class RocksLogger final : public rocksdb::Logger {
         std::vsnprintf(line, sizeof line, format, arguments);
         // RocksDB says this of the first table that it ingests, and nothing is wrong with that table.
         if (std::strstr(line, "opened without unique ID") != nullptr) return;
+        // RocksDB 9 says this of every ingested table. It only concerns the size of one read.
+        if (std::strstr(line, "Tail prefetch size") != nullptr) return;
         log_warn(std::string("RocksDB: ") + line);
     }
 };

@@ -5,4 +5,4 @@ kvbus_library(wire SIMULATED
           pack.cc unpacker.cc archive.cc
   DEPENDS kvbus_base kvbus_raft kvbus_machine)
 # The schemas are many small templates. With its usual budget for a unit, gcc stops inlining them half way.
-target_compile_options(kvbus_wire PRIVATE $<$<CONFIG:Release>:--param=inline-unit-growth=200>)
+target_compile_options(kvbus_wire PRIVATE $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release>>:--param=inline-unit-growth=200>)

@@ -116,6 +116,7 @@ test_manuals() {
             [[ $text == *"$flag"* ]] || fail "$page lacks $flag"
         done
     done
+    zgrep -q 'name = "n1"' "$build/deploy/kvd.toml.5.gz" || fail 'the page of kvd.toml lacks the defaults'
     zgrep -q 'kvctl snapshot replay' "$build/deploy/kvctl.1.gz" || fail 'the page of kvctl lacks its commands'
 }
 
@@ -153,7 +154,7 @@ test_units() {
 
 # flags: the settings that kvd knows, one a line, "NAME=DEFAULT" or "NAME".
 flags() {
-    "$build/bin/kvd" --help | grep -oE '^ +(-[a-z],)?--[a-z-]+( TEXT(=[^ ]*)?)?' | sed -E 's/^ +(-[a-z],)?--//; s/ TEXT//' |
+    "$build/bin/kvd" --help | sed -E 's/ TEXT \[([^ ]*)\]/ TEXT=\1/' | grep -oE '^ +(-[a-z],)?--[a-z-]+( TEXT(=[^ ]*)?)?' | sed -E 's/^ +(-[a-z],)?--//; s/ TEXT//' |
         grep -vE '^(help|version|config|check-config)$'
 }
 

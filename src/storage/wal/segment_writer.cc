@@ -6,6 +6,7 @@
 
 #include <fcntl.h>
 
+#include "base/check.h"
 #include "storage/reserve.h"
 
 namespace kvbus::storage {
@@ -33,7 +34,8 @@ Result<SegmentWriter> SegmentWriter::open(const std::filesystem::path& path, std
                                           Reserve& reserve, std::unique_ptr<Buffer> buffer) {
     auto file = open_with_room(path, reserve);
     if (!file.ok()) return file.error();
-    if (file->takes_direct_io()) fcntl(file->fd(), F_SETFL, O_DIRECT);
+    if (file->takes_direct_io()) fcntl(file->fd(), F_SETFL, O_DIRECT | O_DSYNC);
+    KV_CHECK((fcntl(file->fd(), F_GETFL) & O_DSYNC) != 0, "nothing else makes a write to a segment durable");
     return SegmentWriter(std::move(*file), segment, reserve, std::move(buffer));
 }
 
