@@ -3,7 +3,7 @@ find_package(nlohmann_json REQUIRED)
 find_library(SODIUM_LIBRARY sodium REQUIRED)
 kvbus_library(base SIMULATED
   SOURCES background.cc blob.cc check.cc clock.cc error.cc flag_words.cc hash.cc hash_avx2.cc histogram.cc latencies.cc log.cc log_writer.cc random.cc resolver.cc
-          nearest_name.cc saved_text.cc secrets.cc standard_files.cc wake.cc write_within.cc
+          nearest_name.cc own_program.cc saved_text.cc secrets.cc standard_files.cc wake.cc write_within.cc
   DEPENDS Threads::Threads
   PRIVATE_DEPENDS spdlog::spdlog nlohmann_json::nlohmann_json ${SODIUM_LIBRARY})
 # Left out of what is installed (src/client/CMakeLists.txt), so they are objects of their own.

@@ -18,6 +18,7 @@
 #include <kvbus/client.h>
 
 #include "base/clock.h"
+#include "base/own_program.h"
 #include "base/write_within.h"
 #include "client/key_files.h"
 #include "kvd/exit_status.h"
@@ -45,7 +46,7 @@ struct Child {
     std::string name;
     std::filesystem::path data_dir;
     std::vector<std::string> arguments;
-    std::filesystem::path program = "/proc/self/exe";
+    std::filesystem::path program = own_program();
     pid_t pid = 0;  // 0: not running
     Instant start_at{};
     Instant started{};
@@ -60,8 +61,7 @@ std::string etcd_address(const DevOptions& options, int node) {
 }
 
 std::filesystem::path kvetcd_path() {
-    std::error_code ignored;
-    return std::filesystem::read_symlink("/proc/self/exe", ignored).replace_filename("kvetcd");
+    return own_program().replace_filename("kvetcd");
 }
 
 std::string key_path(const std::filesystem::path& data_dir, const std::string& name) {
@@ -143,10 +143,9 @@ std::vector<Child> plan(const DevOptions& options, const std::filesystem::path& 
 
 void start(Child& child) {
     const auto parent = getpid();
-    std::vector<char*> argv;
-    for (auto& argument : child.arguments)
-        argv.push_back(argument.data());
-    argv.push_back(nullptr);
+    std::vector<std::string> command = through_own_loader({child.program});
+    command.insert(command.end(), child.arguments.begin() + 1, child.arguments.end());
+    const std::vector<char*> argv = argv_of(command);
     child.started = monotonic_now();
     child.pid = fork();
     if (child.pid != 0) return;
@@ -157,7 +156,7 @@ void start(Child& child) {
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, nullptr);
     setpgid(0, 0);  // so that Ctrl-C reaches the nodes through us only
-    execv(child.program.c_str(), argv.data());
+    execv(argv.front(), argv.data());
     _exit(exit_error);
 }
 

@@ -1,12 +1,13 @@
 #include "kvd/huge_pages.h"
 
 #include <cstdlib>
-#include <filesystem>
 #include <string>
-#include <system_error>
+#include <vector>
 
 #include <sys/auxv.h>
 #include <unistd.h>
+
+#include "base/own_program.h"
 
 namespace kvbus::kvd {
 
@@ -21,11 +22,14 @@ void begin_with_huge_pages(char* const* argv) {
     // With rights that its user does not have, a program gets no tunables, and would begin again for ever.
     if (getauxval(AT_SECURE) != 0) return;
     // By its own path, since the process is named after it.
-    std::error_code unknown;
-    const auto program = std::filesystem::read_symlink("/proc/self/exe", unknown);
-    if (unknown) return;
+    std::vector<std::string> command = through_own_loader({own_program()});
+    const std::string program = command.front();
+    if (program.empty()) return;
+    if (command.size() == 1) command.front() = argv[0];
+    while (*++argv != nullptr)
+        command.emplace_back(*argv);
     tunables += (tunables.empty() ? "" : ":") + std::string(tunable) + "=1" + one_arena;
-    if (setenv(variable, tunables.c_str(), 1) == 0) execv(program.c_str(), argv);
+    if (setenv(variable, tunables.c_str(), 1) == 0) execv(program.c_str(), argv_of(command).data());
 }
 
 }  // namespace kvbus::kvd

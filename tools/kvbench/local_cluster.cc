@@ -15,6 +15,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/own_program.h"
+
 namespace kvbus::bench {
 namespace {
 
@@ -44,9 +46,7 @@ std::vector<char*> environment_without_settings() {
 }
 
 Result<pid_t> spawn(std::vector<std::string> command, const std::string& log_path) {
-    std::vector<char*> arguments(command.size() + 1);
-    for (std::size_t i = 0; i < command.size(); ++i)
-        arguments[i] = command[i].data();
+    const std::vector<char*> arguments = argv_of(command);
     const std::vector<char*> environment = environment_without_settings();
     const pid_t parent = getpid();
     const pid_t child = fork();
@@ -65,8 +65,7 @@ Result<pid_t> spawn(std::vector<std::string> command, const std::string& log_pat
 
 LocalCluster::LocalCluster(std::string kvd, std::uint16_t base_port)
     : kvd_(std::move(kvd)), base_port_(base_port) {
-    std::error_code ignored;  // start() reports a wrong path
-    if (kvd_.empty()) kvd_ = std::filesystem::read_symlink("/proc/self/exe", ignored).replace_filename("kvd");
+    if (kvd_.empty()) kvd_ = own_program().replace_filename("kvd");
 }
 
 LocalCluster::~LocalCluster() {
@@ -84,9 +83,11 @@ Result<void> LocalCluster::start() {
             return Error{Code::in_use,
                          "port " + std::to_string(port) + " is in use; choose another --base-port"};
 
-    std::error_code error;
-    std::string path = std::filesystem::temp_directory_path(error) / "kvbench-XXXXXX";
-    if (error || mkdtemp(path.data()) == nullptr)
+    // Not /tmp, which many systems keep in memory, where a sync costs nothing.
+    const char* const chosen = std::getenv("TMPDIR");
+    std::string path =
+        std::string(chosen != nullptr && *chosen != '\0' ? chosen : "/var/tmp") + "/kvbench-XXXXXX";
+    if (mkdtemp(path.data()) == nullptr)
         return Error{Code::io, "cannot create a temporary directory; set TMPDIR to a writable one"};
     directory_ = path;
     for (std::size_t node = 0; node < size; ++node)
@@ -105,7 +106,7 @@ void LocalCluster::kill_and_reap(std::size_t node) {
 
 Result<void> LocalCluster::restart(std::size_t node) {
     kill_and_reap(node);
-    const auto pid = spawn(command(node), log_path(node));
+    const auto pid = spawn(through_own_loader(command(node)), log_path(node));
     if (!pid.ok()) return pid.error();
     pids_[node] = *pid;
     return {};

@@ -1,5 +1,6 @@
 #include <filesystem>
 
+#include "base/own_program.h"
 #include "kvctl/add_command.h"
 #include "kvctl/child_process.h"
 #include "kvctl/exit_status.h"
@@ -27,15 +28,17 @@ void add_recover_flags(CLI::App& app, RecoverFlags& flags) {
 }
 
 // The node's own program reads its disk; it stands beside this one.
-std::string kvd_path() {
+std::vector<std::string> kvd_command() {
     std::error_code error;
-    const auto beside = std::filesystem::read_symlink("/proc/self/exe", error).parent_path() / "kvd";
-    return std::filesystem::exists(beside, error) ? beside.string() : "kvd";
+    const auto beside = own_program().parent_path() / "kvd";
+    if (!std::filesystem::exists(beside, error)) return {"kvd"};
+    return through_own_loader({beside});
 }
 
 Finish recover(const Globals&, const RecoverFlags& flags) {
-    std::vector<std::string> words{kvd_path(),     "recover",         "--data-dir",
-                                   flags.data_dir, "--bump-revision", std::to_string(flags.bump)};
+    std::vector<std::string> words = kvd_command();
+    words.insert(words.end(),
+                 {"recover", "--data-dir", flags.data_dir, "--bump-revision", std::to_string(flags.bump)});
     if (!flags.into.empty() && !flags.dry_run) words.insert(words.end(), {"--into", flags.into});
     auto kvd = ChildProcess::start(words, {});
     if (!kvd.ok()) return fail(kvd.error());

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "base/own_program.h"
 #include "base/version.h"
 #include "kvlab/http_server.h"
 #include "kvlab/lab.h"
@@ -90,8 +91,7 @@ wire::TcpUrl address_in(const std::string& listen) {
 }
 
 std::filesystem::path find_simulator() {
-    std::error_code unknown;
-    auto simulator = std::filesystem::read_symlink("/proc/self/exe", unknown).replace_filename("kvsim");
+    auto simulator = own_program().replace_filename("kvsim");
     if (access(simulator.c_str(), X_OK) != 0)
         give_up(exit_failure, simulator.string() + " is missing; kvlab needs the simulator beside it");
     return simulator;

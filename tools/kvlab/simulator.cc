@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/own_program.h"
 
 namespace kvbus::lab {
 namespace {
@@ -98,8 +99,8 @@ Result<std::shared_ptr<SimulatorRun>> Simulator::start(std::vector<std::string> 
     std::shared_ptr<SimulatorRun> run(new SimulatorRun(places_, time_max));
 
     arguments.insert(arguments.begin(), program_);
-    std::vector<char*> argv(arguments.size() + 1);
-    std::ranges::transform(arguments, argv.begin(), [](std::string& word) { return word.data(); });
+    arguments = through_own_loader(std::move(arguments));
+    const std::vector<char*> argv = argv_of(arguments);
 
     int pipe_ends[2] = {-1, -1};
     const int story = memfd_create("story", MFD_CLOEXEC);

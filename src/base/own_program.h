@@ -1,0 +1,20 @@
+// Where this program is, and how to start it again or one beside it. /proc/self/exe does not tell when the
+// program was started through a bundled dynamic loader, as in `ld.so --library-path lib bin/kvd`. Any thread.
+#pragma once
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+namespace kvbus {
+
+[[nodiscard]] std::filesystem::path own_program();  // absolute; empty without /proc
+
+// `command` begins with the path of a program. If this process was started through a loader, returns the
+// command behind that loader and its options; otherwise returns it unchanged.
+[[nodiscard]] std::vector<std::string> through_own_loader(std::vector<std::string> command);
+
+// For exec: pointers into `words`, and a null pointer.
+[[nodiscard]] std::vector<char*> argv_of(std::vector<std::string>& words);
+
+}  // namespace kvbus
