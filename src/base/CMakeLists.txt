@@ -1,11 +1,18 @@
-find_package(spdlog REQUIRED)
-find_package(nlohmann_json REQUIRED)
+if(KVBUS_CLIENT_ONLY)
+  set(log_sources "")
+  set(log_libraries "")
+else()
+  find_package(spdlog REQUIRED)
+  find_package(nlohmann_json REQUIRED)
+  set(log_sources log.cc log_writer.cc)
+  set(log_libraries spdlog::spdlog nlohmann_json::nlohmann_json)
+endif()
 find_library(SODIUM_LIBRARY sodium REQUIRED)
 kvbus_library(base SIMULATED
-  SOURCES background.cc blob.cc check.cc clock.cc error.cc flag_words.cc hash.cc hash_avx2.cc histogram.cc latencies.cc log.cc log_writer.cc random.cc resolver.cc
+  SOURCES background.cc blob.cc check.cc clock.cc error.cc flag_words.cc hash.cc hash_avx2.cc histogram.cc latencies.cc ${log_sources} random.cc resolver.cc
           nearest_name.cc own_program.cc saved_text.cc secrets.cc standard_files.cc wake.cc write_within.cc
   DEPENDS Threads::Threads
-  PRIVATE_DEPENDS spdlog::spdlog nlohmann_json::nlohmann_json ${SODIUM_LIBRARY})
+  PRIVATE_DEPENDS ${log_libraries} ${SODIUM_LIBRARY})
 # Left out of what is installed (src/client/CMakeLists.txt), so they are objects of their own.
 set_source_files_properties(log.cc log_writer.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 # libxxhash can choose by the processor itself, but programs that link our archive would have to name it.

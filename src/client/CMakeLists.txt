@@ -17,6 +17,7 @@ set_source_files_properties(password.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON
 # What is installed for other programs: the client with all that it stands on in one archive, so that they need not
 # know our folders. It does not log, so it does not need spdlog either.
 add_library(kvbus STATIC)
+add_library(kvbus::kvbus ALIAS kvbus)
 set_target_properties(kvbus PROPERTIES LINKER_LANGUAGE CXX)
 target_sources(kvbus PRIVATE $<FILTER:$<TARGET_OBJECTS:kvbus_base>,EXCLUDE,/log\.cc\.o$|/log_writer\.cc\.o$>)
 foreach(part raft machine wire zmq client_core client)
@@ -30,8 +31,13 @@ endforeach()
 # A name look-up may outlast its client, so dlclose() must leave the code in place.
 target_link_options(kvbus INTERFACE LINKER:-z,nodelete)
 target_compile_features(kvbus INTERFACE cxx_std_20)
-target_include_directories(kvbus INTERFACE $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
-target_link_libraries(kvbus INTERFACE zmq sodium Threads::Threads)
+target_include_directories(kvbus INTERFACE $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}/include>
+                                           $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
+target_link_libraries(kvbus INTERFACE "$<BUILD_INTERFACE:${ZMQ_LIBRARY};${SODIUM_LIBRARY}>"
+                                      "$<INSTALL_INTERFACE:zmq;sodium>" Threads::Threads)
+if(KVBUS_CLIENT_ONLY)
+  return()
+endif()
 
 # The same as a shared library. SOVERSION rises with each release that a program linked with the one before could not
 # use: tests/install/abi_test.sh tells.

@@ -1,5 +1,3 @@
 # Part of the installed client library, so it neither logs nor uses fmt.
 find_library(ZMQ_LIBRARY zmq REQUIRED)
-find_path(CPPZMQ_INCLUDE_DIR zmq.hpp REQUIRED)
 kvbus_library(zmq SOURCES curve.cc socket.cc DEPENDS kvbus_base PRIVATE_DEPENDS ${ZMQ_LIBRARY})
-target_include_directories(kvbus_zmq SYSTEM PRIVATE ${CPPZMQ_INCLUDE_DIR})

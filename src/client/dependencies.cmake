@@ -1,0 +1,18 @@
+# Finds the headers that the client library is built with. Names all missing libraries at once.
+set(headers zmq.h zmq.hpp sodium.h msgpack.hpp xxhash.h absl/container/btree_map.h tsl/robin_map.h)
+set(packages libzmq3-dev cppzmq-dev libsodium-dev libmsgpack-cxx-dev libxxhash-dev libabsl-dev robin-map-dev)
+set(missing "")
+foreach(header package IN ZIP_LISTS headers packages)
+  string(MAKE_C_IDENTIFIER KVBUS_DIR_OF_${header} directory)
+  find_path(${directory} ${header})
+  mark_as_advanced(${directory})
+  if(${directory})
+    target_include_directories(kvbus_options SYSTEM INTERFACE ${${directory}})
+  else()
+    string(APPEND missing "  ${header} (Debian package ${package})\n")
+  endif()
+endforeach()
+if(missing)
+  message(FATAL_ERROR "kvbus cannot find these headers:\n${missing}"
+                      "Install their libraries, or add their prefix to CMAKE_PREFIX_PATH.")
+endif()
