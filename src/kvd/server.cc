@@ -11,6 +11,7 @@
 #include "admin/http_server.h"
 #include "admin/summary.h"
 #include "base/clock.h"
+#include "bus/interpose/self_test.h"
 #include "bus/loop.h"
 #include "kvd/audit_log.h"
 #include "kvd/exit_status.h"
@@ -350,6 +351,7 @@ Result<void> serve(const Config& config, const CommandLine& line) {
     const Signals stop_signal{SIGTERM, SIGINT};
     const Signals reload_signal{SIGHUP};  // one that comes while the node starts is followed once it runs
     tell_systemd_status(std::string(admin::reason_of(node::Health::starting)));
+    if (auto checked = bus::check_overrides(config.keys.has_value()); !checked.ok()) return checked;
     admin::Published published;
     published.is_public = config.is_http_public;
     // It answers from now on. When it cannot, what is wrong with the data directory is told first: a node
