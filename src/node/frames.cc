@@ -71,8 +71,9 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
         } else if (!caller) {
             node.answers.error(asker, caller.error());
         } else if (is_ours || is_about_the_node(request)) {
-            asker.ticket = tickets.add(request, asker.type, asker.by, bytes_left - reader.bytes_left());
-            node.serve(now, std::move(asker), request);
+            const auto encoded = body.substr(body.size() - bytes_left, bytes_left - reader.bytes_left());
+            asker.ticket = tickets.add(request, asker.type, asker.by, encoded.size());
+            node.take(now, std::move(asker), request, encoded);
         } else {
             node.refuse(
                 now, asker,
@@ -84,7 +85,14 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
     }
 }
 
-void Node::State::serve(Instant now, Asker asker, wire::Request& request) {
+void Node::State::take(Instant now, Asker&& asker, wire::Request& request, std::string_view encoded) {
+    const Duration timeout = std::chrono::milliseconds{request.timeout_ms};
+    const Instant deadline = config.deadline(now, request.timeout_ms > 0 ? timeout : config.request_timeout);
+    if (bootstrap.must_hold(request)) return bootstrap.hold(std::move(asker), deadline, encoded);
+    serve(now, std::move(asker), deadline, request);
+}
+
+void Node::State::serve(Instant now, Asker asker, Instant deadline, wire::Request& request) {
     if (const Result<void> allowed = check_at_intake(asker); !allowed)
         return answers.error(asker, allowed.error());
     if (!alarms.is_trusted() && !is_about_the_node(request))
@@ -94,8 +102,6 @@ void Node::State::serve(Instant now, Asker asker, wire::Request& request) {
     if (replica.core.membership().voters.empty() && !is_about_the_node(request))
         return answers.error(asker, Code::unavailable, "this node is in no cluster yet; ask another");
 
-    const Duration timeout = std::chrono::milliseconds{request.timeout_ms};
-    const Instant deadline = config.deadline(now, request.timeout_ms > 0 ? timeout : config.request_timeout);
     const Overloaded to_its_part{
         [&](machine::Command& command) {
             if (asker.by) sign(asker, command);

@@ -47,6 +47,7 @@ Node::State::State(Config settings, Boot boot, Ports outside, Instant now)
       ports(outside),
       replica{raft::Core(config.raft, boot.raft, now), std::move(boot.machine), boot.raft.base},
       newcomer(config.raft, boot.raft),
+      bootstrap(config, boot.raft, replica, membership.members(), answers),
       health(config, replica, ports.disk, peers, membership.members(), alarms, boot.corrupt, now),
       snapshots(config, replica, ports.disk, peers, answers, boot.snapshot ? &*boot.snapshot : nullptr,
                 boot.log_bytes),
@@ -67,6 +68,10 @@ void Node::State::turn(Instant now) {
     full_disk.turn(now);
     resignation.turn(now);
     health.look_for_strangers(now);
+    if (!bootstrap.is_complete())
+        bootstrap.turn(now, [&](Asker asker, Instant deadline, wire::Request& request) {
+            serve(now, std::move(asker), deadline, request);
+        });
 
     member_changes.submit(now);
     writes.submit(now);
@@ -275,7 +280,7 @@ Instant Node::deadline() const {
     const bool is_due = node.replica.machine.unswept_through() || node.right_of_way.holds();
     const Instant long_work = is_due ? at_once : std::min(node.reads.deadline(), node.snapshots.deadline());
     return std::min({node.replica.core.deadline(), node.membership.members().deadline(),
-                     node.member_changes.deadline(), node.health.deadline(),
+                     node.member_changes.deadline(), node.health.deadline(), node.bootstrap.deadline(),
                      std::max(long_work, node.right_of_way.pause_end(node.writes.any_pending())),
                      node.writes.deadline(), node.resignation.deadline(), node.next_expiry,
                      node.last_turn + standstill_max(node.config) / 2});

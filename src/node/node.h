@@ -76,6 +76,8 @@ struct Config {
     // A node that begins a cluster alone serves nobody for so long: it may have been meant for another one,
     // whose members greet it by then.
     Duration lone_wait{};
+    // How long after its first election a new cluster waits for absent members: membership/bootstrap.h.
+    Duration bootstrap_wait{};
     SnapshotPolicy snapshots;
     std::uint64_t disk_free_bytes_min = 64 << 20;  // below it writes are refused that may grow
     std::uint64_t memory_limit_bytes = 0;          // above it the same; 0: none

@@ -8,6 +8,7 @@
 #include "node/clients/clients.h"
 #include "node/health/monitor.h"
 #include "node/health/resignation.h"
+#include "node/membership/bootstrap.h"
 #include "node/membership/member_changes.h"
 #include "node/membership/newcomer.h"
 #include "node/node.h"
@@ -29,7 +30,8 @@ struct Node::State {
     [[nodiscard]] std::string_view flaw_of_key(NodeId from, std::string_view key) const;
 
     // frames.cc
-    void serve(Instant now, Asker asker, wire::Request& request);
+    void take(Instant now, Asker&& asker, wire::Request& request, std::string_view encoded);
+    void serve(Instant now, Asker asker, Instant deadline, wire::Request& request);
     void refuse(Instant now, const Asker& asker, const Error& why);  // a bad request
     void deliver(Instant now, NodeId from, wire::PeerBody& body);
 
@@ -67,6 +69,7 @@ struct Node::State {
     Membership membership{config, replica, gate, peers, ports.transport, answers};
     MemberChanges member_changes{config, replica, membership, peers, answers, audit};
     Newcomer newcomer;
+    Bootstrap bootstrap;
 
     Alarms alarms{config.name, {config.disk_free_bytes_min, config.memory_limit_bytes}};
     FullDisk full_disk{config, replica, ports.disk, membership.members(), alarms};

@@ -91,6 +91,7 @@ bool Node::State::is_serving() const {
 }
 
 bool Node::serving() const {
+    if (!state_->bootstrap.is_complete()) return false;
     return state_->config.keys ? state_->knows_all_keys() : state_->is_serving();
 }
 bool Node::is_removed() const {

@@ -119,6 +119,7 @@ node::Config Replica::config() const {
     config.raft.election_timeout_min = microseconds{plan.election_us};
     config.raft.election_timeout_max = microseconds{2 * plan.election_us};
     if (reads_ == machine::level_newest) {
+        config.bootstrap_wait = microseconds{2 * plan.election_us};
         config.raft.stall_min = microseconds{plan.stall_us};
         config.raft.leader_timeout = microseconds{plan.leader_timeout_us};
         config.raft.pacing_interval = microseconds{plan.pacing_us};

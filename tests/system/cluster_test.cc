@@ -1,4 +1,5 @@
 // Clusters that are treated well: what was put is there, whichever node is asked, before and after a restart.
+#include <future>
 #include <string>
 
 #include <signal.h>
@@ -80,12 +81,25 @@ TEST_F(ClusterTest, AnswersAtEveryNode) {
     }
 }
 
+TEST_F(ClusterTest, ServesItsFirstRequestAtTheNewestLevel) {
+    harness::Cluster cluster(dir_);
+    Client client({.endpoints = {cluster.client_url(0)}, .timeout = std::chrono::seconds{30}});
+    cluster.start(0);
+    auto first = std::async(std::launch::async, [&] { return client.put("k", std::string(3 << 19, 'v')); });
+    harness::wait_for("the request to arrive", harness::patience, [&] {
+        const auto status = cluster.status(0);
+        return status.ok() && status->requests_under_way + status->requests_failed > 0 ? "" : "it has not";
+    });
+    cluster.start(1);
+    cluster.start(2);
+    const auto written = first.get();
+    EXPECT_TRUE(written.ok()) << written.error().message;
+}
+
 TEST_F(ClusterTest, TakesAnyBytesUpToTheLimits) {
     constexpr std::size_t key_bytes_max = 32 << 10, value_bytes_max = 3 << 19;
     harness::Cluster cluster(dir_);
     cluster.start_all();
-    for (int node = 0; node < 3; ++node)
-        cluster.wait_for_newest_level(node);
     Client client({.endpoints = cluster.endpoints()});
 
     std::string binary;

@@ -1,0 +1,59 @@
+// Holds back the first requests to a new cluster until the cluster has reached the highest level that all its
+// members read. Every log begins at the first level, where large values would be refused. Loop thread.
+//
+// Always: a held request counts as in flight, has had no effect, and is released or refused by its deadline.
+// A founding member that does not start delays service by at most Config::bootstrap_wait.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "node/answers.h"
+#include "node/membership/members.h"
+#include "node/node.h"
+#include "node/replica.h"
+
+namespace kvbus::node {
+
+class Bootstrap {
+  public:
+    Bootstrap(const Config& config, const raft::Boot& boot, const Replica& replica, const Members& members,
+              Answers& answers);
+
+    [[nodiscard]] bool is_complete() const { return is_complete_; }
+    [[nodiscard]] bool must_hold(const wire::Request& request) const {
+        return !is_complete_ && needs_cluster(request);
+    }
+    void hold(Asker asker, Instant deadline, std::string_view encoded_request);
+
+    // Once bootstrap is complete, passes the held requests to `serve` in their order of arrival.
+    using Serve = std::function<void(Asker, Instant deadline, wire::Request&)>;
+    void turn(Instant now, const Serve& serve);
+    [[nodiscard]] Instant deadline() const;
+
+  private:
+    struct Held {
+        Asker asker;
+        Instant deadline;
+        std::string request;
+    };
+
+    [[nodiscard]] static bool needs_cluster(const wire::Request& request);
+    [[nodiscard]] bool has_final_level(Instant now) const;
+    void expire(Instant now);
+
+    const Config& config_;
+    const Replica& replica_;
+    const Members& members_;
+    Answers& answers_;
+
+    bool is_complete_;
+    Instant last_turn_{};
+    Instant give_up_at_ = never;  // set when the first leader is known
+    Instant next_expiry_ = never;
+    std::vector<Held> held_;
+};
+
+}  // namespace kvbus::node
