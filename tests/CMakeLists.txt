@@ -10,16 +10,17 @@ find_package(GTest REQUIRED)
 include(GoogleTest)
 
 # The parts in the order of what they stand on. Each is a label of ctest, and tests_PART builds its programs.
-set(parts unit scenario oracle linearizability sim cost storage bus admin etcd system lab examples install)
-foreach(part ${parts} threads)
+set(parts unit scenario oracle linearizability sim cost storage bus admin etcd system lab examples install tooling)
+# Some system tests have a longer label, since they belong to another shard (tools/testing/shards.sh).
+foreach(part ${parts} threads system-core system-memory system-upgrade system-packaging install-embedded)
   add_custom_target(tests_${part})
 endforeach()
 
-# kvbus_test(NAME SOURCES... LINKS... [THREADS] [COMPUTES]): one test program. It links the folder it tests and what that
+# kvbus_test(NAME SOURCES... LINKS... [THREADS] [COMPUTES] [LABEL label]): one test program. It links the folder it tests and what that
 # links, no more. THREADS: what it tests has threads, so it is also one of tests_threads, with a label of that name.
 # COMPUTES: its own code works for long, and is worth optimizing.
 function(kvbus_test name)
-  cmake_parse_arguments(ARG "THREADS;COMPUTES" "" "SOURCES;LINKS" ${ARGN})
+  cmake_parse_arguments(ARG "THREADS;COMPUTES" "LABEL" "SOURCES;LINKS" ${ARGN})
   add_executable(${name} ${ARG_SOURCES})
   target_link_libraries(${name} PRIVATE ${ARG_LINKS} GTest::gmock_main)
   target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR}/tests)
@@ -29,6 +30,9 @@ function(kvbus_test name)
     target_compile_options(${name} PRIVATE -fno-sanitize=null,alignment,object-size,vptr)
   endif()
   get_filename_component(part ${CMAKE_CURRENT_SOURCE_DIR} NAME)
+  if(ARG_LABEL)
+    set(part ${ARG_LABEL})
+  endif()
   add_dependencies(tests_${part} ${name})
   set(labels ${part})
   if(ARG_THREADS)
@@ -45,6 +49,19 @@ function(kvbus_test name)
   else()
     gtest_discover_tests(${name} DISCOVERY_TIMEOUT 60 PROPERTIES LABELS ${part} TIMEOUT 300)
   endif()
+endfunction()
+
+find_program(debian_python python3 PATHS /usr/bin NO_DEFAULT_PATH)  # the one that has Debian's zmq and msgpack
+find_program(debian_python python3 REQUIRED)
+
+# kvbus_python_test(NAME LABEL ARGUMENTS... [FIXTURES fixtures...]): runs Python in the current source directory.
+# unittest exits with 0 when it has skipped tests or found none, so its output decides too.
+function(kvbus_python_test name label)
+  cmake_parse_arguments(ARG "" "" "FIXTURES" ${ARGN})
+  add_test(NAME ${name} COMMAND ${debian_python} -B ${ARG_UNPARSED_ARGUMENTS} -v WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT 600 FIXTURES_REQUIRED "${ARG_FIXTURES}"
+    SKIP_REGULAR_EXPRESSION "\nOK \\(skipped=" FAIL_REGULAR_EXPRESSION "\nRan 0 tests"
+    ENVIRONMENT "KVBUS_TEST_BUILD=${PROJECT_BINARY_DIR};KVBUS_TEST_BIN=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")
 endfunction()
 
 add_subdirectory(simulated)

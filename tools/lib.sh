@@ -30,135 +30,31 @@ die() {
     exit 1
 }
 
-# --- what a bare Debian 12 lacks ----------------------------------------------------------------------------------
+# print_usage SCRIPT: the comment at its top.
+print_usage() { sed -n '1d; /^#/!q; s/^# \?//p' "$1"; }
 
-libraries=(
-    libzmq3-dev cppzmq-dev libmsgpack-cxx-dev librocksdb-dev libcli11-dev libspdlog-dev libfmt-dev
-    libtomlplusplus-dev libabsl-dev robin-map-dev libxxhash-dev libsystemd-dev libmicrohttpd-dev
-    nlohmann-json3-dev libedit-dev libisal-dev libsodium-dev
-    libnghttp2-dev libssl-dev libprotobuf-dev
-)
-packages_to_build=(build-essential cmake ninja-build ccache pkg-config file protobuf-compiler python3 "${libraries[@]}")
-packages_to_test=("${packages_to_build[@]}" libgtest-dev libgmock-dev
-                  python3-zmq python3-msgpack valgrind jq tmux iproute2 tcpdump openssl
-                  lintian man-db abigail-tools systemd
-                  libcpp-httplib-dev) # of the older release that tests/system/releases builds
-packages_to_check=("${packages_to_test[@]}" clang-format clang-tidy pyflakes3)
-packages_of_etcds_tests=(golang-go golang-etcd-server-dev curl)
-packages_to_compare=(etcd-server etcd-client) # by one test, which does without when it must
+# --- the machine --------------------------------------------------------------------------------------------------
 
-# missing_packages NAME...: those that are not installed, one a line.
-missing_packages() {
-    local package
-    for package in "$@"; do
-        [[ $(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null) == installed ]] || echo "$package"
-    done
-}
+# shellcheck source=tools/setup/packages.sh
+source tools/setup/packages.sh
 
-apt_get() { "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=120 "$@"; }
+# Tests and measurements need a real disk, and Debian 13 keeps /tmp in memory.
+if [[ -z ${TMPDIR:-} && $(stat -f -c %T /tmp) == tmpfs && -w /var/tmp ]]; then export TMPDIR=/var/tmp; fi
 
-# install_packages NAME...: nothing happens, and no network is needed, when they are all there.
-install_packages() {
-    command -v dpkg-query apt-get >/dev/null ||
-        die "this is no Debian; install the counterparts of these packages and build with cmake: $*"
-    local missing as_root=()
-    mapfile -t missing < <(missing_packages "$@")
-    ((${#missing[@]} > 0)) || return 0
-    if ((EUID != 0)); then
-        command -v sudo >/dev/null ||
-            die "packages are missing; as root: apt-get install ${missing[*]}"
-        as_root=(sudo)
-    fi
-    echo "installing ${missing[*]}"
-    # The package lists may be absent or too old to be of use.
-    apt_get install -y --no-install-recommends "${missing[@]}" >/dev/null 2>&1 || {
-        apt_get update
-        apt_get install -y --no-install-recommends "${missing[@]}" >/dev/null
-    } || die "apt-get cannot install ${missing[*]}"
-}
+# CI's platform. Formatting, clang-tidy and the comparisons with etcd are tied to its versions of those tools.
+is_debian_12() { grep -qx VERSION_CODENAME=bookworm /etc/os-release 2>/dev/null; }
 
-# unpack_packages DIR NAME...: their files into a directory. Nothing is installed, and it need not be root; fails when
-# they cannot be had.
-unpack_packages() {
-    local dir=$1 package lists=()
-    shift
-    mkdir -p "$dir/lists/partial"
-    (
-        cd "$dir" && rm -f ./*.deb
-        apt-get -qq download "$@" || {
-            lists=(-o "Dir::State::Lists=$dir/lists" -o "Dir::Cache::pkgcache=" -o "Dir::Cache::srcpkgcache=")
-            apt-get -qq "${lists[@]}" update && apt-get -qq "${lists[@]}" download "$@"
-        }
-    ) >/dev/null 2>&1 || return 1
-    for package in "$dir"/*.deb; do
-        dpkg-deb -x "$package" "$dir" || return 1
-    done
-}
-
-# unpack_sysroot DIR ARCHITECTURE NAME...: those packages of another architecture, with all that they need. Debian cannot
-# install RocksDB or ISA-L for two architectures at once. DIR/shlibs tells which package has which library.
-unpack_sysroot() {
-    local dir=$root/$1 package link
-    local apt=(-qq -o "APT::Architecture=$2" -o "APT::Architectures=$2" -o "Dir::State=$dir/apt" -o Dir::State::status=/dev/null
-               -o "Dir::Cache=$dir/apt" -o Debug::NoLocking=1 -o APT::Sandbox::User=root)
-    [[ ! -f $dir/shlibs ]] || return 0
-    mkdir -p "$dir"/apt/{lists,archives}/partial
-    apt-get "${apt[@]}" update && apt-get "${apt[@]}" install -y --download-only --no-install-recommends "${@:3}" >/dev/null ||
-        die "apt-get cannot fetch the libraries for $2"
-    for package in "$dir"/apt/archives/*.deb; do
-        dpkg-deb -x "$package" "$dir"
-        dpkg-deb --info "$package" shlibs 2>/dev/null || true
-    done >"$dir/shlibs.part"
-    while read -r link; do
-        ln -sfn "$dir$(readlink "$link")" "$link"
-    done < <(find "$dir" -lname '/*' ! -lname "$dir/*")
-    # Some packages tell CMake where they are installed.
-    find "$dir/usr" -name '*Targets*.cmake' -exec sed -i "s|\"/usr\([/\"]\)|\"$dir/usr\1|g" {} +
-    mv "$dir/shlibs.part" "$dir/shlibs"
-}
-
-# --- files that came since the linters did -------------------------------------------------------------------------
-
-before_linters=6039fd6
-
-# is_new FILE: it was not there yet; nobody is asked to touch older ones for a linter's sake.
-is_new() { ! git cat-file -e "$before_linters:$1" 2>/dev/null; }
-
-# lint FILE...: those that are new, by clang-tidy and pyflakes.
-lint() {
-    local file sources=() scripts=()
-    git cat-file -e "$before_linters^{commit}" 2>/dev/null || {
-        echo "not looked at: commit $before_linters is not in the history here (git fetch --unshallow)"
-        return 0
-    }
-    for file in "$@"; do
-        is_new "$file" || continue
-        case $file in
-            *.cc) sources+=("$file") ;;
-            *.py) scripts+=("$file") ;;
-        esac
-    done
-    echo "${#sources[@]} C++ and ${#scripts[@]} Python files"
-    ((${#scripts[@]} == 0)) || pyflakes3 "${scripts[@]}" || return 1
-    ((${#sources[@]} == 0)) && return 0
-    configure debug -DKVBUS_TESTS=ON
-    export -f lint_group
-    python3 tools/lint_groups.py build-debug "${sources[@]}" |
-        xargs -P "$(nproc)" -L 1 bash -c 'lint_group "$@"' lint
-}
-
-# lint_group GROUP FILE...: each alone only when something is wrong, which may be that they do not go together.
-lint_group() {
-    clang-tidy --quiet --checks=-bugprone-suspicious-include --header-filter='\.cc$' -p build-debug/lint "$1" \
-        >/dev/null 2>&1 || clang-tidy --quiet --header-filter='^$' -p build-debug "${@:2}" 2>/dev/null
+# As root on CI's platform every test can run, so a skipped test is a failure.
+forbid_skips_where_possible() {
+    if ((EUID == 0)) && is_debian_12; then export KVBUS_TEST_NO_SKIPS=${KVBUS_TEST_NO_SKIPS:-1}; fi
 }
 
 # --- the build ----------------------------------------------------------------------------------------------------
 
-# configure PRESET OPTION...: quietly, unless it fails.
+# configure PRESET OPTION...: quietly, unless it fails. A build directory keeps the last KVBUS_WERROR (ON or OFF).
 configure() {
     local output
-    output=$(cmake --preset "$@" 2>&1) || {
+    output=$(cmake --preset "$@" ${KVBUS_WERROR:+"-DKVBUS_WERROR=$KVBUS_WERROR"} 2>&1) || {
         printf '%s\n' "$output" >&2
         die "cmake cannot configure the preset $1"
     }
@@ -180,7 +76,8 @@ build_without_tests() {
 
 prepare_arm64() {
     install_packages "${packages_to_build[@]}" g++-aarch64-linux-gnu qemu-user-static
-    unpack_sysroot build-arm64/sysroot arm64 "${libraries[@]}" libgtest-dev libgmock-dev libstdc++-12-dev
+    unpack_sysroot build-arm64/sysroot arm64 "${libraries[@]}" libgtest-dev libgmock-dev \
+        "libstdc++-$(aarch64-linux-gnu-g++ -dumpversion)-dev"
 }
 
 # build_product: all that is installed.

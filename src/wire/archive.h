@@ -25,7 +25,7 @@ struct ArchivedEntry {
 struct SegmentName {
     ClusterId cluster;
     Index first;
-    friend auto operator<=>(const SegmentName&, const SegmentName&) = default;
+    friend auto operator<=>(const SegmentName&, const SegmentName&) = default;  // NOLINT(*-use-nullptr)
 };
 [[nodiscard]] std::string text_of(const SegmentName& name);  // CLUSTER-FIRST.kva
 [[nodiscard]] std::optional<SegmentName> segment_name_of(std::string_view file);

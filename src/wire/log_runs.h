@@ -15,9 +15,9 @@
 namespace kvbus::wire {
 
 struct WalPosition {
-    std::uint64_t segment = 0;  // its number; 0: none
-    std::uint64_t offset = 0;   // in its content
-    friend auto operator<=>(const WalPosition&, const WalPosition&) = default;
+    std::uint64_t segment = 0;                                                  // its number; 0: none
+    std::uint64_t offset = 0;                                                   // in its content
+    friend auto operator<=>(const WalPosition&, const WalPosition&) = default;  // NOLINT(*-use-nullptr)
 };
 
 // The next batch with entries behind `position` holds `first`. The entries that follow are the log, up to the

@@ -10,6 +10,7 @@
 #include "bus/support/client_socket.h"
 #include "bus/support/raw_connection.h"
 #include "bus/support/test_node.h"
+#include "support/speed.h"
 
 namespace kvbus::bus::test {
 namespace {
@@ -109,7 +110,9 @@ TEST(Loop, DoesNotSpin) {
     TestNode node({.deadline = [&](Instant now) { return now < end ? end : never; }});
     EXPECT_TRUE(node.await_record([&](const Record& record) { return record.last_turn >= end; }));
     EXPECT_LE(node.record().turns, 20U);
-    EXPECT_LT(node.stats().busy, 200ms);
+    if (bounds_speed()) {
+        EXPECT_LT(node.stats().busy, 200ms);
+    }
 }
 
 TEST(Loop, RestsWhileItsAnswersPileUp) {

@@ -1,11 +1,25 @@
-# Fuzzing needs clang:
-#   cmake -S . -B build-fuzz -G Ninja -DCMAKE_CXX_COMPILER=clang++ -DCMAKE_BUILD_TYPE=RelWithDebInfo \
-#         -DKVBUS_FUZZ=ON -DKVBUS_SANITIZE=address,undefined,fuzzer-no-link
-#   ninja -C build-fuzz wire_fuzz && build-fuzz/bin/wire_fuzz -max_len=600 -malloc_limit_mb=64 -max_total_time=60
+# libFuzzer targets, which need clang: `tools/test --full fuzz` builds them with the preset fuzz, and runs each.
+# Other builds define them too, without building them, so that clang-tidy knows their flags.
 option(KVBUS_FUZZ "Build the libFuzzer targets" OFF)
-if(KVBUS_FUZZ)
-  add_executable(wire_fuzz wire_fuzz.cc)
-  target_link_libraries(wire_fuzz PRIVATE kvbus_wire)
-  target_include_directories(wire_fuzz PRIVATE ${PROJECT_SOURCE_DIR}/tests)
-  target_link_options(wire_fuzz PRIVATE -fsanitize=fuzzer)
-endif()
+find_package(nlohmann_json REQUIRED)
+add_custom_target(fuzzers)
+
+# kvbus_fuzzer(NAME LINKS... SOURCES...). SOURCES: parsers from libraries that would take long to instrument whole.
+function(kvbus_fuzzer name)
+  cmake_parse_arguments(ARG "" "" "LINKS;SOURCES" ${ARGN})
+  list(TRANSFORM ARG_SOURCES PREPEND ${PROJECT_SOURCE_DIR}/)
+  add_executable(${name}_fuzz ${name}_fuzz.cc ${ARG_SOURCES})
+  set_target_properties(${name}_fuzz PROPERTIES EXCLUDE_FROM_ALL $<NOT:$<BOOL:${KVBUS_FUZZ}>>)
+  target_link_libraries(${name}_fuzz PRIVATE kvbus_base ${ARG_LINKS})
+  target_include_directories(${name}_fuzz PRIVATE ${PROJECT_SOURCE_DIR}/tests)
+  target_compile_options(${name}_fuzz PRIVATE -iquote${PROJECT_SOURCE_DIR}/tools)
+  target_link_options(${name}_fuzz PRIVATE -fsanitize=fuzzer)
+  add_dependencies(fuzzers ${name}_fuzz)
+endfunction()
+
+kvbus_fuzzer(wire LINKS kvbus_wire)
+kvbus_fuzzer(http LINKS kvbus_etcd_http)
+kvbus_fuzzer(bolt LINKS kvbus_bolt kvbus_wire SOURCES tools/kvctl/etcd_snapshot.cc)
+kvbus_fuzzer(json LINKS kvbus_etcd_http kvbus_etcd_messages nlohmann_json::nlohmann_json
+  SOURCES src/etcd/codec.cc src/etcd/errors.cc tools/kvctl/json_records.cc tools/kvctl/key_lines.cc
+          tools/kvctl/parse_text.cc tools/kvctl/text_forms.cc tools/kvctl/text_input.cc tools/kvctl/input.cc)

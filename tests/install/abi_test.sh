@@ -48,7 +48,7 @@ mkdir "$scratch/changed"
 cp -r "$source/include" "$source/src" "$scratch/changed"
 sed -i 's/^struct EndpointStatus {/& long added = 0;/' "$scratch/changed/include/kvbus/status.h"
 interface "$scratch/changed" changed
-! is_compatible now changed && grep -q added "$scratch/report" || fail 'abidiff does not see a changed type'
+if is_compatible now changed || ! grep -q added "$scratch/report"; then fail 'abidiff does not see a changed type'; fi
 
 version=$(grep -o '^project(kvbus VERSION [^ ]*' "$source/CMakeLists.txt")
 begun=$(git -C "$source" log --format=%H -S"$version " -- CMakeLists.txt | tail -n 1)

@@ -5,12 +5,15 @@ import json
 import os
 import pathlib
 import re
-import socket
 import subprocess
+import sys
 import tempfile
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+sys.path.append(str(ROOT / "tests/system"))
+from harness.ports import reserve_ports
+
 BIN = pathlib.Path(os.environ.get("KVBUS_TEST_BIN", ROOT / "build/bin"))
 LESSONS = sorted((ROOT / "tools/kvlab/lessons").glob("*.story"))
 BROKEN = sorted((ROOT / "tools/kvlab/broken").glob("*.story"))
@@ -96,9 +99,8 @@ class Cluster:
 
     def __init__(self):
         self.directory = tempfile.TemporaryDirectory(prefix="kvbus-lab-")
-        with contextlib.ExitStack() as sockets:
-            ports = [sockets.enter_context(socket.create_server(("127.0.0.1", 0))).getsockname()[1] for _ in range(6)]
-        urls = [f"tcp://127.0.0.1:{port}" for port in ports]
+        first = reserve_ports(6)
+        urls = [f"tcp://127.0.0.1:{port}" for port in range(first, first + 6)]
         self.endpoints, self.peer_urls = urls[:3], urls[3:]
         self.nodes = [self.start(i) for i in range(3)]
 

@@ -47,7 +47,7 @@ if(NOT KVBUS_TESTS)
 endif()
 add_dependencies(tests_sim kvsim)
 
-# Fresh seeds come with tools/test. These are the same each time: a few for the quick gate, and the plans of what was
+# Fresh seeds come with tools/test --full. These are the same each time: a few for the quick gate, and the plans of what was
 # found and mended, each played with many seeds, since any change shifts what one of them decides. A plan must
 # pass, and fail with the mutant in its line "# mutant NAME", which puts the bug back: else it proves nothing any more.
 if(NOT KVBUS_SANITIZE)  # there tools/test runs them, and compares their traces

@@ -2,7 +2,6 @@
 # under test too.
 add_compile_options(${quick_to_compile})
 find_package(CLI11 REQUIRED)
-find_program(debian_python python3 PATHS /usr/bin NO_DEFAULT_PATH REQUIRED)  # the one that has Debian's zmq and msgpack
 
 add_library(system_harness STATIC
   harness/cluster.cc harness/log_reader.cc harness/outcome.cc harness/ports.cc harness/process.cc harness/program.cc harness/small_disk.cc harness/steady_writes.cc harness/table.cc
@@ -40,14 +39,18 @@ add_executable(powercut_test
 target_link_libraries(powercut_test PRIVATE system_harness CLI11::CLI11)
 target_compile_definitions(powercut_test PRIVATE KVBUS_POWERCUT_REMEMBER="$<TARGET_FILE:powercut_remember>")
 add_dependencies(powercut_test powercut_remember)
-add_dependencies(tests_system crash_test powercut_test failover_test watch_test beside_etcd_test overwrite_test
-                 restart_bench members_test join_bench)
+add_dependencies(tests_system-core product crash_test)
+add_dependencies(tests_system product powercut_test failover_test watch_test beside_etcd_test restart_bench members_test join_bench)
+add_dependencies(tests_system-memory overwrite_test)
 
-# The short forms; tests/README.md has the long ones. Their bounds are wide, for busy machines.
-add_test(NAME crash_test COMMAND crash_test --rounds 8 --everyone-every 4)
-add_test(NAME powercut_test COMMAND powercut_test --cuts 40 --clusters 2)
-add_test(NAME failover_test COMMAND failover_test --trials 3 --at-most-ms 5000)
-add_test(NAME watch_test COMMAND watch_test --rounds 2 --slow-pairs 1 --slow-seconds 2)
+add_test(NAME fetch_etcd COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/beside_etcd/fetch_etcd.sh ${PROJECT_BINARY_DIR})
+set_tests_properties(fetch_etcd PROPERTIES LABELS system FIXTURES_SETUP etcd SKIP_RETURN_CODE 77 TIMEOUT 600)
+
+# The short forms; tests/README.md has the long ones. Their seeds are fixed, and only a hang exceeds their bounds.
+add_test(NAME crash_test COMMAND crash_test --rounds 8 --everyone-every 4 --seed 1)
+add_test(NAME powercut_test COMMAND powercut_test --cuts 40 --clusters 2 --seed 1)
+add_test(NAME failover_test COMMAND failover_test --trials 3 --no-election-timeout)
+add_test(NAME watch_test COMMAND watch_test --rounds 2 --slow-pairs 1 --slow-seconds 2 --slow-cost-max 100 --seed 1)
 add_test(NAME overwrite_test
          COMMAND overwrite_test --writes 2000000 --keys 1000 --value-bytes 64 --disk-max 200
                  --kvd-flag=--history-bytes=1MiB --kvd-flag=--snapshot-log-bytes=4MiB)
@@ -57,18 +60,31 @@ add_test(NAME machines_test COMMAND members_test --machines 8)
 add_test(NAME join_bench COMMAND join_bench --keys 50000 --seconds 2)
 add_test(NAME beside_etcd_test
          COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/beside_etcd/test.sh ${PROJECT_BINARY_DIR})
-set_tests_properties(crash_test powercut_test failover_test watch_test overwrite_test restart_bench members_test machines_test
+set_tests_properties(crash_test PROPERTIES LABELS system-core TIMEOUT 300)
+set_tests_properties(overwrite_test PROPERTIES LABELS system-memory TIMEOUT 300 RUN_SERIAL ON)
+set_tests_properties(powercut_test failover_test watch_test restart_bench members_test machines_test
                      join_bench PROPERTIES LABELS system TIMEOUT 300)
 # COST: the one that takes longest begins first.
-set_tests_properties(beside_etcd_test PROPERTIES LABELS system SKIP_RETURN_CODE 77 TIMEOUT 300 COST 30)
+set_tests_properties(beside_etcd_test PROPERTIES LABELS system SKIP_RETURN_CODE 77 TIMEOUT 300 COST 30 FIXTURES_REQUIRED etcd)
 
 kvbus_test(system_test
   SOURCES system_test.cc backup_test.cc command_line_test.cc cluster_test.cc damage_test.cc dev_test.cc disk_full_test.cc garbage_test.cc huge_pages_test.cc
           kvctl_data_test.cc kvctl_history_test.cc kvctl_lease_test.cc kvctl_lock_test.cc kvctl_repl_test.cc kvctl_test.cc
           kvctl_watch_test.cc library_test.cc lost_disk_test.cc membership_test.cc memory_limit_test.cc quorum_test.cc raw_client_test.cc refusal_test.cc snapshot_test.cc verification_test.cc
-  LINKS system_harness)
+          portability/overrides_test.cc
+  LINKS system_harness LABEL system-core)
 target_compile_definitions(system_test
-  PRIVATE KVBUS_TEST_PYTHON="${debian_python}" KVBUS_TEST_SCRIPTS="${CMAKE_CURRENT_SOURCE_DIR}")
+  PRIVATE KVBUS_TEST_PYTHON="${debian_python}" KVBUS_TEST_SCRIPTS="${CMAKE_CURRENT_SOURCE_DIR}"
+          KVBUS_TEST_VARIANTS="${CMAKE_CURRENT_BINARY_DIR}")
+foreach(function accept4 recv crypto_box_open)
+  file(CONFIGURE OUTPUT hiding_${function}.map CONTENT "{ local: ${function}; };\n")
+  add_executable(kvd_hiding_${function} $<TARGET_OBJECTS:kvd>)
+  target_link_libraries(kvd_hiding_${function} PRIVATE kvbus_kvd)
+  target_link_options(kvd_hiding_${function} PRIVATE -s LINKER:--version-script=${CMAKE_CURRENT_BINARY_DIR}/hiding_${function}.map)
+  set_target_properties(kvd_hiding_${function} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
+  add_dependencies(system_test kvd_hiding_${function})
+endforeach()
+kvbus_python_test(bundled_loader system-core -m unittest portability.loader_test)
 
 # What stands around a node misbehaves. A library of trouble/preload takes the place of some system calls in the nodes
 # that a test starts with it (trouble/preload.h).
@@ -102,43 +118,29 @@ add_executable(releases_test endurance/load.cc releases/main.cc ../bus/support/c
                ../bus/support/raw_connection.cc)
 add_dependencies(releases_test kvbus)
 target_link_libraries(releases_test PRIVATE system_harness CLI11::CLI11)
-add_dependencies(tests_system releases_test)
+add_dependencies(tests_system-upgrade product releases_test)
+add_test(NAME build_older_release
+         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/releases/build_older.sh ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
+set_tests_properties(build_older_release PROPERTIES LABELS system-upgrade FIXTURES_SETUP older_release RUN_SERIAL ON
+                     SKIP_RETURN_CODE 77 TIMEOUT 3600)
 add_test(NAME releases_test
          COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/releases/test.sh ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR}
                  --wait-max-ms 10000)
-set_tests_properties(releases_test PROPERTIES LABELS system SKIP_RETURN_CODE 77 TIMEOUT 1500 COST 1000)
+set_tests_properties(releases_test PROPERTIES LABELS system-upgrade FIXTURES_REQUIRED older_release SKIP_RETURN_CODE 77 TIMEOUT 600)
+kvbus_python_test(older_node system-upgrade -m unittest releases.older_node_test FIXTURES older_release)
+kvbus_python_test(security_upgrade system-upgrade -m unittest security.renewal_test.TakingUpKeys FIXTURES older_release)
 
-add_test(NAME kvbench_test
-         COMMAND ${debian_python} -B ${CMAKE_CURRENT_SOURCE_DIR}/kvbench_test.py $<TARGET_FILE_DIR:kvbench>)
-set_tests_properties(kvbench_test PROPERTIES LABELS system TIMEOUT 300)
-
-# After beside_etcd_test, which fetches the etcd that one of these tests moves data from.
-add_test(NAME everyday_test
-         COMMAND ${debian_python} -B -m unittest discover -s everyday -t . -p *_test.py
-         WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-set_tests_properties(everyday_test PROPERTIES LABELS system TIMEOUT 300 DEPENDS beside_etcd_test
-                     ENVIRONMENT KVBUS_TEST_BUILD=${PROJECT_BINARY_DIR})
-
-# After releases_test, which builds the older release that one of these tests begins with.
-foreach(part keys renewal strangers)
-  add_test(NAME security_${part} COMMAND ${debian_python} -B -m unittest security.${part}_test
-           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-  set_tests_properties(security_${part} PROPERTIES LABELS system TIMEOUT 300 DEPENDS releases_test
-                       ENVIRONMENT "KVBUS_TEST_BUILD=${PROJECT_BINARY_DIR};KVBUS_TEST_PAUSE_MAX=10")
+kvbus_python_test(kvbench_test system kvbench_test.py $<TARGET_FILE_DIR:kvbench>)
+kvbus_python_test(everyday_test system -m unittest everyday.data_test everyday.scripts_test everyday.terminal_test FIXTURES etcd)
+kvbus_python_test(security_renewal system -m unittest security.renewal_test.Renewal)
+foreach(part keys strangers)
+  kvbus_python_test(security_${part} system -m unittest security.${part}_test)
 endforeach()
-
-# After beside_etcd_test, too.
 foreach(part api trouble moving)
-  add_test(NAME etcd_${part} COMMAND ${debian_python} -B -m unittest etcd_api.${part}_test
-           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-  set_tests_properties(etcd_${part} PROPERTIES LABELS system TIMEOUT 300 DEPENDS beside_etcd_test
-                       ENVIRONMENT KVBUS_TEST_BUILD=${PROJECT_BINARY_DIR})
+  kvbus_python_test(etcd_${part} system -m unittest etcd_api.${part}_test FIXTURES etcd)
 endforeach()
-
 foreach(part seeing settings backups)
-  add_test(NAME operating_${part} COMMAND ${debian_python} -B -m unittest operating.${part}_test
-           WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-  set_tests_properties(operating_${part} PROPERTIES LABELS system TIMEOUT 300 ENVIRONMENT KVBUS_TEST_BUILD=${PROJECT_BINARY_DIR})
+  kvbus_python_test(operating_${part} system -m unittest operating.${part}_test)
 endforeach()
 
 # The tests that the table of etcd's requests names are there, and the table of limits is true.

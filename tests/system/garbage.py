@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """garbage.py CLIENT_URL PEER_URL: sends nonsense to both ports of a node: bytes that are not ZeroMQ, ZeroMQ messages that are not ours, and messages
 that nearly are. Ends with 0 once all of it is sent."""
+import os
 import random
 import socket
 import struct
@@ -67,7 +68,7 @@ def wrong_kind(url, context):
 
 def main():
     client_url, peer_url = sys.argv[1:]
-    seed = random.randrange(2**32)
+    seed = int(os.environ.get("KVBUS_TEST_SEED", 1))
     print("seed", seed)
     dice = random.Random(seed)
     with zmq.Context() as context:

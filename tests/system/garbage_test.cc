@@ -3,6 +3,7 @@
 #include <string>
 #include <thread>
 
+#include "support/speed.h"
 #include "system/scripts.h"
 #include "system/system_test.h"
 
@@ -14,8 +15,8 @@ using GarbageTest = SystemTest;
 TEST_F(GarbageTest, ChangesACounterAndNothingElse) {
     harness::Cluster cluster(dir_);
     cluster.start_all();
+    if (!bounds_speed()) cluster.disable_election_timeout();
     const int node = cluster.wait_for_leader().node;
-    cluster.wait_for_newest_level(node);
     Client client({.endpoints = cluster.endpoints()});
     put_numbered(client, 20);
     const auto before = cluster.status(node);

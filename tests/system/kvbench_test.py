@@ -17,6 +17,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tools/comparison")
 import clusters
 import steal
 import tables
+from everyday.fixture import BOUNDS_SPEED
 from harness.ports import reserve_ports
 
 PROGRAMS = Path(sys.argv.pop(1))
@@ -114,8 +115,10 @@ class Kvbench(LeavesNothingBehind):
 
         kvbench("load")
         before = counts()
-        kvbench("mixed", "--clients=2000")
-        reads, writes = (late - early for early, late in zip(before, counts()))
+        reads = writes = 0
+        while reads + writes < 5000:  # then the tolerance is more than ten standard deviations
+            kvbench("mixed", "--clients=2000")
+            reads, writes = (late - early for early, late in zip(before, counts()))
         self.assertAlmostEqual(writes / (reads + writes), 0.1, delta=0.05)
 
     def test_missing_keys_are_errors(self):
@@ -128,7 +131,8 @@ class Kvbench(LeavesNothingBehind):
         for workload in ("load", "get"):
             figures = kvbench(workload, "--rate=5000000", "--clients=1", keys=1000)
             self.assertEqual(figures["unsent"] > 0, workload == "get")
-            self.assertGreater(figures["p50_us"], 2 * figures["secs"] * 1e6 / figures["ops"])
+            if BOUNDS_SPEED:  # one long stall takes most of a run, and delays few operations
+                self.assertGreater(figures["p50_us"], 2 * figures["secs"] * 1e6 / figures["ops"])
 
     def test_watch_counts_events_and_is_plotted(self):
         before = revision()

@@ -45,13 +45,7 @@ OWN_NETWORK = ["unshare", "--net", "sh", "-c",
                'ip link set lo up && ip rule add pref 2 lookup local && ip rule del pref 0 && exec "$@"', "sh"]
 
 
-def build(work, suite, patches):
-    """Returns the test program."""
-    program, source = work / f"{suite}.test", work / ETCD
-    newest = max(file.stat().st_mtime for file in (HERE / "run.py", HERE / "stand_in.go"))
-    if program.exists() and program.stat().st_mtime > newest:
-        return program
-    print(f"building the tests of {SUITES[suite][0]}", flush=True)
+def copy_sources(source, patches):
     shutil.rmtree(source, ignore_errors=True)
     shutil.copytree(GOCODE / ETCD, source, ignore_dangling_symlinks=True)
     if patches:
@@ -60,6 +54,16 @@ def build(work, suite, patches):
         text = (source / name).read_text()
         assert old in text, f"{name} has no {old!r}"
         (source / name).write_text(text.replace(old, new, 1))
+
+
+def build(work, suite, patches):
+    """Returns the test program."""
+    program, source = work / f"{suite}.test", work / ETCD
+    newest = max(file.stat().st_mtime for file in (HERE / "run.py", HERE / "stand_in.go"))
+    if program.exists() and program.stat().st_mtime > newest:
+        return program
+    print(f"building the tests of {SUITES[suite][0]}", flush=True)
+    copy_sources(source, patches)
     # Without optimization it takes half as long.
     subprocess.run(["go", "test", "-c", "-vet=off", "-trimpath", "-gcflags=all=-N -l -dwarf=false", "-ldflags=-s -w", "-o", program],
                    cwd=source / SUITES[suite][0], check=True,
@@ -145,4 +149,5 @@ def main():
     return judge(verdicts, work, not options.suite and not options.match)
 
 
-sys.exit(main())
+if __name__ == "__main__":
+    sys.exit(main())

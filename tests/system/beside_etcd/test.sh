@@ -6,8 +6,6 @@
 set -euo pipefail
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 build=$1
-# shellcheck source=tools/lib.sh
-source "$here/../../../tools/lib.sh"
 
 is_3_4() { [[ $(ETCDCTL_API=3 "$1" version 2>/dev/null) == 'etcdctl version: 3.4.'* ]]; }
 
@@ -19,8 +17,7 @@ skip() {
 bin=/usr/bin
 if ! is_3_4 $bin/etcdctl || [[ ! -x $bin/etcd ]]; then
     bin=$build/etcd/usr/bin
-    is_3_4 "$bin/etcdctl" || unpack_packages "$build/etcd" "${packages_to_compare[@]}" ||
-        skip "there is no etcd 3.4, and apt-get cannot download ${packages_to_compare[*]}"
+    "$here/fetch_etcd.sh" "$build"
     is_3_4 "$bin/etcdctl" || skip 'the etcd of this system is not 3.4'
 fi
 exec "$build/bin/beside_etcd_test" --etcd "$bin/etcd" --etcdctl "$bin/etcdctl" \

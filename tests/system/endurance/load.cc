@@ -52,13 +52,15 @@ void Load::go_on_for(Duration time) {
     never_.wait_for(lock, time, [] { return false; });
 }
 
-Tally Load::take() {
+void Load::reset_tally() {
     const std::lock_guard lock(mutex_);
-    return std::exchange(tally_, {});
+    tally_ = {};
 }
 
-void Load::stop() {
+Tally Load::finish() {
     writes_.stop();
+    const std::lock_guard lock(mutex_);
+    return tally_;
 }
 
 std::uint64_t Load::lost(const std::vector<std::string>& endpoints) const {

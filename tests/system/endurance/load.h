@@ -26,8 +26,9 @@ class Load {
     Load(std::vector<std::string> endpoints, Duration interval);
 
     void go_on_for(Duration time);  // returns after it
-    Tally take();                   // since the last call, or the start
-    void stop();                    // returns when all are answered
+    void reset_tally();
+    // Waits for the answers to all writes in flight, which count too: a frozen cluster shows only in those.
+    [[nodiscard]] Tally finish();
 
     // The keys that hold something older than what was acknowledged last.
     [[nodiscard]] std::uint64_t lost(const std::vector<std::string>& endpoints) const;

@@ -30,9 +30,13 @@ struct Options {
 
 void add_options(CLI::App& app, Options& options) {
     std::string all;
-    for (const Kind& kind : kinds())
+    std::vector<std::string> names;
+    for (const Kind& kind : kinds()) {
         all += "\n" + kind.name + ": " + kind.description;
-    app.add_option("trouble", options.names, "One after the other (default: all)" + all);
+        names.push_back(kind.name);
+    }
+    app.add_option("trouble", options.names, "One after the other (default: all)" + all)
+        ->check(CLI::IsMember(names));
     app.add_option("--seconds", options.seconds, "Of each")->capture_default_str();
     app.add_option("--interval-us", options.interval_us, "A write is asked for so often")
         ->capture_default_str();
@@ -64,7 +68,7 @@ bool endure(const Kind& kind, const Options& options, const harness::TestDir& di
     load.go_on_for(std::min<Duration>(20s, std::chrono::seconds{options.seconds} / 2));
     trouble->begin(cluster);
     const std::uint64_t before = memory_of(cluster);
-    (void)load.take();
+    load.reset_tally();
 
     std::uint64_t most = 0;
     const Instant end = monotonic_now() + std::chrono::seconds{options.seconds};
@@ -73,16 +77,15 @@ bool endure(const Kind& kind, const Options& options, const harness::TestDir& di
         load.go_on_for(100ms);
         most = std::max(most, memory_of(cluster));
     }
-    const Tally tally = load.take();
+    const Tally tally = load.finish();  // before the trouble ends, which would release blocked writes
     trouble->end(cluster);
-    load.stop();
     for (int node = 0; node < cluster.size(); ++node)
         cluster.must_run(node);
     cluster.wait_for_agreement();
     const std::uint64_t lost = load.lost(cluster.endpoints());
 
     const std::uint64_t growth = (most - std::min(before, most)) >> 20;
-    const bool good = to_milliseconds(tally.longest) <= options.wait_max_ms &&
+    const bool good = tally.acknowledged > 0 && to_milliseconds(tally.longest) <= options.wait_max_ms &&
                       growth <= static_cast<std::uint64_t>(options.growth_max) && tally.others == 0 &&
                       lost == 0;
     std::printf("%-12s %6d s %9llu %7llu %5llu %s %8llu MiB %8llu MiB  %s\n", kind.name.c_str(),

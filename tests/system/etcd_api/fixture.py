@@ -12,7 +12,7 @@ from harness.ports import reserve_ports
 from security.fixture import SecureCase
 
 KVETCD = KVD.with_name("kvetcd")
-DEBIANS = BUILD / "etcd/usr/bin"  # beside_etcd_test unpacks etcd and etcdctl there
+DEBIANS = BUILD / "etcd/usr/bin"  # the ctest fixture fetch_etcd unpacks etcd and etcdctl there
 
 
 def b64(text):
@@ -42,8 +42,8 @@ class EtcdCase(SecureCase):
         self.ports = {}
 
     def needs_etcd(self):
-        if self.attempt("command -v etcd etcdctl").returncode != 0:
-            self.skipTest("no etcd; beside_etcd_test fetches it")
+        if self.attempt("command -v etcd && command -v etcdctl").returncode != 0:
+            self.skipTest("no etcd; ctest -R fetch_etcd fetches it")
 
     def configure(self, count=1, keys=False, scheme="http", section="", settings=""):
         """Returns the names of the nodes. `settings` are kvd's own, `section` is [etcd]."""
@@ -61,7 +61,7 @@ class EtcdCase(SecureCase):
 
     def serve(self, count=1, keys=False, **options):
         names = self.configure(count, keys, **options)
-        self.start_new_cluster(names)
+        self.start_all(names)
         if keys:
             self.sh("kvctl user add kvetcd; kvctl user grant-role kvetcd gateway; for n in n?; do cp kvetcd.key $n; done")
         for name in names:

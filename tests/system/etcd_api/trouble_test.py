@@ -1,5 +1,6 @@
 """Clients that are slow, many or wrong cost bounded memory, and the others are served."""
 import json
+import os
 import random
 import socket
 import struct
@@ -12,8 +13,9 @@ SNAPSHOT = "/etcdserverpb.Maintenance/Snapshot"
 
 
 class Trouble(EtcdCase):
-    def peak_mib(self):
-        return figure_of(self.nodes["n1.etcd"], "VmHWM") >> 10
+    def assert_memory_below(self, mib, figure="VmHWM"):
+        if "KVBUS_TEST_SANITIZED" not in os.environ:  # AddressSanitizer's own memory would count
+            self.assertLess(figure_of(self.nodes["n1.etcd"], figure) >> 10, mib)
 
     def test_a_slow_watcher_misses_nothing_and_piles_nothing_up(self):
         self.serve()
@@ -25,7 +27,7 @@ class Trouble(EtcdCase):
         while last not in revisions:
             revisions += [int(event["kv"]["mod_revision"]) for event in next(watch)["events"]]
         self.assertEqual(revisions, list(range(2, last + 1)))
-        self.assertLess(self.peak_mib(), 80)
+        self.assert_memory_below(80)
 
     def test_many_watches_of_one_large_value(self):
         self.serve()
@@ -34,7 +36,7 @@ class Trouble(EtcdCase):
             next(watch)
         self.put("k", "v" * 500_000)
         self.assertEqual(sorted(int(next(watch).get("watch_id", 0)) for _ in range(300)), list(range(300)))
-        self.assertLess(self.peak_mib(), 150)
+        self.assert_memory_below(150)
 
     def test_a_client_that_reads_nothing(self):
         self.serve()
@@ -44,10 +46,10 @@ class Trouble(EtcdCase):
             client.open(RANGE, grpc_message(b"\x0a\x01k"), Http2.END_STREAM)
         next(flags for kind, flags, _, _ in client.frames() if kind == Http2.HEADERS and flags & Http2.END_STREAM)  # a refusal
         self.assertEqual(self.call("kv/range", {"key": b64("k")})["count"], "1")
-        self.assertLess(self.peak_mib(), 300)
+        self.assert_memory_below(300)
 
     def test_snapshots_that_nobody_reads(self):
-        self.start_new_cluster(self.configure())
+        self.start_all(self.configure())
         self.env["TMPDIR"] = str(self.dir / "tmp")
         self.start_kvetcd("n1")
         def first_line():
@@ -66,7 +68,7 @@ class Trouble(EtcdCase):
             wait_for(has_begun, self.logs)
             self.assertEqual(first_line()["error"]["message"], "etcdserver: too many requests")
             self.assertEqual(list((self.dir / "tmp").iterdir()), [])
-            self.assertLess(figure_of(self.nodes["n1.etcd"], "RssAnon") >> 10, 50)
+            self.assert_memory_below(50, "RssAnon")
             client.input.close()
         wait_for(lambda: "result" in first_line(), self.logs)
 
@@ -79,7 +81,7 @@ class Trouble(EtcdCase):
             if client.stream % 200 == 199:
                 client.ping()
         self.put("k", "v")
-        self.assertLess(self.peak_mib(), 100)
+        self.assert_memory_below(100)
 
     def test_garbage_ends_its_own_connection_at_most(self):
         self.serve()
@@ -102,7 +104,7 @@ class Trouble(EtcdCase):
         self.put("k", "v")
 
     def test_more_connections_than_descriptors(self):
-        self.start_new_cluster(self.configure())
+        self.start_all(self.configure())
         self.start_kvetcd("n1", prefix=["prlimit", "--nofile=200"])
         early = self.connect()
         early.connect()

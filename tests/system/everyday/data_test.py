@@ -5,7 +5,7 @@ import shutil
 import urllib.request
 from base64 import b64decode, b64encode
 
-from .fixture import BUILD, KvctlCase, reserve_ports, wait_for
+from .fixture import KvctlCase, reserve_ports, wait_for
 
 HOUR_MS = 3_600_000
 LEASES = {1000 + number: HOUR_MS * (number + 1) for number in range(5)}
@@ -70,7 +70,7 @@ class RandomData(KvctlCase):
         self.assert_holds(self.records, "--endpoints " + self.start_node("restored")[1])
 
     def test_from_etcd(self):
-        etcd = shutil.which("etcd", path=self.env["PATH"]) or self.skipTest("no etcd; beside_etcd_test fetches it")
+        etcd = shutil.which("etcd", path=self.env["PATH"]) or self.skipTest("no etcd; ctest -R fetch_etcd fetches it")
         port = reserve_ports(2)
         url, peer = (f"http://127.0.0.1:{port + number}" for number in range(2))
         self.start_server(etcd, f"--data-dir={self.dir}/etcd", f"--listen-client-urls={url}",
@@ -122,14 +122,6 @@ class Data(KvctlCase):
     def test_export_tells_of_times_that_it_cannot_know(self):
         self.says("r=$(kvctl put --ttl 1h k v -w json | jq .header.revision); kvctl del k; kvctl export k --rev $r",
                   0, "if they had a time to live")
-
-    def test_an_older_node_is_read_without_times(self):
-        older = BUILD / "older/build/bin/kvd"
-        if not older.exists():
-            self.skipTest("no older release; releases_test builds it")
-        kvctl = "kvctl --endpoints " + self.start_node("older", kvd=older)[1]
-        self.assertIn(b'"dg=="', self.sh(f"{kvctl} put --ttl 1h k v; {kvctl} get k -w json"))
-        self.says(f"{kvctl} export k | grep dg==", 0, "too old")
 
     def test_get_reads_more_than_a_reply_holds(self):
         values = [bytes([65 + number * 7 % 20]) * 1_000_000 for number in range(20)]

@@ -13,6 +13,8 @@ BUILD = Path(os.environ.get("KVBUS_TEST_BUILD", Path(__file__).resolve().parents
 KVCTL = Path(os.environ.get("KVBUS_TEST_KVCTL", BUILD / "bin/kvctl"))
 KVD = Path(os.environ.get("KVBUS_TEST_KVD", BUILD / "bin/kvd"))
 PATIENCE = int(os.environ.get("KVBUS_TEST_PATIENCE", 40))  # seconds
+BOUNDS_SPEED = "KVBUS_TEST_SPEED" in os.environ  # see tests/support/speed.h
+SANITIZER_OPTIONS = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
 
 
 def wait_for(condition, what):
@@ -53,7 +55,7 @@ class KvctlCase(unittest.TestCase):
         # As bare as cron's: no locale.
         cls.env = {"PATH": f"{KVCTL.parent}:{BUILD}/etcd/usr/bin:/usr/bin:/bin", "HOME": str(cls.dir),
                    "KVCTL_ENDPOINTS": cls.endpoint, "KVCTL_COMMAND_TIMEOUT": "60s"}
-        cls.env |= {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
+        cls.env |= SANITIZER_OPTIONS
 
     def setUp(self):
         self.clear()

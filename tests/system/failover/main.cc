@@ -22,6 +22,8 @@ struct Options {
     int trials = 20;
     int interval_ms = 3;
     int at_most_ms = 0;  // 0: any time is good
+    int median_at_most_ms = 0;
+    bool no_election_timeout = false;
 };
 
 void add_options(CLI::App& app, Options& options) {
@@ -31,6 +33,9 @@ void add_options(CLI::App& app, Options& options) {
         ->capture_default_str();
     app.add_option("--at-most-ms", options.at_most_ms,
                    "Fail when a trial takes longer (default: print only)");
+    app.add_option("--median-at-most-ms", options.median_at_most_ms, "The same for the median of all trials");
+    app.add_flag("--no-election-timeout", options.no_election_timeout,
+                 "Fail unless the nodes notice the leader's death without waiting for a timeout");
 }
 
 struct Trial {
@@ -50,14 +55,21 @@ Trial measure(harness::Cluster& cluster, failover::Stream& stream) {
     trial.write = *stream.first_acknowledged();
     trial.next = cluster.wait_for_leader().node;
     cluster.start(trial.killed);
-    cluster.wait_until_serving(trial.killed);
+    cluster.wait_until_connected(trial.killed);
     cluster.wait_until_caught_up(trial.killed);
     return trial;
+}
+
+bool is_within(const char* what, Duration time, int bound_ms) {
+    if (bound_ms == 0 || time <= std::chrono::milliseconds{bound_ms}) return true;
+    std::printf("FAILED: %s took longer than %d ms\n", what, bound_ms);
+    return false;
 }
 
 bool run(const Options& options, const harness::TestDir& dir) {
     harness::Cluster cluster(dir);
     cluster.start_all();
+    if (options.no_election_timeout) cluster.disable_election_timeout();
     failover::Stream stream(cluster.endpoints(), std::chrono::milliseconds{options.interval_ms});
     std::vector<Duration> times;
     std::printf("trial  killed  next     kill to next write\n");
@@ -77,9 +89,8 @@ bool run(const Options& options, const harness::TestDir& dir) {
                          {"writes acknowledged", std::to_string(counts.acknowledged)},
                          {"writes not acknowledged", std::to_string(counts.others)}});
     cluster.wait_for_agreement();
-    if (options.at_most_ms == 0 || most <= std::chrono::milliseconds{options.at_most_ms}) return true;
-    std::printf("FAILED: a trial took longer than %d ms\n", options.at_most_ms);
-    return false;
+    return is_within("a trial", most, options.at_most_ms) &&
+           is_within("the median trial", harness::median(times), options.median_at_most_ms);
 }
 
 }  // namespace

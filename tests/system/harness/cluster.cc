@@ -128,6 +128,20 @@ void Cluster::resume(int node) {
     at(node).paused = false;
 }
 
+void Cluster::disable_election_timeout() {
+    options_.flags.emplace_back("--election-timeout=100s");
+    for (int node = 0; node < options_.nodes; ++node)
+        wait_until_connected(node);
+    const int leader = wait_for_leader().node;
+    for (int i = 1; i <= options_.nodes; ++i) {
+        const int node = (leader + i) % options_.nodes;
+        (void)stop(node);
+        (void)wait_for_leader();
+        start(node);
+        wait_until_connected(node);
+    }
+}
+
 bool Cluster::runs(int node) {
     return at(node).process != nullptr && !at(node).process->ending();
 }
@@ -149,6 +163,15 @@ void Cluster::wait_until_serving(int node) {
         const auto status = this->status(node);
         if (!status.ok()) return status.error().message;
         return status->header.leader ? "" : "it knows no leader";
+    });
+}
+
+void Cluster::wait_until_connected(int node) {
+    Client client({.endpoints = {client_url(node)}, .stay_on_endpoints = true});
+    wait_for("a linearizable read at " + name(node), patience, [&]() -> std::string {
+        must_run(node);
+        const auto read = client.get("any");
+        return read.ok() ? "" : read.error().message;
     });
 }
 

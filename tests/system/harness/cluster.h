@@ -74,6 +74,9 @@ class Cluster {
     void pause(int node);                      // SIGSTOP
     void resume(int node);                     // SIGCONT
     Ending wait_for_ending(int node);          // of a node that ends by itself
+    // Restarts the founders one by one with an election timeout that no test waits for. From then on a
+    // leader is replaced only when its process ends, however slow the machine is.
+    void disable_election_timeout();
     [[nodiscard]] bool runs(int node);
     // And was neither killed nor stopped since; it may have ended by itself.
     [[nodiscard]] bool was_started(int node) const { return at(node).process != nullptr; }
@@ -86,6 +89,7 @@ class Cluster {
 
     // Throw Failure when they last longer than `patience`, or when a node that they wait for has ended.
     void wait_until_serving(int node);
+    void wait_until_connected(int node);  // to the leader, in both directions
     Leader wait_for_leader();             // among the nodes that run and are not paused
     void wait_until_caught_up(int node);  // has applied what was committed anywhere when this was called
     // Until a joiner is a member that votes. `meanwhile` is called again and again.

@@ -22,7 +22,8 @@ def with_library(script, *arguments):
 def prometheus_program(name):
     """Of Debian's package, which is unpacked only: installing it would start a server."""
     path = BUILD / "prometheus/usr/bin" / name
-    if not path.exists() and with_library('unpack_packages "$1" prometheus', BUILD / "prometheus").returncode != 0:
+    # Debian 13 has promtool in a package of its own.
+    if not path.exists() and with_library(f'unpack_packages "$1" {name} || unpack_packages "$1" prometheus', BUILD / "prometheus").returncode != 0:
         raise unittest.SkipTest("the package prometheus cannot be fetched")
     return path
 
@@ -60,7 +61,7 @@ class OperatedCase(SecureCase):
         self.environment = environment
         for name in self.names:
             self.configure(name, f'listen-http = "{self.http[name]}"\n' + settings.replace("NAME", name))
-        self.start_new_cluster(self.names)
+        self.start_all(self.names)
 
     def start(self, name, *flags, **options):
         prefix = ["env", f"LD_PRELOAD={SLOW_DISK}", f"KVBUS_TEST_SYNC_DELAY={name}.delay", *self.environment]

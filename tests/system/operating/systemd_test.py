@@ -85,7 +85,7 @@ class UnderSystemd(unittest.TestCase):
 
     def test_from_the_oldest_release_to_a_purge(self):
         if not (OLDER / "kvd").exists():
-            self.skipTest("ctest -R releases_test builds the older release")
+            self.skipTest("ctest -R build_older_release builds the older release")
         machine = self.machine = Machine(self)
         machine.fetch_dependencies(*self.dir.glob("*_*.deb"))
         older = [repack_as_older(next(self.dir.glob(f"kvbus-{part}_*.deb")), self.dir) for part in ("server", "client")]

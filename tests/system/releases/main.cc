@@ -11,6 +11,7 @@
 #include "bus/support/client_socket.h"
 #include "bus/support/raw_connection.h"
 #include "machine/level.h"
+#include "support/speed.h"
 #include "system/endurance/load.h"
 #include "system/harness/cluster.h"
 #include "system/harness/program.h"
@@ -62,6 +63,7 @@ class Upgrade {
 
     bool run() {
         cluster_.start_all();
+        if (!bounds_speed()) cluster_.disable_election_timeout();
         const std::string backup = dir_ / "older.kvb";
         (void)ask(older_kvctl_, {"put", "from the older release", "v"});
         (void)ask(older_kvctl_, {"snapshot", "save", backup});
@@ -86,8 +88,7 @@ class Upgrade {
             throw harness::Failure("a write that all nodes read by now: " + refusal.message);
         load.go_on_for(500ms);
         run_clients();
-        const endurance::Tally tally = load.take();
-        load.stop();
+        const endurance::Tally tally = load.finish();
         const std::uint64_t lost = load.lost(cluster_.endpoints());
         expect_segments(true);
         refuse_the_way_back();
@@ -121,6 +122,7 @@ class Upgrade {
         stop_for(node, program);
         cluster_.start(node);
         cluster_.wait_until_caught_up(node);
+        cluster_.wait_until_connected(node);
         load.go_on_for(500ms);
         for (int each = 0; each < members; ++each)
             cluster_.must_run(each);

@@ -1,6 +1,4 @@
 """A cluster with keys, set up as deploy/README.md says, and a client that writes all the time."""
-import os
-import re
 import shlex
 import subprocess
 import tempfile
@@ -9,13 +7,10 @@ import time
 import unittest
 from pathlib import Path
 
-from everyday.fixture import BUILD, KVCTL, KVD, PATIENCE, read_line, wait_for
+from everyday.fixture import BOUNDS_SPEED, BUILD, KVCTL, KVD, PATIENCE, SANITIZER_OPTIONS, read_line, wait_for
 from harness.ports import reserve_ports
 
 OLDER = BUILD / "older/build/bin"
-LEVELS = (Path(__file__).resolve().parents[3] / "src/machine/level.h").read_text()
-LEVEL_NEWEST = max(map(int, re.findall(r"Level level_\w+{(\d+)}", LEVELS)))
-PAUSE_MAX = float(os.environ.get("KVBUS_TEST_PAUSE_MAX", 0))  # seconds; replaces each test's own bound
 
 
 class SecureCase(unittest.TestCase):
@@ -23,7 +18,7 @@ class SecureCase(unittest.TestCase):
 
     def setUp(self):
         self.dir = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.env = {"PATH": f"{KVCTL.parent}:/usr/bin:/bin:/usr/sbin", "HOME": str(self.dir)}
+        self.env = {"PATH": f"{KVCTL.parent}:/usr/bin:/bin:/usr/sbin", "HOME": str(self.dir)} | SANITIZER_OPTIONS
         self.nodes = {}
         self.addCleanup(self.stop_all)
 
@@ -84,15 +79,10 @@ class SecureCase(unittest.TestCase):
         for name in names:
             wait_for(lambda: " serves" in self.log(name), self.logs)
 
-    def start_new_cluster(self, names, *flags):
-        """Nodes serve before the level is raised. Until then large values are refused, and a node that ends holds it down."""
-        self.start_all(names, *flags)
-        wait_for(lambda: all(f"is at level {LEVEL_NEWEST} now" in self.log(name) for name in names), self.logs)
-
     def found(self, count=3, *flags):
         names = [f"n{number}" for number in range(1, count + 1)]
         self.sh("kvctl keys create " + " ".join(self.place(name) for name in names))
-        self.start_new_cluster(names, *flags)
+        self.start_all(names, *flags)
 
     def add_alice(self):
         self.sh("kvctl user add alice; kvctl role add app; kvctl role grant-permission app readwrite app/ --prefix;"
@@ -113,7 +103,7 @@ class SecureCase(unittest.TestCase):
         self.assertEqual(sorted(lines.splitlines()), sorted(f"{writer.prefix}{number} 1" for number in range(writer.acknowledged)))
         print(f"{self.id().rpartition('.')[2]}, {writer.prefix}: {writer.acknowledged} writes, none lost, "
               f"the longest took {writer.longest * 1000:.0f} ms")
-        self.assertLess(writer.longest, PAUSE_MAX or pause_max)
+        self.assertLess(writer.longest, pause_max if BOUNDS_SPEED else 10)
 
 
 class Writer:

@@ -84,7 +84,7 @@ class Renewal(SecureCase):
         self.assertIn("no other node knows the key", self.log("n1"))
 
 
-@unittest.skipUnless((OLDER / "kvd").exists(), "releases_test builds the older release")
+@unittest.skipUnless((OLDER / "kvd").exists(), "ctest -R build_older_release builds the older release")
 class TakingUpKeys(SecureCase):
     def test_a_cluster_of_the_first_release(self):
         ports = {name: reserve_ports(4) for name in NAMES}

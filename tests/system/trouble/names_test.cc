@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/clock.h"
+#include "support/speed.h"
 #include "system/system_test.h"
 #include "system/trouble/preload.h"
 
@@ -43,7 +44,7 @@ TEST_F(NamesTest, ThatHangWhileANodeDiesHoldUpNobody) {
     for (int i = 0; monotonic_now() < until; ++i) {
         const Instant begin = monotonic_now();
         put(client, "k" + std::to_string(i), "v");
-        ASSERT_LT(monotonic_now() - begin, 2s) << "write " << i;
+        ASSERT_LT(monotonic_now() - begin, bounds_speed() ? 2s : harness::patience) << "write " << i;
     }
 }
 
@@ -115,7 +116,7 @@ TEST_F(NamesTest, ThatHangDoNotKeepAClientFromOtherNodes) {
                                         environment()},
                                        harness::patience);
     EXPECT_EQ(finished.status(), 0) << finished.err;
-    EXPECT_LT(monotonic_now() - begin, 5s);
+    EXPECT_LT(monotonic_now() - begin, bounds_speed() ? 5s : harness::patience);
 }
 
 }  // namespace

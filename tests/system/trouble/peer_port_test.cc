@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "bus/support/raw_connection.h"
+#include "support/speed.h"
 #include "system/system_test.h"
 
 namespace kvbus {
@@ -16,8 +17,6 @@ using PeerPortTest = SystemTest;
 TEST_F(PeerPortTest, FoundersJoinersAndEmptyDisksBeginWithARouter) {
     harness::Cluster cluster(dir_, {.joiners = 1});
     cluster.start_all();
-    for (int node = 0; node < 3; ++node)
-        cluster.wait_for_newest_level(node);
     cluster.start(3);
     cluster.wait_until_voting(3);
     for (int node = 0; node < cluster.size(); ++node)
@@ -40,8 +39,9 @@ TEST_F(PeerPortTest, StrangersEndNoNode) {
     const int connections = wanted != nullptr ? std::stoi(wanted) : 3000;
     harness::Cluster cluster(dir_);
     cluster.start_all();
+    if (!bounds_speed()) cluster.disable_election_timeout();
     const harness::Leader leader = cluster.wait_for_leader();
-    cluster.wait_for_newest_level(leader.node);
+    cluster.wait_until_connected(leader.node);
     const std::uint16_t port = cluster.peer_port(leader.node);
     Client client({.endpoints = cluster.endpoints()});
     const auto members = client.members();

@@ -1,0 +1,72 @@
+// Feeds arbitrary bytes to kvetcd's HTTP/1 and HTTP/2 servers, and request bodies to the message framing.
+// The first byte of an input chooses the protocol, and the size of the pieces in which the rest arrives.
+#include <cstdint>
+#include <memory>
+#include <string>
+
+#include "base/check.h"
+#include "etcd/framing.h"
+#include "etcd/http.h"
+
+namespace kvbus::etcd {
+namespace {
+
+// Streams each message of a request back.
+class MessageEcho final : public Receiver {
+  public:
+    MessageEcho(const RequestHead& head, Responder& responder)
+        : messages_(head.is_grpc, 1 << 10), responder_(&responder) {
+        responder.begin(head.is_grpc ? Content::grpc : Content::json);
+    }
+
+    void receive(std::string_view piece) override {
+        KV_CHECK(responder_ != nullptr && !has_ended_);
+        messages_.append(piece);
+        while (const auto message = messages_.front()) {
+            responder_->write(*message);
+            messages_.pop();
+        }
+    }
+    void end_of_body() override {
+        KV_CHECK(responder_ != nullptr && !has_ended_);
+        has_ended_ = true;
+        responder_->end(messages_.flaw().value_or(Status{}));
+    }
+    [[nodiscard]] bool wants_more() const override { return true; }
+    [[nodiscard]] std::size_t held_bytes() const override { return messages_.held_bytes(); }
+    void drained() override {}
+    void detach() override { responder_ = nullptr; }
+
+  private:
+    MessageReader messages_;
+    Responder* responder_;
+    bool has_ended_ = false;
+};
+
+std::shared_ptr<Receiver> route(const RequestHead& head, Responder& responder) {
+    if (head.method == "POST") return std::make_shared<MessageEcho>(head, responder);
+    responder.respond(404, Content::text, head.target);
+    return nullptr;
+}
+
+void serve(bool is_http2, std::size_t piece, std::string_view bytes) {
+    const auto protocol = (is_http2 ? make_http2 : make_http1)({.route = route, .wake = [] {}});
+    for (std::size_t at = 0; at < bytes.size() && !protocol->is_over(); at += piece) {
+        protocol->consume(bytes.substr(at, piece));
+        std::string out;
+        do {
+            out.clear();
+            protocol->produce(out, 1 << 10);
+        } while (!out.empty());
+    }
+}
+
+}  // namespace
+}  // namespace kvbus::etcd
+
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+    if (size > 0)
+        kvbus::etcd::serve(data[0] % 2 == 1, 1 + data[0] / 2,
+                           {reinterpret_cast<const char*>(data) + 1, size - 1});
+    return 0;
+}

@@ -1,0 +1,28 @@
+#!/bin/sh
+# Builds the oldest supported release from this repository's history into BUILD/older, unless it is there.
+# Usage: build_older.sh SOURCE BUILD. Exits 77 (skipped) without the history.
+set -eu
+oldest=6039fd6
+source=$1 build=$2
+
+older=$build/older
+if [ ! -x "$older/build/bin/kvd" ] || [ ! -x "$older/build/bin/kvctl" ]; then
+    if ! git -C "$source" cat-file -e "$oldest^{commit}" 2>/dev/null; then
+        echo "commit $oldest is not in the history here: git fetch --unshallow brings it"
+        exit 77
+    fi
+    rm -rf "$older"
+    mkdir -p "$older"
+    git -C "$source" archive "$oldest" | tar -x -C "$older"
+    ( # The paths are mapped as in CMakeLists.txt, so that checkouts share ccache's results.
+        # The tests ask little speed of this release, and -Og takes two fifths less time to compile.
+        cd "$older" &&
+            CXXFLAGS="-Og -w '-fdebug-prefix-map=$PWD=.' '-fmacro-prefix-map=$PWD/='" \
+                cmake --preset release -DCMAKE_BUILD_TYPE=None &&
+            CCACHE_BASEDIR=$PWD cmake --build build --target kvd kvctl kvbus
+    ) >"$build/older.log" 2>&1 || {
+        tail -n 30 "$build/older.log"
+        exit 1
+    }
+fi
+[ -f "$older/build/src/client/libkvbus.a" ] || cmake --build "$older/build" --target kvbus >>"$build/older.log"

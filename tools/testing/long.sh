@@ -1,0 +1,81 @@
+# The tests of `tools/test --long`: hours of load, and all bounds on speed, one test at a time.
+# shellcheck shell=bash disable=SC2154 # lib.sh sets root and the package lists
+
+# tests/README.md tells what each of them proves.
+long_proofs=(
+    'bin/endurance_test'
+    'bin/powercut_test --cuts 2000'
+    'bin/powercut_test --cuts 1000 --strict'
+    'bin/powercut_test --cuts 300 --kernel --clusters 2'
+    'bin/crash_test --rounds 100'
+    'bin/members_test --pause-max-ms 1000'
+    'bin/members_test --machines 70'
+    'bin/join_bench --p99-factor-max 2'
+    'bin/join_bench --kill'
+    'bin/join_bench --p99-factor-max 2 --megabits 50'
+    'bin/failover_test --trials 20 --median-at-most-ms 20 --at-most-ms 200'
+    'bin/restart_bench --at-most-ms 1500 --rss-max 450 --disk-max 500'
+    'bin/overwrite_test'
+    'bin/watch_test --rounds 10'
+    '../tests/system/releases/test.sh .. . --rounds 10'
+    'bin/bus_tests --gtest_filter=Loop.DoesNotSpin'
+    'bin/system_test --gtest_filter=GarbageTest.*'
+    'bin/trouble_test --gtest_filter=NamesTest.ThatHang*'
+    '/usr/bin/python3 -B ../tests/system/kvbench_test.py bin'
+    'env KVBUS_TEST_CONNECTIONS=100000 bin/trouble_test --gtest_filter=PeerPortTest.StrangersEndNoNode'
+    'env KVBUS_TEST_ACTS=1000 /usr/bin/python3 -B ../tests/lab/acts_test.py'
+    '/usr/bin/python3 -B ../tests/lab/browser_test.py'
+    '/usr/bin/python3 -B ../tests/lab/bugs_table.py'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest security.renewal_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest security.flood_test.Flood'
+    'env -C ../tests/system /usr/bin/python3 -B -m security.price'
+    'bin/kvsim --seeds 1..1000 --set users=4'
+    'bin/kvsim --seeds 1..1000 --set slow_turn_every=3'
+    '../tests/etcd/upstream/run.py .'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_api.patroni_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_api.clients_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_api.churn_test'
+    'env -C ../tests/system KVBUS_TEST_KEYS=100000 /usr/bin/python3 -B -m unittest etcd_api.moving_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m etcd_api.speed'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest operating.systemd_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest operating.prometheus_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest operating.page_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest operating.slow_disk_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest operating.arm64_test'
+    'bin/kvsim --minimum-sim-hours 1000 --coverage'
+    'bin/kvsim --mutants --plans ../tests/sim/plans'
+)
+
+# long_tests WORD: in the build directory.
+long_tests() {
+    local proof chosen=()
+    for proof in "${long_proofs[@]}"; do
+        [[ $proof == *"$1"* ]] && chosen+=("$proof")
+    done
+    ((${#chosen[@]} > 0)) || die "no long proof has '$1' in its command: ${long_proofs[*]}"
+    plan $((2 + ${#chosen[@]}))
+    step 'packages'
+    install_packages "${packages_to_test[@]}" "${packages_of_system_tests[@]}"
+    [[ ${chosen[*]} != *--kernel* ]] || install_packages user-mode-linux
+    [[ ${chosen[*]} != *arm64* ]] || install_packages lintian
+    [[ ! ${chosen[*]} =~ browser|page_test ]] || install_packages chromium chromium-driver python3-selenium
+    [[ ${chosen[*]} != *systemd* ]] || install_packages debootstrap systemd-container
+    if [[ ${chosen[*]} == *etcd* ]]; then
+        install_packages "${packages_of_etcds_tests[@]}" python3-etcd3 python3-etcd3gw patroni postgresql
+        tools/comparison/prepare etcdctl
+    fi
+    step 'release build'
+    configure release -DKVBUS_TESTS=ON
+    build release all
+    if [[ ${chosen[*]} =~ releases|renewal|systemd ]]; then
+        install_packages "${packages_of_older_release[@]}"
+        run_command tests/system/releases/build_older.sh "$root" "$root/build"
+    fi
+    export KVBUS_TEST_SPEED=1
+    for proof in "${chosen[@]}"; do
+        step "${proof#bin/}"
+        # shellcheck disable=SC2086 # a command with its arguments
+        run_command env -C build $proof
+    done
+    finish 'the long proofs'
+}

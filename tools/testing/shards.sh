@@ -1,0 +1,96 @@
+# The shards of the test suite. Each installs and builds what it needs, so that it can run alone.
+# shellcheck shell=bash disable=SC2034,SC2154 # the tables are for tools/test; lib.sh sets root and the package lists
+
+shards=()
+declare -A tier_of labels_of purpose_of
+
+# shard NAME TIER LABELS PURPOSE: declares the function shard_NAME. TIER is the first tier that runs the shard.
+# LABELS are the ctest labels that it runs in the release build; the target tests_LABEL builds their programs.
+shard() {
+    shards+=("$1")
+    tier_of[$1]=$2 labels_of[$1]=$3 purpose_of[$1]=$4
+}
+
+shard core default 'unit scenario oracle linearizability storage bus admin etcd system-core' \
+    'unit, scenario, storage and bus tests; real processes with crash-restart'
+shard system ci 'system examples cost tooling' 'the other quick system tests'
+shard simulator ci 'sim lab' 'the simulator on fixed seeds, and the sandbox'
+shard upgrade ci 'system-upgrade' 'a rolling upgrade from the oldest release'
+shard lint ci '' 'formatting, linters, type checks, and that every test has a tier'
+shard packaging full 'install system-packaging' 'Debian packages, tarball, image, manual pages, the installed client and its ABI'
+shard embedded full 'install-embedded' 'the client by FetchContent and add_subdirectory'
+shard memory full 'system-memory' 'log, disk and memory stay level under overwrites'
+shard upstream full '' "a part of etcd's own tests"
+shard swarm full '' '100 simulated hours on fresh seeds, which must reach every rare state'
+shard asan full '' 'the tests without whole nodes, under AddressSanitizer and UBSan'
+shard asan_system full '' 'the system tests against a kvd and a kvetcd with AddressSanitizer and UBSan'
+shard tsan full '' 'the tests of code with threads, under ThreadSanitizer'
+shard fuzz full '' 'libFuzzer on the wire format, HTTP, JSON and bbolt'
+
+any_of() { echo "^($(IFS='|' && echo "$*"))\$"; }
+
+# build_with_tests PRESET TARGET...
+declare -A is_configured
+build_with_tests() {
+    [[ -v is_configured[$1] ]] || configure "$1" -DKVBUS_TESTS=ON
+    is_configured[$1]=1
+    build "$@"
+}
+
+# release_tests SHARD PACKAGE...
+release_tests() {
+    local labels
+    read -ra labels <<<"${labels_of[$1]}"
+    install_packages "${@:2}"
+    build_with_tests release "${labels[@]/#/tests_}"
+    sync # the build's dirty pages would hold up the syncs of the first tests for seconds
+    run_ctest build -L "$(any_of "${labels[@]}")"
+}
+
+shard_core() { release_tests core; }
+shard_system() { release_tests system "${packages_of_system_tests[@]}"; }
+shard_simulator() { release_tests simulator; }
+shard_packaging() { release_tests packaging "${packages_to_bundle[@]}" git lintian man-db abigail-tools systemd; }
+shard_upgrade() { release_tests upgrade "${packages_of_older_release[@]}" jq; }
+shard_embedded() { release_tests embedded git; }
+shard_memory() { release_tests memory; }
+
+# System tests wait for much of their time. The linters use that time to fill their cache, at the lowest priority.
+start_linters_early() {
+    tools/lint --install
+    set -m # a process group of their own, which ends with this script
+    nice -n 19 tools/lint >/dev/null 2>&1 </dev/null &
+    linters=$!
+    set +m
+    trap '[[ -z $linters ]] || kill -- "-$linters" 2>/dev/null || true; rm -rf "$work"' EXIT
+}
+
+shard_lint() {
+    run_command tools/check --form
+    build_with_tests release all
+    run_command check_tiers
+    [[ -z ${linters:-} ]] || wait "$linters" || true
+    linters=''
+    run_command tools/lint
+}
+
+check_tiers() { python3 -B tools/testing/check_tiers.py . build "${labels_of[*]}" "${long_proofs[@]}"; }
+
+# Those by etcdctl and curl that neither wait for a clock nor race with one.
+shard_upstream() {
+    local etcdctl='(Put|Get|Del|Watch|Compact|Lock|Elect|MakeMirror|LeaseRevoke|MemberAdd|RoleAdd|UserAdd)(ClientTLS)?$'
+    local more='Txn|Snapshot|Auth(Enable|Disable|WriteKey|RoleUpdate|PrefixPerm|Txn|CertCN)$'
+    if ! is_debian_12; then
+        record skipped upstream "skipped: the harness is for the sources of etcd 3.4, which Debian 12 has"
+        return
+    fi
+    install_packages "${packages_of_etcds_tests[@]}"
+    tools/comparison/prepare etcdctl
+    build_with_tests release product
+    run_command tests/etcd/upstream/run.py build --suite e2e --jobs 2 --match "CtlV3($etcdctl|$more)|V3Curl(PutGet|Txn|Auth$)"
+}
+
+shard_swarm() {
+    build_with_tests release kvsim
+    run_command build/bin/kvsim --minimum-sim-hours 100 --coverage
+}
