@@ -21,7 +21,7 @@ endfunction()
 install_units(server kvbus kvd.service kvd@.service kvbus-backup.service kvbus-backup.timer)
 install_units(etcd kvetcd kvetcd.service)
 
-install(FILES README.md BACKUP.md CONFIGURATION.md LIMITS.md MONITORING.md SECURITY.md ${PROJECT_SOURCE_DIR}/LICENSE
+install(FILES README.md BACKUP.md CONFIGURATION.md INSTALL.md LIMITS.md MONITORING.md SECURITY.md ${PROJECT_SOURCE_DIR}/LICENSE
               ${PROJECT_SOURCE_DIR}/src/wire/PROTOCOL.md TYPE DOC COMPONENT server)
 install(FILES ETCD.md TYPE DOC COMPONENT etcd)
 install(FILES kvd.toml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT server)

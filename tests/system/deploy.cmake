@@ -1,7 +1,7 @@
 # What is installed, and whether it is sound: no cluster is needed.
 add_custom_target(packaged_for_tests ALL)
 add_dependencies(packaged_for_tests packaged)
-add_dependencies(tests_system packaged)
+add_dependencies(tests_system-packaging packaged)
 set(deploy_parts install package packages manuals units config settings)
 get_target_property(kvctl_links_archives kvctl LINKS_ARCHIVES)
 if(kvctl_links_archives)
@@ -10,5 +10,7 @@ endif()
 foreach(part ${deploy_parts})
   add_test(NAME Deploy.${part}
            COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/deploy_test.sh ${part} ${PROJECT_BINARY_DIR} ${PROJECT_SOURCE_DIR}/deploy/kvd.toml)
-  set_tests_properties(Deploy.${part} PROPERTIES LABELS system SKIP_RETURN_CODE 77 TIMEOUT 300)
+  set_tests_properties(Deploy.${part} PROPERTIES LABELS system-packaging SKIP_RETURN_CODE 77 TIMEOUT 300)
 endforeach()
+set_tests_properties(Deploy.install Deploy.config Deploy.settings PROPERTIES LABELS system)  # quick, and need no further tool
+kvbus_python_test(Deploy.bundles system-packaging -m unittest portability.bundles_test)

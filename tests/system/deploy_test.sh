@@ -63,6 +63,7 @@ LIBDIR/pkgconfig/kvbus.pc
 /usr/share/doc/kvbus/MONITORING.md
 /usr/share/doc/kvbus/CONFIGURATION.md
 /usr/share/doc/kvbus/ETCD.md
+/usr/share/doc/kvbus/INSTALL.md
 /usr/share/doc/kvbus/LICENSE
 /usr/share/doc/kvbus/LIMITS.md
 /usr/share/doc/kvbus/PROTOCOL.md

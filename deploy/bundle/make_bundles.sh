@@ -1,0 +1,96 @@
+#!/usr/bin/env bash
+# Makes the relocatable tarball and the container image from a finished build. Needs neither root nor a container runtime.
+# Usage: make_bundles.sh BUILD_DIR OUTPUT_DIR
+set -euo pipefail
+build=$(realpath "$1") output=$(realpath "$2")
+# shellcheck source=tools/lib.sh
+source "$(dirname "${BASH_SOURCE[0]}")/../../tools/lib.sh"
+
+version=$(sed -n 's/^CMAKE_PROJECT_VERSION:STATIC=//p' "$build/CMakeCache.txt")
+image_user=65532
+# glibc's libraries work only with their own loader, so the tarball uses the host's.
+glibc='/(ld-linux[^/]*|lib(c|m|dl|rt|pthread|resolv))\.so'
+umask 022
+scratch=$(mktemp -d)
+trap 'rm -rf "$scratch"' EXIT
+cd "$scratch"
+
+shared_libraries() { ldd "$build"/bin/{kvd,kvetcd,kvctl,kvbench} | sed -nE 's|^\t(\S+ => )?(/.*) \(0x\w+\)$|\2|p' | sort -u; }
+
+# package_of FILE: Debian 12 lists some files of /usr/lib under /lib.
+package_of() {
+    local file
+    file=$(realpath "$1")
+    { dpkg-query -S "$file" || dpkg-query -S "${file#/usr}"; } 2>/dev/null | tail -n 1 | cut -d: -f1
+}
+
+# add_licenses PREFIX FILE_OR_PACKAGE...: also lists the exact source packages, which the copyleft licences ask for.
+add_licenses() {
+    local dir=$1/share/doc/kvbus/third-party each package
+    mkdir -p "$dir"
+    for each in "${@:2}"; do
+        package=$each
+        [[ $each != /* ]] || package=$(package_of "$each" || true)
+        if has_apt && [[ -n $package && -f /usr/share/doc/$package/copyright ]]; then
+            cp "/usr/share/doc/$package/copyright" "$dir/$package.copyright"
+            dpkg-query -W -f '${source:Package}=${source:Version}\n' "$package" >>"$dir/SOURCES"
+        else
+            echo "warning: found no licence text for $each; add it before you distribute the tarball or the image" >&2
+        fi
+    done
+    [[ ! -f $dir/SOURCES ]] || sort -u -o "$dir/SOURCES" "$dir/SOURCES"
+    [[ ! -d /usr/share/common-licenses ]] || cp -rL /usr/share/common-licenses "$dir" # the copyright files refer to these
+}
+
+# make_tree PREFIX: the programs, with all libraries but glibc.
+make_tree() {
+    local component bundled
+    for component in server tools etcd; do
+        cmake --install "$build" --strip --component "$component" --prefix "$scratch/$1" >/dev/null
+    done
+    mapfile -t bundled < <(shared_libraries | grep -vE "$glibc")
+    install -D -m 644 -t "$1/lib/kvbus" "${bundled[@]}"
+    # Unlike a RUNPATH, an RPATH also applies to the libraries of libraries.
+    # shellcheck disable=SC2016 # the loader expands it
+    patchelf --force-rpath --set-rpath '$ORIGIN/../lib/kvbus' "$1"/bin/*
+    add_licenses "$1" "${bundled[@]}" "${libraries[@]}" # the latter for header-only and static libraries
+}
+
+# make_layer PREFIX: layer.tar, a root filesystem with that tree as /usr.
+make_layer() {
+    local system
+    mkdir -p rootfs/{dev,proc,sys,etc/kvbus,var/lib} volume/var/lib/kvbus
+    mkdir -m 1777 rootfs/tmp rootfs/var/tmp
+    cp -a "$1" rootfs/usr
+    mapfile -t system < <(shared_libraries | grep -E "$glibc")
+    cp -L --parents -t rootfs "${system[@]}"
+    add_licenses rootfs/usr "${system[@]}"
+    printf 'root:x:0:0::/:/sbin/nologin\nkvbus:x:%d:%d::/var/lib/kvbus:/sbin/nologin\n' "$image_user" "$image_user" >rootfs/etc/passwd
+    printf 'root:x:0:\nkvbus:x:%d:\n' "$image_user" >rootfs/etc/group
+    echo 'hosts: files dns' >rootfs/etc/nsswitch.conf
+    tar -cf layer.tar --sort=name --numeric-owner --owner=0 --group=0 -C rootfs .
+    tar -rf layer.tar --numeric-owner --owner="$image_user" --group="$image_user" --mode=700 -C volume ./var/lib/kvbus
+}
+
+make_image() {
+    local image=layout:$version
+    umoci init --layout layout
+    umoci new --image "$image"
+    umoci raw add-layer --image "$image" layer.tar
+    # No KVD_DATA_DIR, which would override a configuration file: the default, NAME.kvbus, is in the working directory.
+    umoci config --image "$image" --config.entrypoint /usr/bin/kvd --config.user "$image_user:$image_user" \
+        --config.env PATH=/usr/bin --config.workingdir /var/lib/kvbus --config.volume /var/lib/kvbus \
+        --config.exposedports 4370/tcp --config.exposedports 4371/tcp \
+        --config.label org.opencontainers.image.title=kvbus --config.label "org.opencontainers.image.version=$version"
+    skopeo copy --quiet "oci:$image" "oci-archive:kvbus-oci.tar:kvbus:$version"
+    skopeo copy --quiet "oci:$image" "docker-archive:kvbus-docker.tar:kvbus:$version"
+}
+
+make_tree "kvbus-$version"
+tar -czf kvbus.tar.gz --sort=name --numeric-owner --owner=0 --group=0 "kvbus-$version"
+make_layer "kvbus-$version"
+make_image
+for file in kvbus.tar.gz kvbus-oci.tar kvbus-docker.tar; do
+    mv "$file" "$output"
+    echo "$2/$file"
+done
