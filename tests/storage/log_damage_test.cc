@@ -16,6 +16,7 @@
 
 #include "storage/rocks.h"
 #include "storage/support.h"
+#include "storage/wal/fragment.h"
 
 namespace kvbus::storage {
 namespace {
@@ -190,6 +191,27 @@ TEST_F(LogDamageTest, ABitAnywhereInTheManifest) {
         expect_all_or_refusal(dir, "a bit flipped in the manifest at " + std::to_string(at));
     }
     EXPECT_GT(refusals_, 60);
+}
+
+TEST_F(LogDamageTest, AFragmentTypeOfARecycledLog) {
+    const std::string manifest = bytes_of(original() / "CURRENT").substr(0, 15);
+    const std::string bytes = bytes_of(original() / manifest);
+    for (const int type : {5, 6, 7, 8, 11, 131}) {
+        std::string changed = bytes;
+        changed[Fragment(bytes, 0).end + Fragment::header_bytes - 1] = static_cast<char>(type);
+        const fs::path dir = copy();
+        set_bytes(dir / manifest, changed);
+        expect_refusal(dir, tests_upgraded_stores() ? "manifest" : "checksum mismatch");
+    }
+
+    // Only RocksDB reads a WAL that is not the newest.
+    const fs::path dir = copy(), wal = only(dir, wal_extension());
+    std::string changed = bytes_of(wal);
+    changed[Fragment(changed, 0).end + Fragment::header_bytes - 1] = 5;
+    set_bytes(wal, changed);
+    const auto rocks = Rocks::open(dir, false);
+    ASSERT_FALSE(rocks.ok());
+    EXPECT_THAT(rocks.error().message, HasSubstr("checksum mismatch"));
 }
 
 TEST_F(LogDamageTest, AMissingFile) {

@@ -9,6 +9,7 @@
 
 #include "storage/wal/log_file.h"
 #include "storage/wal/segments.h"
+#include "storage/wal/type_guard.h"
 
 namespace kvbus::storage {
 namespace {
@@ -114,10 +115,11 @@ class SegmentFileSystem final : public rocksdb::FileSystemWrapper {
                                std::unique_ptr<rocksdb::FSSequentialFile>* file,
                                IODebugContext* debug) override {
         const auto segment = segment_of(name);
-        if (!segment) return target()->NewSequentialFile(name, options, file, debug);
-        auto replayed = std::make_unique<ReplayedSegment>();
-        IOStatus status = replayed->load(segments_.path_of(*segment));
-        if (status.ok()) *file = std::move(replayed);
+        IOStatus status =
+            segment ? replay(*segment, file) : target()->NewSequentialFile(name, options, file, debug);
+        const bool is_log = file_number(name, plain_wal_extension) ||
+                            std::filesystem::path(name).filename().native().starts_with("MANIFEST-");
+        if (status.ok() && is_log) *file = with_type_guard(std::move(*file));
         return status;
     }
 
@@ -139,6 +141,13 @@ class SegmentFileSystem final : public rocksdb::FileSystemWrapper {
     }
 
   private:
+    IOStatus replay(std::uint64_t segment, std::unique_ptr<rocksdb::FSSequentialFile>* file) const {
+        auto replayed = std::make_unique<ReplayedSegment>();
+        IOStatus status = replayed->load(segments_.path_of(segment));
+        if (status.ok()) *file = std::move(replayed);
+        return status;
+    }
+
     [[nodiscard]] std::optional<std::uint64_t> segment_of(const std::string& name) const {
         const auto number = file_number(name, plain_wal_extension);
         return number && segments_.contains(*number) ? number : std::nullopt;
