@@ -47,7 +47,7 @@ function(kvbus_test name)
         "GTEST_TOTAL_SHARDS=2;GTEST_SHARD_INDEX=${half};TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/tsan.supp")
     endforeach()
   else()
-    gtest_discover_tests(${name} DISCOVERY_TIMEOUT 60 PROPERTIES LABELS ${part} TIMEOUT 300)
+    gtest_discover_tests(${name} NO_PRETTY_VALUES DISCOVERY_TIMEOUT 60 PROPERTIES LABELS ${part} TIMEOUT 300)
   endif()
 endfunction()
 

@@ -86,6 +86,11 @@ Connections::Connections(const Published& published, const Limits& limits)
                                MHD_OPTION_CONNECTION_LIMIT, static_cast<unsigned>(limits.connections) + 1,  //
                                MHD_OPTION_CONNECTION_MEMORY_LIMIT, head_bytes_max,                          //
                                MHD_OPTION_NOTIFY_CONNECTION, &Callbacks::connection, this,                  //
+#if MHD_VERSION >= 0x00097701
+                               // Some health checks send no Host header. Lenient parsing is safe here,
+                               // since all pages are read-only and a connection carries one request.
+                               MHD_OPTION_CLIENT_DISCIPLINE_LVL, -3,
+#endif
                                MHD_OPTION_END)) {
     KV_CHECK(daemon_ != nullptr, "starting libmicrohttpd: out of file descriptors or memory");
 }

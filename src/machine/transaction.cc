@@ -123,6 +123,16 @@ class Check {
         std::optional<std::uint64_t> keys{};  // how many, once somebody has asked
     };
 
+    // Put, Append, Increment. clang needs this definition before the visitor below.
+    template <class Body>
+    Code check(const Body& write) {
+        const Code code = machine::check(contents_, limits_, write);
+        if (code != Code::ok) return code;
+        if constexpr (std::is_same_v<Body, Put>) answer_bytes_ += previous_bytes(contents_, limits_, write);
+        written_.push_back({write.key, value_bytes_after(contents_, write)});
+        return Code::ok;
+    }
+
     Code check(const Operation& operation) {
         return std::visit(
             [this]<class Body>(const Body& body) -> Code {
@@ -158,15 +168,6 @@ class Check {
         const Tally tally = contents_.keys.tally_of(span, {});
         answer_bytes_ += tally.bytes + tally.keys * limits_.answer_record_overhead;
         return true;
-    }
-
-    template <class Body>  // Put, Append, Increment
-    Code check(const Body& write) {
-        const Code code = machine::check(contents_, limits_, write);
-        if (code != Code::ok) return code;
-        if constexpr (std::is_same_v<Body, Put>) answer_bytes_ += previous_bytes(contents_, limits_, write);
-        written_.push_back({write.key, value_bytes_after(contents_, write)});
-        return Code::ok;
     }
 
     Code check(const Delete& remove) {

@@ -28,6 +28,7 @@ Error not_json(const Json::parse_error& error) {
     std::string reason = error.what();
     reason = reason.substr(0, reason.find("; last read"));
     if (const auto dash = reason.find(" - "); dash != std::string::npos) reason = reason.substr(dash + 3);
+    if (reason.find("an empty input") != std::string::npos) reason = "unexpected end of input";
     if (reason.find("UTF-8") != std::string::npos) reason += "; save the file as UTF-8";
     return wrong("it is no JSON: at byte " + std::to_string(error.byte) + ": " + reason);
 }

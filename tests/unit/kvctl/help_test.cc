@@ -55,7 +55,9 @@ TEST(Help, IsThereInEveryWay) {
         EXPECT_THAT(finish.out, HasSubstr("kvctl lease grant 60"));
     }
     EXPECT_THAT(run_words({"help"}, session).out, HasSubstr("watch"));
-    EXPECT_THAT(run_words({"watch", "--help"}, session).out, HasSubstr("REV=0"));  // the default of --rev
+    // The default of --rev, as CLI11 2.1 and later versions print it.
+    EXPECT_THAT(run_words({"watch", "--help"}, session).out,
+                testing::AnyOf(HasSubstr("REV=0"), HasSubstr("REV [0]")));
     EXPECT_EQ(run_words({"help", "nonsense"}, session).status, 128);
 }
 

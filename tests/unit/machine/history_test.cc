@@ -109,10 +109,10 @@ TEST(History, CompactedChangesAreNotShown) {
     store.put("b", "3");
     store.compact(3);
     EXPECT_EQ(store.events(4), Lines{"4 put b=3 4/4/1"});
-    EXPECT_DEATH(store.events(3), "compacted");
+    EXPECT_DEATH((void)store.events(3), "compacted");
     store.release_all();
     EXPECT_EQ(store.events(4), Lines{"4 put b=3 4/4/1"});
-    EXPECT_DEATH(store.events(3), "compacted");
+    EXPECT_DEATH((void)store.events(3), "compacted");
 }
 
 TEST(History, WhatAChangeReplacedIsShownEvenIfItWasWrittenBeforeTheCompactedRevision) {
