@@ -66,7 +66,7 @@ node::Config node_config(const Config& config, const wire::Identity& identity, c
     node.machine_name = machine_name();
     node.moved = config.moved;
     node.lone_wait = lone_wait(config);
-    node.bootstrap_wait = std::chrono::seconds{3};  // with the election, less than a client's default timeout
+    node.bootstrap_wait = std::chrono::seconds{3};
     node.request_timeout = config.request_timeout;
     node.disk_free_bytes_min = config.disk_free_bytes_min;
     node.memory_limit_bytes = config.memory_limit_bytes;

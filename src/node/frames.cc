@@ -88,7 +88,7 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
 void Node::State::take(Instant now, Asker&& asker, wire::Request& request, std::string_view encoded) {
     const Duration timeout = std::chrono::milliseconds{request.timeout_ms};
     const Instant deadline = config.deadline(now, request.timeout_ms > 0 ? timeout : config.request_timeout);
-    if (bootstrap.must_hold(request)) return bootstrap.hold(std::move(asker), deadline, encoded);
+    if (bootstrap.must_hold(request)) return bootstrap.hold(now, std::move(asker), deadline, encoded);
     serve(now, std::move(asker), deadline, request);
 }
 

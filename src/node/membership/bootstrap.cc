@@ -33,10 +33,9 @@ bool Bootstrap::needs_cluster(const wire::Request& request) {
            !std::holds_alternative<wire::ConnectionsRequest>(request.body);
 }
 
-void Bootstrap::hold(Asker asker, Instant deadline, std::string_view encoded_request) {
+void Bootstrap::hold(Instant now, Asker asker, Instant deadline, std::string_view encoded_request) {
     if (!answers_.admit_request(asker, encoded_request.size())) return;
-    held_.push_back({std::move(asker), deadline, std::string(encoded_request)});
-    next_expiry_ = std::min(next_expiry_, deadline);
+    held_.push_back({std::move(asker), now + (deadline - now) / 2, deadline, std::string(encoded_request)});
 }
 
 bool Bootstrap::has_final_level(Instant now) const {
@@ -44,46 +43,49 @@ bool Bootstrap::has_final_level(Instant now) const {
     return replica_.machine.level() >= (common ? common : config_.reads);
 }
 
-void Bootstrap::turn(Instant now, const Serve& serve) {
-    last_turn_ = now;
-    if (now >= next_expiry_) expire(now);
-    if (replica_.role.leader && give_up_at_ == never) give_up_at_ = now + config_.bootstrap_wait;
-    if (!has_final_level(now)) {
-        if (now < give_up_at_) return;
-        if (const std::string absent = members_.names_below(now, machine::level_first); !absent.empty())
-            log_warn("node " + config_.name + ": the new cluster stays at level " +
-                     std::to_string(replica_.machine.level().value) +
-                     " until these members have started: " + absent);
-    }
-    is_complete_ = true;
-    for (Held& held : std::exchange(held_, {})) {
-        answers_.release(held.asker, held.request.size());
-        auto decoded = wire::RequestReader(held.request).next();
-        serve(std::move(held.asker), held.deadline, std::get<wire::Request>(decoded));
-    }
+bool Bootstrap::waits_for_absent_member(Instant now) const {
+    return replica_.role.leader && !members_.read_by_all(now) && !has_final_level(now);
 }
 
-void Bootstrap::expire(Instant now) {
-    const std::string_view reason =
-        replica_.role.leader ? "the new cluster is waiting for all its members to start; nothing was applied"
-                             : "there is no leader; nothing was applied";
-    next_expiry_ = never;
-    for (const Held& held : held_) {
-        if (held.deadline > now) {
-            next_expiry_ = std::min(next_expiry_, held.deadline);
-            continue;
+void Bootstrap::warn_of_absent_members(Instant now) const {
+    log_warn("node " + config_.name + ": the new cluster stays at level " +
+             std::to_string(replica_.machine.level().value) +
+             ", which rejects large values, until these members are started or removed: " +
+             members_.names_below(now, machine::level_first));
+}
+
+void Bootstrap::turn(Instant now, const Serve& serve) {
+    last_turn_ = now;
+    if (replica_.role.leader && give_up_at_ == never) give_up_at_ = now + config_.bootstrap_wait;
+    is_complete_ = has_final_level(now) || now >= give_up_at_;
+    const bool misses_member = waits_for_absent_member(now);
+    if (is_complete_ && misses_member) warn_of_absent_members(now);
+
+    for (Held& held : std::exchange(held_, {})) {
+        if (now >= held.deadline) {
+            answers_.release(held.asker, held.request.size());
+            answers_.error(held.asker, Code::unavailable,
+                           replica_.role.leader ? "the new cluster is still starting; nothing was applied"
+                                                : "there is no leader; nothing was applied");
+        } else if (is_complete_ || (misses_member && now >= held.halfway)) {
+            answers_.release(held.asker, held.request.size());
+            auto decoded = wire::RequestReader(held.request).next();
+            serve(std::move(held.asker), held.deadline, std::get<wire::Request>(decoded));
+        } else {
+            held_.push_back(std::move(held));
         }
-        answers_.error(held.asker, Code::unavailable, reason);
-        answers_.release(held.asker, held.request.size());
     }
-    std::erase_if(held_, [&](const Held& held) { return held.deadline <= now; });
 }
 
 // The level and the leader change after turn(), later in the node's turn.
 Instant Bootstrap::deadline() const {
     if (is_complete_) return never;
-    const bool has_news = has_final_level(last_turn_) || (replica_.role.leader && give_up_at_ == never);
-    return has_news ? at_once : std::min(give_up_at_, next_expiry_);
+    if (has_final_level(last_turn_) || (replica_.role.leader && give_up_at_ == never)) return at_once;
+    const bool misses_member = waits_for_absent_member(last_turn_);
+    Instant next = give_up_at_;
+    for (const Held& held : held_)
+        next = std::min(next, misses_member ? held.halfway : held.deadline);
+    return next;
 }
 
 }  // namespace kvbus::node

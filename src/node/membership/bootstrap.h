@@ -2,7 +2,8 @@
 // members read. Every log begins at the first level, where large values would be refused. Loop thread.
 //
 // Always: a held request counts as in flight, has had no effect, and is released or refused by its deadline.
-// A founding member that does not start delays service by at most Config::bootstrap_wait.
+// A founding member that does not start delays service by at most Config::bootstrap_wait, and a request by
+// at most half of its timeout.
 #pragma once
 
 #include <functional>
@@ -26,9 +27,9 @@ class Bootstrap {
     [[nodiscard]] bool must_hold(const wire::Request& request) const {
         return !is_complete_ && needs_cluster(request);
     }
-    void hold(Asker asker, Instant deadline, std::string_view encoded_request);
+    void hold(Instant now, Asker asker, Instant deadline, std::string_view encoded_request);
 
-    // Once bootstrap is complete, passes the held requests to `serve` in their order of arrival.
+    // Passes the requests that wait no longer to `serve`, in their order of arrival.
     using Serve = std::function<void(Asker, Instant deadline, wire::Request&)>;
     void turn(Instant now, const Serve& serve);
     [[nodiscard]] Instant deadline() const;
@@ -36,13 +37,15 @@ class Bootstrap {
   private:
     struct Held {
         Asker asker;
+        Instant halfway;
         Instant deadline;
         std::string request;
     };
 
     [[nodiscard]] static bool needs_cluster(const wire::Request& request);
     [[nodiscard]] bool has_final_level(Instant now) const;
-    void expire(Instant now);
+    [[nodiscard]] bool waits_for_absent_member(Instant now) const;
+    void warn_of_absent_members(Instant now) const;
 
     const Config& config_;
     const Replica& replica_;
@@ -52,7 +55,6 @@ class Bootstrap {
     bool is_complete_;
     Instant last_turn_{};
     Instant give_up_at_ = never;  // set when the first leader is known
-    Instant next_expiry_ = never;
     std::vector<Held> held_;
 };
 

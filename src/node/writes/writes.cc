@@ -63,7 +63,7 @@ std::optional<Error> Writes::refusal_by_level(Instant now, const Asker& asker,
     return Error{Code::unsupported, "it takes level " + std::to_string(needed.value) +
                                         " of the cluster, which is at " + std::to_string(level.value) +
                                         " until all members run a newer release: " + older +
-                                        " do not, or were not heard lately"};
+                                        " do not, or were not heard lately; start, upgrade or remove them"};
 }
 
 // Below 2^53: JavaScript and jq keep every number as a double, and would round a larger one.

@@ -40,7 +40,7 @@ TEST_F(BootstrapTest, WaitsForAMemberThatStartsLate) {
     cluster.request(1, "writer", put(1, "k", large_));
     cluster.request(2, "reader", get(1, "k"));
     cluster.request(2, "local", get(1, "k", /*serializable=*/true));
-    cluster.advance(2s);
+    cluster.advance(1500ms);
     ASSERT_TRUE(cluster.node(1).core().role().leader);
     EXPECT_FALSE(cluster.node(1).serving());
     EXPECT_TRUE(cluster.replies(2, "reader").empty());
@@ -59,8 +59,11 @@ TEST_F(BootstrapTest, AMajorityServesAtTheFirstLevelAfterTheWait) {
     Cluster cluster(3, waiting());
     cluster.cut(3);
     cluster.request(1, "client", put(1, "k", "v"));
-    cluster.advance(4500ms);
-    EXPECT_EQ(code_at(cluster, 1, "client"), Code::ok);
+    cluster.advance(2600ms);
+    EXPECT_EQ(code_at(cluster, 1, "client"), Code::ok) << "after half of its timeout";
+    EXPECT_FALSE(cluster.node(1).serving());
+    cluster.advance(2s);
+    EXPECT_TRUE(cluster.node(1).serving());
     EXPECT_EQ(cluster.node(1).machine().level(), machine::level_first);
 
     cluster.restart(1);
@@ -79,7 +82,7 @@ TEST_F(BootstrapTest, DoesNotWaitForAnOlderRelease) {
 
 TEST_F(BootstrapTest, HeldRequestsAreBoundedAndExpireWithoutEffect) {
     Cluster cluster(3, waiting({.in_flight_requests_max = 1, .request_timeout = 2s}));
-    cluster.cut(3);
+    cluster.cut(1);
     cluster.request(1, "first", put(1, "k", "v"));
     cluster.request(1, "second", put(1, "k", "v"));
     cluster.advance(2s);
@@ -88,7 +91,7 @@ TEST_F(BootstrapTest, HeldRequestsAreBoundedAndExpireWithoutEffect) {
 
     cluster.heal();
     cluster.request(1, "third", put(1, "k", "v"));
-    cluster.advance(1s);
+    cluster.advance(2s);
     EXPECT_EQ(code_at(cluster, 1, "third"), Code::ok);
     EXPECT_EQ(version_of(cluster, 1, "k"), 1U);
 }
