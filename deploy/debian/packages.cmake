@@ -17,6 +17,7 @@ set(CPACK_PROJECT_CONFIG_FILE ${CMAKE_CURRENT_LIST_DIR}/variants.cmake)
 set(CPACK_KVBUS_SYSROOT "${CMAKE_SYSROOT}")
 set(CPACK_VERBATIM_VARIABLES ON)
 get_target_property(soversion kvbus_shared SOVERSION)
+set(sysusers "systemd-standalone-sysusers | systemd-sysusers")  # systemd provides the second
 set(same "(= ${PROJECT_VERSION})")
 
 # debian_package(GROUP NAME DESCRIPTION COMPONENTS... [USERS... UNITS...])
@@ -33,6 +34,7 @@ macro(debian_package group name description)
   install(FILES ${made}/changelog.gz DESTINATION ${papers})
   install(FILES ${PROJECT_SOURCE_DIR}/LICENSE RENAME copyright DESTINATION ${papers})
   if(ARG_UNITS)
+    set(CPACK_DEBIAN_${group}_PACKAGE_DEPENDS ${sysusers})
     list(JOIN ARG_USERS " " users)
     list(JOIN ARG_UNITS " " units)
     foreach(script postinst prerm postrm)
@@ -52,7 +54,7 @@ endmacro()
 set(node_units kvbus-backup.timer kvbus-backup.service kvd.service 'kvd@*.service')
 debian_package(NODE kvbus-server "The node kvd with its systemd units, a timer for backups, alert rules for
 Prometheus and a dashboard for Grafana." COMPONENTS server USERS kvbus.conf UNITS ${node_units})
-set(CPACK_DEBIAN_NODE_PACKAGE_DEPENDS "kvbus-client ${same}")
+set(CPACK_DEBIAN_NODE_PACKAGE_DEPENDS "kvbus-client ${same}, ${sysusers}")
 debian_package(COMMANDS kvbus-client "The command line kvctl with completion for bash, zsh and fish, and the load
 generator kvbench." COMPONENTS tools)
 debian_package(GATEWAY kvbus-etcd "The gateway kvetcd, which serves the API of etcd by gRPC and by JSON, so that

@@ -127,6 +127,7 @@ test_package() {
     dpkg-deb --raw-extract "$scratch/kvbus.deb" "$stage"
     "$stage/usr/bin/kvd" --version >/dev/null || fail 'the kvd of the package does not run'
     grep -q '^Depends:.*librocksdb.*libzmq5' "$stage/DEBIAN/control" || fail 'the package does not name its libraries'
+    grep -q '^Depends:.*systemd-sysusers' "$stage/DEBIAN/control" || fail 'the package cannot make its user without systemd'
     grep -q systemd-sysusers "$stage/DEBIAN/postinst" || fail 'the package makes no user'
     grep -q '^complete ' "$stage/usr/share/bash-completion/completions/kvctl" || fail 'the package has no completion'
 }
