@@ -24,6 +24,8 @@ class RocksLogger final : public rocksdb::Logger {
         if (std::strstr(line, "opened without unique ID") != nullptr) return;
         // RocksDB 9 says this of every ingested table. It only concerns the size of one read.
         if (std::strstr(line, "Tail prefetch size") != nullptr) return;
+        // And this once of tables that RocksDB 7.8 has listed.
+        if (std::strstr(line, "epoch numbers are inferred") != nullptr) return;
         log_warn(std::string("RocksDB: ") + line);
     }
 };
