@@ -31,7 +31,7 @@ die() {
 }
 
 # print_usage SCRIPT: the comment at its top.
-print_usage() { sed -n '1d; /^#/!q; s/^# \?//p' "$1"; }
+print_usage() { sed -n '1d; /^#/!q; /^# shellcheck/d; s/^# \?//p' "$1"; }
 
 # --- the machine --------------------------------------------------------------------------------------------------
 

@@ -52,7 +52,7 @@ long_tests() {
     for proof in "${long_proofs[@]}"; do
         [[ $proof == *"$1"* ]] && chosen+=("$proof")
     done
-    ((${#chosen[@]} > 0)) || die "no long proof has '$1' in its command: ${long_proofs[*]}"
+    ((${#chosen[@]} > 0)) || die "no long proof has '$1' in its command:$(printf '\n  %s' "${long_proofs[@]}")"
     plan $((2 + ${#chosen[@]}))
     step 'packages'
     install_packages "${packages_to_test[@]}" "${packages_of_system_tests[@]}"

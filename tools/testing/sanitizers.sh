@@ -41,6 +41,7 @@ shard_asan_system() {
         'HugePagesTest.*' # tests glibc's allocator, which AddressSanitizer replaces
         bundled_loader kvbench_test # start the kvd of their own build, or its loader
         endurance_test # bounds the growth of memory
+        LogTest.HasTheLastWordsOfALibrary # aborts the node on purpose
     )
     # Tests preload libraries of their own. UBSan ignores log_path, so it aborts, and AddressSanitizer reports that.
     local launcher=("${no_aslr[@]}" env "KVBUS_TEST_KVD=$root/build-asan/bin/kvd" KVBUS_TEST_SANITIZED=1

@@ -34,7 +34,10 @@ declare -A is_configured
 build_with_tests() {
     [[ -v is_configured[$1] ]] || configure "$1" -DKVBUS_TESTS=ON
     is_configured[$1]=1
-    build "$@"
+    build "$@" || {
+        record failed "the $1 build" 'see the output above'
+        finish 'stopped by a failed build' || exit
+    }
 }
 
 # release_tests SHARD PACKAGE...

@@ -158,7 +158,10 @@ TEST_F(ClientsTest, ThatDoNotReadTheirAnswersDoNotFillTheMemory) {
 
     // Once they are gone there is room again for large answers.
     deaf.clear();
-    EXPECT_TRUE(client_->get("k", {.range_end = "l"}).ok());
+    harness::wait_for("a large answer", harness::patience, [&]() -> std::string {
+        const auto all = client_->get("k", {.range_end = "l"});
+        return all.ok() ? "" : all.error().message;
+    });
 }
 
 TEST_F(ClientsTest, ThatNeverEndAMessageAreCutOff) {
