@@ -21,9 +21,18 @@ endfunction()
 install_units(server kvbus kvd.service kvd@.service kvbus-backup.service kvbus-backup.timer)
 install_units(etcd kvetcd kvetcd.service)
 
-install(FILES README.md BACKUP.md CONFIGURATION.md INSTALL.md LIMITS.md MONITORING.md SECURITY.md ${PROJECT_SOURCE_DIR}/LICENSE
-              ${PROJECT_SOURCE_DIR}/src/wire/PROTOCOL.md TYPE DOC COMPONENT server)
-install(FILES ETCD.md TYPE DOC COMPONENT etcd)
+file(GLOB pages CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.md)
+list(TRANSFORM pages REPLACE ".+" "\\0=\\0")
+list(APPEND pages PROTOCOL.md=../src/wire/PROTOCOL.md LIBRARY.md=../include/kvbus/README.md KVCTL.md=../tools/kvctl/README.md)
+list(TRANSFORM pages REPLACE ".*=" "" OUTPUT_VARIABLE page_sources)
+list(TRANSFORM pages REPLACE "(.*)=.*" "${CMAKE_CURRENT_BINARY_DIR}/docs/\\1" OUTPUT_VARIABLE written_for_product)
+add_custom_command(OUTPUT ${written_for_product} DEPENDS flatten_docs.py ${page_sources} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR}
+  COMMAND ${python} -B flatten_docs.py ${CMAKE_CURRENT_BINARY_DIR}/docs ${pages})
+install(DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/docs/ TYPE DOC OPTIONAL COMPONENT server PATTERN ETCD.md EXCLUDE)
+install(FILES ${CMAKE_CURRENT_BINARY_DIR}/docs/ETCD.md TYPE DOC COMPONENT etcd OPTIONAL)
+install(FILES ${PROJECT_SOURCE_DIR}/LICENSE TYPE DOC COMPONENT server)
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/tests/examples TYPE DOC COMPONENT server FILES_MATCHING PATTERN *.cc PATTERN *.h
+        PATTERN *_test.cc EXCLUDE)
 install(FILES kvd.toml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT server)
 install(FILES prometheus/alerts.yml prometheus/dashboard.json DESTINATION ${CMAKE_INSTALL_DATADIR}/kvbus COMPONENT server)
 

@@ -69,6 +69,17 @@ LIBDIR/pkgconfig/kvbus.pc
 /usr/share/doc/kvbus/PROTOCOL.md
 /usr/share/doc/kvbus/README.md
 /usr/share/doc/kvbus/SECURITY.md
+/usr/share/doc/kvbus/KVCTL.md
+/usr/share/doc/kvbus/LIBRARY.md
+/usr/share/doc/kvbus/examples/backup.cc
+/usr/share/doc/kvbus/examples/election.cc
+/usr/share/doc/kvbus/examples/example.h
+/usr/share/doc/kvbus/examples/lease.cc
+/usr/share/doc/kvbus/examples/lock.cc
+/usr/share/doc/kvbus/examples/put_get.cc
+/usr/share/doc/kvbus/examples/txn.cc
+/usr/share/doc/kvbus/examples/users.cc
+/usr/share/doc/kvbus/examples/watch.cc
 /usr/share/doc/kvbus/examples/kvd.toml'
     install_stage
     local libdir
@@ -76,6 +87,7 @@ LIBDIR/pkgconfig/kvbus.pc
     expected=${expected//LIBDIR/$libdir}
     diff <(sort <<<"${expected#?}") <(cd "$stage" && find . -type f | sed 's/^\.//' | sort) >&2 ||
         fail 'the installed files (>) are not those expected (<)'
+    (cd "$stage/usr/share/doc/kvbus" && grep -ohP '\]\(\K[\w./-]+(?=[#)])' ./*.md | xargs ls >/dev/null) || fail 'an installed page has a dead link'
     local program
     for program in kvd kvetcd kvctl kvbench; do
         "$stage/usr/bin/$program" --version >/dev/null || fail "$program --version fails"
