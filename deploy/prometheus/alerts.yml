@@ -91,6 +91,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} is as busy as it can be"
           description: "'kvctl client list' shows who asks the most."
+      - alert: KvbusArchiveBehind
+        expr: kvbus_archive_lag_seconds > 10
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.instance }} is behind"
+          description: "The disk of its archive-dir is slow or hangs."
       - alert: KvbusArchiveGap
         expr: increase(kvbus_archive_entries_lost_total[15m]) > 0
         labels: {severity: warning}

@@ -7,7 +7,8 @@
 //     if (!got.ok()) return fail(got.error());
 //     for (const kvbus::KeyValue& kv : got->kvs) std::cout << kv.value << "\n";
 //
-// The programs in tests/examples are the examples of these headers, whole.
+// The programs in tests/examples, installed in /usr/share/doc/kvbus/examples, are the examples of these
+// headers, whole.
 //
 // Thread safety: every member may be called from any thread. A client runs one thread of its own, which does
 // all sending, receiving and retrying, and on which callbacks run: they must not block, and may start further
@@ -26,10 +27,12 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <future>
 #include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include <kvbus/auth.h>
@@ -229,7 +232,17 @@ class Client {
     class Impl;
 
   private:
+    Client(std::in_place_t, std::unique_ptr<Impl> impl);
     std::unique_ptr<Impl> impl_;
 };
+
+// Callbacks are std::function, which must be copyable. This wraps one that is not, such as a lambda that owns
+// a std::promise.
+template <class Callback>
+[[nodiscard]] auto shared_callback(Callback callback) {
+    return [shared = std::make_shared<Callback>(std::move(callback))](auto result) {
+        (*shared)(std::move(result));
+    };
+}
 
 }  // namespace kvbus

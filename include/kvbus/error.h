@@ -2,6 +2,8 @@
 #pragma once
 
 #include <cstdint>
+#include <cstdio>
+#include <cstdlib>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -79,7 +81,17 @@ struct Error {
     std::uint64_t first_revision = 0;  // with compacted: the first that can be asked for instead; else 0
 };
 
-// A T or the reason why there is none. Reading the absent side aborts.
+namespace detail {
+
+[[noreturn, gnu::cold, gnu::noinline]] inline void abort_on_wrong_side(const Error* error) {
+    std::fprintf(stderr, "kvbus: a Result was used without checking ok(): %s\n",
+                 error != nullptr ? error->message.c_str() : "it has no error");
+    std::abort();
+}
+
+}  // namespace detail
+
+// A T or the reason why there is none. Reading the absent side prints the error and aborts.
 template <class T>
 class [[nodiscard]] Result {
   public:
@@ -99,8 +111,8 @@ class [[nodiscard]] Result {
 
   private:
     template <class P>
-    static P* checked(P* pointer) {
-        if (pointer == nullptr) __builtin_trap();
+    P* checked(P* pointer) const {
+        if (pointer == nullptr) detail::abort_on_wrong_side(std::get_if<1>(&state_));
         return pointer;
     }
     std::variant<T, Error> state_;
@@ -115,7 +127,7 @@ class [[nodiscard]] Result<void> {
     [[nodiscard]] bool ok() const { return !error_.has_value(); }
     explicit operator bool() const { return ok(); }
     [[nodiscard]] const Error& error() const {
-        if (!error_) __builtin_trap();
+        if (!error_) detail::abort_on_wrong_side(nullptr);
         return *error_;
     }
 

@@ -7,11 +7,12 @@
 //     txn.success = {{kvbus::TxnPut{"name", "me"}}};
 //     txn.failure = {{kvbus::TxnGet{"name"}}};
 //
-// Ranges are etcd's: an empty `range_end` means the key alone, "\0" all keys from the key on, anything else
-// all keys from the key up to, and without, the range end. prefix_end() makes one for a prefix.
+// Ranges are etcd's: an empty `range_end` means the key alone, open_end() all keys from the key on, anything
+// else all keys from the key up to, and without, the range end. prefix_end() makes one for a prefix.
 #pragma once
 
 #include <chrono>
+#include <concepts>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -25,6 +26,10 @@ namespace kvbus {
 
 // The `range_end` that makes an operation cover every key that starts with `prefix`.
 [[nodiscard]] std::string prefix_end(std::string_view prefix);
+// The `range_end` for all keys from the key on: one zero byte. The literal "\0" would make an empty string.
+[[nodiscard]] inline std::string open_end() {
+    return {'\0'};
+}
 
 // --- options -----------------------------------------------------------------------------------------------
 
@@ -106,6 +111,15 @@ struct Compare {
 [[nodiscard]] Compare mod_revision_of(std::string key, Relation relation, std::uint64_t revision);
 [[nodiscard]] Compare value_of(std::string key, Relation relation, std::string value);
 [[nodiscard]] Compare lease_of(std::string key, Relation relation, LeaseId lease);
+[[nodiscard]] Compare create_revision_of(std::string key, Relation relation,
+                                         std::same_as<Revision> auto revision) {
+    return create_revision_of(std::move(key), relation, revision.value);
+}
+
+[[nodiscard]] Compare mod_revision_of(std::string key, Relation relation,
+                                      std::same_as<Revision> auto revision) {
+    return mod_revision_of(std::move(key), relation, revision.value);
+}
 
 struct TxnPut {
     std::string key;

@@ -19,7 +19,7 @@ namespace kvbus {
 // For an AuthChange. Errors: invalid_argument (it is empty), io (no memory).
 [[nodiscard]] Result<PasswordHash> hash_password(std::string_view password);
 
-// A token lasts 12 hours of cluster time. It ends earlier with its user, the password or the cluster's key.
+// A token expires 12 hours of cluster time after its last use. It ends earlier with its user or password.
 // Errors: unauthenticated (name or password is wrong), overloaded (after five wrong ones: one try a second).
 [[nodiscard]] Result<std::string> log_in(Client& client, std::string_view name, std::string_view password);
 

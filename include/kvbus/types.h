@@ -6,6 +6,7 @@
 #include <compare>
 #include <cstdint>
 #include <functional>
+#include <iosfwd>
 #include <optional>
 #include <string>
 #include <tuple>
@@ -24,6 +25,12 @@ struct Strong {
     friend constexpr auto operator<=>(Strong, Strong) = default;
     constexpr explicit operator bool() const { return value != 0; }
 };
+
+// The template parameters make it lose against an operator that a program has defined itself.
+template <class Char, class Traits, class Tag>
+std::basic_ostream<Char, Traits>& operator<<(std::basic_ostream<Char, Traits>& out, Strong<Tag> number) {
+    return out << number.value;
+}
 
 using ClusterId = Strong<struct ClusterTag>;
 using NodeId = Strong<struct NodeTag>;

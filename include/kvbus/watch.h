@@ -12,6 +12,10 @@
 //         for (const kvbus::WatchEvent& event : batch->events) work_on(event.kv);
 //     });
 //
+// Without a revision, watch() and Watcher's constructor return once the watch has begun, so it misses no
+// later write. They return earlier in a callback, and when no node answers within ClientOptions::timeout; the
+// first batch of WatchOptions::progress then tells when the watch has begun.
+//
 // A watch goes on through failures of nodes and changes of leaders, without a gap and without a repeated
 // event, for as long as its place in the history is held; it ends with Code::compacted when it is not. It
 // asks for more only once the callback has returned: a slow one delays itself alone, and memory stays

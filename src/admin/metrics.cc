@@ -58,7 +58,7 @@ struct Exposition : wire::Visitor {
     void operator()(std::string_view /*field*/, const auto& /*value*/) {}
 };
 
-void add_role(Exposition& out, const EndpointStatus& status) {
+void add_role(Exposition& out, const wire::NodeStatus& status) {
     const bool leads = status.role == "leader";
     out.single(wire::gauge("raft_term", "The current term."), status.header.term);
     out.single(wire::gauge("raft_has_leader", "1 when the node knows a leader."),
@@ -74,7 +74,7 @@ void add_role(Exposition& out, const EndpointStatus& status) {
                   status.peers, [](const PeerStatus& peer) { return peer.lag; });
 }
 
-void add_histograms(Exposition& out, const EndpointStatus& status) {
+void add_histograms(Exposition& out, const wire::NodeStatus& status) {
     constexpr wire::Metric syncs{"histogram", "disk_sync_duration_seconds", "Synced writes of the log."};
     constexpr wire::Metric requests{"histogram", "request_duration_seconds",
                                     "Requests of this node's clients."};
@@ -87,7 +87,7 @@ void add_histograms(Exposition& out, const EndpointStatus& status) {
 
 }  // namespace
 
-std::string metrics_of(const EndpointStatus& status, bool is_healthy) {
+std::string metrics_of(const wire::NodeStatus& status, bool is_healthy) {
     Exposition out;
     out.single(wire::gauge("node_info", "Who the node is."), 1,
                fmt::format(R"(name="{}",version="{}",cluster_id="{:x}")", status.name, status.version,

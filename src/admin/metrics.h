@@ -5,8 +5,10 @@
 
 #include <kvbus/status.h>
 
+#include "wire/node_status.h"
+
 namespace kvbus::admin {
 
-[[nodiscard]] std::string metrics_of(const EndpointStatus& status, bool is_healthy);
+[[nodiscard]] std::string metrics_of(const wire::NodeStatus& status, bool is_healthy);
 
 }  // namespace kvbus::admin

@@ -6,7 +6,7 @@
 
 namespace kvbus::admin {
 
-std::shared_ptr<const Report> Reporter::report(Instant now, EndpointStatus status, Instant disk_moved) {
+std::shared_ptr<const Report> Reporter::report(Instant now, wire::NodeStatus status, Instant disk_moved) {
     using Seconds = std::chrono::duration<double>;
     if (sampled_ == never) sampled_ = now;
     if (now - sampled_ >= report_interval / 2) {

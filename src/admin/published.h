@@ -11,6 +11,7 @@
 
 #include "base/time.h"
 #include "node/health.h"
+#include "wire/node_status.h"
 
 namespace kvbus::admin {
 
@@ -26,7 +27,7 @@ struct Sample {  // of the time since the one before
 
 struct Report {
     Instant at;
-    EndpointStatus status;
+    wire::NodeStatus status;
     Instant disk_moved;
     std::vector<Sample> samples;  // the oldest first
 };
@@ -34,7 +35,7 @@ struct Report {
 // Makes one report after the other. Owned by the loop thread.
 class Reporter {
   public:
-    [[nodiscard]] std::shared_ptr<const Report> report(Instant now, EndpointStatus status,
+    [[nodiscard]] std::shared_ptr<const Report> report(Instant now, wire::NodeStatus status,
                                                        Instant disk_moved);
 
   private:

@@ -47,7 +47,7 @@ std::string time_in_words(std::uint64_t ms) {
     return seconds < 172'800 ? fmt::format("{} h", seconds / 3600) : fmt::format("{} days", seconds / 86'400);
 }
 
-std::string alarms_html(const EndpointStatus& status) {
+std::string alarms_html(const wire::NodeStatus& status) {
     std::string html;
     for (const Alarm& alarm : status.alarms)
         html += fmt::format(R"(<section class="alarm"><h2>{} for {}</h2><p>{}</p></section>)",
@@ -56,26 +56,29 @@ std::string alarms_html(const EndpointStatus& status) {
 }
 
 // A follower knows its own lag only.
-std::string member_row(const EndpointStatus& status, const PeerStatus& member) {
+std::string member_row(const wire::NodeStatus& status, const PeerStatus& member) {
     const bool is_self = member.id == status.header.node;
     const bool leads = member.id == status.header.leader;
     const bool knows_lag = !leads && (is_self || status.role == "leader");
+    const auto listed = std::ranges::find(status.members, member.id, &Member::id);
     std::string contact = is_self ? "this node" : "heard";
     if (member.is_silent()) contact = "silent for " + time_in_words(member.silence_ms);
     if (member.runs_twice) contact = "runs twice: stop the copy";
     return fmt::format(
-        R"(<tr><th scope="row">{}</th><td class="{}">{}</td><td>{}</td><td class="{}">{}</td></tr>)",
-        escaped(member.name), leads ? "leader" : "",
+        R"(<tr><th scope="row">{}<br><small>{}</small></th><td class="{}">{}</td><td>{}</td><td class="{}">{}</td></tr>)",
+        escaped(member.name), listed == status.members.end() ? "" : escaped(listed->client_url),
+        leads ? "leader" : "",
         leads               ? "leader"
         : member.is_learner ? "learner"
                             : "follower",
-        knows_lag ? grouped(member.lag)
-        : leads   ? "0"
-                  : "<small>leader knows</small>",
+        knows_lag              ? grouped(member.lag)
+        : leads                ? "0"
+        : status.header.leader ? "<small>leader knows</small>"
+                               : "<small>unknown</small>",
         member.is_silent() || member.runs_twice ? "wrong" : "", contact);
 }
 
-std::string members_html(const EndpointStatus& status) {
+std::string members_html(const wire::NodeStatus& status) {
     std::vector<PeerStatus> members = status.peers;
     members.push_back({status.header.node, status.name, status.is_learner, 0,
                        status.last - std::min(status.last, status.durable)});
@@ -120,7 +123,7 @@ std::string chart_html(const Report& report, const Chart& chart) {
         x_of(samples.back()));
 }
 
-std::string figures_html(const EndpointStatus& status) {
+std::string figures_html(const wire::NodeStatus& status) {
     const std::string limit = status.memory_limit_bytes == 0
                                   ? ""
                                   : " <small>of " + size_in_words(status.memory_limit_bytes) + "</small>";

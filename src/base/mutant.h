@@ -71,11 +71,14 @@ enum class Mutant : std::uint8_t {
     old_leaders_expiry_accepted,
     full_batch_of_an_earlier_time,
     clock_goes_back_with_the_first_commit,
+    outage_counts_against_leases,
     keep_alive_without_effect,
     ttl_outlives_overwrite,
 
     // Watches and locks.
     watch_resume_off_by_one,
+    watch_skips_compacted_events,
+    compaction_overtakes_watches,
     campaign_ignores_the_line,
 
     // Snapshots.

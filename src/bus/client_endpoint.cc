@@ -31,7 +31,8 @@ static_assert(wire::limits::client_frame_bytes_with(wire::limits::request_bytes_
 ClientEndpoint::ClientEndpoint(LoopStats& stats) : stats_(stats), intake_(waiting_limits) {}
 
 Result<void> ClientEndpoint::listen(const zmq::Context& context, const TcpUrl& url,
-                                    const std::string& secret_key, std::size_t frame_bytes_max) {
+                                    const std::string& secret_key, std::size_t frame_bytes_max,
+                                    bool has_zap_handler) {
     const Listener::Options options{.name = "client",
                                     .socket = {.type = zmq::Type::router,
                                                .frame_bytes_max = frame_bytes_max,
@@ -39,7 +40,8 @@ Result<void> ClientEndpoint::listen(const zmq::Context& context, const TcpUrl& u
                                                .linger_ms = 200,  // the last answers of a node that stops
                                                .curve = {secret_key}},
                                     .descriptors_kept = 256,
-                                    .counts = {stats_.client_connections, stats_.client_handshakes}};
+                                    .counts = {stats_.client_connections, stats_.client_handshakes},
+                                    .has_zap_handler = has_zap_handler};
     auto listener = Listener::open(context, url, options);
     if (!listener) return listener.error();
     listener_ = std::move(*listener);

@@ -23,7 +23,8 @@ class ClientEndpoint final : public node::Replies {
     explicit ClientEndpoint(LoopStats& stats);  // counts into `stats`
     // Before all else. With a secret key the port speaks CURVE. Errors: in_use, io.
     [[nodiscard]] Result<void> listen(const zmq::Context& context, const TcpUrl& url,
-                                      const std::string& secret_key, std::size_t frame_bytes_max);
+                                      const std::string& secret_key, std::size_t frame_bytes_max,
+                                      bool has_zap_handler);
 
     void send(const node::Route& route, std::string body) override;
     [[nodiscard]] bool has_room(const node::Route& route, std::size_t bytes) const override;

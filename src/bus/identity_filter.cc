@@ -10,6 +10,8 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include "bus/interpose/part_counter.h"
+
 namespace kvbus::bus {
 namespace {
 
@@ -29,18 +31,24 @@ void rename_identity(std::span<char> properties) {
         properties[at + identity_property.size() - 1] = '_';
 }
 
-// By descriptor. A connection that ends in its handshake leaves its entry behind. The next accepted one
-// replaces that entry, and an outgoing one of the bus receives nothing but a handshake.
-thread_local std::unordered_map<int, IdentityFilter> handshakes;
+struct Inspection {
+    IdentityFilter handshake;
+    PartCounter parts;
+};
+
+// By descriptor. A connection that ends leaves its entry behind. The next accepted one replaces that entry,
+// and an outgoing one of the bus receives nothing but a handshake.
+thread_local std::unordered_map<int, Inspection> inspections;
 
 // False: the connection is to end.
 bool filter_received(int descriptor, std::span<char> bytes) {
-    const auto handshake = handshakes.find(descriptor);
-    if (handshake == handshakes.end()) return true;
-    handshake->second.apply(bytes);
-    const bool may_go_on = !handshake->second.is_oversized();
-    if (handshake->second.is_done()) handshakes.erase(handshake);
-    return may_go_on;
+    const auto found = inspections.find(descriptor);
+    if (found == inspections.end()) return true;
+    auto& [handshake, parts] = found->second;
+    handshake.apply(bytes);
+    if (!handshake.is_oversized() && parts.take({bytes.data(), bytes.size()})) return true;
+    inspections.erase(found);
+    return false;
 }
 
 }  // namespace
@@ -88,7 +96,7 @@ void IdentityFilter::end_frame() {
 }
 
 void filter_identity_of(int descriptor) {
-    handshakes[descriptor] = {};
+    inspections[descriptor] = {};
 }
 
 }  // namespace kvbus::bus

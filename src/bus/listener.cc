@@ -29,6 +29,7 @@ Listener::Listener(zmq::Socket socket, int descriptor, const Options& options)
       descriptor_(descriptor),
       port_(options.port),
       has_keys_(!options.socket.curve.secret_key.empty()),
+      has_zap_handler_(options.has_zap_handler),
       connections_(socket_, options.name, options.socket.frame_bytes_max, options.counts),
       door_(descriptor, options.descriptors_kept, options.port == node::Port::clients) {}
 

@@ -25,6 +25,7 @@ class Listener {
         zmq::Options socket;       // but for its ZAP domain
         int descriptors_kept = 0;  // for all that are not connections of this listener
         Connections::Counts counts;
+        bool has_zap_handler = !socket.curve.secret_key.empty();
     };
     // Listens at `url`, on the port of `beside` if that is given. Errors: in_use, io.
     [[nodiscard]] static Result<std::unique_ptr<Listener>> open(const zmq::Context& context,
@@ -43,7 +44,7 @@ class Listener {
             is_drained_ = !part;
             if (!part) return;
             if (!part->more) {
-                user_id_ = socket_.user_id();
+                user_id_ = has_zap_handler_ ? socket_.user_id() : "";
                 connection_ = connections_.heard(socket_.source(), key(), part->bytes.size());
             }
             on_part(*part);
@@ -72,6 +73,7 @@ class Listener {
     int descriptor_;
     node::Port port_;
     bool has_keys_;
+    bool has_zap_handler_;          // without one, libzmq passes on the User-Id that the client itself claims
     std::string_view user_id_;      // see zap_handler.h
     std::uint32_t connection_ = 0;  // of the last message
     Blob address_;                  // of the last route: a sender of many frames shares one

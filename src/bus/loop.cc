@@ -105,12 +105,12 @@ Result<void> Loop::State::listen(const zmq::Context& context, const BusOptions& 
         zap = std::move(*handler);
     }
     const std::string secret = options.keys ? options.keys->server_secret_key : "";
-    Result<void> listening =
-        clients.listen(context, options.listen_client, secret, options.client_frame_bytes_max);
+    Result<void> listening = clients.listen(context, options.listen_client, secret,
+                                            options.client_frame_bytes_max, zap.has_value());
     if (listening) listening = peers.listen();
     if (!listening || !options.listen_plain) return listening;
     plain = std::make_unique<ClientEndpoint>(stats);
-    return plain->listen(context, *options.listen_plain, "", options.client_frame_bytes_max);
+    return plain->listen(context, *options.listen_plain, "", options.client_frame_bytes_max, zap.has_value());
 }
 
 Result<std::unique_ptr<Loop>> Loop::open(const BusOptions& options) {

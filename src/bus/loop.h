@@ -39,9 +39,10 @@ struct LoopStats {
     std::uint64_t client_frames_dropped = 0;  // answers to clients that were gone or did not read
     std::uint64_t peer_frames_in = 0;
     std::uint64_t peer_frames_out = 0;
-    std::uint64_t peer_frames_dropped = 0;  // peer away or not keeping up
-    std::uint64_t client_connections = 0;   // accepted
-    std::uint64_t client_handshakes = 0;    // of them turned out to speak ZMTP 3
+    std::uint64_t peer_frames_dropped = 0;            // peer away or not keeping up
+    std::uint64_t connected_peer_frames_dropped = 0;  // of those, the latter
+    std::uint64_t client_connections = 0;             // accepted
+    std::uint64_t client_handshakes = 0;              // of them turned out to speak ZMTP 3
     std::uint64_t peer_connections = 0;
     std::uint64_t peer_handshakes = 0;
     std::uint64_t peers_connected = 0;          // now

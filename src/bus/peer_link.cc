@@ -12,6 +12,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
+// Of one lane. Raft's window and the limit on requests in flight stop a sender earlier, so only a peer that
+// does not read loses frames.
+constexpr std::uint64_t unsent_bytes_max = 64 << 20;
 constexpr Duration reconnect_pause = 20ms;
 constexpr Duration failure_pause = 200ms;
 constexpr Duration change_over_pause = 500ms;  // for the peer to reach the level, too
@@ -37,8 +40,8 @@ PeerLink::PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane 
     : context_(std::move(context)),
       options_{.frame_bytes_max = 1 << 10,  // the peer sends nothing back
                .received_max = 1,
-               // Frames. The bytes are bounded by Raft's window, or by the chunks that the peer asked for.
-               .sent_max = lane == node::Lane::bulk ? 4 : 64,
+               // Chunks are bounded by their number, other frames by unsent_bytes_max.
+               .sent_max = lane == node::Lane::bulk ? 4 : 0,
                .io_thread = io_thread,
                .curve = curve},
       peer_(std::move(peer)),
@@ -46,9 +49,10 @@ PeerLink::PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane 
       own_server_key_(curve.server_key),
       probed_(lane == node::Lane::control ? socket_address(address) : std::nullopt) {}
 
-bool PeerLink::send(std::string frame) {
+bool PeerLink::send(std::string frame, node::Lane lane) {
     auto& socket = connected_ ? connected_ : connecting_;  // which may have connected since the last turn
-    return socket && socket->send(std::move(frame));
+    const auto& unsent = lane == node::Lane::forwarded ? unsent_forwarded_ : unsent_;
+    return socket && unsent->bytes < unsent_bytes_max && socket->send_counted(std::move(frame), unsent);
 }
 
 void PeerLink::poll_for(PollSet& polled) const {

@@ -16,6 +16,7 @@
 #pragma once
 
 #include <chrono>
+#include <memory>
 #include <optional>
 #include <string>
 
@@ -39,7 +40,7 @@ class PeerLink {
     PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane lane, const TcpUrl& address,
              const zmq::Curve& curve);
 
-    [[nodiscard]] bool send(std::string frame);  // false: dropped
+    [[nodiscard]] bool send(std::string frame, node::Lane lane);  // false: dropped
 
     void poll_for(PollSet& polled) const;
     [[nodiscard]] Instant deadline() const;
@@ -68,6 +69,8 @@ class PeerLink {
     std::optional<zmq::Socket> connecting_;
     std::optional<zmq::Socket> connected_;
     std::optional<zmq::Socket> replaced_;  // sends the rest of its queue
+    std::shared_ptr<zmq::Unsent> unsent_ = std::make_shared<zmq::Unsent>();
+    std::shared_ptr<zmq::Unsent> unsent_forwarded_ = std::make_shared<zmq::Unsent>();
     zmq::Type connected_type_{};
     bool tries_other_type_ = false;
     std::string own_server_key_;  // empty: without keys

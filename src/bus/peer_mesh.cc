@@ -22,9 +22,16 @@ PeerMesh::PeerMesh(const zmq::Context& context, const BusOptions& options, LoopS
 
 void PeerMesh::send(NodeId to, std::string frame, node::Lane lane) {
     const auto peer = std::ranges::find(peers_, to, [](const Peer& each) { return each.node.id; });
-    const bool sent = peer != peers_.end() && peer->control &&
-                      (lane == node::Lane::bulk ? peer->bulk : peer->control)->send(std::move(frame));
+    PeerLink* link =
+        peer == peers_.end() ? nullptr : (lane == node::Lane::bulk ? peer->bulk : peer->control).get();
+    const bool sent = link != nullptr && link->send(std::move(frame), lane);
     ++(sent ? stats_.peer_frames_out : stats_.peer_frames_dropped);
+    if (!sent && link != nullptr && link->is_connected()) ++stats_.connected_peer_frames_dropped;
+}
+
+void PeerMesh::resolve_again(NodeId node) {
+    for (Peer& peer : peers_)
+        if (peer.node.id == node) peer.is_unanswered = true;
 }
 
 void PeerMesh::update(Instant now) {
@@ -100,6 +107,7 @@ void PeerMesh::take_addresses(Instant now) {
     for (const LookUp& found : resolver_.take()) {
         for (Peer& peer : peers_) {
             if (peer.url.host != found.host || peer.url.port != found.port || !peer.lacks_address()) continue;
+            peer.is_unanswered = false;
             if (!found.address.empty()) {
                 open_links(peer, {found.address, found.port, found.address.find(':') != found.address.npos});
             } else if (peer.gate.pass(now)) {

@@ -6,8 +6,8 @@
 // it.
 //
 // Always: a send never blocks. A frame for a peer that is not connected, or does not keep up, is dropped and
-// counted: the bus is lossy by contract, and Raft sends again what matters. A connection stays, whatever
-// becomes of the peer's host name.
+// counted: the bus is lossy by contract, and Raft sends again what matters. While the peer answers, its
+// connection stays, whatever becomes of its host name.
 #pragma once
 
 #include <chrono>
@@ -37,6 +37,7 @@ class PeerMesh final : public node::Transport {
     void connect(std::span<const Member> nodes) override { wanted_.emplace(nodes.begin(), nodes.end()); }
     void change_over() { sockets_ = PeerSockets::dealer_router; }
 
+    void resolve_again(NodeId node) override;
     void send(NodeId to, std::string frame, node::Lane lane) override;
 
     // In this order, once per turn.
@@ -50,14 +51,17 @@ class PeerMesh final : public node::Transport {
     struct Peer {
         Member node;
         TcpUrl url;
-        bool has_name = false;  // rather than an address
+        bool has_name = false;       // rather than an address
+        bool is_unanswered = false;  // a connection proves nothing: another node may have accepted it
         Instant next_look_up;
         LogGate gate{std::chrono::minutes{1}};
         TcpUrl address;                           // of the links
         std::unique_ptr<PeerLink> control, bulk;  // both, once there is an address
 
         // A name may stand for another address by now, as long as the known one does not answer.
-        [[nodiscard]] bool lacks_address() const { return has_name && !(control && control->is_connected()); }
+        [[nodiscard]] bool lacks_address() const {
+            return has_name && (is_unanswered || !control || !control->is_connected());
+        }
     };
 
     void choose(const std::vector<Member>& wanted);

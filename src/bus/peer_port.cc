@@ -84,6 +84,7 @@ void PeerPort::take(Instant now, Receiver& receiver, zmq::Part part, Handler& ha
         handler.peer_frame(now, part.bytes, from.key());
     } else if (verdict == Intake::Verdict::refused) {
         ++stats_.peer_frames_dropped;
+        ++stats_.connected_peer_frames_dropped;
         connections.log_refused_frame(now, "too many bytes wait already");
     }
 }

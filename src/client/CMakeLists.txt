@@ -11,6 +11,10 @@ kvbus_library(client
   DEPENDS kvbus_client_core
   PRIVATE_DEPENDS kvbus_zmq)
 
+if(NOT KVBUS_CLIENT_ONLY)
+  kvbus_library(client_extensions SOURCES extensions.cc DEPENDS kvbus_client)
+endif()
+
 # A program that has no use for passwords need not link libsodium.
 set_source_files_properties(password.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 

@@ -103,12 +103,12 @@ class Download {
 
     // A large snapshot takes longer than one request may, so the node is asked again as long as it answers.
     Result<void> take_snapshot() {
-        auto taken = ask<SnapshotTaken>(wire::SnapshotRequest{});
+        auto taken = ask<SnapshotTaken>(wire::SnapshotRequest{{}, machine::level_newest});
         while (taken.ok() && taken->manifest.empty()) {
             notify(
                 holder_ +
                 ": the node is still taking the snapshot, or another backup is being made of its last one");
-            taken = ask<SnapshotTaken>(wire::SnapshotRequest{Index{taken->at_least}});
+            taken = ask<SnapshotTaken>(wire::SnapshotRequest{Index{taken->at_least}, machine::level_newest});
         }
         if (!taken.ok()) return taken.error();
         auto manifest = wire::decode_manifest(taken->manifest);

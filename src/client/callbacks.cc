@@ -117,6 +117,10 @@ Body result_for(const std::function<void(Result<Body>)>&, wire::Reply& reply) {
     return std::move(body);
 }
 
+EndpointStatus result_for(const Client::OnStatus&, wire::Reply& reply) {
+    return result_for(OnNodeStatus{}, reply);
+}
+
 }  // namespace
 
 void deliver(Callback callback, Error error) {

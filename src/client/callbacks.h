@@ -19,12 +19,13 @@ using OnWatchAnswer = std::function<void(Result<WatchAnswer>)>;
 using OnLogin = std::function<void(Result<wire::LoginReply>)>;
 using OnConnections = std::function<void(Result<ConnectionList>)>;
 using OnSettings = std::function<void(Result<SettingList>)>;
+using OnNodeStatus = std::function<void(Result<wire::NodeStatus>)>;
 using OnUsage = std::function<void(Result<UsagePart>)>;
 using Callback = std::variant<Client::OnPut, Client::OnGet, Client::OnRemove, Client::OnAppend,
                               Client::OnIncrement, Client::OnTxn, Client::OnLease, Client::OnDone,
                               Client::OnLeaseStatus, Client::OnLeases, Client::OnStatus, Client::OnMembers,
                               Client::OnCampaign, Client::OnSnapshot, Client::OnSnapshotChunk, OnWatchAnswer,
-                              Client::OnAuth, OnLogin, OnConnections, OnSettings, OnUsage>;
+                              Client::OnAuth, OnLogin, OnConnections, OnSettings, OnUsage, OnNodeStatus>;
 
 // Calls it with the error, or with the reply in the form that the interface promises.
 void deliver(Callback callback, Error error);

@@ -27,7 +27,8 @@ wire::RangeRequest range(std::string_view key, const GetOptions& options) {
 
 Client::Client(ClientOptions options) : impl_(std::make_unique<Impl>(options)) {}
 Client::Client(Client& shared, std::string token)
-    : impl_(std::make_unique<Impl>(*shared.impl_, std::move(token))) {}
+    : impl_(std::make_unique<Impl>(*shared.impl_, client::Identity{std::move(token)})) {}
+Client::Client(std::in_place_t, std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
 Client::~Client() = default;
 
 // --- keys ------------------------------------------------------------------------------------------------
@@ -121,6 +122,7 @@ Watch Client::watch(std::string_view key, const WatchOptions& options, OnWatch o
     const auto watch = std::make_shared<Watch::Impl>(impl_->gate(), key, options,
                                                      Watch::Impl::Pace::automatic, std::move(on_batch));
     watch->start();
+    impl_->await_start(*watch);
     return Watch(watch);
 }
 

@@ -3,6 +3,7 @@
 #include "base/random.h"
 #include "client/client_options.h"
 #include "client/key_files.h"
+#include "client/watch_impl.h"
 #include "wire/auth.h"
 
 namespace kvbus {
@@ -47,13 +48,24 @@ Client::Impl::Impl(const ClientOptions& options)
       gate_(std::make_shared<client::LoopGate>(loop(), options.watches_max)) {}
 
 // A node skips a bearer that it cannot read, and the call would be made as the user before it in the frame.
-Client::Impl::Impl(const Impl& shared, std::string token)
+Client::Impl::Impl(const Impl& shared, client::Identity identity)
     : endpoints_(shared.endpoints_), loop_(shared.loop_) {
     if (shared.loop() == nullptr) loop_ = shared.reason();
-    if (token.empty() || token.size() > wire::token_bytes_max)
+    if (identity == client::Identity{} || identity.token.size() > wire::token_bytes_max)
         loop_ = Error{Code::unauthenticated, "the token is not one that log_in() gave; log in again"};
-    gate_ = loop_.ok() ? shared.gate_->as_bearer_of(std::move(token))
+    gate_ = loop_.ok() ? shared.gate_->acting_as(std::move(identity))
                        : std::make_shared<client::LoopGate>(nullptr);
+}
+
+std::unique_ptr<Client> Client::Impl::acting_as(Client& shared, client::Identity identity) {
+    return std::unique_ptr<Client>(
+        new Client(std::in_place, std::make_unique<Impl>(of(shared), std::move(identity))));
+}
+
+// After one wait in vain the next watches do not wait, or a thousand would take a thousand timeouts.
+void Client::Impl::await_start(Watch::Impl& watch) {
+    if (on_loop_thread() || monotonic_now() < watches_wait_from_.load()) return;
+    if (!watch.await_revision(loop()->timeout())) watches_wait_from_ = monotonic_now() + loop()->timeout();
 }
 
 Client::Impl::~Impl() {
@@ -65,7 +77,7 @@ Client::Impl::~Impl() {
 
 void Client::Impl::submit(const client::Operation& operation, client::Callback done, client::Route route) {
     if (loop() == nullptr) return client::deliver(std::move(done), reason());
-    route.token = gate_->token();
+    route.identity = gate_->identity();
     loop()->submit(operation, std::move(done), route);
 }
 

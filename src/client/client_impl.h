@@ -1,6 +1,7 @@
 // What a Client is made of: either a running loop, or the reason why there is none, which every call gets.
 #pragma once
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <string>
@@ -19,9 +20,13 @@ namespace kvbus {
 class Client::Impl {
   public:
     explicit Impl(const ClientOptions& options);
-    Impl(const Impl& shared, std::string token);
+    Impl(const Impl& shared, client::Identity identity);
     ~Impl();
     [[nodiscard]] static Impl& of(Client& client) { return *client.impl_; }
+    // For a gateway: as Client(shared, token), with what the gateway knows of its own client.
+    [[nodiscard]] static std::unique_ptr<Client> acting_as(Client& shared, client::Identity identity);
+    // Waits until a watch without a revision has one, so that it misses no later write.
+    void await_start(Watch::Impl& watch);
     [[nodiscard]] const std::vector<std::string>& endpoints() const { return endpoints_; }  // of the options
 
     // Any thread. Without a timeout of its own the call has that of the client.
@@ -49,6 +54,7 @@ class Client::Impl {
 
   private:
     client::ForkDetector fork_;
+    std::atomic<Instant> watches_wait_from_{};
     std::vector<std::string> endpoints_;
     std::unique_ptr<client::Loop> own_loop_;  // none when the loop is another client's
     Result<client::Loop*> loop_;

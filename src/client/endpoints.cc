@@ -1,6 +1,7 @@
 #include "client/endpoints.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/check.h"
 #include "wire/limits.h"
@@ -69,6 +70,10 @@ void Endpoints::disconnected(EndpointId id, std::string_view reason) {
     place_leader();
 }
 
+void Endpoints::moved(EndpointId id) {
+    if (std::exchange(at(id).node_changed, false)) at(id).node = {};
+}
+
 void Endpoints::suspect(EndpointId id, Instant until) {
     at(id).suspect_until = until;
 }
@@ -109,6 +114,7 @@ bool Endpoints::learn(EndpointId from, const Header& header, const Error* refusa
         leader_ = header.leader;
     }
     if (leader_news || endpoint.node != header.node) {
+        if (endpoint.node && endpoint.node != header.node) endpoint.node_changed = true;
         endpoint.node = header.node;
         place_leader();
     }
@@ -116,11 +122,13 @@ bool Endpoints::learn(EndpointId from, const Header& header, const Error* refusa
 }
 
 bool Endpoints::learn(std::span<const Member> members) {
-    if (stay_on_given_ || members.empty()) return true;
+    if (!learns_members() || members.empty()) return true;
     bool complete = true;
     free_places();
-    for (Endpoint& endpoint : endpoints_)
+    for (Endpoint& endpoint : endpoints_) {
         endpoint.general = endpoint.given;
+        endpoint.has_left = endpoint.node && std::ranges::count(members, endpoint.node, &Member::id) == 0;
+    }
     for (const Member& member : members) {
         if (member.client_url.empty()) {
             complete = false;
@@ -137,6 +145,7 @@ bool Endpoints::learn(std::span<const Member> members) {
         at(id).free = false;
         at(id).general = true;
         at(id).node = member.id;
+        at(id).has_left = false;
     }
     place_leader();
     return complete;
@@ -152,7 +161,13 @@ void Endpoints::place_leader() {
 }
 
 bool Endpoints::usable(EndpointId id) const {
-    return at(id).general && at(id).connected && !at(id).foreign;
+    const auto serves = [](const Endpoint& endpoint) {
+        return endpoint.general && endpoint.connected && !endpoint.foreign;
+    };
+    if (!serves(at(id))) return false;
+    return at(id).given || !stay_on_given_ || std::ranges::none_of(endpoints_, [&](const Endpoint& endpoint) {
+               return endpoint.given && serves(endpoint);
+           });
 }
 
 bool Endpoints::good(EndpointId id, Instant now) const {
@@ -190,8 +205,13 @@ bool Endpoints::any_usable() const {
 }
 
 bool Endpoints::all_foreign() const {
-    return std::ranges::all_of(
-        endpoints_, [](const Endpoint& endpoint) { return !endpoint.general || endpoint.foreign; });
+    bool any = false;
+    for (const Endpoint& endpoint : endpoints_) {
+        if (!endpoint.general) continue;
+        if (!endpoint.foreign && (!endpoint.has_left || endpoint.connected)) return false;
+        any = any || endpoint.foreign;
+    }
+    return any;
 }
 
 bool Endpoints::any_refuses() const {

@@ -24,6 +24,10 @@ class Endpoints {
   public:
     Endpoints(const std::vector<std::string>& given, bool stay_on_given);
 
+    // Of a session that stays on the given endpoints: it uses the other members while none of those is
+    // usable.
+    void fall_back_on_members() { falls_back_ = true; }
+    [[nodiscard]] bool learns_members() const { return !stay_on_given_ || falls_back_; }
     // Finds or adds an endpoint that only calls to exactly it use. None when there are too many.
     [[nodiscard]] std::optional<EndpointId> pin(const std::string& url);
 
@@ -37,6 +41,11 @@ class Endpoints {
     // The highest term in which a reply has named a leader; 0: none has.
     [[nodiscard]] std::uint64_t leader_term() const { return leader_term_; }
 
+    // Another node than before, or one of another cluster, answers there. The host name may have moved.
+    [[nodiscard]] bool has_other_node(EndpointId id) const {
+        return wanted(id) && (at(id).foreign || at(id).node_changed);
+    }
+    void moved(EndpointId id);
     void connected(EndpointId id);
     void disconnected(EndpointId id, std::string_view reason);         // or not connected in the first place
     void refuses(EndpointId id, bool does) { at(id).refuses = does; }  // the client's key, or one without
@@ -85,7 +94,9 @@ class Endpoints {
         bool refuses = false;
         bool free = false;  // another one may take the place
         bool reads_addressee = true;
-        NodeId node;  // that answers there, once known
+        bool node_changed = false;
+        bool has_left = false;  // its node is no member any more
+        NodeId node;            // that answers there, once known
         Instant suspect_until{};
         std::string reason = "no connection yet";
     };
@@ -101,6 +112,7 @@ class Endpoints {
     void place_leader();
 
     bool stay_on_given_;
+    bool falls_back_ = false;
     std::vector<Endpoint> endpoints_;
     EndpointId current_;
     ClusterId cluster_;

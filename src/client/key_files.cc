@@ -4,6 +4,8 @@
 #include <cerrno>
 #include <cstdlib>
 #include <filesystem>
+#include <map>
+#include <mutex>
 #include <system_error>
 #include <utility>
 
@@ -45,6 +47,9 @@ Error unusable(const std::string& path, const std::string& why) {
 Result<std::string> read_secret(const std::string& path) {
     const OpenFile file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
     struct stat status {};
+    if (file.fd() < 0 && errno == EACCES)
+        return unusable(
+            path, system_reason() + "; let user " + std::to_string(geteuid()) + " or its group read it");
     if (file.fd() < 0 || fstat(file.fd(), &status) != 0) return unusable(path, system_reason());
     if (S_ISREG(status.st_mode) && (status.st_mode & (S_IRWXO | S_IWGRP)) != 0)
         return unusable(path, "others can read or change it; run: chmod 600 " + path);
@@ -59,10 +64,24 @@ Result<std::string> read_secret(const std::string& path) {
     return unusable(path, "it is too large to be one");
 }
 
+// A pipe, as of --keys <(pass show kvbus), can be read only once, and a program may make several clients.
+Result<std::string> read_secret_or_pipe(const std::string& path) {
+    struct stat status {};
+    if (stat(path.c_str(), &status) != 0 || !S_ISFIFO(status.st_mode)) return read_secret(path);
+    static std::mutex mutex;
+    static std::map<std::pair<dev_t, ino_t>, std::string> drained;
+    const std::lock_guard lock(mutex);
+    const std::pair pipe{status.st_dev, status.st_ino};
+    if (drained.contains(pipe)) return drained.at(pipe);
+    Result<std::string> bytes = read_secret(path);
+    if (bytes) drained.emplace(pipe, *bytes);
+    return bytes;
+}
+
 }  // namespace
 
 Result<wire::KeyFile> read_key_file(const std::string& path) {
-    const Result<std::string> bytes = read_secret(path);
+    const Result<std::string> bytes = read_secret_or_pipe(path);
     if (!bytes) return bytes.error();
     Result<wire::KeyFile> file = wire::parse_key_file(*bytes);
     if (!file) return unusable(path, file.error().message);

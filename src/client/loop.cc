@@ -24,8 +24,8 @@ constexpr int frames_per_turn_max = 256;  // of one connection: the others and s
 constexpr std::size_t bytes_per_turn_max = 128 << 10;
 constexpr std::size_t fixed_fds = 3;
 constexpr std::size_t fds_per_link = 2;
-// libzmq connects again by itself, but not to what has once spoken something else; and a name may stand for
-// another address by now.
+
+// libzmq connects again by itself, but not to what has once spoken something else.
 constexpr Duration renewal_interval = std::chrono::seconds{5};
 constexpr Duration knock_interval = std::chrono::seconds{1};  // after a refusal: the key may have been added
 constexpr Duration other_key_pause = std::chrono::milliseconds{50};
@@ -74,13 +74,13 @@ Loop::~Loop() {
 
 Result<void> Loop::enqueue(const Operation& operation, Callback& done, const Route& route) {
     const Duration timeout = route.timeout.value_or(timeout_);
-    if (on_loop_thread() && route.token.empty()) {
+    if (on_loop_thread() && !route.identity) {
         session_.submit(now_, callbacks_.add(std::move(done)), operation, now_ + timeout, route.url);
         return {};
     }
     StoredOperation stored;
     if (Result<void> valid = stored.store(operation); !valid.ok()) return valid;
-    stored.token = route.token;
+    stored.identity = route.identity;
     if (!route.background && waiting_.fetch_add(1, std::memory_order_relaxed) >= waiting_max_) {
         waiting_.fetch_sub(1, std::memory_order_relaxed);
         return Error{Code::overloaded, "this client has " + std::to_string(waiting_max_) +
@@ -179,19 +179,31 @@ void Loop::take_events(EndpointId endpoint, Link& link) {
     link.events_pending = false;
     while (const std::optional<LinkEvent> event = link.connection->next_event()) {
         if (event->up) {
+            link.keys_failed = 0;
             session_.connected(now_, endpoint);
         } else if (event->is_refused) {
             link.next_try = now_ + knock_interval;
             session_.refused_by(endpoint, event->reason);
+        } else if (event->is_handshake_failed) {
+            handshake_failed(endpoint, link, event->reason);
         } else {
-            if (event->is_handshake_failed && link.cluster_key == cluster_key_for(link))
-                ++link.handshakes_failed;
-            const bool is_outdated = event->is_handshake_failed && link.cluster_key != cluster_key_for(link);
-            link.next_try =
-                is_outdated ? std::min(link.next_try, now_ + other_key_pause) : now_ + renewal_interval;
+            if (session_.endpoints().is_connected(endpoint)) link.next_try = now_ + renewal_interval;
             session_.disconnected(endpoint, event->reason);
         }
     }
+}
+
+// During a rotation the node may have any of the cluster's keys. Calls fail only when all were tried.
+void Loop::handshake_failed(EndpointId endpoint, Link& link, std::string_view reason) {
+    if (link.cluster_key == cluster_key_for(link)) {
+        ++link.handshakes_failed;
+        ++link.keys_failed;
+    }
+    if (link.cluster_key != cluster_key_for(link))
+        link.next_try = std::min(link.next_try, now_ + other_key_pause);
+    if (link.keys_failed < session_.cluster_keys().size()) return;
+    link.keys_failed = 0;
+    session_.disconnected(endpoint, reason);
 }
 
 // Once per turn: a callback that starts a call which fails at once must not keep the loop from its other
@@ -209,16 +221,25 @@ void Loop::deliver_completions() {
 }
 
 void Loop::keep_connections() {
+    if (falls_back_) session_.fall_back_on_members();
     links_.resize(std::max(links_.size(), session_.endpoints().count()));
     take_addresses();
     for (std::size_t i = 0; i < links_.size(); ++i) {
-        if (!session_.endpoints().wanted(EndpointId{i + 1})) {
-            links_[i].close();
-        } else if (is_down(i) && links_[i].next_try <= now_) {
-            links_[i].next_try = now_ + renewal_interval;
-            connect(i);
+        const EndpointId endpoint{i + 1};
+        Link& link = links_[i];
+        if (!session_.endpoints().wanted(endpoint)) {
+            link.close();
+            continue;
         }
+        if (may_have_moved(i) && link.next_look_up <= now_) look_up(i);
+        if (!is_down(i) || link.next_try > now_) continue;
+        link.next_try = now_ + renewal_interval;
+        if (!link.address.empty()) open(i);
     }
+}
+
+bool Loop::may_have_moved(std::size_t link) const {
+    return is_down(link) || session_.endpoints().has_other_node(EndpointId{link + 1});
 }
 
 bool Loop::is_down(std::size_t link) const {
@@ -228,19 +249,23 @@ bool Loop::is_down(std::size_t link) const {
 
 Instant Loop::next_try() const {
     Instant first = never;
-    for (std::size_t i = 0; i < links_.size(); ++i)
+    for (std::size_t i = 0; i < links_.size(); ++i) {
         if (is_down(i)) first = std::min(first, links_[i].next_try);
+        if (may_have_moved(i)) first = std::min(first, links_[i].next_look_up);
+    }
     return first;
 }
 
 // libzmq is given addresses only: it would look a name up on the thread that all connections share.
-void Loop::connect(std::size_t link) {
+void Loop::look_up(std::size_t link) {
     const std::string& text = session_.endpoints().url(EndpointId{link + 1});
     const auto url = wire::tcp_url_of(text);
     if (url && !is_address(url->host)) {
+        links_[link].next_look_up = now_ + (is_down(link) ? look_up_interval : renewal_interval);
         resolver_.look_up(url->host, url->port, now_);
     } else {
-        open(link, text);
+        links_[link].next_look_up = never;
+        links_[link].address = text;
     }
 }
 
@@ -249,14 +274,16 @@ void Loop::take_addresses() {
         for (std::size_t i = 0; i < links_.size(); ++i) {
             const EndpointId endpoint{i + 1};
             const auto url = wire::tcp_url_of(session_.endpoints().url(endpoint));
-            if (!url || url->host != found.host || url->port != found.port || !is_down(i)) continue;
+            if (!url || url->host != found.host || url->port != found.port || !may_have_moved(i)) continue;
             if (found.address.empty()) {
-                links_[i].next_try = now_ + look_up_interval;
-                session_.disconnected(endpoint, "host name not found: " + found.failure);
-            } else {
-                open(i, text_of(wire::TcpUrl{found.address, found.port,
-                                             found.address.find(':') != found.address.npos}));
+                if (is_down(i)) session_.disconnected(endpoint, "host name not found: " + found.failure);
+                continue;
             }
+            const std::string address = text_of(
+                wire::TcpUrl{found.address, found.port, found.address.find(':') != found.address.npos});
+            if (std::exchange(links_[i].address, address) == address) continue;
+            session_.moved(endpoint);
+            links_[i].next_try = now_;
         }
     }
 }
@@ -266,9 +293,10 @@ std::string Loop::cluster_key_for(const Link& link) const {
     return keys.empty() ? "" : keys[link.handshakes_failed % keys.size()];
 }
 
-void Loop::open(std::size_t link, const std::string& url) {
+void Loop::open(std::size_t link) {
     links_[link].cluster_key = cluster_key_for(links_[link]);
-    Result<Connection> connection = Connection::open(context_, url, key_, links_[link].cluster_key);
+    Result<Connection> connection =
+        Connection::open(context_, links_[link].address, key_, links_[link].cluster_key);
     if (connection.ok()) {
         links_[link].connection.emplace(std::move(*connection));
         links_[link].events_pending = true;

@@ -35,7 +35,7 @@ struct Route {
     std::optional<Duration> timeout{};  // none: the client's
     // Sent by something that has one call under way at most, so that it needs no other bound on what waits.
     bool background = false;
-    std::string_view token{};  // whose call it is; empty: the client's
+    SharedIdentity identity{};
 };
 
 class Loop {
@@ -56,6 +56,9 @@ class Loop {
     void corked(const auto& submit_many) { mailbox_.corked(submit_many); }
     // On the loop thread only.
     void call_at(Instant due, std::function<void()> call) { timers_.add(due, std::move(call)); }
+    [[nodiscard]] Duration timeout() const { return timeout_; }
+    // Any thread. See Endpoints::fall_back_on_members().
+    void fall_back_on_members() { falls_back_ = true; }
     [[nodiscard]] bool on_loop_thread() const { return std::this_thread::get_id() == thread_.get_id(); }
 
   private:
@@ -72,14 +75,18 @@ class Loop {
         bool frames_pending = false;
         bool events_pending = false;
         Instant next_try;                   // to connect anew, while it is down
+        Instant next_look_up;               // of its host name, while it is down or another node answers
+        std::string address;                // of the connection, as a URL
         std::string cluster_key;            // that the connection expects
         std::size_t handshakes_failed = 0;  // chooses among the cluster's keys
+        std::size_t keys_failed = 0;        // since a failure was last reported
 
         // Another endpoint may take its place.
         void close() {
             connection.reset();
+            address.clear();
             frames_pending = events_pending = false;
-            next_try = {};
+            next_try = next_look_up = {};
         }
     };
 
@@ -93,8 +100,10 @@ class Loop {
     void deliver_completions();
     void keep_connections();
     [[nodiscard]] bool is_down(std::size_t link) const;
-    void connect(std::size_t link);
-    void open(std::size_t link, const std::string& url);
+    [[nodiscard]] bool may_have_moved(std::size_t link) const;
+    void look_up(std::size_t link);
+    void handshake_failed(EndpointId endpoint, Link& link, std::string_view reason);
+    void open(std::size_t link);
     [[nodiscard]] std::string cluster_key_for(const Link& link) const;
     void take_addresses();
     [[nodiscard]] Instant next_try() const;
@@ -106,6 +115,7 @@ class Loop {
     Mailbox<Submission> mailbox_;
     Wake stop_;
     std::atomic<bool> stopping_ = false;
+    std::atomic<bool> falls_back_ = false;
 
     zmq::Context context_;
     OwnKey key_;

@@ -10,14 +10,14 @@ LoopGate::LoopGate(Loop* loop, std::size_t watches) : shared_(std::make_shared<S
     shared_->watches.left = static_cast<std::ptrdiff_t>(watches);
 }
 
-std::shared_ptr<LoopGate> LoopGate::as_bearer_of(std::string token) const {
+std::shared_ptr<LoopGate> LoopGate::acting_as(Identity identity) const {
     auto gate = std::make_shared<LoopGate>(*this);
-    gate->token_ = std::move(token);
+    gate->identity_ = std::make_shared<const Identity>(std::move(identity));
     return gate;
 }
 
 Result<void> LoopGate::enqueue(const Operation& operation, Callback& done, Route route) {
-    route.token = token_;
+    route.identity = identity_;
     if (is_inherited()) return inherited_error();
     const std::lock_guard lock(shared_->mutex);
     if (shared_->loop == nullptr) return Error{Code::closed, "the client was closed"};

@@ -31,9 +31,9 @@ class LoopGate {
   public:
     explicit LoopGate(Loop* loop, std::size_t watches = client::watches_max);
 
-    // Another way through this gate, whose calls carry the token.
-    [[nodiscard]] std::shared_ptr<LoopGate> as_bearer_of(std::string token) const;
-    [[nodiscard]] const std::string& token() const { return token_; }
+    // Another way through this gate, whose calls carry the identity.
+    [[nodiscard]] std::shared_ptr<LoopGate> acting_as(Identity identity) const;
+    [[nodiscard]] const SharedIdentity& identity() const { return identity_; }
 
     // As Loop::enqueue(); closed once the client is gone.
     [[nodiscard]] Result<void> enqueue(const Operation& operation, Callback& done, Route route = {});
@@ -59,7 +59,7 @@ class LoopGate {
         Quota lock_watches{lock_watches_max};
     };
     std::shared_ptr<Shared> shared_;
-    std::string token_;
+    SharedIdentity identity_;
 };
 
 }  // namespace kvbus::client

@@ -83,7 +83,7 @@ Result<void> PartFile::finish() {
 
     const std::filesystem::path dir = std::filesystem::path(path_).parent_path();
     const int parent = ::open(dir.empty() ? "." : dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    const bool synced = parent >= 0 && fsync(parent) == 0;
+    const bool synced = parent >= 0 && (fsync(parent) == 0 || errno == EINVAL);  // EINVAL: nothing to sync
     const int number = errno;
     if (parent >= 0) close(parent);
     errno = number;

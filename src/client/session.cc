@@ -136,7 +136,7 @@ std::string_view Session::next_frame(Instant now, EndpointId endpoint) {
         wire::append_request(frame_, {.id = no_call, .body = wire::Addressee{cluster, members_as_of_}});
         ++frame_requests_;
     }
-    frame_token_.clear();
+    frame_identity_.reset();
     if (!options_.token.empty()) append_bearer({});
     const std::size_t preamble = frame_requests_;
     if (!queued_.empty() && check_.has_question_for(endpoint)) {
@@ -172,7 +172,7 @@ bool Session::pack(Instant now, EndpointId endpoint, Slot slot) {
         withhold(now, slot);
         return true;
     }
-    const bool needs_bearer = call.operation.token != frame_token_;
+    const bool needs_bearer = !is_same(call.operation.identity, frame_identity_);
     const std::size_t bytes =
         call.operation.bytes() + request_overhead + (needs_bearer ? bearer_bytes_max : 0);
     if (frame_requests_ + (needs_bearer ? 1 : 0) >= wire::limits::requests_per_frame_max) return false;
@@ -185,17 +185,18 @@ bool Session::pack(Instant now, EndpointId endpoint, Slot slot) {
         return true;
     }
     if (needs_sequence) call.sequence = sequences_.open();
-    if (needs_bearer) append_bearer(call.operation.token);
+    if (needs_bearer) append_bearer(call.operation.identity);
     append_request(now, endpoint, slot);
     return true;
 }
 
 // The requests behind it are the token's; without one they are the session's again.
-void Session::append_bearer(const std::string& token) {
-    wire::append_request(frame_,
-                         {.id = no_call, .body = wire::Bearer{token.empty() ? options_.token : token}});
+void Session::append_bearer(const SharedIdentity& identity) {
+    wire::Bearer bearer{options_.token};
+    if (identity) bearer = {identity->token, identity->host, identity->is_anonymous, identity->is_stream};
+    wire::append_request(frame_, {.id = no_call, .body = bearer});
     ++frame_requests_;
-    frame_token_ = token;
+    frame_identity_ = identity;
 }
 
 // A node is asked to answer a little before the client stops waiting, so that its word is heard.

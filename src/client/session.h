@@ -96,6 +96,8 @@ class Session {
     // Lost, or not to be had; the reason is for a person. What was outstanding there is sent elsewhere at
     // once.
     void disconnected(EndpointId endpoint, std::string_view reason);
+    void moved(EndpointId endpoint);  // its host name has a new address, to which the owner connects
+    void fall_back_on_members() { endpoints_.fall_back_on_members(); }
     // The endpoint does not let the client in. When none does, calls fail at once.
     void refused_by(EndpointId endpoint, std::string_view reason);
     [[nodiscard]] const std::vector<std::string>& cluster_keys() const {
@@ -138,7 +140,7 @@ class Session {
     [[nodiscard]] bool pack_held(Instant now, EndpointId endpoint);
     [[nodiscard]] bool pack(Instant now, EndpointId endpoint, Slot slot);
     [[nodiscard]] Patience patience_of(Instant now, const Call& call) const;
-    void append_bearer(const std::string& token);
+    void append_bearer(const SharedIdentity& identity);
     void append_request(Instant now, EndpointId endpoint, Slot slot);
     [[nodiscard]] std::optional<Error> too_much_under_way(bool is_watch) const;
     void complete(Slot slot, wire::Reply&& reply);
@@ -190,8 +192,8 @@ class Session {
     StoredOperation spare_;  // the buffer for the next submit()
     std::string frame_;
     std::size_t frame_requests_ = 0;
-    bool frame_has_call_ = false;  // beside what the session asks for itself
-    std::string frame_token_;      // of the last call in the frame
+    bool frame_has_call_ = false;    // beside what the session asks for itself
+    SharedIdentity frame_identity_;  // of the last call in the frame
     std::uint64_t bytes_ = 0;
     std::size_t watches_ = 0;  // under way
     std::uint64_t bad_replies_ = 0;

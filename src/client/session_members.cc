@@ -16,7 +16,7 @@ constexpr Duration refresh_interval_max = std::chrono::minutes{1};
 
 bool Session::may_refresh() const {
     const bool learns_keys = !options_.cluster_keys.empty();
-    const bool learns = !options_.stay_on_endpoints || learns_keys || asks_request_bytes_max_;
+    const bool learns = endpoints_.learns_members() || learns_keys || asks_request_bytes_max_;
     return learns && !refreshing_ && endpoints_.any_usable();
 }
 
@@ -24,8 +24,8 @@ void Session::refresh_members(Instant now) {
     if (!may_refresh() || now < refresh_at_) return;
     refreshing_ = true;
     refreshed_at_ = now;
-    refresh_at_ = now + options_.try_timeout;    // if it fails
-    (void)spare_.store(wire::MembersRequest{});  // it has no field that could be wrong
+    refresh_at_ = now + options_.try_timeout;                      // if it fails
+    (void)spare_.store(wire::MembersRequest{.subscribes = true});  // it cannot be invalid
     start(now, {}, spare_, now + options_.try_timeout, {}, true);
 }
 

@@ -30,6 +30,11 @@ void Session::disconnected(EndpointId endpoint, std::string_view reason) {
     leave(endpoint, reason);
 }
 
+void Session::moved(EndpointId endpoint) {
+    if (endpoints_.is_connected(endpoint)) disconnected(endpoint, "its host name has a new address");
+    endpoints_.moved(endpoint);
+}
+
 void Session::leave(EndpointId endpoint, std::string_view reason) {
     // Its machine may have been replaced. Once all that the session knows are, nobody is left to ask.
     if (endpoints_.is_connected(endpoint)) refresh_members_soon();

@@ -7,6 +7,7 @@
 
 #include <kvbus/error.h>
 
+#include "client/identity.h"
 #include "wire/client_frames.h"
 
 namespace kvbus::client {
@@ -28,10 +29,10 @@ class StoredOperation : private wire::EncodedRequest {
 
     void clear() {
         EncodedRequest::clear();
-        token.clear();
+        identity.reset();
     }
 
-    std::string token;  // whose call it is; empty: the session's
+    SharedIdentity identity;
 
     // Whether the reply can be the answer.
     [[nodiscard]] bool fits(const wire::Reply& reply) const;

@@ -24,9 +24,23 @@ Watch::Impl::~Impl() {
 }
 
 void Watch::Impl::start() {
+    if (!place_.has_revision()) revision_wait_ = revision_known_.emplace().get_future();
     if (entered_) return next();
-    tell_(Error{Code::overloaded, "this client has " + std::to_string(gate_->watches_max()) +
-                                      " watches; destroy some, or use another client"});
+    fail(Error{Code::overloaded, "this client has " + std::to_string(gate_->watches_max()) +
+                                     " watches; destroy some, or use another client"});
+}
+
+bool Watch::Impl::await_revision(Duration timeout) {
+    return !revision_wait_.valid() || revision_wait_.wait_for(timeout) == std::future_status::ready;
+}
+
+void Watch::Impl::end_wait() {
+    if (auto known = std::exchange(revision_known_, std::nullopt)) known->set_value();
+}
+
+void Watch::Impl::fail(const Error& error) {
+    end_wait();
+    tell_(error);
 }
 
 void Watch::Impl::next() {
@@ -36,16 +50,18 @@ void Watch::Impl::next() {
             self->answered(std::move(answer));
         });
     const Result<void> sent =
-        gate_->enqueue(place_.request(), done, {.timeout = request_timeout, .background = true});
-    if (!sent.ok()) tell_(sent.error());
+        (place_.has_begun() ? later_gate_ : gate_)
+            ->enqueue(place_.request(), done, {.timeout = request_timeout, .background = true});
+    if (!sent.ok()) fail(sent.error());
 }
 
 void Watch::Impl::answered(Result<client::WatchAnswer> answer) {
     if (!answer.ok()) {
-        if (client::is_final(answer.error().code)) return tell_(answer.error());
+        if (client::is_final(answer.error().code)) return fail(answer.error());
         return next();
     }
     std::optional<WatchBatch> batch = place_.advance(answer->header, std::move(answer->reply));
+    end_wait();
     if (batch) tell_(std::move(*batch));
     if (!batch || pace_ == Pace::automatic) next();
 }

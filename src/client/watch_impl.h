@@ -6,7 +6,9 @@
 
 #include <cstdint>
 #include <functional>
+#include <future>
 #include <memory>
+#include <optional>
 #include <string_view>
 
 #include <kvbus/watch.h>
@@ -28,7 +30,12 @@ class Watch::Impl : public std::enable_shared_from_this<Watch::Impl> {
          OnWatch tell);
     ~Impl();
 
+    // Both before start(). The second gate is used from the second batch on.
+    void resume() { place_.resume(); }
+    void continue_through(std::shared_ptr<client::LoopGate> gate) { later_gate_ = std::move(gate); }
     void start();
+    // False: the watch neither knows its first revision nor has failed within that time.
+    [[nodiscard]] bool await_revision(Duration timeout);
     void next();
     // Waits for a `tell` that is running, unless called in it.
     void cancel() { tell_.cancel(); }
@@ -42,11 +49,16 @@ class Watch::Impl : public std::enable_shared_from_this<Watch::Impl> {
 
   private:
     void answered(Result<client::WatchAnswer> answer);
+    void fail(const Error& error);
+    void end_wait();
 
     std::shared_ptr<client::LoopGate> gate_;
+    std::shared_ptr<client::LoopGate> later_gate_ = gate_;
     bool entered_;
     Pace pace_;
     client::WatchPlace place_;
+    std::optional<std::promise<void>> revision_known_;  // only while it is not
+    std::future<void> revision_wait_;
     client::GuardedCallback<void(Result<WatchBatch>)> tell_;
 };
 

@@ -18,7 +18,8 @@ wire::WatchRequest WatchPlace::request() const {
             .keys_only = options_.keys_only,
             .no_put = options_.no_put,
             .no_delete = options_.no_delete,
-            .no_wait = options_.progress && !begun_};
+            .no_wait = options_.progress && !begun_,
+            .resumes = begun_ || resumes_};
 }
 
 std::optional<WatchBatch> WatchPlace::advance(const Header& header, wire::WatchReply reply) {

@@ -18,6 +18,9 @@ class WatchPlace {
   public:
     WatchPlace(std::string_view key, const WatchOptions& options);
 
+    void resume() { resumes_ = true; }  // the first request continues an earlier watch
+    [[nodiscard]] bool has_begun() const { return begun_; }
+    [[nodiscard]] bool has_revision() const { return options_.revision.value != 0; }
     [[nodiscard]] wire::WatchRequest request() const;  // with views into this
 
     // The answer to request(), which goes_on(). Nothing when there is nothing to tell.
@@ -27,6 +30,7 @@ class WatchPlace {
     std::string key_;
     WatchOptions options_;  // `revision` is the place: the next to be told, none until that is known
     std::uint64_t offset_ = 0;
+    bool resumes_ = false;
     bool begun_ = false;        // some node has answered
     bool in_fragment_ = false;  // a part of the revision was told
 };

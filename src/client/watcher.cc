@@ -60,6 +60,7 @@ Watcher::Watcher(Client& client, std::string_view key, WatchOptions options)
         Client::Impl::of(client).gate(), key, options, Watch::Impl::Pace::asked,
         [state = state_.get()](Result<WatchBatch> batch) { state->told(std::move(batch)); });
     state_->watch->start();
+    Client::Impl::of(client).await_start(*state_->watch);
 }
 
 Watcher::~Watcher() = default;

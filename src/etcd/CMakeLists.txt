@@ -25,9 +25,10 @@ kvbus_library(etcd
   SOURCES auth.cc call.cc certificate_users.cc cluster.cc cluster_view.cc codec.cc connection.cc election.cc errors.cc
           gateway.cc kv.cc lease.cc maintenance.cc methods.cc observer.cc options.cc pages.cc relayed_watch.cc router.cc
           server.cc snapshot_file.cc snapshot_stream.cc tls.cc translation.cc watch_cursor.cc watch_stream.cc workers.cc
-  DEPENDS kvbus_etcd_http kvbus_etcd_messages kvbus_bolt kvbus_client kvbus_daemon kvbus_listener
+          login.cc certificates/client_verifier.cc certificates/file_watch.cc
+  DEPENDS kvbus_etcd_http kvbus_etcd_messages kvbus_bolt kvbus_client_extensions kvbus_daemon kvbus_listener
   PRIVATE_DEPENDS OpenSSL::SSL PkgConfig::SYSTEMD)
-set_target_properties(kvbus_etcd PROPERTIES UNITY_BUILD_BATCH_SIZE 14)
+set_target_properties(kvbus_etcd PROPERTIES UNITY_BUILD_BATCH_SIZE 15)
 
 add_executable(kvetcd main.cc)
 target_link_libraries(kvetcd PRIVATE kvbus_etcd)

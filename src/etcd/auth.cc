@@ -1,11 +1,14 @@
 // The service Auth, on the users and roles of kvbus. The nodes decide who may change them; what is checked
 // here only chooses among etcd's errors.
+#include "wire/auth.h"
+
 #include <algorithm>
 #include <functional>
 #include <set>
 
 #include <kvbus/password.h>
 
+#include "client/extensions.h"
 #include "etcd/services.h"
 
 namespace kvbus::etcd {
@@ -59,7 +62,8 @@ OrStatus<Reply> administer(const Caller& caller,
     if (gateway.root) {
         Result<AuthResult> auth = gateway.root->auth();
         if (!auth) return status_of(auth.error());
-        if (!auth->state.is_enabled) return act({*gateway.root, gateway, std::move(*auth)});
+        if (!auth->state.is_enabled)
+            return act({*client::acting_as(*gateway.root, {.host = caller.host}), gateway, std::move(*auth)});
         if (caller.is_anonymous) return errors::denied;
     }
     Result<AuthResult> auth = caller.client.auth();
@@ -72,6 +76,25 @@ OrStatus<Reply> administer(const Caller& caller,
     return act({caller.client, gateway, std::move(*auth)});
 }
 
+// These changes would stop a kvetcd, and so lock out all of its clients.
+std::optional<Status> refusal_for_gateways(const Administration& users, const User& user,
+                                           const AuthChange& change) {
+    const auto takes = [&](std::string_view role) {
+        return change.kind == Kind::delete_user || (change.kind == Kind::revoke_role && change.role == role);
+    };
+    const bool is_gateway = std::ranges::count(user.roles, gateway_role) > 0 && !user.keys.empty();
+    bool is_harmful =
+        is_gateway && (takes(gateway_role) || (change.kind == Kind::grant_role && change.role == root_role));
+    if (users.gateway.root && takes(root_role)) {
+        const Result<AuthResult> root = users.gateway.root->auth();
+        is_harmful = is_harmful || (root && root->caller == user.name);
+    }
+    if (!is_harmful) return std::nullopt;
+    return Status{GrpcCode::failed_precondition,
+                  "kvetcd itself connects as user " + user.name +
+                      ", so this change would lock out its clients; if that is intended, use 'kvctl user'"};
+}
+
 OrStatus<pb::Done> change_user(const Caller& caller, const AuthChange& change) {
     return administer<pb::Done>(caller, [&](const Administration& users) -> OrStatus<pb::Done> {
         const User* user = users.user(change.name);
@@ -80,6 +103,9 @@ OrStatus<pb::Done> change_user(const Caller& caller, const AuthChange& change) {
                              (change.kind == Kind::revoke_role && change.role == root_role);
         if (demotes && user->name == root_role && users.auth.state.is_enabled)
             return errors::invalid_management;
+        if (const auto refusal = refusal_for_gateways(users, *user, change)) return *refusal;
+        if (change.kind == Kind::set_password && user->password_id && !wire::has_password(*user))
+            return errors::no_password_user;
         if (change.kind == Kind::grant_role && !users.has_role(change.role))
             return users.unless_hidden(errors::role_not_found);
         if (change.kind == Kind::revoke_role && std::ranges::count(user->roles, change.role) == 0)
@@ -89,8 +115,11 @@ OrStatus<pb::Done> change_user(const Caller& caller, const AuthChange& change) {
 }
 
 // An empty password lets nobody in, so it is none.
-Result<PasswordHash> hash_of_password(const pb::User& request) {
-    if (request.password().empty() || request.options().no_password()) return PasswordHash{};
+Result<PasswordHash> hash_of_password(const auto& request) {
+    if (!request.hashedpassword().empty())
+        return Error{Code::invalid_argument,
+                     "hashedPassword: bcrypt hashes are not supported; send the password"};
+    if (request.password().empty()) return PasswordHash{};
     return hash_password(request.password());
 }
 
@@ -100,21 +129,6 @@ Permission permission_of(const std::string& key, const std::string& range_end, A
 }
 
 }  // namespace
-
-// The caller's own token may have ended, which is why it is here.
-OrStatus<pb::TokenReply> authenticate(const Caller& caller, const pb::User& request) {
-    const auto status = auth_status(caller, {});
-    if (const auto* failure = std::get_if<Status>(&status)) return *failure;
-    if (!std::get<pb::AuthStatusReply>(status).enabled()) return errors::auth_is_off;
-    const Result<std::string> token = log_in(caller.gateway.client, request.name(), request.password());
-    if (!token &&
-        (token.error().code == Code::unauthenticated || category_of(token.error().code) == Category::invalid))
-        return errors::wrong_password;
-    if (!token) return status_of(token.error());
-    pb::TokenReply reply;
-    reply.set_token(*token);
-    return reply;
-}
 
 OrStatus<pb::AuthStatusReply> auth_status(const Caller& caller, const pb::Empty& /*request*/) {
     pb::AuthStatusReply reply;
@@ -145,7 +159,8 @@ OrStatus<pb::Done> disable_auth(const Caller& caller, const pb::Empty& /*request
 OrStatus<pb::Done> add_user(const Caller& caller, const pb::User& request) {
     if (request.name().empty()) return errors::no_user_name;
     return administer<pb::Done>(caller, [&](const Administration& users) -> OrStatus<pb::Done> {
-        const Result<PasswordHash> password = hash_of_password(request);
+        const Result<PasswordHash> password =
+            request.options().no_password() ? wire::locked_password() : hash_of_password(request);
         if (!password) return status_of(password.error());
         return users.change({.kind = Kind::add_user, .name = request.name(), .password = *password});
     });
@@ -175,7 +190,7 @@ OrStatus<pb::Done> delete_user(const Caller& caller, const pb::User& request) {
     return change_user(caller, {.kind = Kind::delete_user, .name = request.name()});
 }
 
-OrStatus<pb::Done> change_password(const Caller& caller, const pb::User& request) {
+OrStatus<pb::Done> change_password(const Caller& caller, const pb::PasswordChange& request) {
     const Result<PasswordHash> password = hash_of_password(request);
     if (!password) return status_of(password.error());
     return change_user(caller, {.kind = Kind::set_password, .name = request.name(), .password = *password});
@@ -193,6 +208,10 @@ OrStatus<pb::Done> revoke_role(const Caller& caller, const pb::RevokeRole& reque
 
 OrStatus<pb::Done> add_role(const Caller& caller, const pb::NamedRole& request) {
     if (request.name().empty()) return errors::no_role_name;
+    if (request.name() == gateway_role)
+        return Status{
+            GrpcCode::invalid_argument,
+            "the role gateway is built into kvbus, and lets its users act as others; choose another name"};
     return administer<pb::Done>(caller, [&](const Administration& users) -> OrStatus<pb::Done> {
         const std::string name(request.name() == root_role ? root_was_added : request.name());
         return users.change({.kind = Kind::add_role, .role = name});

@@ -1,6 +1,11 @@
 #include "etcd/call.h"
 
+#include <algorithm>
+
+#include "base/clock.h"
+#include "client/extensions.h"
 #include "etcd/etcd.pb.h"
+#include "wire/auth.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -11,22 +16,31 @@ constexpr Duration leaderless_max = std::chrono::seconds{3};
 
 }  // namespace
 
-Call::Call(Gateway& gateway, const Method& method, RequestHead head, std::string certificate_name,
-           std::shared_ptr<ReadWindow<Call>> reads, Responder& responder)
+Call::Call(Gateway& gateway, const Method& method, RequestHead head, const Origin& origin,
+           Responder& responder)
     : gateway_(gateway),
       method_(method),
       head_(std::move(head)),
-      certificate_name_(std::move(certificate_name)),
-      reads_(std::move(reads)),
+      host_(origin.host),
+      certificate_name_(origin.certificate_name),
+      reads_(method.reads ? origin.reads : nullptr),
       responder_(&responder),
       reader_(head_.is_grpc, gateway.options.request_bytes_max) {}
 
 Call::~Call() {
+    if (deadline_ != never) gateway_.timed_calls.erase(among_timed_);
     gateway_.held_bytes -= held_;
     leave_admission();
 }
 
 void Call::start() {
+    if (head_.has_bad_timeout)
+        return finish(
+            {GrpcCode::invalid_argument, "grpc-timeout: is a number and a unit, such as 5S or 250m"});
+    if (head_.timeout) {
+        deadline_ = monotonic_now() + *head_.timeout;
+        among_timed_ = gateway_.timed_calls.insert(gateway_.timed_calls.end(), this);
+    }
     if (head_.needs_leader && !gateway_.cluster.has_leader()) return finish(errors::no_leader);
     if (method_.open != nullptr) {
         if (gateway_.is_stopping) return finish(errors::stopped);
@@ -41,21 +55,58 @@ void Call::start() {
 void Call::identify() {
     const bool has_users = !gateway_.options.gateway_key.empty();
     if (!has_users || !head_.token.empty() || !head_.is_grpc) certificate_name_.clear();
-    if (has_users && !head_.token.empty()) as_user_.emplace(gateway_.client, std::move(head_.token));
-    if (certificate_name_.empty()) return;
+    if (!has_users) return;
+    if (method_.need == wire::Need::nothing) return act_as({});
+    if (certificate_name_.empty()) return act_as({head_.token.substr(0, wire::token_bytes_max)});
     if (const auto* identity = gateway_.certificate_users.find(certificate_name_)) return act_as(*identity);
     wait_ = Wait::login;
     gateway_.certificate_users.log_in(certificate_name_, [call = shared_from_this()](const auto& identity) {
         if (!identity) return call->fail(identity.error());
-        call->act_as(*identity);
         call->wait_ = Wait::none;
+        call->act_as(*identity);
         call->take_requests();
     });
 }
 
 void Call::act_as(const CertificateUsers::Identity& identity) {
-    if (!identity.token.empty()) as_user_.emplace(gateway_.client, identity.token);
     is_root_ = identity.is_root;
+    is_anonymous_ = identity.token.empty() && !is_root_;
+    as_caller_ = client::acting_as(is_root_ ? *gateway_.root : gateway_.client,
+                                   {identity.token, host_, is_anonymous_});
+    if (method_.open != nullptr && !identity.token.empty())
+        on_stream_ =
+            client::acting_as(gateway_.client, {.token = identity.token, .host = host_, .is_stream = true});
+    if (!needs_authorization()) return;
+    wait_ = Wait::login;
+    authorize([this] {
+        wait_ = Wait::none;
+        take_requests();
+    });
+}
+
+// Requests for keys are checked by the node that serves them. The token of a stream is checked when the
+// stream opens, or for Watch when each watch is created.
+bool Call::needs_authorization() const {
+    if (method_.need == wire::Need::discovery) return !gateway_.options.has_anonymous_discovery;
+    if (method_.need == wire::Need::keys) return method_.open != nullptr && method_.open != open_watch;
+    return method_.need != wire::Need::nothing;
+}
+
+void Call::authorize(std::string_view rule, std::function<void()> then) {
+    if (!as_caller_) return then();
+    const Client::OnAuth done = on_result([this, then = std::move(then)](Result<AuthResult>& allowed) {
+        allowed ? then() : fail(allowed.error());
+    });
+    client::auth_async(*as_caller_, {.serializable = true, .etcd_method = std::string(rule)}, done);
+}
+
+void Call::send_away(const Status& status) {
+    if (is_open() && handler_) handler_->abandoned();
+    finish(status);
+}
+
+void Call::check_deadline(Instant now) {
+    if (now >= deadline_) send_away(errors::past_deadline);
 }
 
 // The nodes see the root key, so they cannot end this call when its user loses the role. Clients begin anew.
@@ -63,8 +114,7 @@ void Call::check_root_again() {
     const auto take = [call = shared_from_this()](const Result<CertificateUsers::Identity>& identity) {
         call->checks_root_ = false;
         if (!call->is_open() || (identity && identity->is_root)) return;
-        call->handler_->abandoned();
-        call->finish(
+        call->send_away(
             {GrpcCode::unavailable, "kvbus: the user of the certificate is not known as root any more"});
     };
     if (const auto* known = gateway_.certificate_users.find(certificate_name_)) return take(*known);
@@ -77,8 +127,7 @@ void Call::tick(Instant now) {
     if (!is_open()) return;
     if (!head_.needs_leader || gateway_.cluster.time_without_leader(now) <= leaderless_max)
         return handler_->tick(now);
-    handler_->abandoned();
-    finish(errors::no_leader);
+    send_away(errors::no_leader);
 }
 
 // --- requests ----------------------------------------------------------------------------------------------
@@ -190,6 +239,7 @@ void Call::complete(pb::Header& header) const {
     header.set_member_id(known.node.value);
     header.set_raft_term(known.term);
     if (header.revision() == 0) header.set_revision(static_cast<std::int64_t>(known.revision.value));
+    gateway_.told = std::max(gateway_.told, Revision{static_cast<std::uint64_t>(header.revision())});
 }
 
 void Call::begin_response() {
@@ -211,16 +261,15 @@ void Call::fail(const Error& error) {
 }
 
 // The user of a certificate may have come or gone since it was looked for.
-void Call::note_refusal(const Status& status) {
-    if (status == errors::invalid_token || (status == errors::denied && !as_user_))
-        gateway_.certificate_users.forget(certificate_name_);
+Status Call::note_refusal(const Status& status) {
+    const bool lacks_user = status == errors::denied && is_anonymous_;
+    if (status == errors::invalid_token || lacks_user) gateway_.certificate_users.forget(certificate_name_);
+    return lacks_user && certificate_name_.empty() ? errors::no_user_name : status;
 }
 
-void Call::finish(Status status) {
+void Call::finish(const Status& status) {
     if (!is_open()) return;
-    note_refusal(status);
-    if (status == errors::denied && !as_user_ && certificate_name_.empty()) status = errors::no_user_name;
-    send_status(status);
+    send_status(note_refusal(status));
     is_finished_ = true;
     leave_admission();
     release();

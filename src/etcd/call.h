@@ -5,6 +5,8 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
+#include <list>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,6 +20,7 @@
 #include "etcd/gateway.h"
 #include "etcd/http.h"
 #include "etcd/methods.h"
+#include "etcd/origin.h"
 #include "etcd/read_window.h"
 
 namespace kvbus::etcd {
@@ -32,26 +35,32 @@ struct Caller {
     Gateway& gateway;  // only its clients and options
     bool is_anonymous;
     const std::atomic<bool>& is_gone;
+    const std::string& host;
 };
 
 class Call final : public Receiver, public std::enable_shared_from_this<Call> {
   public:
-    // `certificate_name` names the user unless the head has a token. `reads` is none for a method that does
-    // not read.
-    Call(Gateway& gateway, const Method& method, RequestHead head, std::string certificate_name,
-         std::shared_ptr<ReadWindow<Call>> reads, Responder& responder);
+    Call(Gateway& gateway, const Method& method, RequestHead head, const Origin& origin,
+         Responder& responder);
     ~Call() override;
     void start();
     void admit();
     void admit_among_json_calls();
     void tick(Instant now);
+    void check_deadline(Instant now);
 
     // --- for the method ---
 
     [[nodiscard]] Gateway& gateway() const { return gateway_; }
-    [[nodiscard]] Client& client() {
-        return as_user_ ? *as_user_ : is_root_ ? *gateway_.root : gateway_.client;
-    }
+    // Acts as the caller. On a stream it goes on doing so after the caller's token has ended, unlike
+    // token_client().
+    [[nodiscard]] Client& client() { return on_stream_ ? *on_stream_ : token_client(); }
+    [[nodiscard]] Client& token_client() { return as_caller_ ? *as_caller_ : gateway_.client; }
+    [[nodiscard]] const std::string& host() const { return host_; }
+    // For what kvetcd answers itself. A node checks the caller against the rule of that name in
+    // wire/access/rules.h, and audits a refusal, which ends the call.
+    void authorize(std::string_view rule, std::function<void()> then);
+    void authorize(std::function<void()> then) { authorize(method_.name(), std::move(then)); }
     [[nodiscard]] bool is_open() const { return !is_finished_ && responder_ != nullptr; }
     [[nodiscard]] bool needs_leader() const { return head_.needs_leader; }
     [[nodiscard]] bool is_congested() const { return !is_open() || responder_->is_congested(); }
@@ -70,10 +79,10 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
         send(reply);
         finish({});
     }
-    void finish(Status status);
+    void finish(const Status& status);
     void fail(const Error& error);
-    void note_refusal(const Status& status);  // of a node, where that does not end the call
-    void take_requests();                     // the handler is ready again
+    Status note_refusal(const Status& status);  // of a node; returns it as etcd words it for this caller
+    void take_requests();                       // the handler is ready again
 
     // Callbacks for the client library. `use` gets the Result, on the loop thread.
     template <class Use>
@@ -96,15 +105,19 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     // `use` gets a value, on the loop thread.
     template <class Job, class Use>
     void on_worker(Job job, Use use) {
+        on_worker(gateway_.workers, {}, std::move(job), std::move(use));
+    }
+    template <class Job, class Use>
+    void on_worker(Workers& workers, const std::string& subject, Job job, Use use) {
         auto end = gateway_.tasks.on_loop([call = shared_from_this(), use = std::move(use)](auto& outcome) {
             if (outcome.index() != 0) return call->finish(std::get<Status>(outcome));
             if (call->is_open()) use(std::get<0>(outcome));
         });
-        const Caller caller{client(), gateway_, is_anonymous(), is_abandoned_};
+        const Caller caller{client(), gateway_, is_anonymous_, is_abandoned_, host_};
         auto work = [job = std::move(job), end = std::move(end), caller]() mutable {
             end(caller.is_gone ? decltype(job(caller))(Status(errors::timed_out)) : job(caller));
         };
-        if (!gateway_.workers.add(std::move(work))) finish(errors::too_many_requests);
+        if (!workers.add(std::move(work), host_, subject)) finish(errors::too_many_requests);
     }
     template <class Job>
     void answer_on_worker(Job job, bool is_read = false) {
@@ -126,7 +139,8 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void identify();
     void act_as(const CertificateUsers::Identity& identity);
     void check_root_again();
-    [[nodiscard]] bool is_anonymous() const { return !as_user_ && !is_root_; }
+    [[nodiscard]] bool needs_authorization() const;
+    void send_away(const Status& status);
     [[nodiscard]] bool takes_requests() const {
         return is_open() && (method_.has_request_stream || !has_request_);
     }
@@ -148,12 +162,17 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     Gateway& gateway_;
     const Method& method_;
     RequestHead head_;
+    std::string host_;
     std::string certificate_name_;
     std::shared_ptr<ReadWindow<Call>> reads_;
     Responder* responder_;
     MessageReader reader_;
     std::size_t held_ = 0;  // as the gateway counts it
-    std::optional<Client> as_user_;
+    Instant deadline_ = never;
+    std::list<Call*>::iterator among_timed_;  // with a deadline
+    std::unique_ptr<Client> as_caller_;       // none: the cluster has no users
+    std::unique_ptr<Client> on_stream_;
+    bool is_anonymous_ = true;
     bool is_root_ = false;  // by its certificate
     bool checks_root_ = false;
     std::unique_ptr<Handler> handler_;

@@ -27,6 +27,20 @@ pb::MembersReply members_reply(const MemberList& list) {
     return reply;
 }
 
+void answer_with_members(Call& call) {
+    call.gateway().client.members_async(call.answer_with([&gateway = call.gateway()](const MemberList& list) {
+        pb::MembersReply reply = members_reply(list);
+        if (gateway.options.advertised.empty()) return reply;
+        for (pb::Member& member : *reply.mutable_members()) {
+            if (member.id() != gateway.cluster.header().node.value) continue;
+            member.clear_clienturls();
+            for (const kvd::EtcdUrl& url : gateway.options.advertised)
+                member.add_clienturls(text_of(url));
+        }
+        return reply;
+    }));
+}
+
 // A node has one address for its peers.
 std::optional<std::string> peer_url_of(const auto& request) {
     if (request.peerurls_size() != 1) return std::nullopt;
@@ -53,8 +67,14 @@ OrStatus<Member> find_member(const Caller& caller, NodeId id) {
 }  // namespace
 
 // Clients ask for it before they log in.
-void list_members(Call& call, pb::Empty& /*request*/) {
-    call.gateway().client.members_async(call.answer_with(members_reply));
+void list_members(Call& call, pb::MemberList& request) {
+    if (!request.linearizable()) return answer_with_members(call);
+    // Any linearizable read brings the node up to date, and this one needs no permission.
+    call.gateway().client.lease_status_async(
+        LeaseId{1}, false, call.on_result([&call](Result<LeaseStatus>& read) {
+            read || read.error().code == Code::lease_not_found ? answer_with_members(call)
+                                                               : call.fail(read.error());
+        }));
 }
 
 OrStatus<pb::MemberAddReply> add_member(const Caller& caller, const pb::MemberAdd& request) {

@@ -16,6 +16,7 @@ ClusterView::ClusterView(Client& client, Tasks& tasks, std::string own_endpoint)
     : client_(client), tasks_(tasks), own_endpoint_(std::move(own_endpoint)) {}
 
 void ClusterView::note(const Header& header) {
+    if (header_.cluster && header.cluster != header_.cluster) return;
     header_.cluster = header.cluster;
     header_.term = std::max(header_.term, header.term);
     header_.revision = std::max(header_.revision, header.revision);
@@ -26,7 +27,9 @@ void ClusterView::note(const Header& header) {
 }
 
 void ClusterView::note(const EndpointStatus& status) {
-    if (header_.cluster && status.header.cluster != header_.cluster) return;
+    const bool is_foreign = header_.cluster && status.header.cluster != header_.cluster;
+    if (status.endpoint == own_endpoint_) own_node_is_foreign_ = is_foreign;
+    if (is_foreign) return;
     note(status.header);
     if (status.header.leader == status.header.node) state_bytes_ = status.memory_bytes;
     Probe& probe = probes_[status.endpoint];
@@ -53,10 +56,27 @@ void ClusterView::probe_members() {
     if (std::exchange(asks_for_members_, true)) return;
     client_.members_async(tasks_.on_loop([this](Result<MemberList>& list) {
         asks_for_members_ = false;
-        if (!list) return;
+        if (!list) return note_outage(list.error());
+        if (!std::exchange(outage_, {}).empty()) log_info("kvetcd reaches its cluster again");
         note(list->header);
         members_ = std::move(list->members);
     }));
+}
+
+// Clients' revisions, leases and tokens belong to the former cluster, so their connections must end.
+void ClusterView::note_outage(const Error& error) {
+    if (!statuses().empty()) return;
+    outage_ = error.message;
+    if (error.code == Code::wrong_cluster || own_node_is_foreign_) {
+        fatal_error_ = Error{Code::wrong_cluster,
+                             "its nodes belong to another cluster now, probably after a restore; it exits, "
+                             "and serves that cluster when it is started again"};
+    } else if (error.code == Code::unauthenticated) {
+        fatal_error_ = Error{error.code, "no node accepts its gateway-key any more (" + error.message +
+                                             "); it exits, and reads that file when it is started again"};
+    } else if (outage_gate_.pass(monotonic_now())) {
+        log_warn("kvetcd reaches no node: " + error.message);
+    }
 }
 
 void ClusterView::probe(const std::string& endpoint) {

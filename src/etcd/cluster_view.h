@@ -10,6 +10,7 @@
 
 #include <kvbus/client.h>
 
+#include "base/log.h"
 #include "base/time.h"
 #include "etcd/tasks.h"
 
@@ -29,6 +30,10 @@ class ClusterView {
 
     [[nodiscard]] bool hears_own_node() const;
     [[nodiscard]] bool has_leader() const;
+    // Why no node answers; empty while one does.
+    [[nodiscard]] const std::string& outage() const { return outage_; }
+    // Only a new start can help: the nodes are of another cluster now, or refuse this kvetcd's key.
+    [[nodiscard]] const std::optional<Error>& fatal_error() const { return fatal_error_; }
     [[nodiscard]] Duration time_without_leader(Instant now) const { return now - leader_seen_; }
     [[nodiscard]] std::uint64_t state_bytes() const { return state_bytes_; }  // in a node's memory
     // Of the nodes that have answered lately.
@@ -42,6 +47,7 @@ class ClusterView {
     };
 
     void probe_members();
+    void note_outage(const Error& error);
     void probe(const std::string& endpoint);
 
     Client& client_;
@@ -53,6 +59,10 @@ class ClusterView {
     Instant leader_seen_{};
     Instant next_probes_{};
     bool asks_for_members_ = false;
+    bool own_node_is_foreign_ = false;
+    std::string outage_;
+    LogGate outage_gate_{std::chrono::seconds{30}};
+    std::optional<Error> fatal_error_;
     std::vector<Member> members_;
     std::map<std::string, Probe> probes_;  // by endpoint
 };

@@ -19,7 +19,7 @@ class Candidate final : public Handler {
 
     void request(Message& message) override {
         request_ = std::move(static_cast<pb::Campaign&>(message));
-        if (request_.lease() != 0) return campaign();
+        if (request_.lease() != 0) return is_lock_ ? campaign() : update_value();
         call_.client().grant_lease_async(default_lease, {},
                                          call_.on_result([this](Result<LeaseResult>& granted) {
                                              if (!granted) return call_.fail(granted.error());
@@ -32,6 +32,16 @@ class Candidate final : public Handler {
     void abandoned() override { give_up_place(); }
 
   private:
+    // A second campaign with the same lease keeps its place, and takes the new value.
+    void update_value() {
+        const std::string key = machine::place_in_line(request_.name(), lease_id_of(request_.lease()));
+        const Txn txn{.compares = {value_of(key, Relation::not_equal, request_.value())},
+                      .success = {{TxnPut{key, request_.value(), {.ignore_lease = true}}}}};
+        call_.client().txn_async(txn, call_.on_result([this](Result<TxnResult>& updated) {
+            updated ? campaign() : call_.fail(updated.error());
+        }));
+    }
+
     void campaign() {
         call_.client().campaign_async(request_.name(), lease_id_of(request_.lease()), request_.value(),
                                       campaign_round,

@@ -85,6 +85,8 @@ int http_status_of(GrpcCode code) {
             return 501;
         case GrpcCode::unavailable:
             return 503;
+        case GrpcCode::deadline_exceeded:
+            return 504;
         default:
             return 500;
     }

@@ -35,6 +35,7 @@ constexpr KnownError no_space{resource_exhausted, "etcdserver: mvcc: database sp
 constexpr KnownError too_many_requests{resource_exhausted, "etcdserver: too many requests"};
 constexpr KnownError no_leader{unavailable, "etcdserver: no leader"};
 constexpr KnownError timed_out{unavailable, "etcdserver: request timed out"};
+constexpr KnownError past_deadline{deadline_exceeded, "context deadline exceeded"};
 constexpr KnownError stopped{unavailable, "etcdserver: server stopped"};
 constexpr KnownError corrupt{data_loss, "etcdserver: corrupt cluster"};
 
@@ -60,6 +61,8 @@ constexpr KnownError no_role_name{invalid_argument, "etcdserver: role name is em
 constexpr KnownError wrong_password{invalid_argument,
                                     "etcdserver: authentication failed, invalid user ID or password"};
 constexpr KnownError invalid_management{invalid_argument, "etcdserver: invalid auth management"};
+constexpr KnownError no_password_user{unknown,
+                                      "auth: authentication failed, password was given for no password user"};
 constexpr KnownError denied{permission_denied, "etcdserver: permission denied"};
 constexpr KnownError invalid_token{unauthenticated, "etcdserver: invalid auth token"};
 constexpr KnownError auth_is_off{failed_precondition, "etcdserver: authentication is not enabled"};

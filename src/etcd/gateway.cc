@@ -1,10 +1,11 @@
 #include "etcd/gateway.h"
 
+#include <algorithm>
 #include <thread>
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "client/client_impl.h"
+#include "client/extensions.h"
 #include "etcd/call.h"
 #include "etcd/errors.h"
 
@@ -21,8 +22,7 @@ Result<Header> greet(Client& client, const std::string& key_file) {
     if (!members) return members.error();
     if (key_file.empty()) return members->header;
     // Without a leader what the node knows must do, or not even serializable reads could be served.
-    const auto auth =
-        Client::Impl::of(client).ask<AuthResult>(wire::AuthRequest{.serializable = !members->header.leader});
+    const auto auth = client::auth(client, wire::AuthRequest{.serializable = !members->header.leader});
     if (!auth) return auth.error();
     if (!is_of_root(*auth)) return auth->header;
     return Error{
@@ -30,6 +30,20 @@ Result<Header> greet(Client& client, const std::string& key_file) {
         "gateway-key " + key_file + ": " + auth->caller +
             " may do everything, and so could each client that does not log in; make another with 'kvctl "
             "user add kvetcd' and 'kvctl user grant-role kvetcd gateway'"};
+}
+
+void warn_of_missing_roles(Gateway& gateway) {
+    if (gateway.options.gateway_key.empty()) return;
+    const auto own = client::auth(gateway.client, {.serializable = true});
+    if (own && std::ranges::count(own->state.users.at(0).roles, gateway_role) == 0)
+        log_warn(
+            "gateway-key: certificates name no users, and streams end with their tokens, until you run: "
+            "kvctl user grant-role " +
+            own->caller + " gateway");
+    if (!gateway.root) return;
+    const auto root = client::auth(*gateway.root, {.serializable = true});
+    if (root && !is_of_root(*root))
+        log_warn("root-key has no effect: its user " + root->caller + " lacks the role root");
 }
 
 }  // namespace
@@ -53,6 +67,7 @@ Result<void> Gateway::await_cluster() {
         const Result<Header> header = greet(client, options.gateway_key);
         if (header) {
             cluster.note(*header);
+            warn_of_missing_roles(*this);
             return {};
         }
         if (header.error().code == Code::invalid_argument) return header.error();
@@ -72,6 +87,8 @@ bool Gateway::has_quota_for(std::size_t bytes) {
 
 void Gateway::tick(Instant now) {
     cluster.tick(now);
+    for (Call* call : timed_calls)
+        call->check_deadline(now);
     admission.forget_gone();
     json_calls.forget_gone();
     std::erase_if(lasting_calls, [](const std::weak_ptr<Call>& call) { return call.expired(); });
@@ -83,8 +100,7 @@ void Gateway::admit_waiting(Instant now) {
     json_calls.admit_waiting([](Call& call) { call.admit_among_json_calls(); });
     if (!gathering.is_over(now, admission.waiting(), admission.under_way()) || admission.waiting() == 0)
         return;
-    Client::Impl::of(client).loop()->corked(
-        [&] { admission.admit_waiting([](Call& call) { call.admit(); }); });
+    client::send_together(client, [&] { admission.admit_waiting([](Call& call) { call.admit(); }); });
 }
 
 void Gateway::end_lasting_calls() {

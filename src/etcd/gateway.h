@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <list>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -54,12 +55,15 @@ struct Gateway {
     Admission<Call> json_calls{options.streams_max.value_or(UINT32_MAX), SIZE_MAX};
     LogGate quota_gate{std::chrono::minutes{1}};
     std::vector<std::weak_ptr<Call>> lasting_calls;
+    std::list<Call*> timed_calls;  // with a deadline
+    Revision told;                 // the highest in any reply; no later read may be older
     bool is_stopping = false;
     Tasks tasks;
     Client client;               // with the gateway's own key, which has no rights
     std::optional<Client> root;  // with Options::root_key
     ClusterView cluster;
     Workers workers;
+    Workers password_workers;
     CertificateUsers certificate_users;
 };
 

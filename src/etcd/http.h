@@ -4,10 +4,12 @@
 // Always: a Responder only notes what it is told, and never calls its Receiver back from there.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -22,6 +24,8 @@ struct RequestHead {
     std::string method;
     std::string target;  // the path, and the query behind it
     std::string token;
+    std::optional<std::chrono::nanoseconds> timeout;
+    bool has_bad_timeout = false;
     bool is_grpc = false;
     bool needs_leader = false;
     bool is_from_web_page = false;

@@ -169,6 +169,10 @@ class Http2 final : public Protocol {
         nghttp2_option_set_no_http_messaging(options, 1);  // Go's client of 3.4 has a whole URL as :authority
         nghttp2_option_set_no_auto_window_update(options, 1);
         nghttp2_option_set_no_closed_streams(options, 1);
+        // A client may cancel all of its streams at once, and do so every few seconds.
+        const std::uint64_t streams =
+            std::clamp(shared_.host.streams_max, usual_streams_max, 16 * usual_streams_max);
+        nghttp2_option_set_stream_reset_rate_limit(options, 2 * streams, streams / 4);
         KV_CHECK(nghttp2_session_server_new2(&shared_.session, callbacks, this, options) == 0);
         nghttp2_session_callbacks_del(callbacks);
         nghttp2_option_del(options);

@@ -2,11 +2,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/client_impl.h"
-#include "client/operations.h"
+#include "client/extensions.h"
 #include "etcd/services.h"
 #include "etcd/translation.h"
-#include "machine/arrange.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -29,29 +27,10 @@ std::size_t bytes_put_by(const pb::Txn& txn) {
     return std::max(sum_of(txn.success()), sum_of(txn.failure()));
 }
 
-// Order and limit, as a node applies them.
-void arrange(GetResult& result, const machine::RangeQuery& query) {
-    machine::Arrangement arrangement(query, {});
-    for (const KeyValue& kv : result.kvs)
-        if (!arrangement.add({kv.key, kv.value, kv.create_revision, kv.mod_revision, kv.version, kv.lease}))
-            break;
-    machine::RangeResult arranged;
-    arrangement.finish(arranged);
-    std::vector<KeyValue> kvs;
-    for (machine::Record& record : arranged.records) {
-        if (query.keys_only) record.value = {};
-        kvs.push_back(machine::owned(record));
-    }
-    result.kvs = std::move(kvs);
-    result.more = arranged.more;
-}
-
 // For a range that is more than one answer of a node holds. All parts are of the revision of the count.
 OrStatus<pb::RangeReply> range_in_parts(Client& client, const std::string& key, const GetOptions& asked) {
-    Result<GetResult> whole = client.get(key, {.range_end = asked.range_end,
-                                               .serializable = asked.serializable,
-                                               .count_only = true,
-                                               .revision = asked.revision});
+    Result<GetResult> whole =
+        client.get(key, {.range_end = asked.range_end, .count_only = true, .revision = asked.revision});
     if (!whole) return status_of(whole.error());
     const bool is_by_key = asked.sort_target == SortTarget::key && asked.sort_order != SortOrder::descend;
     GetOptions parts = asked;
@@ -73,7 +52,7 @@ OrStatus<pb::RangeReply> range_in_parts(Client& client, const std::string& key, 
     if (bytes > range_bytes_max)
         return Status{GrpcCode::resource_exhausted,
                       "the range has more than 512 MiB; ask for it in parts, with a limit"};
-    arrange(*whole, client::query_of(key, asked));
+    client::arrange(*whole, key, asked);
     return reply_of(*whole);
 }
 
@@ -85,36 +64,80 @@ void answer_range(Call& call, const std::string& key, const GetOptions& options,
         [key, options](const Caller& caller) { return range_in_parts(caller.client, key, options); }, true);
 }
 
-template <class Use>
-void ask_serializable(Call& call, const std::string& key, const GetOptions& options,
-                      const client::Route& route, Use use) {
-    const Client::OnGet done = call.on_result(std::move(use));
-    Client::Impl::of(call.client())
-        .submit(wire::RangeRequest{client::query_of(key, options), true}, done, route);
-}
+// Asks the node that the client library chooses. While this machine is cut off from that node, the node
+// beside this kvetcd answers. If the answer is older than a revision that a client was told here,
+// `linearizable` is called instead of `use`, so reads at one endpoint never go backwards.
+template <class Value>
+struct SerializableRead {
+    Call& call;
+    std::function<void(const client::ReadTarget&, std::function<void(Result<Value>)>)> send;
+    std::function<void(Result<Value>&)> use;
+    std::function<void()> linearizable;
+    Revision told = call.gateway().told;
+    void start() const {
+        ask({.timeout = leader_patience}, [read = *this](Result<Value>& result) {
+            if (read.is_current(result)) return read.use(result);
+            const ClusterView& cluster = read.call.gateway().cluster;
+            read.ask(cluster.hears_own_node() ? client::ReadTarget{.url = cluster.own_endpoint()}
+                                              : client::ReadTarget{},
+                     [read](Result<Value>& second) {
+                         read.is_current(second) ? read.use(second) : read.linearizable();
+                     });
+        });
+    }
 
-void read_as_usual(Call& call, const std::string& key, const GetOptions& options) {
+    void ask(const client::ReadTarget& target, auto then) const {
+        send(target, call.on_result(std::move(then)));
+    }
+
+    [[nodiscard]] bool is_current(const Result<Value>& result) const {
+        if (result) return result->header.revision >= told;
+        const Category category = category_of(result.error().code);
+        return category != Category::unavailable && category != Category::outcome_unknown &&
+               result.error().code != Code::future_revision;
+    }
+};
+
+void read_linearizable(Call& call, const std::string& key, GetOptions options) {
+    options.serializable = false;
     call.client().get_async(key, options, call.on_result([&call, key, options](Result<GetResult>& result) {
         answer_range(call, key, options, result);
     }));
 }
 
-// A serializable read is wanted also while this machine is cut off from the leader. The node beside this
-// kvetcd then answers, unless it lacks a revision that a client may have been told here.
 void read_serializable(Call& call, const std::string& key, const GetOptions& options) {
-    const auto take_own = [&call, key, options,
-                           told = call.gateway().cluster.header().revision](Result<GetResult>& result) {
-        result && result->header.revision >= told ? answer_range(call, key, options, result)
-                                                  : read_as_usual(call, key, options);
+    SerializableRead<GetResult>{
+        call,
+        [&call, key, options](const client::ReadTarget& target, Client::OnGet done) {
+            client::read_serializable(call.client(), key, options, target, std::move(done));
+        },
+        [&call, key, options](Result<GetResult>& result) { answer_range(call, key, options, result); },
+        [&call, key, options] { read_linearizable(call, key, options); }}
+        .start();
+}
+
+void answer_txn(Call& call, bool writes_nothing, Result<TxnResult>& result) {
+    if (writes_nothing && call.has_too_much_unread()) return call.finish(errors::too_many_requests);
+    if (result) return call.answer(reply_of(*result));
+    // How many operations are too many is the node's setting, and all that it can still find invalid.
+    call.finish(result.error().code == Code::invalid_argument ? errors::too_many_operations
+                                                              : status_of(result.error()));
+}
+
+void run_txn(Call& call, const Txn& txn, bool writes_nothing) {
+    call.client().txn_async(txn, call.on_result([&call, writes_nothing](Result<TxnResult>& result) {
+        answer_txn(call, writes_nothing, result);
+    }));
+}
+
+void run_serializable(Call& call, const std::shared_ptr<const Txn>& txn) {
+    const auto send = [&call, txn](const client::ReadTarget& target, Client::OnTxn done) {
+        client::read_serializable(call.client(), *txn, target, std::move(done));
     };
-    ask_serializable(call, key, options, {.timeout = leader_patience},
-                     [&call, key, options, take_own](Result<GetResult>& result) {
-                         if (result || category_of(result.error().code) != Category::unavailable)
-                             return answer_range(call, key, options, result);
-                         const ClusterView& cluster = call.gateway().cluster;
-                         if (!cluster.hears_own_node()) return read_as_usual(call, key, options);
-                         ask_serializable(call, key, options, {.url = cluster.own_endpoint()}, take_own);
-                     });
+    SerializableRead<TxnResult>{call, send,
+                                [&call](Result<TxnResult>& result) { answer_txn(call, true, result); },
+                                [&call, txn] { run_txn(call, *txn, true); }}
+        .start();
 }
 
 }  // namespace
@@ -123,7 +146,7 @@ void range(Call& call, pb::Range& request) {
     if (const auto flaw = flaw_of(request)) return call.finish(*flaw);
     const GetOptions options = options_of(request);
     options.serializable ? read_serializable(call, request.key(), options)
-                         : read_as_usual(call, request.key(), options);
+                         : read_linearizable(call, request.key(), options);
 }
 
 void put(Call& call, pb::Put& request) {
@@ -138,20 +161,19 @@ void delete_range(Call& call, pb::Delete& request) {
     call.client().remove_async(request.key(), options_of(request), call.answer_with(as_reply));
 }
 
-// How many operations are too many is the node's setting, and all that it can still find invalid.
 void txn(Call& call, pb::Txn& request) {
     if (const auto flaw = flaw_of(request)) return call.finish(*flaw);
     if (const std::size_t bytes = bytes_put_by(request); bytes > 0 && !call.gateway().has_quota_for(bytes))
         return call.finish(errors::no_space);
-    const bool writes_nothing = std::ranges::all_of(request.success(), &pb::Operation::has_request_range) &&
-                                std::ranges::all_of(request.failure(), &pb::Operation::has_request_range);
-    call.client().txn_async(
-        txn_of(request), call.on_result([&call, writes_nothing](Result<TxnResult>& result) {
-            if (writes_nothing && call.has_too_much_unread()) return call.finish(errors::too_many_requests);
-            if (result) return call.answer(reply_of(*result));
-            call.finish(result.error().code == Code::invalid_argument ? errors::too_many_operations
-                                                                      : status_of(result.error()));
-        }));
+    const auto all_operations = [&](const auto& holds) {
+        return std::ranges::all_of(request.success(), holds) && std::ranges::all_of(request.failure(), holds);
+    };
+    const bool writes_nothing = all_operations(&pb::Operation::has_request_range);
+    const bool is_serializable =
+        request.success_size() + request.failure_size() > 0 &&
+        all_operations([](const pb::Operation& each) { return each.request_range().serializable(); });
+    is_serializable ? run_serializable(call, std::make_shared<const Txn>(txn_of(request)))
+                    : run_txn(call, txn_of(request), writes_nothing);
 }
 
 void compact(Call& call, pb::AtRevision& request) {

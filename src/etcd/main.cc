@@ -14,6 +14,7 @@
 #include "etcd/server.h"
 #include "kvd/exit_status.h"
 #include "kvd/open_files.h"
+#include "kvd/signals.h"
 
 namespace {
 
@@ -48,24 +49,24 @@ void warn_if_open(const Options& options) {
 }
 
 // Threads begin with these signals blocked. While this one waits for the cluster, SIGTERM ends the process.
-int run(const Options& options, const TlsContext& tls) {
+int run(const Options& options, const TlsContext& tls, FileWatch tls_files) {
     sigset_t handled;
     sigemptyset(&handled);
     for (const int signal : {SIGTERM, SIGINT, SIGHUP})
         sigaddset(&handled, signal);
-    sigset_t ending = handled;
-    sigdelset(&ending, SIGHUP);
     pthread_sigmask(SIG_BLOCK, &handled, nullptr);
     kvd::raise_open_files_limit();
     kvd::reserve_descriptor_table();
     write_log_aside();
     warn_if_open(options);
     Gateway gateway(options);
-    pthread_sigmask(SIG_UNBLOCK, &ending, nullptr);
-    if (const Result<void> ready = gateway.await_cluster(); !ready)
-        return fail(ready.error(), kvd::exit_configuration);
-    pthread_sigmask(SIG_BLOCK, &ending, nullptr);
-    const Result<void> served = serve(gateway, tls, signalfd(-1, &handled, SFD_NONBLOCK | SFD_CLOEXEC));
+    {
+        const kvd::ExitOnSignal while_waiting;
+        if (const Result<void> ready = gateway.await_cluster(); !ready)
+            return fail(ready.error(), kvd::exit_configuration);
+    }
+    const Result<void> served =
+        serve(gateway, tls, std::move(tls_files), signalfd(-1, &handled, SFD_NONBLOCK | SFD_CLOEXEC));
     if (!served) return fail(served.error(), kvd::exit_error);
     finish_log();
     return kvd::exit_ok;
@@ -89,9 +90,14 @@ int main(int argc, char** argv) {
     if (flags->contains("version")) return print("kvetcd " KVBUS_VERSION "\n");
     const Result<Options> options = options_from(*flags);
     if (!options) return fail(options.error(), kvd::exit_configuration);
+    FileWatch tls_files(options->tls.files());
     const Result<TlsContext> tls = read_files(*options);
     if (!tls) return fail(tls.error(), kvd::exit_configuration);
+    if (const Result<void> valid = *tls ? check_dates(*tls, options->tls) : Result<void>{}; !valid) {
+        if (flags->contains("check-config")) return fail(valid.error(), kvd::exit_configuration);
+        log_warn(valid.error().message);
+    }
     if (flags->contains("check-config")) return print("kvetcd: the configuration is good\n");
     set_log_level(options->log_level);
-    return run(*options, *tls);
+    return run(*options, *tls, std::move(tls_files));
 }

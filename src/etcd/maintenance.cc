@@ -63,7 +63,10 @@ class HealthWatch final : public Handler {
 
 void node_status(Call& call, pb::Empty& /*request*/) {
     ask_own_node(call, call.gateway().client, [&call](const EndpointStatus& status) {
-        call.answer(status_reply(status, call.gateway().options.quota_bytes));
+        pb::StatusReply reply = status_reply(status, call.gateway().options.quota_bytes);
+        reply.mutable_header()->set_revision(
+            signed_of(std::max(status.header.revision, call.gateway().told)));
+        call.answer(reply);
     });
 }
 
@@ -85,10 +88,13 @@ void hash(Call& call, pb::AtRevision& request) {
 
 // An alarm goes with its cause, so there is never one that DEACTIVATE could report as taken away.
 void alarm(Call& call, pb::AlarmRequest& request) {
-    if (request.action() == pb::AlarmRequest::ACTIVATE)
-        return call.finish({GrpcCode::unimplemented, "only a node raises an alarm"});
+    if (request.action() != pb::AlarmRequest::GET)
+        return call.authorize("Maintenance/Alarm:change", [&call, action = request.action()] {
+            if (action == pb::AlarmRequest::ACTIVATE)
+                return call.finish({GrpcCode::unimplemented, "only a node raises an alarm"});
+            call.answer(pb::AlarmsReply{});
+        });
     pb::AlarmsReply reply;
-    if (request.action() != pb::AlarmRequest::GET) return call.answer(reply);
     for (const auto& [node, status] : call.gateway().cluster.statuses()) {
         for (const Alarm& raised : status->alarms) {
             if (request.alarm() != pb::Alarm::NONE && request.alarm() != type_of(raised)) continue;

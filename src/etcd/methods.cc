@@ -115,6 +115,8 @@ constexpr Method methods[] = {
     lasting<pb::Empty>("/grpc.health.v1.Health/Watch", "", open_health_watch, Streams::replies),
 };
 
+static_assert(std::ranges::count(methods, wire::Need::denied, &Method::need) == 0,
+              "each method needs a row in wire/access/rules.h");
 const Method* find_method(std::string_view path, std::string_view Method::*among) {
     const Method* found = std::ranges::find(methods, path, among);
     return found == std::end(methods) || path.empty() ? nullptr : found;

@@ -6,6 +6,7 @@
 
 #include "base/time.h"
 #include "etcd/codec.h"
+#include "wire/access/rules.h"
 
 namespace kvbus::etcd {
 
@@ -35,6 +36,11 @@ struct Method {
     bool has_reply_stream = false;
     bool has_request_stream = false;
     bool reads = false;  // its reply may be far larger than its request
+    wire::Need need = wire::access_rule_of(name()).need;
+    // "KV/Put"
+    [[nodiscard]] constexpr std::string_view name() const {
+        return grpc_path.substr(grpc_path.rfind('.') + 1);
+    }
 };
 
 [[nodiscard]] const Method* find_grpc_method(std::string_view path);

@@ -33,7 +33,7 @@ class Observer final : public Handler {
                 revision_ = line->header.revision;
                 tell();
                 watch_.start(call_, line_.key,
-                             {.range_end = line_.range_end, .revision = Revision{revision_.value + 1}},
+                             {.range_end = line_.range_end, .revision = Revision{revision_.value + 1}}, {},
                              [this](Result<WatchBatch>& batch) { changed(batch); });
             }));
     }

@@ -1,9 +1,12 @@
 #include "etcd/options.h"
 
 #include <algorithm>
+#include <cctype>
+#include <cstdlib>
 #include <filesystem>
 #include <string_view>
 
+#include "base/log.h"
 #include "base/nearest_name.h"
 #include "kvd/credential.h"
 #include "kvd/setting_values.h"
@@ -22,14 +25,19 @@ constexpr Setting settings[] = {
     {"config", "FILE",
      "kvd's TOML file; its section [etcd] takes the settings from the next line to root-key", true},
     {"listen-client-urls", "URL,…", "Where etcd's clients connect (default: http://127.0.0.1:2379)"},
-    {"advertise-client-urls", "URL,…", "What the member list names; kvd reads it from the file"},
-    {"cert-file", "FILE", "The certificate for https, in PEM; SIGHUP reads all such files anew"},
+    {"advertise-client-urls", "URL,…",
+     "What the member list names for this node. Set it in the file, so that every kvetcd learns it"},
+    {"cert-file", "FILE", "The certificate for https, in PEM; TLS files are reloaded when they change"},
     {"key-file", "FILE", "Its key"},
     {"auto-tls", "", "Without cert-file: sign a certificate at each start, which clients cannot verify"},
     {"trusted-ca-file", "FILE", "Each client needs a certificate that one of these has signed"},
     {"client-cert-auth", "", "The common name of that certificate is the client's user"},
     {"client-crl-file", "FILE", "Certificates that are revoked"},
     {"cipher-suites", "NAME,…", "For TLS 1.2 (default: OpenSSL's)"},
+    {"tls-min-version", "VERSION", "TLS1.2 or TLS1.3 (default: TLS1.2)"},
+    {"tls-max-version", "VERSION", "TLS1.2 or TLS1.3 (default: TLS1.3)"},
+    {"anonymous-discovery", "",
+     "With authentication on, show members, status and alarms to clients without a user (default: true)"},
     {"watch-progress-notify-interval", "TIME",
      "Between notices to a quiet watch that asks for them (default: 10m)"},
     {"max-concurrent-streams", "N",
@@ -81,6 +89,25 @@ std::string own_endpoint(const kvd::Settings& node) {
 // Of the settings that the file gives, by name.
 using Origins = std::map<std::string, std::string>;
 
+// kvetcd does not read etcd's variables. Ignoring one that restricts clients would leave the port open.
+Result<void> check_etcd_variables(const Flags& flags) {
+    for (const Setting& setting : settings) {
+        const std::string name(setting.name);
+        std::string variable = "ETCD_" + name;
+        for (char& letter : variable)
+            letter = letter == '-' ? '_' : static_cast<char>(std::toupper(letter));
+        const char* value = setting.is_flag_only ? nullptr : std::getenv(variable.c_str());
+        if (value == nullptr || *value == '\0' || value == std::string_view("false") || flags.contains(name))
+            continue;
+        variable.append(" is set, but kvetcd does not read it; pass --")
+            .append(name)
+            .append(", or unset the variable");
+        if (name.starts_with("client-") || name == "trusted-ca-file") return wrong(variable);
+        log_warn(variable);
+    }
+    return {};
+}
+
 Result<std::pair<Flags, Origins>> with_file(Flags flags) {
     Origins origins;
     kvd::SettingsFile file;
@@ -99,6 +126,7 @@ Result<std::pair<Flags, Origins>> with_file(Flags flags) {
     }
     for (const char* name : {"max-request-bytes", "log-level"})
         if (const std::string text = kvd::text_in(file.node, name); !text.empty()) flags.emplace(name, text);
+    if (const Result<void> read = check_etcd_variables(flags); !read) return read.error();
     const std::filesystem::path config = flags["config"];
     flags.insert(
         {{"listen-client-urls", std::string(kvd::default_etcd_url)},
@@ -109,21 +137,30 @@ Result<std::pair<Flags, Origins>> with_file(Flags flags) {
          {"log-level", "info"},
          {"max-learners", "1"},
          {"auto-tls", "false"},
+         {"anonymous-discovery", "true"},
+         {"tls-min-version", "TLS1.2"},
+         {"tls-max-version", "TLS1.3"},
          {"client-cert-auth", "false"}});
     return std::pair(std::move(flags), std::move(origins));
 }
 
 // Whoever names a certificate believes that clients are checked, so none may go unused.
 Result<TlsOptions> tls_from(Flags& flags, bool is_used) {
-    for (const char* name : {"auto-tls", "client-cert-auth"})
-        if (flags[name] != "true" && flags[name] != "false")
-            return wrong(name + (": is true or false, not " + flags[name]));
+    for (const char* name : {"tls-min-version", "tls-max-version"})
+        if (flags[name] != "TLS1.2" && flags[name] != "TLS1.3")
+            return wrong(name + (": is TLS1.2 or TLS1.3, not " + flags[name]));
+    if (flags["tls-min-version"] > flags["tls-max-version"])
+        return wrong("tls-min-version: is above tls-max-version");
     TlsOptions tls{.cert_file = flags["cert-file"],
                    .key_file = flags["key-file"],
                    .trusted_ca_file = flags["trusted-ca-file"],
                    .client_crl_file = flags["client-crl-file"],
                    .names_users = flags["client-cert-auth"] == "true"};
     if (!flags["cipher-suites"].empty()) tls.cipher_suites = items_of(flags["cipher-suites"]);
+    tls.allows_tls_1_2 = flags["tls-min-version"] == "TLS1.2";
+    tls.allows_tls_1_3 = flags["tls-max-version"] == "TLS1.3";
+    if (!tls.allows_tls_1_2 && !tls.cipher_suites.empty())
+        return wrong("cipher-suites: applies to TLS 1.2 only, which tls-min-version excludes");
     const bool has_certificate = !tls.cert_file.empty() || flags["auto-tls"] == "true";
     if (tls.cert_file.empty() != tls.key_file.empty())
         return wrong("cert-file and key-file go together; name both");
@@ -131,6 +168,8 @@ Result<TlsOptions> tls_from(Flags& flags, bool is_used) {
         return wrong("listen-client-urls: https needs a cert-file and a key-file");
     if (!is_used && (has_certificate || !tls.trusted_ca_file.empty()))
         return wrong("there are settings for TLS, and no URL of listen-client-urls begins with https://");
+    if (!is_used && (!tls.cipher_suites.empty() || !tls.allows_tls_1_2 || !tls.allows_tls_1_3))
+        log_warn("cipher-suites and TLS versions have no effect without an https:// URL");
     if ((tls.names_users || !tls.client_crl_file.empty()) && tls.trusted_ca_file.empty())
         return wrong("client-cert-auth and client-crl-file need a trusted-ca-file");
     return tls;
@@ -165,12 +204,21 @@ Result<void> read_bounds(Flags& flags, Options& options) {
 }
 
 Result<Options> checked(Flags& flags) {
+    for (const char* name : {"auto-tls", "client-cert-auth", "anonymous-discovery"})
+        if (flags[name] != "true" && flags[name] != "false")
+            return wrong(name + (": is true or false, not " + flags[name]));
     auto listen = kvd::parse_etcd_urls("listen-client-urls", flags["listen-client-urls"]);
     if (!listen) return listen.error();
     Options options{.listen = std::move(*listen),
                     .endpoints = items_of(flags["kvbus-endpoints"]),
                     .gateway_key = flags["gateway-key"],
                     .root_key = flags["root-key"]};
+    options.has_anonymous_discovery = flags["anonymous-discovery"] == "true";
+    if (flags.contains("advertise-client-urls")) {
+        auto advertised = kvd::parse_etcd_urls("advertise-client-urls", flags["advertise-client-urls"]);
+        if (!advertised) return advertised.error();
+        options.advertised = std::move(*advertised);
+    }
     auto tls = tls_from(flags, options.has_tls());
     if (!tls) return tls.error();
     options.tls = std::move(*tls);

@@ -20,6 +20,8 @@ namespace kvbus::etcd {
 
 struct Options {
     std::vector<kvd::EtcdUrl> listen;
+    std::vector<kvd::EtcdUrl> advertised;  // none: as the node tells the cluster
+    bool has_anonymous_discovery = true;
     TlsOptions tls;
     std::vector<std::string> endpoints;  // of kvbus; the first is the node beside this kvetcd
     std::string gateway_key;             // empty: the cluster has no keys

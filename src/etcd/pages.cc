@@ -62,7 +62,11 @@ std::optional<Page> page_at(std::string_view path, std::string_view query, const
         const std::string trouble = trouble_of(gateway.cluster, "exclude=NOSPACE");
         return Page{trouble.empty() ? 200 : 503, Content::text, (trouble.empty() ? "ok" : trouble) + "\n"};
     }
-    if (path == "/livez") return Page{200, Content::text, "ok\n"};
+    if (path == "/livez") {
+        const bool is_live = gateway.cluster.outage().empty();
+        return Page{is_live ? 200 : 503, Content::text,
+                    is_live ? "ok\n" : "no node answers; see kvetcd's log\n"};
+    }
     if (path == "/metrics") return Page{200, Content::text, metrics_of(gateway)};
     return std::nullopt;
 }

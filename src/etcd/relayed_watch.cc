@@ -2,8 +2,7 @@
 
 #include <utility>
 
-#include "client/client_impl.h"
-#include "client/watch_impl.h"
+#include "client/extensions.h"
 #include "etcd/call.h"
 
 namespace kvbus::etcd {
@@ -22,16 +21,17 @@ std::size_t relayed_bytes_of(const Result<WatchBatch>& batch) {
 
 }  // namespace
 
-void RelayedWatch::start(Call& call, const std::string& key, const WatchOptions& options, OnBatch use) {
-    watch_ = call.client().watch(key, options, relay_to(call, std::move(use)));
+void RelayedWatch::start(Call& call, const std::string& key, const WatchOptions& options, Start how,
+                         OnBatch use) {
+    watch_ = client::start_watch(
+        call.client(), key, options,
+        {.resumes = how.resumes, .first_as = how.checks_token ? &call.token_client() : nullptr},
+        relay_to(call, std::move(use)));
 }
 
 void RelayedWatch::ask_once(Call& call, const std::string& key, const WatchOptions& options, OnBatch use) {
-    const auto asked =
-        std::make_shared<Watch::Impl>(Client::Impl::of(call.client()).gate(), key, options,
-                                      Watch::Impl::Pace::asked, relay_to(call, std::move(use)));
-    asked->start();
-    watch_ = Watch(asked);
+    watch_ = client::start_watch(call.client(), key, options, {.is_single_batch = true},
+                                 relay_to(call, std::move(use)));
 }
 
 void RelayedWatch::stop() {

@@ -20,7 +20,12 @@ class RelayedWatch {
   public:
     using OnBatch = std::function<void(Result<WatchBatch>&)>;  // may stop, start or destroy this watch
 
-    void start(Call& call, const std::string& key, const WatchOptions& options, OnBatch use);
+    struct Start {
+        bool checks_token = false;  // with the first request
+        bool resumes = true;        // may read compacted events that the node still holds
+    };
+
+    void start(Call& call, const std::string& key, const WatchOptions& options, Start how, OnBatch use);
     // For the first batch alone. No request stays at a node after it.
     void ask_once(Call& call, const std::string& key, const WatchOptions& options, OnBatch use);
     void stop();

@@ -28,13 +28,12 @@ Page page_for(const RequestHead& head, std::string_view path, const Method* meth
 }  // namespace
 
 // Any page that somebody opens could else make the browser post to a kvetcd on that machine.
-std::shared_ptr<Receiver> route(Gateway& gateway, RequestHead head, const std::string& certificate_name,
-                                const std::shared_ptr<ReadWindow<Call>>& reads, Responder& responder) {
+std::shared_ptr<Receiver> route(Gateway& gateway, RequestHead head, const Origin& origin,
+                                Responder& responder) {
     const std::string_view path = std::string_view(head.target).substr(0, head.target.find('?'));
     const Method* method = head.is_grpc ? find_grpc_method(path) : find_json_method(path);
     if (method != nullptr && head.method == "POST" && !head.is_from_web_page) {
-        auto call = std::make_shared<Call>(gateway, *method, std::move(head), certificate_name,
-                                           method->reads ? reads : nullptr, responder);
+        auto call = std::make_shared<Call>(gateway, *method, std::move(head), origin, responder);
         call->start();
         return call;
     }

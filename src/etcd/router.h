@@ -6,15 +6,13 @@
 
 #include "etcd/gateway.h"
 #include "etcd/http.h"
+#include "etcd/origin.h"
 #include "etcd/read_window.h"
 
 namespace kvbus::etcd {
 
-// As Host::route. `certificate_name` is empty unless the client's certificate names its user. `reads` are
-// those of its connection.
-[[nodiscard]] std::shared_ptr<Receiver> route(Gateway& gateway, RequestHead head,
-                                              const std::string& certificate_name,
-                                              const std::shared_ptr<ReadWindow<Call>>& reads,
+// As Host::route.
+[[nodiscard]] std::shared_ptr<Receiver> route(Gateway& gateway, RequestHead head, const Origin& origin,
                                               Responder& responder);
 
 }  // namespace kvbus::etcd

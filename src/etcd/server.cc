@@ -8,6 +8,7 @@
 #include <unordered_map>
 #include <utility>
 
+#include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
@@ -47,6 +48,19 @@ void tune(int fd) {
     set(IPPROTO_TCP, TCP_USER_TIMEOUT, 80'000);
 }
 
+std::string peer_host_of(int fd) {
+    sockaddr_storage address{};
+    socklen_t size = sizeof address;
+    auto* const any = reinterpret_cast<sockaddr*>(&address);
+    std::array<char, wire::limits::name_bytes_max> text{};
+    if (getpeername(fd, any, &size) != 0 ||
+        getnameinfo(any, size, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) != 0)
+        return "unknown";
+    constexpr std::string_view mapped = "::ffff:";
+    const std::string host = text.data();
+    return host.starts_with(mapped) && host.find('.') != host.npos ? host.substr(mapped.size()) : host;
+}
+
 std::size_t connections_max() {
     rlimit files{};
     getrlimit(RLIMIT_NOFILE, &files);
@@ -55,8 +69,8 @@ std::size_t connections_max() {
 
 class Server {
   public:
-    Server(Gateway& gateway, TlsContext tls, int signals)
-        : gateway_(gateway), tls_(std::move(tls)), signals_(signals) {
+    Server(Gateway& gateway, TlsContext tls, FileWatch tls_files, int signals)
+        : gateway_(gateway), tls_(std::move(tls)), tls_files_(std::move(tls_files)), signals_(signals) {
         KV_CHECK(epoll_ >= 0);
         control(EPOLL_CTL_ADD, signals_, EPOLLIN);
         control(EPOLL_CTL_ADD, gateway_.tasks.fd(), EPOLLIN);
@@ -97,8 +111,7 @@ class Server {
     struct Accepted {
         std::unique_ptr<Connection> connection;
         Instant since;
-        std::optional<std::string> certificate_name;
-        std::shared_ptr<ReadWindow<Call>> reads = std::make_shared<ReadWindow<Call>>();
+        std::optional<Origin> origin;  // from the first request on
         std::uint32_t events = EPOLLIN | EPOLLRDHUP;
         bool is_due = false;
         bool has_hung_up = false;
@@ -136,6 +149,8 @@ class Server {
         const Instant now = monotonic_now();
         next_tick_ = now + tick_interval;
         gateway_.tick(now);
+        if (gateway_.cluster.fatal_error()) stop();
+        if (tls_ && tls_files_.has_settled_change(now)) reload();
         std::erase_if(accepted_, [&](const auto& each) {
             return now - each.second.since > silence_max && !each.second.connection->has_spoken();
         });
@@ -175,9 +190,8 @@ class Server {
         tune(fd);
         Accepted& accepted = accepted_[fd];
         const Host host{.route =
-                            [this, &accepted](RequestHead head, Responder& responder) {
-                                return route(gateway_, std::move(head), certificate_name_of(accepted),
-                                             accepted.reads, responder);
+                            [this, fd, &accepted](RequestHead head, Responder& responder) {
+                                return route(gateway_, std::move(head), origin_of(fd, accepted), responder);
                             },
                         .wake = [this, fd, &accepted] { make_due(fd, accepted); },
                         .streams_max = gateway_.options.streams_max.value_or(usual_streams_max)};
@@ -186,12 +200,13 @@ class Server {
         control(EPOLL_CTL_ADD, fd, accepted.events);
     }
 
-    const std::string& certificate_name_of(Accepted& accepted) const {
+    const Origin& origin_of(int fd, Accepted& accepted) const {
         const TlsStream* tls = accepted.connection->tls();
-        if (!accepted.certificate_name)
-            accepted.certificate_name =
-                tls != nullptr && gateway_.options.tls.names_users ? tls->common_name() : "";
-        return *accepted.certificate_name;
+        if (!accepted.origin)
+            accepted.origin =
+                Origin{peer_host_of(fd),
+                       tls != nullptr && gateway_.options.tls.names_users ? tls->common_name() : ""};
+        return *accepted.origin;
     }
 
     void make_due(int fd, Accepted& accepted) {
@@ -234,9 +249,21 @@ class Server {
     void reload() {
         if (!tls_) return;
         Result<TlsContext> next = make_tls_context(gateway_.options.tls);
-        if (!next) return log_error("kvetcd keeps its certificates: " + next.error().message);
+        const bool is_whole = next.ok();
+        if (!is_whole) {
+            log_error("kvetcd keeps its certificates: " + next.error().message);
+            next = make_tls_context(gateway_.options.tls,
+                                    tls_);  // a broken renewal must not hold up a revocation
+            if (!next) return;
+        }
         tls_ = std::move(*next);
-        log_info("kvetcd has read its certificates anew, for new connections");
+        std::erase_if(accepted_, [&](const auto& each) {
+            const TlsStream* stream = each.second.connection->tls();
+            return stream != nullptr && stream->is_revoked_by(tls_);
+        });
+        if (is_whole) log_info("kvetcd has read its certificates anew, for new connections");
+        if (const Result<void> valid = check_dates(tls_, gateway_.options.tls); !valid)
+            log_warn(valid.error().message);
     }
 
     void stop() {
@@ -254,6 +281,7 @@ class Server {
 
     Gateway& gateway_;
     TlsContext tls_;
+    FileWatch tls_files_;
     int signals_;
     int epoll_ = epoll_create1(EPOLL_CLOEXEC);
     std::size_t connections_max_ = connections_max();
@@ -270,10 +298,11 @@ class Server {
 
 }  // namespace
 
-Result<void> serve(Gateway& gateway, TlsContext tls, int signals) {
-    Server server(gateway, std::move(tls), signals);
+Result<void> serve(Gateway& gateway, TlsContext tls, FileWatch tls_files, int signals) {
+    Server server(gateway, std::move(tls), std::move(tls_files), signals);
     if (Result<void> listening = server.listen(); !listening) return listening;
     server.run();
+    if (const auto& fatal = gateway.cluster.fatal_error()) return *fatal;
     return {};
 }
 

@@ -3,13 +3,15 @@
 
 #include <kvbus/error.h>
 
+#include "etcd/certificates/file_watch.h"
 #include "etcd/gateway.h"
 #include "etcd/tls.h"
 
 namespace kvbus::etcd {
 
-// Until SIGTERM or SIGINT is read from `signals`, a signalfd; at SIGHUP it reads the certificates anew. `tls`
-// is none unless a URL has https. Errors: in_use, io (it cannot listen).
-[[nodiscard]] Result<void> serve(Gateway& gateway, TlsContext tls, int signals);
+// Until SIGTERM or SIGINT is read from `signals`, a signalfd. Reloads the TLS files when they change, and at
+// SIGHUP. `tls` is none unless a URL has https. Errors: in_use, io (it cannot listen);
+// ClusterView::fatal_error().
+[[nodiscard]] Result<void> serve(Gateway& gateway, TlsContext tls, FileWatch tls_files, int signals);
 
 }  // namespace kvbus::etcd

@@ -27,7 +27,7 @@ void list_leases(Call& call, pb::Empty& request);
 std::unique_ptr<Handler> open_keep_alive(Call& call);
 
 // cluster.cc
-void list_members(Call& call, pb::Empty& request);
+void list_members(Call& call, pb::MemberList& request);
 OrStatus<pb::MemberAddReply> add_member(const Caller& caller, const pb::MemberAdd& request);
 OrStatus<pb::MembersReply> remove_member(const Caller& caller, const pb::MemberChange& request);
 OrStatus<pb::MembersReply> update_member(const Caller& caller, const pb::MemberChange& request);
@@ -45,8 +45,9 @@ std::unique_ptr<Handler> open_health_watch(Call& call);
 // snapshot_stream.cc
 std::unique_ptr<Handler> open_snapshot(Call& call);
 
+// login.cc
+void authenticate(Call& call, pb::User& request);
 // auth.cc
-OrStatus<pb::TokenReply> authenticate(const Caller& caller, const pb::User& request);
 OrStatus<pb::AuthStatusReply> auth_status(const Caller& caller, const pb::Empty& request);
 OrStatus<pb::Done> enable_auth(const Caller& caller, const pb::Empty& request);
 OrStatus<pb::Done> disable_auth(const Caller& caller, const pb::Empty& request);
@@ -54,7 +55,7 @@ OrStatus<pb::Done> add_user(const Caller& caller, const pb::User& request);
 OrStatus<pb::RolesReply> get_user(const Caller& caller, const pb::User& request);
 OrStatus<pb::UsersReply> list_users(const Caller& caller, const pb::Empty& request);
 OrStatus<pb::Done> delete_user(const Caller& caller, const pb::User& request);
-OrStatus<pb::Done> change_password(const Caller& caller, const pb::User& request);
+OrStatus<pb::Done> change_password(const Caller& caller, const pb::PasswordChange& request);
 OrStatus<pb::Done> grant_role(const Caller& caller, const pb::GrantRole& request);
 OrStatus<pb::Done> revoke_role(const Caller& caller, const pb::RevokeRole& request);
 OrStatus<pb::Done> add_role(const Caller& caller, const pb::NamedRole& request);

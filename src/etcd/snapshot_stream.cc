@@ -68,8 +68,13 @@ class SnapshotSource {
     }
 
     std::optional<Status> download(const Caller& caller, const std::string& path) {
-        const auto saved =
-            save_backup(caller.client, path, {.cancelled = [&] { return caller.is_gone.load(); }});
+        BackupOptions options{.endpoints = caller.gateway.options.endpoints,
+                              .cancelled = [&] { return caller.is_gone.load(); }};
+        if (const Result<MemberList> list = caller.client.members()) {
+            for (const Member& member : list->members)
+                if (!member.client_url.empty()) options.endpoints.push_back(member.client_url);
+        }
+        const auto saved = save_backup(caller.client, path, options);
         if (!saved) {
             const Error& why = saved.error();
             return why.code == Code::io || why.code == Code::no_space ? no_temporary_file(why.message)

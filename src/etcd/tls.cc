@@ -6,6 +6,7 @@
 #include <openssl/ssl.h>
 
 #include "base/check.h"
+#include "etcd/certificates/client_verifier.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -68,26 +69,25 @@ Result<void> use_certificate(SSL_CTX* context, const TlsOptions& options) {
     return {};
 }
 
-Result<void> verify_clients(SSL_CTX* context, const TlsOptions& options) {
+Result<void> copy_certificate(SSL_CTX* context, SSL_CTX* from) {
+    STACK_OF(X509)* chain = nullptr;
+    SSL_CTX_get0_chain_certs(from, &chain);
+    if (SSL_CTX_use_cert_and_key(context, SSL_CTX_get0_certificate(from), SSL_CTX_get0_privatekey(from),
+                                 chain, 1) == 1)
+        return {};
+    return Error{Code::invalid_argument, "cert-file: " + openssl_reason()};
+}
+
+Result<void> use_authorities(SSL_CTX* context, const TlsOptions& options) {
     if (options.trusted_ca_file.empty()) return {};
     if (SSL_CTX_load_verify_file(context, options.trusted_ca_file.c_str()) != 1)
         return unusable("trusted-ca-file", options.trusted_ca_file, "certificates in PEM");
-    SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
-    X509_STORE* store = SSL_CTX_get_cert_store(context);
-    X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);  // as in Go, what is trusted need not be a root
-    if (options.client_crl_file.empty()) return {};
-    X509_LOOKUP* files = X509_STORE_add_lookup(store, X509_LOOKUP_file());
-    const auto load = [&](int type) {
-        return X509_load_crl_file(files, options.client_crl_file.c_str(), type) > 0;
-    };
-    if (!load(X509_FILETYPE_PEM) && !load(X509_FILETYPE_ASN1))
-        return unusable("client-crl-file", options.client_crl_file, "a revocation list in PEM or DER");
-    X509_STORE_set_flags(store, X509_V_FLAG_CRL_CHECK);
-    // A list that nobody has renewed must not lock all clients out.
-    X509_STORE_set_verify_cb(store, [](int is_good, X509_STORE_CTX* check) {
-        return X509_STORE_CTX_get_error(check) == X509_V_ERR_CRL_HAS_EXPIRED ? 1 : is_good;
-    });
-    return {};
+    if (verify_clients(context, options.client_crl_file)) return {};
+    ERR_clear_error();
+    return Error{
+        Code::invalid_argument,
+        "client-crl-file " + options.client_crl_file +
+            ": is unreadable, empty or incomplete; it must be a revocation list in PEM or DER, or several"};
 }
 
 Result<void> choose_ciphers(SSL_CTX* context, const std::vector<std::string>& suites) {
@@ -107,12 +107,13 @@ Result<void> choose_ciphers(SSL_CTX* context, const std::vector<std::string>& su
 
 }  // namespace
 
-Result<TlsContext> make_tls_context(const TlsOptions& options) {
+Result<TlsContext> make_tls_context(const TlsOptions& options, const TlsContext& certificate_of) {
     ERR_clear_error();
     const TlsContext owned(SSL_CTX_new(TLS_server_method()), SSL_CTX_free);
     SSL_CTX* context = owned.get();
     KV_CHECK(context != nullptr);
-    SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
+    SSL_CTX_set_min_proto_version(context, options.allows_tls_1_2 ? TLS1_2_VERSION : TLS1_3_VERSION);
+    if (!options.allows_tls_1_3) SSL_CTX_set_max_proto_version(context, TLS1_2_VERSION);
     // A resumed session would pass by a revocation.
     SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET | SSL_OP_IGNORE_UNEXPECTED_EOF);
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
@@ -121,11 +122,22 @@ Result<TlsContext> make_tls_context(const TlsOptions& options) {
                                   SSL_MODE_RELEASE_BUFFERS);
     SSL_CTX_set_read_ahead(context, 1);
     SSL_CTX_set_alpn_select_cb(context, choose_protocol, nullptr);
-    Result<void> done = use_certificate(context, options);
-    if (done) done = verify_clients(context, options);
+    Result<void> done =
+        certificate_of ? copy_certificate(context, certificate_of.get()) : use_certificate(context, options);
+    if (done) done = use_authorities(context, options);
     if (done) done = choose_ciphers(context, options.cipher_suites);
     if (!done) return done.error();
     return owned;
+}
+
+Result<void> check_dates(const TlsContext& context, const TlsOptions& options) {
+    const X509* own = SSL_CTX_get0_certificate(context.get());
+    const int position = X509_cmp_timeframe(nullptr, X509_get0_notBefore(own), X509_get0_notAfter(own));
+    if (position == 0) return {};
+    return Error{
+        Code::invalid_argument,
+        "cert-file " + options.cert_file +
+            (position > 0 ? " has expired; renew it" : " is not valid yet; check this machine's clock")};
 }
 
 TlsStream::TlsStream(const TlsContext& context, int fd) : ssl_(SSL_new(context.get())) {
@@ -166,12 +178,17 @@ Transfer TlsStream::transfer_of(int succeeded, std::size_t bytes) {
     return {0, Transfer::End::closed};
 }
 
+bool TlsStream::is_revoked_by(const TlsContext& context) const {
+    return is_revoked(ssl_, context.get());
+}
+
 std::string TlsStream::common_name() const {
     const X509* certificate = SSL_get0_peer_certificate(ssl_);
     if (certificate == nullptr) return "";
     const X509_NAME* subject = X509_get_subject_name(certificate);
-    const X509_NAME_ENTRY* entry =
-        X509_NAME_get_entry(subject, X509_NAME_get_index_by_NID(subject, NID_commonName, -1));
+    const X509_NAME_ENTRY* entry = nullptr;  // the last one counts, as in etcd
+    for (int at = -1; (at = X509_NAME_get_index_by_NID(subject, NID_commonName, at)) >= 0;)
+        entry = X509_NAME_get_entry(subject, at);
     unsigned char* text = nullptr;
     const int size = entry == nullptr ? -1 : ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(entry));
     std::string name = size > 0 ? std::string(text, text + size) : "";

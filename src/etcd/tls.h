@@ -23,12 +23,20 @@ struct TlsOptions {
     std::string client_crl_file;
     bool names_users = false;                // by the common name of a client's certificate
     std::vector<std::string> cipher_suites;  // for TLS 1.2, by their names of IANA; none: OpenSSL's
+    bool allows_tls_1_2 = true;
+    bool allows_tls_1_3 = true;
+    [[nodiscard]] std::vector<std::string> files() const {
+        return {cert_file, key_file, trusted_ca_file, client_crl_file};
+    }
 };
 
 using TlsContext = std::shared_ptr<ssl_ctx_st>;
 
 // Reads the files. Errors: invalid_argument, with the setting and the file.
-[[nodiscard]] Result<TlsContext> make_tls_context(const TlsOptions& options);
+[[nodiscard]] Result<TlsContext> make_tls_context(const TlsOptions& options,
+                                                  const TlsContext& certificate_of = {});
+// Whether clients would accept the dates of the server's certificate. Errors: invalid_argument.
+[[nodiscard]] Result<void> check_dates(const TlsContext& context, const TlsOptions& options);
 
 // Of a read or a write on a socket that does not block.
 struct Transfer {
@@ -49,6 +57,7 @@ class TlsStream {
     [[nodiscard]] Transfer write(std::string_view bytes);  // what was not taken must be offered again
 
     [[nodiscard]] std::string common_name() const;  // of the client's verified certificate; else empty
+    [[nodiscard]] bool is_revoked_by(const TlsContext& context) const;
     [[nodiscard]] const std::string& handshake_failure() const { return handshake_failure_; }
 
   private:

@@ -60,28 +60,42 @@ TxnOperation operation_of(pb::Operation& operation) {
     return {TxnPut{put.key(), std::move(*put.mutable_value()), options_of(put)}};
 }
 
-// Each answer in a transaction has the revision of the whole.
-pb::TxnReply txn_reply_of(TxnResult& result, Revision revision) {
+bool has_written(const TxnOperationResult& result) {
+    if (const auto* inner = std::get_if<TxnResult>(&result.body))
+        return std::ranges::any_of(inner->results, has_written);
+    const auto* removed = std::get_if<RemoveResult>(&result.body);
+    return removed != nullptr ? removed->deleted > 0 : std::holds_alternative<PutResult>(result.body);
+}
+
+// No key has the first revision, so that bound excludes all keys, as a negative one does.
+Revision upper_bound_of(std::int64_t revision) {
+    return revision < 0 ? Revision{1} : revision_of(revision);
+}
+
+// Answers carry `current` up to the transaction's first write, and its own revision from there on.
+pb::TxnReply txn_reply_of(TxnResult& result, Revision current, Revision revision) {
     auto reply = reply_at<pb::TxnReply>(revision);
     reply.set_succeeded(result.succeeded);
     for (TxnOperationResult& each : result.results) {
         pb::OperationReply& to = *reply.add_responses();
-        std::visit(
-            Overloaded{[&](GetResult& got) {
-                           got.header.revision = revision;
-                           *to.mutable_response_range() = reply_of(got);
-                       },
-                       [&](PutResult& put) {
-                           put.revision = revision;
-                           *to.mutable_response_put() = reply_of(put);
-                       },
-                       [&](RemoveResult& removed) {
-                           removed.revision = revision;
-                           *to.mutable_response_delete_range() = reply_of(removed);
-                       },
-                       [&](TxnResult& inner) { *to.mutable_response_txn() = txn_reply_of(inner, revision); },
-                       [](auto&) { KV_CHECK(false, "etcd has no such operation"); }},
-            each.body);
+        const Revision before = std::exchange(current, has_written(each) ? revision : current);
+        std::visit(Overloaded{[&](GetResult& got) {
+                                  got.header.revision = current;
+                                  *to.mutable_response_range() = reply_of(got);
+                              },
+                              [&](PutResult& put) {
+                                  put.revision = current;
+                                  *to.mutable_response_put() = reply_of(put);
+                              },
+                              [&](RemoveResult& removed) {
+                                  removed.revision = current;
+                                  *to.mutable_response_delete_range() = reply_of(removed);
+                              },
+                              [&](TxnResult& inner) {
+                                  *to.mutable_response_txn() = txn_reply_of(inner, before, revision);
+                              },
+                              [](auto&) { KV_CHECK(false, "etcd has no such operation"); }},
+                   each.body);
     }
     return reply;
 }
@@ -138,9 +152,9 @@ GetOptions options_of(const pb::Range& request) {
             .sort_order = static_cast<SortOrder>(request.sort_order()),
             .sort_target = static_cast<SortTarget>(request.sort_target()),
             .mod_revision_min = revision_of(request.min_mod_revision()),
-            .mod_revision_max = revision_of(request.max_mod_revision()),
+            .mod_revision_max = upper_bound_of(request.max_mod_revision()),
             .create_revision_min = revision_of(request.min_create_revision()),
-            .create_revision_max = revision_of(request.max_create_revision())};
+            .create_revision_max = upper_bound_of(request.max_create_revision())};
 }
 
 PutOptions options_of(const pb::Put& request) {
@@ -200,7 +214,8 @@ pb::DeleteReply reply_of(RemoveResult& result) {
 }
 
 pb::TxnReply reply_of(TxnResult& result) {
-    return txn_reply_of(result, result.revision);
+    const Revision before{result.revision.value - (std::ranges::any_of(result.results, has_written) ? 1 : 0)};
+    return txn_reply_of(result, before, result.revision);
 }
 
 }  // namespace kvbus::etcd

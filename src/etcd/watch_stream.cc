@@ -69,6 +69,8 @@ class WatchStream final : public Handler {
         WatchId id = 0;
         pb::WatchCreate request;
         std::optional<WatchCursor> cursor;  // from `created` on
+        Revision told_before;               // by this kvetcd, when the watch was requested
+        bool begins_at_compaction = false;
         RelayedWatch relay;
         RelayedWatch probe;            // asks how far the store is, while `relay` waits at a node
         bool has_told_events = false;  // since the last round of notices
@@ -91,6 +93,7 @@ class WatchStream final : public Handler {
         if (!request.range_end().empty() && request.range_end() != open_end &&
             request.range_end() <= request.key())
             return refuse(errors::empty_watch_range);
+        if (request.start_revision() < 0) return refuse(errors::compacted.text);
         if (request.watch_id() != 0 && watches_.contains(request.watch_id()))
             return refuse(errors::duplicate_watch_id);
         WatchId id = request.watch_id();
@@ -102,13 +105,16 @@ class WatchStream final : public Handler {
         Entry& watch = watches_[id];
         ++call_.gateway().watches;
         watch.id = id;
+        watch.told_before = call_.gateway().told;
         watch.request = std::move(request);
         is_creating_ = true;
         try_from(watch, revision_of(watch.request.start_revision()));
     }
 
     void try_from(Entry& watch, Revision from) {
-        watch.relay.start(call_, watch.request.key(), watch_options(watch.request, from),
+        const RelayedWatch::Start how{.checks_token = !watch.cursor,
+                                      .resumes = watch.cursor || watch.begins_at_compaction};
+        watch.relay.start(call_, watch.request.key(), watch_options(watch.request, from), how,
                           [this, &watch, from](Result<WatchBatch>& batch) {
                               if (!batch && batch.error().code == batch_left_out)
                                   return watch.cursor ? pause(watch, paused_) : try_from(watch, from);
@@ -127,48 +133,29 @@ class WatchStream final : public Handler {
                                : batch.events.empty() ? batch.next
                                                       : batch.events.front().kv.mod_revision;
         if (wanted && begun > wanted) return try_from(watch, wanted);  // it has come meanwhile
-        confirm(watch, begun, from ? batch.header.revision : Revision{begun.value - 1});
+        // A node that is behind would deliver writes that were acknowledged before the watch began.
+        if (!wanted && begun <= watch.told_before)
+            return try_from(watch, Revision{watch.told_before.value + 1});
+        confirm(
+            watch, begun,
+            std::max(watch.told_before, from && wanted ? batch.header.revision : Revision{begun.value - 1}));
         advance(watch, std::move(batch));
     }
 
     void take_refusal(Entry& watch, const Error& error) {
-        if (error.code == Code::future_revision) return try_from(watch, {});
+        const Revision wanted = revision_of(watch.request.start_revision());
+        if (error.code == Code::future_revision || (error.code == Code::compacted && !wanted))
+            return try_from(watch, {});
         if (error.code == Code::compacted) {
-            const Revision compacted{error.first_revision - 1};
-            if (compacted == revision_of(watch.request.start_revision()))
-                return begin_at_compaction(watch, compacted);
-            confirm(watch, {}, call_.gateway().cluster.header().revision);
-            return cancel_as_compacted(watch.id, compacted);
+            // etcd lets a watch begin at the compacted revision itself.
+            if (error.first_revision == wanted.value + 1 && !std::exchange(watch.begins_at_compaction, true))
+                return try_from(watch, wanted);
+            confirm(watch, wanted, call_.gateway().cluster.header().revision);
+            return cancel_as_compacted(watch, error);
         }
         forget(watch.id);
         is_creating_ = false;
-        call_.note_refusal(status_of(error));
-        refuse(cancel_reason_of(status_of(error)));
-    }
-
-    // etcd lets a watch begin at the compacted revision itself. Its puts can still be read; its removals
-    // cannot.
-    void begin_at_compaction(Entry& watch, Revision revision) {
-        const GetOptions puts{
-            .range_end = watch.request.range_end(), .revision = revision, .mod_revision_min = revision};
-        call_.client().get_async(
-            watch.request.key(), puts, call_.on_result([this, &watch, revision](Result<GetResult>& got) {
-                const Revision next{revision.value + 1};
-                if (!got && category_of(got.error().code) == Category::unavailable)
-                    return call_.fail(got.error());
-                confirm(watch, revision, call_.gateway().cluster.header().revision);
-                if (got) {
-                    WatchBatch batch{.header = got->header, .next = next};
-                    for (KeyValue& kv : got->kvs)
-                        if (!watch_options(watch.request, {}).no_put)
-                            batch.events.push_back({.kv = std::move(kv)});
-                    advance(watch, std::move(batch));
-                    begin_again(watch);
-                } else {
-                    cancel_as_compacted(watch.id, std::max(next, Revision{got.error().first_revision}));
-                }
-                call_.take_requests();
-            }));
+        refuse(cancel_reason_of(call_.note_refusal(status_of(error))));
     }
 
     void confirm(Entry& watch, Revision next, Revision present) {
@@ -195,10 +182,12 @@ class WatchStream final : public Handler {
         tell(id, std::move(reply));
     }
 
-    void cancel_as_compacted(WatchId id, Revision compacted) {
+    // Clients may resume at the reported revision, so it is never the one that has just failed.
+    void cancel_as_compacted(const Entry& watch, const Error& error) {
         pb::WatchReply reply;
-        reply.set_compact_revision(signed_of(compacted));
-        cancel(id, std::move(reply));
+        reply.set_compact_revision(
+            signed_of(Revision{std::max(error.first_revision - 1, watch.cursor->next().value + 1)}));
+        cancel(watch.id, std::move(reply));
     }
 
     // --- events ---
@@ -232,6 +221,11 @@ class WatchStream final : public Handler {
     void advance(Entry& watch, WatchBatch batch) {
         if (!batch.events.empty() && call_.is_congested() && call_.unsent_on_connection() > unsent_events_max)
             return pause(watch, paused_);
+        if (watch.begins_at_compaction) {
+            for (WatchEvent& event : batch.events)  // the values that it replaced are compacted
+                if (signed_of(event.kv.mod_revision) == watch.request.start_revision())
+                    event.previous.reset();
+        }
         WatchCursor::Step step = watch.cursor->advance(std::move(batch), progress_);
         for (pb::WatchReply& reply : step.replies)
             tell(watch.id, std::move(reply));
@@ -247,8 +241,7 @@ class WatchStream final : public Handler {
 
     // When a stream is unavailable, clients log in again and resume its watches.
     void end(const Entry& watch, const Error& error) {
-        if (error.code == Code::compacted)
-            return cancel_as_compacted(watch.id, Revision{error.first_revision - 1});
+        if (error.code == Code::compacted) return cancel_as_compacted(watch, error);
         call_.note_refusal(status_of(error));
         if (error.code != Code::permission_denied)
             return call_.finish({GrpcCode::unavailable, "kvbus: " + error.message});
@@ -296,21 +289,28 @@ class WatchStream final : public Handler {
         if (watches_.empty()) return tell(no_watch, {});
         owes_progress_ = true;
         const std::string& key = watches_.begin()->second.request.key();
-        call_.client().get_async(key, {.count_only = true}, call_.on_result([this](Result<GetResult>& now) {
-            progress_ = std::max(told_max_, now ? now->header.revision : Revision{});
-            behind_ = 1;
-            for (auto& [id, watch] : watches_) {
-                if (!is_behind(watch)) continue;
-                ++behind_;
-                ask_how_far(watch);
-            }
-            count_down();
-        }));
+        call_.client().get_async(key,
+                                 {.serializable = !call_.gateway().cluster.has_leader(), .count_only = true},
+                                 call_.on_result([this](Result<GetResult>& now) {
+                                     progress_ = std::max(told_max_, now ? now->header.revision : Revision{});
+                                     behind_ = 1;
+                                     for (auto& [id, watch] : watches_) {
+                                         if (!is_behind(watch)) continue;
+                                         ++behind_;
+                                         ask_how_far(watch);
+                                     }
+                                     count_down();
+                                 }));
     }
 
     void count_down() {
         if (--behind_ > 0) return;
-        tell(no_watch, reply_at<pb::WatchReply>(std::exchange(progress_, {})));
+        // After a reconnect, a client would resume a watch of a later revision from this one.
+        const Revision reached = std::exchange(progress_, {});
+        const auto has_begun = [&](const auto& each) {
+            return each.second.request.start_revision() <= signed_of(reached) + 1;
+        };
+        if (std::ranges::all_of(watches_, has_begun)) tell(no_watch, reply_at<pb::WatchReply>(reached));
         owes_progress_ = false;
         for (const WatchId id : std::exchange(beyond_progress_, {}))
             paused_.push_back(id);

@@ -27,10 +27,10 @@ Workers::~Workers() {
         thread.join();
 }
 
-bool Workers::add(std::function<void()> job) {
+bool Workers::add(std::function<void()> job, const std::string& host, const std::string& subject) {
     const std::lock_guard lock(mutex_);
-    if (jobs_.size() >= waiting_jobs_max) return false;
-    jobs_.push_back(std::move(job));
+    if (jobs_.size() >= waiting_jobs_max && jobs_.has_host(host)) return false;
+    jobs_.push(host, subject, std::move(job));
     changed_.notify_one();
     return true;
 }
@@ -39,10 +39,9 @@ void Workers::run() {
     pthread_setname_np(pthread_self(), "worker");
     for (;;) {
         std::unique_lock lock(mutex_);
-        changed_.wait(lock, [this] { return is_stopping_ || !jobs_.empty(); });
+        changed_.wait(lock, [this] { return is_stopping_ || jobs_.size() > 0; });
         if (is_stopping_) return;
-        const std::function<void()> job = std::move(jobs_.front());
-        jobs_.pop_front();
+        const std::function<void()> job = jobs_.pop();
         lock.unlock();
         job();
     }

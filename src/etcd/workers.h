@@ -6,8 +6,11 @@
 #include <deque>
 #include <functional>
 #include <mutex>
+#include <string>
 #include <thread>
 #include <vector>
+
+#include "etcd/fair_queue.h"
 
 namespace kvbus::etcd {
 
@@ -16,14 +19,16 @@ class Workers {
     Workers();
     ~Workers();  // waits for the jobs that run, and drops the others
 
-    [[nodiscard]] bool add(std::function<void()> job);  // false: too many wait
+    // Senders take turns. False: too many jobs wait, some of them from this host.
+    [[nodiscard]] bool add(std::function<void()> job, const std::string& host = {},
+                           const std::string& subject = {});
 
   private:
     void run();
 
     std::mutex mutex_;
     std::condition_variable changed_;
-    std::deque<std::function<void()>> jobs_;
+    FairQueue<std::function<void()>> jobs_;
     bool is_stopping_ = false;
     std::vector<std::thread> threads_;
 };

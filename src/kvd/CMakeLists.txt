@@ -5,10 +5,12 @@ find_package(nlohmann_json REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 
+kvbus_library(setting_values SOURCES setting_values.cc DEPENDS kvbus_wire)
+
 # What kvetcd shares with kvd.
 kvbus_library(daemon
-  SOURCES config_file.cc config_text.cc credential.cc etcd_urls.cc open_files.cc setting_values.cc settings_file.cc
-  DEPENDS kvbus_wire
+  SOURCES config_file.cc config_text.cc credential.cc etcd_urls.cc open_files.cc settings_file.cc
+  DEPENDS kvbus_setting_values
   PRIVATE_DEPENDS tomlplusplus::tomlplusplus)
 
 kvbus_library(kvd

@@ -7,11 +7,28 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
+#include <unistd.h>
 
 #include "base/log.h"
 #include "base/write_within.h"
 
 namespace kvbus::kvd {
+
+namespace {
+
+int open_to_append(const std::string& path) {
+    return ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NONBLOCK, 0600);
+}
+
+// JSON allows U+0080 to U+009F as they are, but a terminal may act on them.
+std::string with_c1_escaped(std::string json) {
+    for (auto at = json.find('\xc2'); at != json.npos; at = json.find('\xc2', at + 1))
+        if (const unsigned next = static_cast<unsigned char>(json[at + 1]); next < 0xa0)
+            json.replace(at, 2, fmt::format("\\u{:04x}", next));
+    return json;
+}
+
+}  // namespace
 
 std::string audit_line(const node::AuditRecord& record, std::string_view node,
                        std::chrono::system_clock::time_point time) {
@@ -27,7 +44,7 @@ std::string audit_line(const node::AuditRecord& record, std::string_view node,
         {"target", record.target},
         {"result", name_of(record.result)}};
     if (record.left_out > 0) line["left_out"] = record.left_out;
-    return line.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace);
+    return with_c1_escaped(line.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
 }
 
 Result<std::unique_ptr<AuditLog>> AuditLog::open(const std::string& path, const std::string& node) {
@@ -35,7 +52,8 @@ Result<std::unique_ptr<AuditLog>> AuditLog::open(const std::string& path, const 
     log->node_ = node;
     if (path.empty()) return log;
     // The writer needs the descriptor for as long as the process lasts. A pipe without a reader is refused.
-    const int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC | O_NONBLOCK, 0600);
+    log->path_ = path;
+    const int fd = log->fd_ = open_to_append(path);
     if (fd < 0)
         return Error{Code::invalid_argument, "--audit-file: cannot open " + path + ": " +
                                                  std::generic_category().message(errno) +
@@ -51,6 +69,15 @@ Result<std::unique_ptr<AuditLog>> AuditLog::open(const std::string& path, const 
 
 AuditLog::~AuditLog() {
     if (file_) file_->finish(last_words_max);
+}
+
+void AuditLog::reopen() {
+    if (!file_) return;
+    const int fd = open_to_append(path_);
+    if (fd < 0 || dup3(fd, fd_, O_CLOEXEC) < 0)
+        log_error("audit lines still go to the former file: cannot open " + path_ + ": " +
+                  std::generic_category().message(errno));
+    if (fd >= 0) close(fd);
 }
 
 void AuditLog::write(const node::AuditRecord& record) {

@@ -25,8 +25,12 @@ class AuditLog {
 
     void write(const node::AuditRecord& record);
 
+    void reopen();  // after the file was renamed
+
   private:
     std::string node_;
+    std::string path_;
+    int fd_ = -1;
     std::unique_ptr<LogWriter> file_;
 };
 

@@ -3,8 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <string>
-
-#include <poll.h>
+#include <thread>
 
 #include <kvbus/client.h>
 
@@ -45,11 +44,6 @@ Error other_cluster(const Config& config) {
                         "that node is of another cluster than the one that " + config.data_dir.native() +
                             " belongs to; leave out --join to go on in that one, or choose an empty "
                             "--data-dir to join the other"});
-}
-
-bool becomes_readable(int descriptor, std::chrono::milliseconds within) {
-    pollfd waited{.fd = descriptor, .events = POLLIN, .revents = 0};
-    return poll(&waited, 1, static_cast<int>(within.count())) > 0;
 }
 
 std::string described(const Config& config, const MemberList& list) {
@@ -99,7 +93,7 @@ Result<wire::Identity> newcomer(const Config& config) {
     return wire::Identity{members->header.cluster, id ? id : NodeId{random_seed() | 1}, config.name};
 }
 
-Result<bool> join(const Config& config, const wire::Identity& identity, int stop) {
+Result<void> join(const Config& config, const wire::Identity& identity) {
     Client client = client_of(config, one_try);
     const MemberChange add{.kind = MemberChangeKind::add,
                            .member = identity.node,
@@ -115,14 +109,14 @@ Result<bool> join(const Config& config, const wire::Identity& identity, int stop
         if (members.ok() && votes(*members, identity.node)) return id_is_taken(config);
         if (members.ok()) {
             log_info("node " + config.name + " joins " + described(config, *members));
-            return true;
+            return {};
         }
         const Error& why = members.error();
         const bool may_pass =
             category_of(why.code) == Category::unavailable || why.code == Code::outcome_unknown;
         if (!may_pass || monotonic_now() - begun > patience) return cannot_join(config, why);
         log_warn("node " + config.name + " waits to join: " + why.message);
-        if (becomes_readable(stop, pause_between_tries)) return false;
+        std::this_thread::sleep_for(pause_between_tries);
     }
 }
 

@@ -12,10 +12,10 @@ namespace kvbus::kvd {
 // that of wire/announced_member.h. Errors: connection, timeout, wrong_cluster.
 [[nodiscard]] Result<wire::Identity> newcomer(const Config& config);
 
-// Has the cluster take it in as a learner; it must listen already. May be repeated. False: it has not, and
-// the descriptor `stop` became readable. Errors: member_exists, member_not_found (it was removed),
+// Has the cluster take it in as a learner; it must listen already. May be repeated.
+// Errors: member_exists, member_not_found (it was removed),
 // wrong_cluster, connection, timeout.
-[[nodiscard]] Result<bool> join(const Config& config, const wire::Identity& identity, int stop);
+[[nodiscard]] Result<void> join(const Config& config, const wire::Identity& identity);
 
 // The level of the cluster at --join; none when no node answers at once.
 [[nodiscard]] machine::Level level_to_join(const Config& config);

@@ -30,6 +30,11 @@ void add_process_figures(wire::NodeStatus& status, const Process& process) {
     status.bad_peer_connections = bus.peer_connections - bus.peer_handshakes;
     status.plain_connections = bus.plain_connections;
     status.frames_dropped = bus.client_frames_dropped + bus.peer_frames_dropped;
+    status.peer_frames_dropped = bus.connected_peer_frames_dropped;
+    status.filesystem_warning = process.filesystem_warning;
+    if (process.archive != nullptr)
+        status.archive_lag_ms =
+            static_cast<std::uint64_t>(to_milliseconds(process.archive->lag(monotonic_now())));
     status.loop_busy_permille = static_cast<std::uint64_t>(bus.busy_share * 1000);
     status.loop_busy_us = static_cast<std::uint64_t>(to_microseconds(bus.busy));
     status.client_connections = bus.open_client_connections;

@@ -1,6 +1,8 @@
 // What a node is told of its settings, and of the process around it.
 #pragma once
 
+#include <string>
+
 #include "bus/loop.h"
 #include "kvd/audit_log.h"
 #include "kvd/config.h"
@@ -16,6 +18,7 @@ struct Process {
     const storage::DiskThread& disk;
     AuditLog& audit;
     storage::ArchiveWriter* archive;  // null: there is none
+    std::string filesystem_warning;
 };
 
 [[nodiscard]] node::Config node_config(const Config& config, const wire::Identity& identity,

@@ -27,6 +27,7 @@
 #include "node/apply.h"
 #include "node/node.h"
 #include "storage/disk_thread.h"
+#include "storage/filesystem/suitability.h"
 #include "storage/log_store.h"
 #include "storage/mark.h"
 #include "storage/restore.h"
@@ -77,11 +78,12 @@ Error removed(const std::string& name, const std::filesystem::path& data_dir) {
 class Served final : public bus::Handler {
   public:
     Served(node::Node& node, bus::Loop& bus, storage::DiskThread& disk, Supervision& supervision,
-           const Config& config)
+           storage::ArchiveWriter* archive, const Config& config)
         : node_(node),
           bus_(bus),
           disk_(disk),
           supervision_(supervision),
+          archive_(archive),
           name_(config.name),
           data_dir_(config.data_dir),
           key_file_(config.key_file) {}
@@ -120,10 +122,12 @@ class Served final : public bus::Handler {
         if (node_.machine().level() >= machine::level_wal_only) disk_.upgrade();
         node_.turn_ended(monotonic_now());
         supervision_.turn(now);
+        if (archive_ != nullptr) archive_->warn_of_lag(now);
         if (node_.may_stop(now)) bus_.stop();
     }
     [[nodiscard]] Instant deadline() const override {
-        return std::min(node_.deadline(), supervision_.deadline());
+        return std::min({node_.deadline(), supervision_.deadline(),
+                         archive_ != nullptr ? archive_->next_warning() : never});
     }
 
   private:
@@ -150,9 +154,11 @@ class Served final : public bus::Handler {
     }
 
     [[noreturn]] void end_with_foreign_keys() const {
-        end_for_configuration(key_file_ + " is outdated or another cluster's: the data of node " + name_ +
-                              " has other keys. Give each node its newest file. If the keys of all nodes and "
-                              "of root are to be replaced, "
+        end_for_configuration(key_file_ + " is outdated or another cluster's, or newer than the data: node " +
+                              name_ +
+                              " has other keys. Give each node its newest file. If this is the newest, the "
+                              "data is older, as after restoring a backup from before a key rotation. To "
+                              "replace the keys of all nodes and of root with those of the files, "
                               "put this line into each kvd.toml: replace-keys = \"" +
                               std::string(node_.foreign_keys()) + "\"");
     }
@@ -175,6 +181,7 @@ class Served final : public bus::Handler {
     bus::Loop& bus_;
     storage::DiskThread& disk_;
     Supervision& supervision_;
+    storage::ArchiveWriter* archive_;
     std::string name_;
     std::filesystem::path data_dir_;
     std::string key_file_;
@@ -221,7 +228,10 @@ Result<storage::LogStore::Opened> recover(const Config& config, storage::Archive
     if (config.join.empty()) {
         options.membership = wire::founding_membership(config.members);
     } else {
-        options.newcomer = [&] { return newcomer(config); };
+        options.newcomer = [&] {
+            const ExitOnSignal while_waiting;
+            return newcomer(config);
+        };
     }
     const bool is_restored = storage::is_restored(config.data_dir);
     const std::jthread prefault = prefault_heap();
@@ -240,13 +250,12 @@ Result<storage::LogStore::Opened> recover(const Config& config, storage::Archive
     return opened;
 }
 
-// The log of who has joined begins at once with what the leader sends. False: told to stop meanwhile.
-Result<bool> join_if_told(const Config& config, const storage::LogStore::Opened& opened, int stop) {
-    if (config.join.empty()) return true;
+// The log of who has joined begins at once with what the leader sends.
+Result<void> join_if_told(const Config& config, const storage::LogStore::Opened& opened) {
+    if (config.join.empty()) return {};
     const bool has_joined = opened.recovered.last || opened.recovered.snapshot;
-    if (!has_joined) return join(config, opened.identity, stop);
-    if (auto checked = check_cluster(config, opened.identity); !checked.ok()) return checked.error();
-    return true;
+    const ExitOnSignal while_waiting;
+    return has_joined ? check_cluster(config, opened.identity) : join(config, opened.identity);
 }
 
 // When nobody can have heard of a node that is new, its next start is free to give it another name.
@@ -310,9 +319,12 @@ void run(const Config& config, const CommandLine& line, const Opened& opened) {
     storage::DiskThread disk(std::move(opened.store.store), std::move(opened.store.snapshots),
                              machine::Limits{}, stop_at_once);
     Reloader reloader(line);
+    const std::string filesystem_warning = storage::filesystem_warning(config.data_dir);
+    if (!filesystem_warning.empty())
+        log_warn(config.data_dir.native() + " is on " + filesystem_warning + "; use ext4 or XFS");
     const auto for_node = [&](const Config& given) {
-        node::Config node =
-            node_config(given, opened.store.identity, {bus, disk, opened.audit, opened.archive});
+        node::Config node = node_config(given, opened.store.identity,
+                                        {bus, disk, opened.audit, opened.archive, filesystem_warning});
         node.settings = reloader.settings();
         return node;
     };
@@ -321,7 +333,7 @@ void run(const Config& config, const CommandLine& line, const Opened& opened) {
     node::Node node(for_node(config), std::move(boot), {bus.transport(), disk, bus.replies()},
                     monotonic_now());
     Supervision supervision(config.name, node, disk, opened.published, config.listen_http.has_value());
-    Served served(node, bus, disk, supervision, config);
+    Served served(node, bus, disk, supervision, opened.archive, config);
     bus.add_source(disk.completions_fd(), [&] { complete(disk, node); });
     bus.add_source(opened.stop.fd(), [&] {
         if (!opened.stop.take()) return;
@@ -329,7 +341,9 @@ void run(const Config& config, const CommandLine& line, const Opened& opened) {
         node.begin_to_stop(bus.now());
     });
     bus.add_source(opened.reload.fd(), [&] {
-        if (opened.reload.take()) reloader.begin();
+        if (!opened.reload.take()) return;
+        opened.audit.reopen();
+        reloader.begin();
     });
     bus.add_source(reloader.fd(), [&] {
         const std::optional<Config> changed = reloader.finish();
@@ -383,14 +397,18 @@ Result<void> serve(const Config& config, const CommandLine& line) {
          .listen_plain = config.listen_plain,
          .client_frame_bytes_max = wire::limits::client_frame_bytes_with(config.request_bytes_max)});
     if (!loop.ok()) return given_up(*recovered, loop.error());
-    const auto joined = join_if_told(config, *recovered, stop_signal.fd());
+    const auto joined = join_if_told(config, *recovered);
     if (!joined.ok() && joined.error().code == Code::member_exists)
         return given_up(*recovered, joined.error());
     if (!joined.ok()) return joined.error();
-    if (!*joined) return {};
     run(config, line,
         {*recovered, std::move(*corrupt), **loop, **audit, archive->get(), published, stop_signal,
          reload_signal});
+    if (*archive && !(*archive)->close_within(std::chrono::seconds{5})) {
+        loop->reset();
+        stop_at_once({Code::io, "the disk of " + std::string(config.archive_dir) +
+                                    " hangs; the next start archives the entries that the log still has"});
+    }
     return {};
 }
 

@@ -32,6 +32,13 @@ Result<toml::table> parse_toml(const std::string& path) {
 
 Result<std::string> text_of_value(const std::string& place, std::string_view key, const toml::node& node) {
     if (const auto text = node.value<std::string>()) return *text;
+    const bool is_list = key.ends_with("-urls") || key == "kvbus-endpoints" || key == "cipher-suites";
+    if (is_list && node.is_array() && node.is_homogeneous(toml::node_type::string)) {
+        std::string list;
+        for (const toml::node& item : *node.as_array())
+            list.append(list.empty() ? "" : ",").append(item.value_or(""));
+        return list;
+    }
     if (const auto on = node.value_exact<bool>()) return std::string(*on ? "true" : "false");
     if (const auto number = node.value<std::int64_t>()) return std::to_string(*number);
     return Error{

@@ -33,4 +33,24 @@ class Signals {
     int fd_ = -1;
 };
 
+// While this thread blocks on other machines and has nothing to save, SIGTERM and SIGINT end the process with
+// status 0. It takes a handler, since PID 1 gets no signal without one. Both are blocked before and after.
+class ExitOnSignal {
+  public:
+    ExitOnSignal() {
+        sigemptyset(&ending_);
+        for (const int number : {SIGTERM, SIGINT}) {
+            sigaddset(&ending_, number);
+            std::signal(number, [](int) { _exit(0); });
+        }
+        pthread_sigmask(SIG_UNBLOCK, &ending_, nullptr);
+    }
+    ~ExitOnSignal() { pthread_sigmask(SIG_BLOCK, &ending_, nullptr); }
+    ExitOnSignal(const ExitOnSignal&) = delete;
+    ExitOnSignal& operator=(const ExitOnSignal&) = delete;
+
+  private:
+    sigset_t ending_{};
+};
+
 }  // namespace kvbus::kvd

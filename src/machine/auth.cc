@@ -93,6 +93,7 @@ void Auth::index(const User& user) {
     index(user.keys);
     if (user.password_id) by_credential_[user.password_id] = &principal;
     if (!principal.is_root) by_credential_[user.id] = &principal;
+    by_credential_[stream_credential_of(user.id)] = &principal;
 }
 
 void Auth::index(const std::vector<PublicKey>& keys) {

@@ -24,6 +24,11 @@ struct Principal {
     [[nodiscard]] bool is_node() const { return !id; }
 };
 
+// Stands for a user on a gateway's stream, which outlives the password that it was opened with.
+[[nodiscard]] constexpr CredentialId stream_credential_of(CredentialId user) {
+    return CredentialId{user.value | std::uint64_t{1} << 62};
+}
+
 class Auth {
   public:
     explicit Auth(AuthState state = {});

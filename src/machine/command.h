@@ -100,6 +100,7 @@ struct Txn {
     std::vector<Compare> compares;
     std::vector<Operation> success;
     std::vector<Operation> failure;
+    bool serializable = false;  // of a request that only reads: answered from the node's own map
 };
 
 struct Operation {
@@ -148,10 +149,19 @@ struct ChangeAuth {
     std::string_view host{};
 };
 
+using TokenDigest = std::pair<std::uint64_t, std::uint64_t>;
+// Records that a login token is in use. Only nodes propose it.
+struct UseToken {
+    static constexpr Level level = level_access_control;
+    TokenDigest digest;
+    CredentialId credential;  // that the token stands for
+    CredentialId user;
+};
+
 // Each names the level that a cluster needs for it. That of a Put or a Txn depends on its content:
 // level_of().
 using Change = std::variant<Put, Delete, Append, Increment, Txn, LeaseGrant, LeaseRevoke, LeaseKeepAlive,
-                            Compact, Campaign, ChangeAuth>;
+                            Compact, Campaign, ChangeAuth, UseToken>;
 
 struct Command {
     ClientId client;            // none: no session, a retry is applied again

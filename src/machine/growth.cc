@@ -29,6 +29,7 @@ struct Extent {
     std::size_t longest_value_bytes = 0;
     std::size_t depth = 0;
     bool has_level_trial = false;
+    bool is_serializable = false;
 
     void add_value(std::string_view value) {
         bytes += value.size();
@@ -43,6 +44,7 @@ struct Extent {
 
     void add(const Txn& txn, std::size_t its_depth = 1) {
         depth = std::max(depth, its_depth);
+        is_serializable = is_serializable || txn.serializable;
         for (const Compare& compare : txn.compares) {
             bytes += compare.key.size() + compare.range_end.size();
             add_value(compare.value);
@@ -60,6 +62,7 @@ struct Extent {
     }
 
     [[nodiscard]] Level level() const {
+        if (is_serializable) return level_access_control;
         if (longest_value_bytes > former_value_bytes_max || bytes > former_txn_bytes_max)
             return level_max_request_bytes;
         if (longest_value_bytes > early_value_bytes_max || depth > early_txn_depth_max)
@@ -72,6 +75,11 @@ Extent extent_of(const auto& put_or_txn) {
     Extent extent;
     extent.add(put_or_txn);
     return extent;
+}
+
+Level level_of_names(const AuthChange& change) {
+    return (change.name + change.role).find(':') == std::string::npos ? ChangeAuth::level
+                                                                      : level_access_control;
 }
 
 bool may_grow(const Txn& txn) {
@@ -96,6 +104,7 @@ bool only_reads(const Txn& txn) {
 Level level_of(const Change& change) {
     return std::visit(Overloaded{[](const Put& put) { return extent_of(put).level(); },
                                  [](const Txn& txn) { return extent_of(txn).level(); },
+                                 [](const ChangeAuth& command) { return level_of_names(*command.change); },
                                  []<class Other>(const Other&) { return Other::level; }},
                       change);
 }
@@ -111,9 +120,9 @@ std::size_t longest_value_bytes(const Change& change) {
 bool may_grow(const Change& change) {
     return std::visit(
         Overloaded{[](const Delete&) { return false; }, [](const Compact&) { return false; },
-                   [](const ChangeAuth&) { return false; }, [](const LeaseRevoke&) { return false; },
-                   [](const LeaseKeepAlive&) { return false; }, [](const Txn& txn) { return may_grow(txn); },
-                   [](const auto&) { return true; }},
+                   [](const ChangeAuth&) { return false; }, [](const UseToken&) { return false; },
+                   [](const LeaseRevoke&) { return false; }, [](const LeaseKeepAlive&) { return false; },
+                   [](const Txn& txn) { return may_grow(txn); }, [](const auto&) { return true; }},
         change);
 }
 

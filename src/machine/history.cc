@@ -17,6 +17,14 @@ namespace {
 constexpr std::size_t prefetch_group = 16;
 constexpr std::size_t contents_ahead = 4;  // changes
 
+Event event_of(const Key& key, const Value& value) {
+    Event event;
+    event.is_put = !value.is_tombstone();
+    event.record = record_of(key, value);
+    if (value.older != nullptr && !value.older->is_tombstone()) event.previous = record_of(key, *value.older);
+    return event;
+}
+
 }  // namespace
 
 void History::add(Key& key, Value* value) {
@@ -73,6 +81,7 @@ void History::release_some(std::size_t events_max, const std::function<void(Key*
         if (const Change* soon = prefetch_after(changes_.first());
             soon != nullptr && soon->value->older != nullptr)
             soon->value->older->prefetch_content();  // a put will get that block, and fill it
+        retained_.on_release(change.revision, [&] { return event_of(*change.key, *change.value); });
         changes_.pop_front();
         bytes_ -= weights::change;
         change.value->released = telling_.mark();
@@ -106,7 +115,10 @@ void History::release_value(Value* value) {
 
 void History::visit(Revision first, const std::function<bool(const Event&)>& visit, std::uint64_t skipped,
                     const std::function<bool(std::size_t)>& visit_gap) const {
-    KV_CHECK(first > compacted_, "these changes are compacted");
+    const EventPosition from{first, skipped}, released = retained_.end();
+    KV_CHECK(from >= retained_.first(), "these changes are compacted");
+    if (!retained_.visit(from, visit)) return;
+    if (first == released.revision) skipped -= std::min(skipped, released.offset);
     Position at = first_from(first);
     if (skipped > 0) at += std::min(skipped, first_from(Revision{first.value + 1}) - at);
     for (auto gap = gap_from(at); at < changes_.end();) {
@@ -115,14 +127,8 @@ void History::visit(Revision first, const std::function<bool(const Event&)>& vis
             at = (gap++)->end;
             continue;
         }
-        const Change* change = &changes_[at++];
-        const Value& value = *change->value;
-        Event event;
-        event.is_put = !value.is_tombstone();
-        event.record = record_of(*change->key, value);
-        if (value.older != nullptr && !value.older->is_tombstone())
-            event.previous = record_of(*change->key, *value.older);
-        if (!visit(event)) return;
+        const Change& change = changes_[at++];
+        if (!visit(event_of(*change.key, *change.value))) return;
     }
 }
 

@@ -2,7 +2,7 @@
 // says which values nobody can read any more. Owned by Keys.
 //
 // Always true: the events of a key follow each other as its chain does, so that the value that an event's
-// value replaced is held until that event is released; an event at or before compacted() is never shown; of
+// value replaced is held until that event is released; only watches in progress see compacted events; of
 // an image that is being told, told_ changes at the front of changes_ have been told, and untold_ behind them
 // have not; none of those is in a gap.
 #pragma once
@@ -13,6 +13,7 @@
 #include <functional>
 
 #include "machine/chain.h"
+#include "machine/retention/retained_events.h"
 #include "machine/sparse_queue.h"
 #include "machine/tally.h"
 
@@ -46,7 +47,7 @@ class History {
     // nothing is left but a tombstone; the key is its caller's.
     void release_some(std::size_t events_max, const std::function<void(Key*)>& forget);
 
-    // From revision `first` on, which is above compacted(), until `visit` returns false.
+    // From revision `first` on, as far as it is held or retained, until `visit` returns false.
     // Without the first `skipped` changes of that revision. `visit_gap` gets the number of a gap, from 0.
     void visit(Revision first, const std::function<bool(const Event&)>& visit, std::uint64_t skipped,
                const std::function<bool(std::size_t)>& visit_gap) const;
@@ -64,6 +65,7 @@ class History {
         return value.released != 0 && value.released != telling_.mark();
     }
 
+    [[nodiscard]] RetainedEvents& retained() { return retained_; }
     [[nodiscard]] Revision compacted() const { return compacted_; }
     [[nodiscard]] Revision oldest() const;  // of the changes that are not compacted; none: all are
     [[nodiscard]] Revision newest() const;  // none: no change is held
@@ -93,6 +95,7 @@ class History {
 
     SparseQueue<Change> changes_;
     std::deque<Reserved> gaps_;  // in order; none is empty
+    RetainedEvents retained_;
     Revision newest_;
     Revision compacted_;
     std::uint64_t bytes_ = 0;  // of changes_, superseded values, tombstones and dead keys

@@ -16,6 +16,7 @@
 #include <kvbus/error.h>
 
 #include "machine/machine.h"
+#include "machine/tokens/tokens_in_use.h"
 
 namespace kvbus::machine {
 
@@ -46,7 +47,7 @@ class ImageSink {
     virtual void change(const Record& record) = 0;  // a change that is still held
     virtual void lease(LeaseId lease, std::chrono::milliseconds ttl, ClusterTime deadline,
                        CredentialId owner) = 0;
-    virtual void auth(const AuthState& state) = 0;  // unless its revision is 0
+    virtual void auth(const AuthState& state, std::vector<TokenUse> tokens) = 0;  // unless its revision is 0
     virtual void deadline(std::string_view key, ClusterTime deadline) = 0;
     virtual void session(const ImageSession& session) = 0;
     // Of the session told last, in the order of their sequences.
@@ -68,7 +69,7 @@ class ImageBuilder {
     [[nodiscard]] Result<void> change(const Record& record);  // after all bases
     [[nodiscard]] Result<void> lease(LeaseId lease, std::chrono::milliseconds ttl, ClusterTime deadline,
                                      CredentialId owner = {});
-    [[nodiscard]] Result<void> auth(AuthState state);
+    [[nodiscard]] Result<void> auth(AuthState state, const std::vector<TokenUse>& tokens = {});
     [[nodiscard]] Result<void> deadline(std::string_view key, ClusterTime deadline);
     [[nodiscard]] Result<void> session(const ImageSession& session);
     [[nodiscard]] Result<void> outcome(Sequence sequence, const Outcome& outcome);

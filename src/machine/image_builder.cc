@@ -133,7 +133,7 @@ Result<void> ImageBuilder::lease(LeaseId lease, std::chrono::milliseconds ttl, C
     return {};
 }
 
-Result<void> ImageBuilder::auth(AuthState state) {
+Result<void> ImageBuilder::auth(AuthState state, const std::vector<TokenUse>& tokens) {
     const auto ascends = [](const auto& named) {
         return std::ranges::adjacent_find(
                    named, [](const auto& a, const auto& b) { return a.name >= b.name; }) == named.end();
@@ -145,6 +145,8 @@ Result<void> ImageBuilder::auth(AuthState state) {
         return damaged("its users and roles make no sense");
     if (state_->to.auth.state().revision != 0) return damaged("its users and roles are there twice");
     state_->to.auth = Auth(std::move(state));
+    for (const TokenUse& use : tokens)
+        state_->to.tokens.record(use);
     return {};
 }
 
@@ -217,6 +219,7 @@ Result<Machine> ImageBuilder::finish_foreign() {
     if (const auto attached = state.attach_deadlines(); !attached.ok()) return attached.error();
     state.to.contents.keys.finish_restore();
     state.to.contents.keys.compact(header.compacted);
+    state.to.contents.keys.retained_events().begin_at(EventPosition::after(header.compacted));
     state.to.history_bounds.change(header.history);
     state.to.history_bounds.restore(header.marks);
     state.to.sessions.sort();

@@ -102,7 +102,7 @@ class Keys {
         KeySpan span, const std::function<bool(const Record&)>& holds,
         const std::function<bool(const RecordBounds&)>& holds_within) const;
 
-    // Changes from revision `first` on, which is above compacted(), without the first `skipped` of that
+    // Changes from revision `first` on, as far as they are held, without the first `skipped` of that
     // revision, until `visit` returns false. `visit_gap` is needed while a removal is not swept.
     void visit_events(Revision first, const std::function<bool(const Event&)>& visit,
                       std::uint64_t skipped = 0, const std::function<bool(const Gap&)>& visit_gap = {}) const;
@@ -113,6 +113,7 @@ class Keys {
     void release_some(std::size_t events_max) {
         if (history_.may_release()) release_compacted(events_max);
     }
+    [[nodiscard]] RetainedEvents& retained_events() { return history_.retained(); }
     [[nodiscard]] Revision compacted() const { return history_.compacted(); }
     // The lowest revision whose changes are not compacted; none if there is no such change.
     [[nodiscard]] Revision oldest_event() const { return history_.oldest(); }

@@ -14,6 +14,7 @@
 #include "machine/mix.h"
 #include "machine/permissions.h"
 #include "machine/range_scan.h"
+#include "machine/tokens/enable_mark.h"
 #include "machine/transaction.h"
 
 namespace kvbus::machine {
@@ -105,11 +106,20 @@ Outcome Machine::State::write(const LeaseKeepAlive& keep_alive) {
     return {Code::ok, contents.revision, 0, shared(answer)};
 }
 
+// etcd's clients may begin a watch at the very revision that they have compacted.
+void Machine::State::update_retention() {
+    const bool is_latest = compacted_on_request && compacted_on_request == contents.keys.compacted();
+    contents.keys.retained_events().retain_from(
+        std::min(needed_by_watches, is_latest ? EventPosition{compacted_on_request} : EventPosition::none()));
+}
+
 template <>
 Outcome Machine::State::write(const Compact& compact) {
     if (compact.revision <= contents.keys.compacted()) return refuse(Code::compacted);
     if (compact.revision > contents.revision) return refuse(Code::future_revision);
     contents.keys.compact(compact.revision);
+    compacted_on_request = compact.revision;
+    update_retention();
     return {Code::ok, contents.revision, 0};
 }
 
@@ -117,7 +127,16 @@ template <>
 Outcome Machine::State::write(const ChangeAuth& command) {
     Result<Auth> next = changed(auth, *command.change);
     if (!next) return refuse(next.error().code);
+    if (contents.level >= level_access_control && command.change->kind == AuthChangeKind::enable &&
+        !auth.state().is_enabled)
+        tokens.record({{.digest = enable_mark}, contents.time});
     auth = std::move(*next);
+    return {Code::ok, contents.revision, 0};
+}
+
+template <>
+Outcome Machine::State::write(const UseToken& token) {
+    tokens.record({token, contents.time});
     return {Code::ok, contents.revision, 0};
 }
 
@@ -173,12 +192,13 @@ void Machine::advance(ClusterTime time) {
     const ClusterTime before = contents.time;
     contents.time = std::max(before, time);
     state_->history_bounds.age(contents.keys, contents.revision, before, contents.time);
-    const bool all_at_once = state_->level < level_many_sessions;
+    const bool all_at_once = state_->contents.level < level_many_sessions;
     state_->sessions.forget_idle(contents.time,
                                  all_at_once ? state_->limits.sessions_max : sessions_per_advance);
     contents.keys.sweep(contents.keys_per_part / 8);  // nobody calls sweep() while a log is replayed
     expire(contents, expiries_per_advance);
     state_->history_bounds.enforce(contents.keys, contents.revision);
+    state_->update_retention();
     contents.keys.release_some(events_released_per_batch);
 }
 
@@ -187,9 +207,10 @@ void Machine::limit_history(const HistoryLimits& limits) {
 }
 
 void Machine::raise_level(Level level) {
-    state_->level = std::max(state_->level, level);
-    if (state_->level >= level_many_sessions) state_->sessions.allow(state_->limits.sessions_max_later);
-    if (state_->level >= level_max_request_bytes)
+    state_->contents.level = std::max(state_->contents.level, level);
+    if (state_->contents.level >= level_many_sessions)
+        state_->sessions.allow(state_->limits.sessions_max_later);
+    if (state_->contents.level >= level_max_request_bytes)
         state_->limits.answer_bytes_max = state_->limits.answer_bytes_max_later;
 }
 
@@ -215,6 +236,18 @@ Result<void> Machine::check_permission(const Command& command) const {
 
 Result<void> Machine::check_lease_keys(CredentialId by, LeaseId lease) const {
     return machine::check_lease_keys(state_->auth, state_->contents, by, Access::read, lease);
+}
+
+Result<void> Machine::check_all_leases(CredentialId by) const {
+    const Principal* who = auth().find(by);
+    if (who == nullptr || auth().may_do_all(*who)) return check_user(auth(), by);
+    for (const LeaseId lease : leases())
+        if (Result<void> allowed = check_lease_keys(by, lease); !allowed) return allowed;
+    return {};
+}
+
+const TokensInUse& Machine::tokens() const {
+    return state_->tokens;
 }
 
 const Auth& Machine::auth() const {
@@ -275,6 +308,21 @@ void Machine::visit_events(Revision first, const std::function<bool(const Event&
     state_->contents.keys.visit_events(std::max(first, held), visit, first < held ? 0 : skipped, visit_gap);
 }
 
+void Machine::visit_held_events(EventPosition from, const std::function<bool(const Event&)>& visit,
+                                const std::function<bool(const Gap&)>& visit_gap) const {
+    state_->contents.keys.visit_events(from.revision, visit, from.offset, visit_gap);
+}
+
+EventPosition Machine::first_held_event() const {
+    if (mutated(Mutant::compaction_overtakes_watches)) return EventPosition::after(compacted());
+    return state_->contents.keys.retained_events().first();
+}
+
+void Machine::retain_events_from(EventPosition position) {
+    state_->needed_by_watches = position;
+    state_->update_retention();
+}
+
 std::chrono::milliseconds Machine::time_to_live(std::string_view key, Revision at) const {
     using std::chrono::milliseconds;
     const Contents& contents = state_->contents;
@@ -312,7 +360,7 @@ ClusterTime Machine::time() const {
     return state_->contents.time;
 }
 Level Machine::level() const {
-    return state_->level;
+    return state_->contents.level;
 }
 std::uint64_t Machine::key_count() const {
     return state_->contents.keys.count();
@@ -347,7 +395,7 @@ std::uint64_t Machine::replica_hash() const {
     std::uint64_t hash = mix(state_hash(), compacted().value, static_cast<std::uint64_t>(time().count()),
                              session_count(), state_->sessions.hash());
     if (level() > level_first) hash ^= level().value * 0x9e3779b97f4a7c15;
-    return hash;
+    return hash + tokens().hash();
 }
 
 std::uint64_t Machine::memory_bytes() const {

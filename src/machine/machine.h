@@ -60,8 +60,9 @@ struct Limits {
     std::uint32_t keys_per_part = 1024;
 };
 
-class Auth;       // machine/auth.h
-class ImageSink;  // machine/image.h
+class Auth;         // machine/auth.h
+class ImageSink;    // machine/image.h
+class TokensInUse;  // machine/tokens/tokens_in_use.h
 struct ImageHeader;
 class RangeScan;  // machine/range_scan.h
 
@@ -94,6 +95,17 @@ struct Event {
     bool is_put = true;  // else the key was removed, and of `record` only key and mod_revision count
     Record record;       // as it was then
     std::optional<Record> previous;  // what it replaced, unless that is compacted or there was nothing
+};
+
+struct EventPosition {
+    Revision revision;
+    std::uint64_t offset = 0;  // the number of the revision's events before it
+    [[nodiscard]] static constexpr EventPosition after(Revision revision) {
+        return {Revision{revision.value + 1}};
+    }
+    // After all others.
+    [[nodiscard]] static constexpr EventPosition none() { return {Revision{UINT64_MAX}}; }
+    auto operator<=>(const EventPosition&) const = default;  // NOLINT(*-use-nullptr)
 };
 
 // The events of a large removal that Machine::sweep() has not produced yet.
@@ -148,8 +160,10 @@ class Machine {
     // Errors: permission_denied, with which apply() would refuse the command.
     [[nodiscard]] Result<void> check_permission(const Command& command) const;
     [[nodiscard]] Result<void> check_lease_keys(CredentialId by,
-                                                LeaseId lease) const;  // that they may be read
+                                                LeaseId lease) const;    // that they may be read
+    [[nodiscard]] Result<void> check_all_leases(CredentialId by) const;  // the same of each lease
     [[nodiscard]] const Auth& auth() const;
+    [[nodiscard]] const TokensInUse& tokens() const;
 
     // Does one part of the work that large removals have left. It changes no answer, hash or figure, so each
     // node sweeps at its own pace.
@@ -178,6 +192,12 @@ class Machine {
     void visit_events(Revision first, const std::function<bool(const Event&)>& visit,
                       std::uint64_t skipped = 0, const std::function<bool(const Gap&)>& visit_gap = {}) const;
 
+    // For watches in progress, which may also read compacted events from first_held_event() on. That position
+    // differs between nodes (retention/retained_events.h).
+    void visit_held_events(EventPosition from, const std::function<bool(const Event&)>& visit,
+                           const std::function<bool(const Gap&)>& visit_gap) const;
+    [[nodiscard]] EventPosition first_held_event() const;
+    void retain_events_from(EventPosition position);
     // Begins to tell what the machine is now to `sink` (machine/image.h), which outlives the telling. One
     // image at a time. Commands may be applied between the steps: what one is about to change is told before.
     // All removals are swept first.

@@ -5,6 +5,7 @@
 #include "machine/history_bounds.h"
 #include "machine/machine.h"
 #include "machine/sessions.h"
+#include "machine/tokens/tokens_in_use.h"
 #include "machine/writes.h"
 
 namespace kvbus::machine {
@@ -23,6 +24,7 @@ struct Machine::State {
     Outcome write(const Operation& operation);
     [[nodiscard]] Code check_removal(const Delete& remove) const;
 
+    void update_retention();
     Outcome write(const Command& command);
     Outcome write_and_keep(Session& session, const Command& command);
     Outcome write_once(Session& session, const Command& command);
@@ -30,11 +32,14 @@ struct Machine::State {
     [[nodiscard]] Outcome refuse(Code code) const { return {code, contents.revision, 0}; }
 
     Limits limits;
-    Level level = level_first;
     Contents contents;
     Auth auth;
+    TokensInUse tokens;
     Sessions sessions;
     HistoryBounds history_bounds;
+    // Local to this node.
+    EventPosition needed_by_watches = EventPosition::none();
+    Revision compacted_on_request;
 };
 
 }  // namespace kvbus::machine

@@ -62,8 +62,15 @@ struct CommandCheck {
         return check_span(auth, who, access, span);
     }
 
+    // Whoever renews, revokes or joins a lease decides how long all of its keys live.
+    [[nodiscard]] Result<void> need_lease(LeaseId lease) const {
+        if (!lease || contents.level < level_access_control) return {};
+        return check_lease_keys(auth, contents, by, Access::write, lease);
+    }
+
     Result<void> operator()(const Put& put) const {
-        return need(write_and_maybe_read(put.prev_kv), {put.key, {}});
+        if (auto allowed = need(write_and_maybe_read(put.prev_kv), {put.key, {}}); !allowed) return allowed;
+        return need_lease(put.lease);
     }
     Result<void> operator()(const Delete& remove) const {
         return need(write_and_maybe_read(remove.prev_kv), {remove.key, remove.range_end});
@@ -77,10 +84,15 @@ struct CommandCheck {
     }
     Result<void> operator()(const Campaign& campaign) const {
         const LineRange line = range_of_line(campaign.name);
-        return need(Access::read_write, {line.key, line.range_end});
+        if (auto allowed = need(Access::read_write, {line.key, line.range_end}); !allowed) return allowed;
+        return need_lease(campaign.lease);
     }
     Result<void> operator()(const LeaseGrant& /*grant*/) const { return {}; }
-    Result<void> operator()(const LeaseKeepAlive& /*keep_alive*/) const { return {}; }
+    Result<void> operator()(const LeaseKeepAlive& keep_alive) const { return need_lease(keep_alive.lease); }
+    Result<void> operator()(const UseToken& /*token*/) const {
+        return may_not(who, "record a token", "only a node does");
+    }
+
     Result<void> operator()(const Compact& /*compact*/) const { return check_root(auth, by, "compact"); }
 
     // Both branches: which one is taken would tell what the comparisons came to.
@@ -94,10 +106,10 @@ struct CommandCheck {
         return {};
     }
 
-    // Any user can put a key with a lease, so its owner need not be allowed to write them all.
     Result<void> operator()(const LeaseRevoke& revoke) const {
         const Lease* lease = contents.leases.find(revoke.lease);
-        if (lease == nullptr || auth.may_do_all(who) || lease->owner == who.id) return {};
+        if (lease == nullptr || auth.may_do_all(who)) return {};
+        if (lease->owner == who.id) return need_lease(revoke.lease);
         const bool has_keys = !all_live_keys(contents, *lease, [](const std::string&) { return false; });
         if (has_keys) return check_lease_keys(auth, contents, by, Access::write, revoke.lease);
         return may_not(who, "revoke a lease without keys that another has granted", "it ends by itself");
@@ -108,8 +120,8 @@ struct CommandCheck {
         if (change.kind >= AuthChangeKind::found)
             return may_not(who, "make this change", "only a leader does");
         // A gateway's login by name must not become a login without the gateway.
-        const bool is_own_password =
-            change.kind == AuthChangeKind::set_password && change.name == who.name && by != who.id;
+        const bool is_own_password = change.kind == AuthChangeKind::set_password && change.name == who.name &&
+                                     by != who.id && by != stream_credential_of(who.id);
         return is_own_password ? Result<void>{}
                                : check_administrator(auth, by, "change users, roles or keys");
     }
@@ -137,6 +149,7 @@ Result<void> check_administrator(const Auth& auth, CredentialId by, std::string_
     if (!by) return {};
     const Principal* who = auth.find(by);
     if (who == nullptr) return credential_is_gone();
+    if (by == stream_credential_of(who->id) && !auth.state().is_enabled) return credential_is_gone();
     return who->is_root ? Result<void>{} : may_not(*who, doing, "that takes the role root");
 }
 
@@ -147,6 +160,11 @@ Result<void> check_lease_keys(const Auth& auth, const Contents& contents, Creden
     const Lease* found = contents.leases.find(lease);
     if (who == nullptr || found == nullptr || auth.may_do_all(*who)) return check_user(auth, by);
     const auto is_allowed = [&](const std::string& key) { return auth.may(*who, access, {key, {}}); };
+    // Usually one range covers them all. Without this, filling a lease would take quadratic time.
+    const Lease::Keys& keys = found->keys;
+    if (keys.size() > 1 && auth.may(*who, access, {*keys.begin(), *keys.rbegin()}) &&
+        is_allowed(*keys.rbegin()))
+        return {};
     if (all_live_keys(contents, *found, is_allowed)) return {};
     return may_not(*who,
                    access == Access::read ? "read all keys of the lease" : "write all keys of the lease",

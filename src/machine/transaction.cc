@@ -76,7 +76,20 @@ bool holds_for_none(const Compare& compare) {
     return compare.target != CompareTarget::value && holds(compare, Record{});
 }
 
+// As in etcd, lease ids are ordered as signed numbers. The bounds of zones are unsigned, and of no use here.
+bool holds_for_signed_leases(const Keys& keys, const Compare& compare) {
+    const auto test = [&](const Record& record) {
+        return holds(compare.relation, static_cast<std::int64_t>(record.lease.value),
+                     static_cast<std::int64_t>(compare.number));
+    };
+    if (compare.range_end.empty()) return test(keys.find(compare.key).value_or(Record{}));
+    return keys.all_of({compare.key, compare.range_end}, test, {}).value_or(test(Record{}));
+}
+
 bool holds(const Contents& contents, const Compare& compare) {
+    const bool is_ordering = compare.relation == Relation::less || compare.relation == Relation::greater;
+    if (compare.target == CompareTarget::lease && is_ordering && contents.level >= level_access_control)
+        return holds_for_signed_leases(contents.keys, compare);
     if (compare.range_end.empty()) {
         const auto record = contents.keys.find(compare.key);
         return record ? holds(compare, *record) : holds_for_none(compare);

@@ -28,6 +28,7 @@ struct Contents {
     Deadlines deadlines;
     Revision revision{1};
     ClusterTime time{};
+    Level level = level_first;
 };
 
 // Why the operation cannot be applied, or ok.

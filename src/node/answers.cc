@@ -156,7 +156,7 @@ void Answers::outcome(const Asker& asker, const machine::Outcome& outcome, std::
         error(asker, outcome.code, explanation.empty() ? explain(outcome.code) : explanation);
     } else if (asker.forwarded_by) {
         add_forwarded(asker, {asker.id, outcome, {}});
-    } else {
+    } else if (!asker.is_this_node()) {
         // The map has the write already, or will have it once the leader's word arrives here too.
         auto about = head(asker);
         about.header.revision = std::max(about.header.revision, outcome.revision);
@@ -168,7 +168,7 @@ void Answers::outcome(const Asker& asker, const machine::Outcome& outcome, std::
 void Answers::error(const Asker& asker, Code code, std::string_view message, Revision first_revision) {
     if (asker.forwarded_by) {
         add_forwarded(asker, {asker.id, {code, {}, 0, {}}, std::string(message)});
-    } else {
+    } else if (!asker.is_this_node()) {
         if (on_denial_ && (code == Code::permission_denied || code == Code::unauthenticated))
             on_denial_(asker, code, message);
         if (is_failure_of_the_cluster(code)) ++failures_;

@@ -7,6 +7,7 @@
 
 #include "machine/permissions.h"
 #include "node/state.h"
+#include "wire/auth.h"
 
 namespace kvbus::node {
 
@@ -34,39 +35,61 @@ void Node::State::note_arrival(Instant now, const Route& route) {
     counters.plain_client = route.host();
 }
 
-Result<CredentialId> Node::State::caller_of(const Route& route, std::string_view token) const {
+bool Node::State::is_gateway(const Route& route) const {
+    const machine::Principal* who = replica.machine.auth().find(gate.client_with(route.key()));
+    return who != nullptr && (who->is_gateway || who->is_root);
+}
+
+Node::State::Caller Node::State::caller_of(const Route& route, const wire::Bearer& bearer) {
+    const bool names_host = !bearer.host.empty() && is_gateway(route);
+    return {credential_of(route, bearer), bearer.is_anonymous,
+            names_host ? Blob::copy_of(bearer.host) : Blob{}};
+}
+
+Result<CredentialId> Node::State::credential_of(const Route& route, const wire::Bearer& bearer) {
+    const std::string_view token = bearer.token;
     if (route.key().empty() && token.empty()) return CredentialId{};
     if (route.key().empty()) return Error{Code::unauthenticated, "a token needs a connection with a key"};
-    if (const CredentialId own = gate.client_with(route.key()))
-        return token.empty() ? own : logins.bearer_of(token);
+    if (const CredentialId own = gate.client_with(route.key())) {
+        if (token.empty()) return own;
+        return !bearer.host.empty() && is_gateway(route) ? logins.bearer_at_gateway(own, bearer)
+                                                         : logins.bearer_of(token);
+    }
     if (!knows_all_keys()) return Error{Code::unavailable, "this node does not know the client's key yet"};
     return Error{Code::unauthenticated, "the client's key was removed; ask root for a new one"};
 }
 
-Result<void> Node::State::check_at_intake(const Asker& asker) const {
+Result<void> Node::State::check_rule(const Asker& asker, const wire::AccessRule& rule) const {
+    const machine::Auth& auth = replica.machine.auth();
+    if (rule.need == wire::Need::denied)
+        return Error{Code::permission_denied, "no client may use this method"};
+    if (asker.is_anonymous && auth.state().is_enabled && rule.need != wire::Need::nothing)
+        return Error{Code::permission_denied,
+                     "a client without a user may not " + std::string(rule.doing) + "; log in"};
+    const bool is_checked_when_applied = asker.type == wire::RequestType::compact;
+    if (rule.need != wire::Need::root || is_checked_when_applied) return {};
+    return machine::check_root(auth, asker.by, rule.doing);
+}
+
+Result<void> Node::State::check_at_intake(const Asker& asker, const wire::Request& request) const {
     using enum wire::RequestType;
-    switch (asker.type) {
-        case snapshot:
-        case snapshot_chunk:
-            return machine::check_root(replica.machine.auth(), asker.by, "take a backup");
-        case member_change:
-            return machine::check_root(replica.machine.auth(), asker.by, "change the members");
-        case connections:
-            return machine::check_root(replica.machine.auth(), asker.by, "see or close connections");
-        case settings:
-            return machine::check_root(replica.machine.auth(), asker.by, "see the settings");
-        case auth_change:
-        case auth:
-        case login:
-            if (asker.by) return {};
-            return Error{
-                Code::unauthenticated,
-                config.keys ? "users and roles are not for the port without keys; name a key file with --keys"
-                            : "users and roles need keys, and this node has none; 'kvctl keys create "
-                              "--from-cluster' makes some, and 'kvd dev --keys' is for trying them"};
-        default:
-            return {};
-    }
+    if (!asker.is_anonymous && wire::access_rule_of(asker.type).need == wire::Need::keys) return {};
+    if (asker.type != auth_change && asker.type != auth && asker.type != login)
+        return check_rule(asker, wire::access_rule_of(asker.type));
+    if (!asker.by)
+        return Error{Code::unauthenticated,
+                     config.keys
+                         ? "users and roles are not for the port without keys; name a key file with --keys"
+                         : "users and roles need keys, and this node has none; 'kvctl keys create "
+                           "--from-cluster' makes some, and 'kvd dev --keys' is for trying them"};
+    const auto* command = std::get_if<machine::Command>(&request.body);
+    if (command != nullptr &&
+        wire::adds_name_with_c1_control(*std::get<machine::ChangeAuth>(command->operation).change))
+        return Error{Code::invalid_argument, "name: must not have a control character (U+0080 to U+009F)"};
+    const auto* question = std::get_if<wire::AuthRequest>(&request.body);
+    const bool names_method = question != nullptr && !question->etcd_method.empty();
+    return check_rule(
+        asker, names_method ? wire::access_rule_of(question->etcd_method) : wire::access_rule_of(asker.type));
 }
 
 void Node::State::sign(const Asker& asker, machine::Command& command) {
@@ -74,7 +97,7 @@ void Node::State::sign(const Asker& asker, machine::Command& command) {
     command.client = gate.session_of(asker.by, command.client);
     if (auto* change = std::get_if<machine::ChangeAuth>(&command.operation)) {
         change->user = audit.name_of(asker.by);
-        change->host = asker.route.host();
+        change->host = asker.host();
     }
 }
 

@@ -36,7 +36,7 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
         node.refuse(now, {.route = route, .id = id, .type = type}, why);
     };
     if (node.config.keys) node.note_arrival(now, route);
-    Result<CredentialId> caller = node.caller_of(route, {});  // of the following requests
+    State::Caller caller = node.caller_of(route, {});  // of the following requests
     wire::RequestReader reader(body, node.config.request_bytes_max);
     if (reader.done()) return refuse(0, {}, {Code::malformed, "the message has no request in it"});
     Traffic::Frame tickets(node.traffic, now, route.connection);
@@ -49,27 +49,30 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
         const std::size_t bytes_left = reader.bytes_left();
         auto decoded = reader.next();
         if (const auto* bad = std::get_if<wire::BadRequest>(&decoded)) {
+            if (bad->type == wire::RequestType::bearer) caller = {bad->error};  // not the user before
             refuse(bad->id.value_or(0), bad->type.value_or(wire::unknown_type), bad->error);
             continue;
         }
         auto& request = std::get<wire::Request>(decoded);
         Asker asker{.route = route, .id = request.id, .type = type_of(request)};
-        if (caller) asker.by = *caller;
+        if (caller.by) asker.by = *caller.by;
+        asker.is_anonymous = caller.is_anonymous;
+        if (node.config.keys) asker.gateways_client = caller.gateways_client;
         const auto* addressee = std::get_if<wire::Addressee>(&request.body);
         const auto* bearer = std::get_if<wire::Bearer>(&request.body);
         if (bearer != nullptr && !reader.done()) {
-            caller = node.caller_of(route, bearer->token);
+            caller = node.caller_of(route, *bearer);
         } else if (addressee != nullptr && !reader.done()) {
             is_ours = addressee->cluster == node.config.cluster;
             const Index known = addressee->members_as_of;
-            if (caller && is_ours && !route.single && known && known < node.membership.as_of())
+            if (caller.by && is_ours && !route.single && known && known < node.membership.as_of())
                 node.membership.serve({.route = route, .id = request.id, .type = wire::RequestType::members});
         } else if (route.single && !reader.done()) {
             return refuse(
                 asker.id, asker.type,
                 {Code::malformed, "a REQ socket sends one request per message; several go through a DEALER"});
-        } else if (!caller) {
-            node.answers.error(asker, caller.error());
+        } else if (!caller.by) {
+            node.answers.error(asker, caller.by.error());
         } else if (is_ours || is_about_the_node(request)) {
             const auto encoded = body.substr(body.size() - bytes_left, bytes_left - reader.bytes_left());
             asker.ticket = tickets.add(request, asker.type, asker.by, encoded.size());
@@ -93,7 +96,7 @@ void Node::State::take(Instant now, Asker&& asker, wire::Request& request, std::
 }
 
 void Node::State::serve(Instant now, Asker asker, Instant deadline, wire::Request& request) {
-    if (const Result<void> allowed = check_at_intake(asker); !allowed)
+    if (const Result<void> allowed = check_at_intake(asker, request); !allowed)
         return answers.error(asker, allowed.error());
     if (!alarms.is_trusted() && !is_about_the_node(request))
         return answers.error(asker, Code::unavailable, alarms.message(AlarmType::corrupt));
@@ -119,7 +122,10 @@ void Node::State::serve(Instant now, Asker asker, Instant deadline, wire::Reques
         },
         [&](wire::SnapshotChunkRequest& wanted) { snapshots.serve_chunk(now, asker, wanted.chunk); },
         [&](MemberChange& change) { member_changes.serve(asker, deadline, change); },
-        [&](wire::MembersRequest&) { membership.serve(asker); },
+        [&](wire::MembersRequest& members) {
+            membership.serve(asker);
+            if (members.subscribes) membership.subscribe(asker.route);
+        },
         [&](wire::StatusRequest&) { answers.reply(asker, wire::append_status_reply, status(now)); },
         [&](wire::ConnectionsRequest& connections) { clients.serve(now, asker, connections); },
         [&](wire::SettingsRequest&) {

@@ -74,6 +74,8 @@ void Node::State::turn(Instant now) {
         });
 
     member_changes.submit(now);
+    for (const machine::UseToken& token : logins.take_uses(now))
+        writes.record(now, token);
     writes.submit(now);
     reads.submit(now);
     carry_out(now, replica.core.take());
@@ -83,6 +85,7 @@ void Node::State::turn(Instant now) {
         carry_out(now, replica.core.take());
     }
 
+    writes.extend_clock(now);
     member_changes.answer(now);
     health.log_outage(now, newcomer.has_nothing(), snapshots.is_fetching());
     if (health.verify(now)) on_standing_changed(now);
@@ -105,7 +108,7 @@ void Node::State::turn(Instant now) {
 
 void Node::State::send_replies() {
     for (auto& reply : answers.take_forwarded())
-        peers.send(reply.to, std::move(reply.body));
+        peers.send(reply.to, std::move(reply.body), Lane::forwarded);
     counters.client_frames_out += answers.flush();
 }
 
@@ -282,8 +285,8 @@ Instant Node::deadline() const {
     return std::min({node.replica.core.deadline(), node.membership.members().deadline(),
                      node.member_changes.deadline(), node.health.deadline(), node.bootstrap.deadline(),
                      std::max(long_work, node.right_of_way.pause_end(node.writes.any_pending())),
-                     node.writes.deadline(), node.resignation.deadline(), node.next_expiry,
-                     node.last_turn + standstill_max(node.config) / 2});
+                     node.writes.deadline(), node.logins.deadline(), node.resignation.deadline(),
+                     node.next_expiry, node.last_turn + standstill_max(node.config) / 2});
 }
 
 bool Node::stood_still(Instant now) const {

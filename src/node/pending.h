@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 
 #include "base/time.h"
 #include "machine/command.h"
@@ -17,9 +18,17 @@ struct Asker {
     NodeId forwarded_by;   // none: a client of this node
     std::uint64_t id = 0;  // the client's request id, or the forwarding node's own
     wire::RequestType type = wire::RequestType::put;
-    bool asks_once = false;  // forwarded, and no repeated frame asks for the same again
-    CredentialId by{};       // none: it came through a port without keys
-    Ticket ticket{};         // none: it was forwarded
+    bool asks_once = false;     // forwarded, and no repeated frame asks for the same again
+    bool is_anonymous = false;  // a gateway's client without a user; `by` is the gateway
+    CredentialId by{};          // none: it came through a port without keys
+    Ticket ticket{};            // none: it was forwarded
+    Blob gateways_client{};     // its host
+    [[nodiscard]] std::string_view host() const {
+        return gateways_client.empty() ? route.host() : gateways_client.view();
+    }
+    [[nodiscard]] bool is_this_node() const {
+        return type == wire::RequestType::use_token && route.address.empty();
+    }
 };
 
 struct PendingWrite {

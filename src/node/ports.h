@@ -45,7 +45,8 @@ enum class Admission : std::uint8_t {
 };
 
 // Bulk goes beside everything else, so that it delays no heartbeat.
-enum class Lane : std::uint8_t { control, bulk };
+// Forwarded writes and their replies share the connection of control, but not its send budget.
+enum class Lane : std::uint8_t { control, bulk, forwarded };
 
 // Sends to other nodes. Lossy by contract: a frame may be lost, delayed, repeated or overtaken. But it is not
 // delayed by minutes: a session that was idle for machine::Limits::session_idle_max is forgotten, and with it
@@ -56,6 +57,8 @@ class Transport {
     virtual void send(NodeId to, std::string frame, Lane lane) = 0;
     // From now on exactly these are to be reachable, at their peer_url. What is sent to others is lost.
     virtual void connect(std::span<const Member> nodes) = 0;
+    // The node does not answer, so another process may have its former address.
+    virtual void resolve_again(NodeId /*node*/) {}
 };
 
 // Stores the log and snapshots. Everything is carried out in the order of submission; writes are reported to

@@ -16,6 +16,7 @@
 #include "node/refusal_log.h"
 #include "node/right_of_way.h"
 #include "node/writes/writes.h"
+#include "wire/access/rules.h"
 
 namespace kvbus::node {
 
@@ -23,9 +24,18 @@ struct Node::State {
     State(Config settings, Boot boot, Ports outside, Instant now);
 
     // callers.cc
+    struct Caller {
+        Result<CredentialId> by;
+        bool is_anonymous = false;
+        Blob gateways_client{};
+    };
+
     void note_arrival(Instant now, const Route& route);
-    [[nodiscard]] Result<CredentialId> caller_of(const Route& route, std::string_view token) const;
-    [[nodiscard]] Result<void> check_at_intake(const Asker& asker) const;
+    [[nodiscard]] Result<CredentialId> credential_of(const Route& route, const wire::Bearer& bearer);
+    [[nodiscard]] Caller caller_of(const Route& route, const wire::Bearer& bearer);
+    [[nodiscard]] bool is_gateway(const Route& route) const;
+    [[nodiscard]] Result<void> check_rule(const Asker& asker, const wire::AccessRule& rule) const;
+    [[nodiscard]] Result<void> check_at_intake(const Asker& asker, const wire::Request& request) const;
     void sign(const Asker& asker, machine::Command& command);
     [[nodiscard]] std::string_view flaw_of_key(NodeId from, std::string_view key) const;
 

@@ -38,6 +38,7 @@ wire::NodeStatus Node::State::status(Instant now) const {
     status.durable = raft.durable.value;
     status.log_start = raft.log_start.value;
     status.snapshot_index = raft.snapshot.value;
+    status.members = membership.members().list();
     status.peers = peers_status(now, raft);
     status.snapshot_bytes = snapshots.current_bytes();
 

@@ -18,7 +18,7 @@ kvbus_library(archive
   PRIVATE_DEPENDS fmt::fmt)
 kvbus_library(storage
   SOURCES crc32c.cc disk_thread.cc durable_mark.cc file.cc log_cursor.cc log_loader.cc log_store.cc mark.cc reserve.cc rocks.cc rocks_errors.cc rocks_logger.cc room_ahead.cc
-          snapshot_loader.cc snapshot_store.cc snapshot_tables.cc snapshot_thread.cc spare_table.cc torn_end.cc wal_end.cc
+          snapshot_loader.cc snapshot_store.cc snapshot_tables.cc snapshot_thread.cc spare_table.cc torn_end.cc filesystem/suitability.cc wal_end.cc
           wal/entries.cc wal/file_system.cc wal/log_file.cc wal/log_map.cc wal/sectors.cc wal/segment_writer.cc wal/segments.cc
           archive/writer.cc format/pinned_options.cc wal/type_guard.cc
   DEPENDS kvbus_archive kvbus_storage_files kvbus_base kvbus_raft kvbus_machine kvbus_wire kvbus_node

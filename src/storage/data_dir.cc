@@ -71,7 +71,7 @@ Result<bool> is_unused(const fs::path& dir) {
 
 Result<void> sync_directory(const fs::path& dir) {
     const int directory = ::open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    const bool ok = directory >= 0 && fsync(directory) == 0;
+    const bool ok = directory >= 0 && (fsync(directory) == 0 || errno == EINVAL);  // EINVAL: nothing to sync
     const int number = errno;
     if (directory >= 0) close(directory);
     if (!ok) return system_error(dir, "sync " + dir.native(), number);

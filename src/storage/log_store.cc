@@ -450,7 +450,9 @@ Result<void> LogStore::State::commit_batch() {
     } else {
         batch_.Clear();
     }
-    return mark_.advance(rocks_->db->GetLatestSequenceNumber());
+    // The mark may lag, as it does after any power cut.
+    const Result<void> marked = mark_.advance(rocks_->db->GetLatestSequenceNumber());
+    return marked || marked.error().code == Code::no_space ? Result<void>{} : marked;
 }
 
 Result<wire::LogRecord> LogStore::State::read_record(LogCursor& cursor, Index index) const {

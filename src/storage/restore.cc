@@ -19,6 +19,7 @@
 #include "storage/durable_file.h"
 #include "storage/errors.h"
 #include "storage/snapshot_files.h"
+#include "wire/compatibility/portable_manifest.h"
 #include "wire/limits.h"
 #include "wire/stored_chunk.h"
 
@@ -129,7 +130,9 @@ Result<std::optional<Restored>> find_restored(const fs::path& dir) {
     const std::string bytes = content.str();
     auto head = wire::decode_backup_head(bytes);
     if (!head.ok()) return not_restored(dir, head.error());
-    return std::optional(Restored{std::move(head->manifest), wire::hash_of_backup(bytes)});
+    if (auto known = wire::check_level(head->manifest); !known) return not_restored(dir, known.error());
+    return std::optional(
+        Restored{wire::from_portable(std::move(head->manifest)), wire::hash_of_backup(bytes)});
 }
 
 void forget_restored(const fs::path& dir) {

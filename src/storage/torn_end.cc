@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <fstream>
+#include <map>
 #include <string>
 #include <string_view>
 
 #include <fmt/format.h>
 
 #include "base/log.h"
+#include "storage/durable_file.h"
 #include "storage/errors.h"
 #include "storage/rocks.h"
 #include "storage/wal/log_file.h"
@@ -34,12 +36,34 @@ fs::path newest_wal(const fs::path& dir) {
     return newest;
 }
 
-void tell(const fs::path& dir, std::size_t size, const fs::path& file) {
-    log_warn(
-        fmt::format("the last write to {} in {} was under way when the power failed or the process was "
-                    "killed, and is there in part only; nobody was told that it is stored, and its {} "
-                    "bytes are cut off",
-                    file.filename().native(), dir.native(), size));
+void remove_old_copies(const fs::path& dir) {
+    constexpr std::size_t copies_kept = 7;
+    std::multimap<fs::file_time_type, fs::path> copies;
+    std::error_code error;
+    for (fs::directory_iterator file(dir, error), end; !error && file != end; file.increment(error))
+        if (file->path().filename().native().starts_with(cut_copy_prefix))
+            copies.emplace(file->last_write_time(error), file->path());
+    for (; copies.size() > copies_kept; copies.erase(copies.begin()))
+        fs::remove(copies.begin()->second, error);
+}
+
+// A full disk must not keep the node from starting, so the copy may fail.
+void copy_and_warn(const fs::path& dir, const fs::path& file, std::size_t begin, std::string_view bytes) {
+    remove_old_copies(dir);
+    const std::string name = fmt::format("{}{}.{}", cut_copy_prefix, file.filename().native(), begin);
+    const Result<void> copied = write_durable_file(dir, name, bytes);
+    if (!copied) discard_durable_file(dir, name);
+    log_warn(fmt::format(
+        "the last write to {} in {} is incomplete, as after a power cut or a kill, and its {} bytes are cut "
+        "off; {}. It cannot have been acknowledged unless the disk has lost data that it had synced",
+        file.filename().native(), dir.native(), bytes.size(),
+        copied ? "a copy is in " + name : "no copy could be kept: " + copied.error().message));
+}
+
+// Each sync rewrites the last page, which holds earlier records too.
+Error garbled_end(const fs::path& dir, const fs::path& file, std::uint64_t offset) {
+    return damaged(dir, fmt::format("the disk has garbled the end of {} from byte {} on",
+                                    file.filename().native(), offset));
 }
 
 Result<void> cut_manifest(const fs::path& dir, std::uint64_t durable) {
@@ -54,7 +78,7 @@ Result<void> cut_manifest(const fs::path& dir, std::uint64_t durable) {
     if (auto cut = file->cut(*begin); !cut.ok()) return cut;
     const auto found = Rocks::last_whole_write(dir);
     if (found.ok() && *found >= durable) {
-        tell(dir, end.size(), name);
+        copy_and_warn(dir, name, *begin, end);
         return {};
     }
     if (auto added = file->file().write(end, *begin); !added.ok()) return added;
@@ -72,6 +96,9 @@ Result<void> cut_wal(const fs::path& dir, std::uint64_t durable) {
     if (!bytes.ok()) return located(dir, "", bytes.error());
     const WalEnd end = end_of_wal(*bytes, durable, file->atomic_bytes());
     if (end.last == LastRecord::whole && path.extension() != segment_extension) return {};
+    const auto garbled = file->find_garbled(end.begin, bytes->size());
+    if (!garbled.ok()) return garbled.error();
+    if (*garbled) return garbled_end(dir, path, **garbled);
     if (end.last == LastRecord::damaged) {
         return damaged(dir, fmt::format("the record at byte {} of {} is not what was written", end.begin,
                                         path.filename().native()));
@@ -84,10 +111,8 @@ Result<void> cut_wal(const fs::path& dir, std::uint64_t durable) {
         return file->rewrite(end.begin);
     }
 
-    const std::size_t size = bytes->size() - end.begin;
-    if (auto cut = file->cut(end.begin); !cut.ok()) return cut;
-    tell(dir, size, path);
-    return {};
+    copy_and_warn(dir, path, end.begin, bytes->substr(end.begin));
+    return file->cut(end.begin);
 }
 
 }  // namespace

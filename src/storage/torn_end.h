@@ -12,6 +12,7 @@
 // and synced, and may have been acknowledged. Then it is damage, and stays where it is. It is also damage
 // - when the durable mark names that write or a later one (storage/durable_mark.h);
 // - when it has its full length, and no sector of it, or its part of one, reads as zeros;
+// - when a sector of it, or right behind it, has a trailer that no segment has written;
 // - when one flipped bit would explain it, since the zeros may be those of a value.
 //
 // Two things cannot be told apart. A record that was acknowledged in the last seconds before a power cut,
@@ -26,11 +27,14 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <string_view>
 
 #include <kvbus/error.h>
 
 namespace kvbus::storage {
 
+// Files whose names begin so hold the bytes of the last eight cuts.
+constexpr std::string_view cut_copy_prefix = "CUT.";
 // Cuts off such a record, if there is one, durably, and says so in the process's log. `durable` is the last
 // write of which the durable mark knows. Errors: damaged, io; then all files are as they were. Damage before
 // the last record is RocksDB's to find.

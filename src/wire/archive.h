@@ -16,6 +16,8 @@
 
 namespace kvbus::wire {
 
+constexpr std::chrono::seconds archive_lag_max{10};  // beyond it, the log and doctor warn
+
 struct ArchivedEntry {
     raft::Entry entry;
     std::chrono::milliseconds written{};  // since 1970

@@ -95,9 +95,27 @@ bool is_key_text(std::string_view text) {
 }
 
 bool is_user_name(std::string_view name) {
-    const auto is_allowed = [](unsigned char byte) { return byte >= ' ' && byte != 0x7f && byte != ':'; };
+    const auto is_allowed = [](unsigned char byte) { return byte >= ' ' && byte != 0x7f; };
     return !name.empty() && name.size() <= limits::user_name_bytes_max && name.front() != ' ' &&
            name.back() != ' ' && std::ranges::all_of(name, is_allowed);
+}
+
+bool adds_name_with_c1_control(const AuthChange& change) {
+    if (change.kind != AuthChangeKind::add_user && change.kind != AuthChangeKind::add_role) return false;
+    const std::string names = change.name + change.role;
+    const auto is_c1 = [](unsigned char lead, unsigned char next) {
+        return lead == 0xc2 && next >= 0x80 && next < 0xa0;
+    };
+    return std::ranges::adjacent_find(names, is_c1) != names.end();
+}
+
+PasswordHash locked_password() {
+    return {std::string(password_salt_bytes, '\0'), password_memory_kib, password_passes,
+            std::string(password_proof_bytes, '\0')};
+}
+
+bool has_password(const User& user) {
+    return user.password_id && user.password.salt != locked_password().salt;
 }
 
 // The bounds keep whoever logs in from computing for ever.
@@ -115,7 +133,7 @@ std::optional<Error> check_auth_change(const AuthChange& change) {
                                             std::to_string(auth_change_forms.size())};
     const unsigned fields = auth_change_forms[index_of_form(change.kind)].fields;
     const std::string name_rule =
-        ": must have 1 to 256 bytes, without a colon, a control character, or a blank at either end";
+        ": must have 1 to 256 bytes, without a control character or a blank at either end";
     if ((fields & user_field) != 0 && !is_user_name(change.name)) return impossible("name" + name_rule);
     if ((fields & role_field) != 0 && !is_user_name(change.role)) return impossible("role" + name_rule);
     if ((fields & node_field) != 0 && !is_member_name(change.name))

@@ -21,8 +21,13 @@ constexpr std::uint32_t password_memory_kib = 19 << 10;
 constexpr std::uint32_t password_passes = 2;
 
 [[nodiscard]] bool is_key_text(std::string_view text);
-// 1 to 256 bytes of text, without a blank at either end, a control character or a colon.
+// 1 to 256 bytes of text, without a blank at either end or an ASCII control character.
 [[nodiscard]] bool is_user_name(std::string_view name);
+// Refused in new requests only, since logs may hold such names.
+[[nodiscard]] bool adds_name_with_c1_control(const AuthChange& change);
+// Marks a user that etcd's API added with no_password. No password matches it.
+[[nodiscard]] PasswordHash locked_password();
+[[nodiscard]] bool has_password(const User& user);
 
 [[nodiscard]] std::optional<Error> check_password_recipe(const PasswordHash& password);  // unless it is none
 [[nodiscard]] std::optional<Error> check_auth_change(const AuthChange& change);

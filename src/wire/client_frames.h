@@ -21,6 +21,7 @@
 #include "machine/machine.h"
 #include "wire/limits.h"
 #include "wire/members.h"
+#include "wire/node_status.h"
 #include "wire/snapshot.h"
 
 namespace kvbus::wire {
@@ -56,6 +57,7 @@ enum class RequestType : std::uint8_t {
     connections = 25,
     settings = 26,
     usage = 27,
+    use_token = 28,
 };
 constexpr RequestType unknown_type{};  // in a reply to a request whose type could not be read
 
@@ -88,6 +90,7 @@ struct WatchRequest {
     bool no_delete = false;
     bool no_wait = false;         // answer at once with what there is
     std::uint64_t bytes_max = 0;  // of the events' keys and values in one reply; 0: the node's default
+    bool resumes = false;  // a watch in progress, which may read compacted events that the node still holds
 };
 
 // A snapshot of the answering node's own machine, for a backup: answered once there is one that is no older
@@ -95,13 +98,16 @@ struct WatchRequest {
 // the answer names the index and nothing else.
 struct SnapshotRequest {
     Index at_least;
+    machine::Level reads{};  // by the client; a newer snapshot gets a portable manifest
 };
 struct SnapshotChunkRequest {
     ChunkName chunk;
 };
 
 struct StatusRequest {};
-struct MembersRequest {};
+struct MembersRequest {
+    bool subscribes = false;  // each change within two minutes brings a further reply, with the id 0
+};
 
 // Whom the requests after it in the message are for; it has no answer of its own. A node of another cluster
 // refuses them. One that knows of a change of members after `members_as_of` tells who they are, unasked.
@@ -113,6 +119,7 @@ struct Addressee {
 struct AuthRequest {
     bool with_cluster_secret = false;
     bool serializable = false;  // not with the secret
+    std::string etcd_method{};  // asks only whether the caller may use this method (access/rules.h)
 };
 
 // Without a proof it asks how to make one.
@@ -125,6 +132,10 @@ struct LoginRequest {
 // The requests after it in the message are those of the token's user; it has no answer of its own.
 struct Bearer {
     std::string_view token;  // empty: they are those of the connection's key again
+    // What a gateway says of its own client:
+    std::string_view host{};
+    bool is_anonymous = false;
+    bool is_stream = false;  // the token was valid when the stream was opened
 };
 
 struct ConnectionsRequest {
@@ -221,8 +232,6 @@ struct ReplyHead {
     RequestType type = RequestType::put;
     Header header;
 };
-
-using NodeStatus = EndpointStatus;  // the client fills in its header and endpoint
 
 // `first_revision` belongs to compacted.
 void append_error_reply(std::string& out, const ReplyHead& head, Code code, std::string_view message,

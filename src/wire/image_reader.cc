@@ -36,7 +36,8 @@ struct ImageReader::State {
     Result<void> add(const ImageLease& part) {
         return builder.lease(part.lease, part.ttl, part.deadline, part.owner);
     }
-    Result<void> add(const ImageAuth& part) { return builder.auth(part.state); }
+
+    Result<void> add(const ImageAuth& part) { return builder.auth(part.state, part.tokens); }
     Result<void> add(const ImageDeadline& part) { return builder.deadline(part.key, part.deadline); }
     Result<void> add(const machine::ImageSession& part) { return builder.session(part); }
     Result<void> add(const ImageOutcome& part) {

@@ -47,8 +47,8 @@ void ImageWriter::lease(LeaseId lease, std::chrono::milliseconds ttl, machine::C
     add(ImageLease{lease, ttl, deadline, owner});
 }
 
-void ImageWriter::auth(const AuthState& state) {
-    add(ImageAuth{state});
+void ImageWriter::auth(const AuthState& state, std::vector<machine::TokenUse> tokens) {
+    add(ImageAuth{state, std::move(tokens)});
 }
 
 void ImageWriter::deadline(std::string_view key, machine::ClusterTime deadline) {

@@ -185,9 +185,13 @@ Result<KeyFile> parse_key_file(std::string_view bytes) {
         const std::string place = "line " + std::to_string(text.line()) + ": ";
         const std::string_view name = text.word();
         if (name.empty() || !text.take('=')) return no_key_file(place + "not of the form name = \"value\"");
-        if (!seen.insert(name).second) return no_key_file(place + std::string(name) + " is there twice");
+        const std::string next_before = file.next_server_key;
         if (const std::string_view wanted = take_value(text, name, file); !wanted.empty())
             return no_key_file(place + std::string(name) + " must be " + std::string(wanted));
+        // People add this line by hand, also where kvctl has added it.
+        const bool is_repeated = name == "next-server-key" && file.next_server_key == next_before;
+        if (!seen.insert(name).second && !is_repeated)
+            return no_key_file(place + std::string(name) + " is there twice");
     }
     for (const KeyLine& line : key_lines)
         if (line.is_required && !seen.contains(line.name))

@@ -2,6 +2,7 @@
 
 #include "base/hash.h"
 #include "wire/big_endian.h"
+#include "wire/compatibility/portable_manifest.h"
 #include "wire/stored_record.h"
 
 namespace kvbus::wire {
@@ -37,7 +38,7 @@ std::string described(const ChunkName& name) {
 }
 
 void encode_manifest(std::string& out, const SnapshotManifest& manifest) {
-    const bool has_level = manifest.header.level > machine::level_first;
+    const bool has_level = manifest.header.level > machine::level_first && !portable_level(manifest);
     const std::uint64_t version = has_level ? manifest_version_with_level : stored_record_version;
     write_stored(
         out, [&](auto& io) { manifest_fields(io, manifest, version); }, version);
@@ -56,11 +57,16 @@ Result<SnapshotManifest> decode_manifest(std::string_view bytes) {
     const auto visit = [&](auto& io, std::uint64_t version) { manifest_fields(io, manifest, version); };
     const auto read = read_stored("manifest of a snapshot", content, visit, manifest_version_with_level);
     if (!read.ok()) return read.error();
-    if (manifest.header.level > machine::level_newest)
-        return Error{Code::unsupported,
-                     "the snapshot is of a cluster at level " + std::to_string(manifest.header.level.value) +
-                         ", which only a newer version of kvbus reads; start that version"};
+    if (const Result<void> known = check_level(manifest); !known) return known.error();
+    manifest.header.level = portable_level(manifest).value_or(manifest.header.level);
     return manifest;
+}
+
+Result<void> check_level(const SnapshotManifest& manifest) {
+    if (manifest.header.level <= machine::level_newest) return {};
+    return Error{Code::unsupported, "the snapshot is of a cluster at level " +
+                                        std::to_string(manifest.header.level.value) +
+                                        ", which only a newer version of kvbus reads; start that version"};
 }
 
 }  // namespace kvbus::wire

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <kvbus/error.h>
 
@@ -57,6 +58,8 @@ struct SnapshotManifest {
 void encode_manifest(std::string& out,
                      const SnapshotManifest& manifest);  // replaces `out`; with a hash of its own
 [[nodiscard]] Result<SnapshotManifest> decode_manifest(std::string_view bytes);
+// A portable manifest decodes at any level, so that its backup can be saved. Errors: unsupported.
+[[nodiscard]] Result<void> check_level(const SnapshotManifest& manifest);
 
 // Writes an image as chunks of about `chunk_bytes` each, and gives each to `store` as it is full.
 class ImageWriter final : public machine::ImageSink {
@@ -67,7 +70,7 @@ class ImageWriter final : public machine::ImageSink {
     void change(const machine::Record& record) override;
     void lease(LeaseId lease, std::chrono::milliseconds ttl, machine::ClusterTime deadline,
                CredentialId owner) override;
-    void auth(const AuthState& state) override;
+    void auth(const AuthState& state, std::vector<machine::TokenUse> tokens) override;
     void deadline(std::string_view key, machine::ClusterTime deadline) override;
     void session(const machine::ImageSession& session) override;
     void outcome(Sequence sequence, const machine::Outcome& outcome) override;

@@ -1,5 +1,6 @@
 #include "zmq/socket.h"
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdlib>
@@ -63,6 +64,7 @@ bool receive_from(socket_t& socket, message_t& message) {
 struct SentBytes {
     std::string bytes;
     std::shared_ptr<Unsent> unsent;
+    std::size_t counted = 0;
     std::atomic<bool> handed_over = false;
 };
 
@@ -70,7 +72,7 @@ void free_sent_bytes(void* /*data*/, void* hint) {
     const std::unique_ptr<SentBytes> sent(static_cast<SentBytes*>(hint));
     KV_CHECK(sent->handed_over.load(std::memory_order_acquire));
     for (Unsent* count = sent->unsent.get(); count != nullptr; count = count->total.get())
-        count->bytes -= sent->bytes.size();
+        count->bytes -= sent->counted;
 }
 
 Error io_error(const std::string& doing, const error_t& error) {
@@ -261,10 +263,15 @@ bool Socket::send_copy(std::string_view bytes, bool more) {
 }
 
 bool Socket::send(std::string bytes, const std::shared_ptr<Unsent>& unsent) {
-    if (is_copied(bytes.size())) return send_copy(bytes);
+    return is_copied(bytes.size()) ? send_copy(bytes) : send_counted(std::move(bytes), unsent);
+}
+
+bool Socket::send_counted(std::string bytes, const std::shared_ptr<Unsent>& unsent) {
+    constexpr std::size_t smallest_message_bytes = 1024;
+    const std::size_t counted = std::max(bytes.size(), smallest_message_bytes);
     for (Unsent* count = unsent.get(); count != nullptr; count = count->total.get())
-        count->bytes += bytes.size();
-    auto* sent = new SentBytes{.bytes = std::move(bytes), .unsent = unsent};
+        count->bytes += counted;
+    auto* sent = new SentBytes{.bytes = std::move(bytes), .unsent = unsent, .counted = counted};
     message_t message(sent->bytes.data(), sent->bytes.size(), free_sent_bytes, sent);
     sent->handed_over.store(true, std::memory_order_release);
     return state_->send(message, false);

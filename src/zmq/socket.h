@@ -101,6 +101,8 @@ class Socket {
     // False, and the bytes are dropped: the queue is full, or the addressee is not connected.
     [[nodiscard]] bool send_copy(std::string_view bytes, bool more = false);
     [[nodiscard]] bool send(std::string bytes, const std::shared_ptr<Unsent>& unsent = {});
+    // As send(), but a small message counts as `unsent` too, with 1 KiB at least.
+    [[nodiscard]] bool send_counted(std::string bytes, const std::shared_ptr<Unsent>& unsent);
     // Whether send() copies so many bytes, which is cheaper than handing them over. They are never `unsent`.
     [[nodiscard]] static bool is_copied(std::size_t bytes) { return bytes <= 1536; }
     [[nodiscard]] bool writable();

@@ -25,8 +25,8 @@ class Pages : public testing::Test {
     }
 
     Instant now_{1h};
-    EndpointStatus status_{
-        .header = {.node = NodeId{1}, .leader = NodeId{1}}, .name = "n1", .role = "leader"};
+    wire::NodeStatus status_{
+        {.header = {.node = NodeId{1}, .leader = NodeId{1}}, .name = "n1", .role = "leader"}};
     Reporter reporter_;
     Published published_;
 };

@@ -57,7 +57,7 @@ int main() {
     const std::string value(256, 'v');
     machine::Txn txn;
     for (const char* key : {"key/1", "key/2", "key/3", "key/4", "key/5", "key/6", "key/7", "key/8"})
-        txn.success.push_back({machine::Put{key, value}});
+        txn.success.emplace_back().body = machine::Put{key, value};
     client::measure("put", machine::Put{"key/1", value});
     client::measure("increment", machine::Increment{"key/1", 1});
     client::measure("txn_8_puts", txn);

@@ -16,6 +16,9 @@ class SequenceWithUsers {
   public:
     SequenceWithUsers(std::uint64_t seed, std::map<Code, std::uint64_t>& outcomes)
         : random_(seed), commands_(seed), changes_(seed), outcomes_(outcomes) {
+        const machine::Level level = seed % 2 == 0 ? machine::level_newest : machine::level_auth;
+        machine_.raise_level(level);
+        reference_.raise_level(level);
         apply(change({.kind = AuthChangeKind::found, .public_key = made_up_key(99), .root_key = root_key_},
                      {}));
         while (!changes_.has_begun())

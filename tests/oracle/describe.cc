@@ -75,6 +75,9 @@ std::string operation_text(const machine::Compact& compact) {
     return "compact " + number(compact.revision.value);
 }
 
+std::string operation_text(const machine::UseToken& token) {
+    return "use a token of user " + number(token.user.value);
+}
 std::string operation_text(const machine::ChangeAuth& command) {
     const AuthChange& change = *command.change;
     return "auth change " + std::to_string(static_cast<int>(change.kind)) + " " + change.name + " " +

@@ -22,7 +22,7 @@ bool related(machine::Relation relation, const T& found, const T& given) {
 
 }  // namespace
 
-bool holds_for(const machine::Compare& compare, const KeyValue& record) {
+bool holds_for(const machine::Compare& compare, const KeyValue& record, machine::Level level) {
     switch (compare.target) {
         case machine::CompareTarget::version:
             return related(compare.relation, record.version, compare.number);
@@ -33,6 +33,9 @@ bool holds_for(const machine::Compare& compare, const KeyValue& record) {
         case machine::CompareTarget::value:
             return related(compare.relation, std::string_view{record.value}, compare.value);
         case machine::CompareTarget::lease:
+            if (level >= machine::level_access_control)
+                return related(compare.relation, static_cast<std::int64_t>(record.lease.value),
+                               static_cast<std::int64_t>(compare.number));
             return related(compare.relation, record.lease.value, compare.number);
     }
     return false;

@@ -8,6 +8,6 @@
 namespace kvbus::oracle {
 
 // Of a key that is not there: a record in which everything is zero.
-[[nodiscard]] bool holds_for(const machine::Compare& compare, const KeyValue& record);
+[[nodiscard]] bool holds_for(const machine::Compare& compare, const KeyValue& record, machine::Level level);
 
 }  // namespace kvbus::oracle

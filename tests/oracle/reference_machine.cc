@@ -251,8 +251,9 @@ Code ReferenceMachine::check(const machine::Txn& txn, const Path& path) const {
 bool ReferenceMachine::holds(const machine::Compare& compare, Revision revision) const {
     const std::vector<KeyValue> found = records(compare.key, compare.range_end, revision);
     if (found.empty())
-        return compare.target != machine::CompareTarget::value && holds_for(compare, KeyValue{});
-    return std::ranges::all_of(found, [&](const KeyValue& record) { return holds_for(compare, record); });
+        return compare.target != machine::CompareTarget::value && holds_for(compare, KeyValue{}, level_);
+    return std::ranges::all_of(found,
+                               [&](const KeyValue& record) { return holds_for(compare, record, level_); });
 }
 
 void ReferenceMachine::decide(const machine::Txn& txn, Path& path) const {

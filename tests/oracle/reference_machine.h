@@ -63,6 +63,8 @@ class ReferenceMachine {
     Expired advance(machine::ClusterTime time);
     machine::Outcome apply(const machine::Command& command);
 
+    void raise_level(machine::Level level) { level_ = std::max(level_, level); }
+
     // Follows a compaction that the real machine made by itself.
     void compact_to(Revision revision);
 
@@ -149,6 +151,7 @@ class ReferenceMachine {
     machine::Outcome write(const machine::ChangeAuth& command) {
         return refusal(auth_.change(*command.change));
     }
+    machine::Outcome write(const machine::UseToken&) { return refusal(Code::ok); }
     machine::Outcome write(const machine::Compact& compact);
     machine::Outcome write(const machine::Campaign& campaign);
     [[nodiscard]] machine::Outcome refusal(Code code) const { return {code, revision_, 0, nullptr}; }
@@ -159,6 +162,7 @@ class ReferenceMachine {
     void end_keys(std::uint64_t removals_max, Expired& expired);
 
     machine::Limits limits_;
+    machine::Level level_ = machine::level_first;
     ReferenceAuth auth_;
     machine::ClusterTime time_{};
     Revision revision_{1};

@@ -19,9 +19,15 @@ bool ReferenceMachine::is_allowed(CredentialId by, const Operation& operation) c
             return std::visit([&](const auto& body) { return is_allowed(by, body); }, each.body);
         });
     };
+    const auto may_use = [&](LeaseId lease) {
+        return !lease || level_ < machine::level_access_control ||
+               std::ranges::all_of(keys_of(lease),
+                                   [&](const std::string& key) { return may(Access::write, key); });
+    };
     const Overloaded allows{
         [&](const machine::Put& put) {
-            return may(Access::write, put.key) && (!put.prev_kv || may(Access::read, put.key));
+            return may(Access::write, put.key) && (!put.prev_kv || may(Access::read, put.key)) &&
+                   may_use(put.lease);
         },
         [&](const machine::Delete& remove) {
             return may(Access::write, remove.key, remove.range_end) &&
@@ -42,18 +48,19 @@ bool ReferenceMachine::is_allowed(CredentialId by, const Operation& operation) c
         [&](const machine::Campaign& campaign) {
             const std::string first = std::string(campaign.name) + "/",
                               end = std::string(campaign.name) + "0";
-            return may(Access::read, first, end) && may(Access::write, first, end);
+            return may(Access::read, first, end) && may(Access::write, first, end) && may_use(campaign.lease);
         },
         [&](const machine::LeaseRevoke& revoke) {
             const auto lease = leases_.find(revoke.lease);
             if (lease == leases_.end() || auth_.may_do_all(by) || lease->second.owner == auth_.user_of(by))
-                return true;
+                return may_use(revoke.lease);
             const std::vector<std::string> keys = keys_of(revoke.lease);
             return !keys.empty() &&
                    std::ranges::all_of(keys, [&](const std::string& key) { return may(Access::write, key); });
         },
         [&](const machine::LeaseGrant&) { return true; },
-        [&](const machine::LeaseKeepAlive&) { return true; },
+        [&](const machine::LeaseKeepAlive& keep_alive) { return may_use(keep_alive.lease); },
+        [&](const machine::UseToken&) { return false; },
         [&](const machine::Compact&) { return auth_.may_do_all(by); },
         [&](const machine::ChangeAuth&) { return auth_.is_root(by); }};
     return auth_.user_of(by) && allows(operation);

@@ -161,10 +161,22 @@ void Cluster::reply(NodeId from, std::string_view address, std::string frame) {
     connections_of(parsed.client).answered(from, parsed.connection, std::move(frame));
 }
 
+// A leader notices an outage after four heartbeat intervals; the fifth is for its last turn and for drift.
+void Cluster::pause_all(Instant until) {
+    bool is_outage = true;
+    for (const auto& each : replicas_) {
+        each->pause(until);
+        if (each->has_joined() && !each->is_up()) is_outage = false;  // it may start meanwhile
+    }
+    if (is_outage)
+        ledger_.begin_outage(agenda_.now() + std::chrono::microseconds{5 * plan_.heartbeat_us}, until);
+}
+
 void Cluster::crash(NodeId node, Duration down) {
     if (!replica(node).is_up()) return;
     note(Noted::died, node.value);
     if (!mended_) ++crashes_;
+    ledger_.end_outage(agenda_.now());
     replica(node).kill();
     for (std::uint64_t client = 1; client <= clients_.size() + watchers_.size(); ++client)
         connections_of(client).node_died(node);
@@ -179,6 +191,7 @@ void Cluster::crash(NodeId node, Duration down) {
 }
 
 void Cluster::mend() {
+    ledger_.end_outage(agenda_.now());
     if (Onlooker* onlooker = agenda_.onlooker()) onlooker->mended();
     mended_ = true;
     network_.heal();

@@ -53,6 +53,7 @@ class Cluster {
 
     // Ends a node's process, which is started again after `down`, unless all is mended by then.
     void crash(NodeId node, Duration down);
+    void pause_all(Instant until);
     // No more faults of the network, no more load, and no process starts by itself.
     void mend();
     [[nodiscard]] bool is_mended() const { return mended_; }

@@ -35,6 +35,7 @@ void Committed::apply(const raft::Entry& entry, Instant now) {
         wire::BatchReader batch(entry.data.view());
         if (batch.ok()) advance(batch.time(), now);
         level_ = std::max(level_, batch.raised_to());
+        reference_.raise_level(level_);
         for (std::size_t position = 0; const auto command = batch.next(); ++position) {
             if (machine::level_of(command->operation) > level_)
                 throw Violation("an entry holds what the cluster's level does not allow yet");

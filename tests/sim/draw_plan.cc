@@ -41,6 +41,7 @@ constexpr FaultRange fault_ranges[] = {
     {FaultKind::crash_holder, 1'000, 10'000, 5, 8'000}, {FaultKind::crash_receiver, 1'000, 10'000, 5, 8'000},
     {FaultKind::change_members, 200, 8'000, 0, 0},      {FaultKind::lose_member, 1'000, 20'000, 0, 0},
     {FaultKind::stall_client, 500, 10'000, 20, 8'000},  {FaultKind::fill_up, 1'000, 20'000, 200, 10'000},
+    {FaultKind::pause_all, 8'000, 60'000, 100, 6'000},
 };
 static_assert(std::size(fault_ranges) == fault_kinds);
 

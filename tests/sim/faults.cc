@@ -80,6 +80,8 @@ void Faults::inflict(const Fault& fault) {
             return stall_client(dice, until);
         case FaultKind::fill_up:
             return fill_up(dice, until);
+        case FaultKind::pause_all:
+            return cluster_.pause_all(until);
     }
 }
 

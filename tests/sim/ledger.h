@@ -40,6 +40,10 @@ class Ledger {
     void end(Id id, Instant now, const wire::Reply& reply);
     void lost(Id id, Instant now);  // no answer came, and none will
 
+    // No node runs in this period, so it must not count against a lease.
+    void begin_outage(Instant from, Instant until);
+    void end_outage(Instant now);
+
     void check(const Committed& committed) const;
     // And that there is an order of all operations on plain keys in which each took effect between its call
     // and its answer.
@@ -99,6 +103,7 @@ class Ledger {
     std::uint64_t clock_drift_ppm_max_;
     std::deque<Record> records_;  // many, and large
     std::uint64_t acknowledged_ = 0;
+    std::vector<std::pair<Instant, Instant>> outages_;  // disjoint
 };
 
 // By the ranges of a transaction, in either branch.

@@ -61,15 +61,28 @@ void Ledger::check_order_in_time(const Committed& committed) const {
     }
 }
 
+void Ledger::begin_outage(Instant from, Instant until) {
+    end_outage(from);
+    outages_.emplace_back(from, until);
+}
+
+void Ledger::end_outage(Instant now) {
+    for (auto& [from, until] : outages_)
+        until = std::min(until, now);
+}
+
 // Time begins with the call that had the lease, or the key, begin anew last: with the fastest of all clocks
-// its ttl has passed when any node ends it.
+// its ttl has passed when any node ends it, not counting outages.
 void Ledger::check_expiries(const Committed& committed, const ByNumber& numbers) const {
     constexpr std::int64_t million = 1'000'000;
     const auto drift = static_cast<std::int64_t>(clock_drift_ppm_max_);
     for (const Committed::Expiry& expiry : committed.expiries()) {
         const auto renewal = numbers.find({expiry.client, expiry.sequence});
         if (renewal == numbers.end()) continue;  // no one can tell when that was asked for
-        const Duration lived = expiry.at - renewal->second->begin;
+        const Instant begin = renewal->second->begin;
+        Duration lived = expiry.at - begin;
+        for (const auto& [from, until] : outages_)
+            lived -= std::max(Duration{}, std::min(until, expiry.at) - std::max(from, begin));
         if (lived + lived * drift / million + rounding >= Duration{expiry.ttl}) continue;
         throw Violation(expiry.what + " ended " + std::to_string(to_milliseconds(lived)) + " ms after " +
                         renewal->second->describe() + " began, which gave it " +

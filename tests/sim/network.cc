@@ -69,7 +69,7 @@ const std::vector<Instant>& Network::send(Instant now, NodeId from, NodeId to, n
     if (now < link.cut_until || happens(link.loss)) return arrivals_;
     Instant arrival = std::max(now, link.clogged_until) + delay(link.mean_us);
     if (lane == node::Lane::bulk && bulk_us_ > 0) arrival += delay(bulk_us_);
-    Instant& last_arrival = link.last_arrival[static_cast<std::size_t>(lane)];
+    Instant& last_arrival = link.last_arrival[lane == node::Lane::bulk ? 1 : 0];
     if (!reorder_) arrival = std::max(arrival, last_arrival);
     last_arrival = arrival;
     arrivals_.push_back(arrival);

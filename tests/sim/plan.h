@@ -42,8 +42,9 @@ enum class FaultKind : std::uint8_t {
     lose_member,     // a disk is lost for good; another node joins in its place
     stall_client,    // what a client and one node, or all, say to each other waits
     fill_up,         // disks of some nodes have little room, or none, and get it back
+    pause_all,       // every process is stopped, as when the host of all virtual machines stalls
 };
-inline constexpr std::size_t fault_kinds = 22;
+inline constexpr std::size_t fault_kinds = 23;
 [[nodiscard]] std::string_view name_of(FaultKind kind);
 
 struct Fault {

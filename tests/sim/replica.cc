@@ -271,6 +271,7 @@ void Replica::peer_frame(std::string frame) {
 
 void Replica::loaded(const wire::SnapshotManifest& manifest, Result<machine::Machine> machine) {
     give([this, manifest, machine = std::make_shared<Result<machine::Machine>>(std::move(machine))] {
+        ++snapshots_loaded_;
         node_->loaded(clock(), manifest, std::move(*machine));
         environment_.checker.loaded(id_, *node_);
     });

@@ -52,6 +52,8 @@ class Replica final : private node::Transport, private node::Replies {
     [[nodiscard]] bool has_joined() const { return has_joined_; }
     void damage() { damaged_ = true; }  // shows at the next start
     [[nodiscard]] const node::Node* node() const { return node_.get(); }
+    // Changes when the node gets another state machine, by a restart or a snapshot.
+    [[nodiscard]] std::uint64_t machines() const { return lives_ + snapshots_loaded_; }
     [[nodiscard]] SimulatedDisk& disk() { return disk_; }
     // When the node's own clock will have reached `local`.
     [[nodiscard]] Instant when(Instant local) const;
@@ -84,6 +86,7 @@ class Replica final : private node::Transport, private node::Replies {
     std::vector<NodeId> connected_;  // whom the process named; the network carries to nobody else
     std::unique_ptr<node::Node> node_;
     std::uint64_t lives_ = 0;
+    std::uint64_t snapshots_loaded_ = 0;
     machine::Level reads_{};  // of its release
     bool damaged_ = false;
     bool has_joined_;

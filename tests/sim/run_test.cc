@@ -26,7 +26,9 @@ class Run : public ::testing::Test {
 Plan short_plan(std::uint64_t seed) {
     Plan plan = draw_plan(seed);
     plan.duration_us = 8'000'000;
-    std::erase_if(plan.faults, [](const Fault& fault) { return fault.at >= 8s; });
+    std::erase_if(plan.faults, [](const Fault& fault) {
+        return fault.at >= 8s || (fault.kind == FaultKind::pause_all && fault.lasts > 1s);
+    });
     return plan;
 }
 

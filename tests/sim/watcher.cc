@@ -30,6 +30,7 @@ SimulatedWatcher::SimulatedWatcher(std::uint64_t number, const Plan& plan, Agend
       agenda_(agenda),
       committed_(committed),
       random_(stream(plan.seed, Use::watcher, number)),
+      replicas_(replicas),
       connections_(number, true, agenda, network, std::move(replicas),
                    {.connected = [](NodeId) {},
                     .lost = [](NodeId, std::string_view) {},
@@ -84,6 +85,7 @@ void SimulatedWatcher::begin_watch(Revision from) {
     options.no_delete = random_.chance(0.1);
     options.progress = random_.chance(0.5);
     const std::uint64_t bytes_max = random_.chance(0.5) ? 1 + random_.below(400) : 0;
+    last_answered_ = {};
     watch_.emplace(Watch{client::WatchPlace{key_, options}, bytes_max});
 }
 
@@ -105,6 +107,8 @@ void SimulatedWatcher::ask() {
     NodeId asked{1 + random_.below(nodes_of(plan_))};
     for (std::uint64_t tries = 1; tries < nodes_of(plan_) && !connections_.is_open(asked); ++tries)
         asked = NodeId{1 + asked.value % nodes_of(plan_)};
+    const Replica* node = replicas_[asked.value - 1];
+    latest_ = {id_, node, node->machines(), agenda_.now()};
     connections_.send(asked, std::move(frame));
     agenda_.after(timeout + patience, [this, id = id_] {
         if (id == id_ && !stopped_) ask();
@@ -129,14 +133,24 @@ void SimulatedWatcher::answered(const wire::Reply& reply) {
         check_watch_reply(committed_, request_, told);
         if (!client::goes_on(request_, told)) throw Violation("a client does not believe a reply to a watch");
         told_ += told.events.size();
+        last_answered_ = latest_;
         (void)watch_->place.advance(reply.head.header, told);
         if (!hurries_ && random_.chance(0.02)) begin_watch();
     }
     ask_later();
 }
 
+// It came straight back to the node that answered it last. A node cannot tell watchers at one position apart,
+// and retains only so many bytes.
+bool SimulatedWatcher::keeps_up() const {
+    return plan_.watchers == 1 && plan_.value_bytes_max < 10'000 && latest_.node == last_answered_.node &&
+           latest_.id == last_answered_.id + 2 && latest_.node->machines() == last_answered_.machines &&
+           agenda_.now() - last_answered_.at < 4s;
+}
+
 void SimulatedWatcher::answered(const Error& error) {
     if (error.code == Code::compacted) {
+        if (keeps_up()) throw Violation("a watch that keeps up was cancelled by compaction");
         check_watch_compacted(committed_, request_, error, agenda_.now());
         return begin_watch(Revision{error.first_revision});
     }

@@ -41,11 +41,13 @@ class SimulatedWatcher {
     void received(std::string_view frame);
     void answered(const wire::Reply& reply);
     void answered(const Error& error);
+    [[nodiscard]] bool keeps_up() const;
 
     const Plan& plan_;
     Agenda& agenda_;
     const Committed& committed_;
     Random random_;
+    std::vector<Replica*> replicas_;
     ClientConnections connections_;
 
     struct Watch {
@@ -57,6 +59,13 @@ class SimulatedWatcher {
     wire::WatchRequest request_;   // of the latest try
     Revision committed_at_begin_;  // of that try
     std::uint64_t id_ = 0;         // of that try; answers to others are late
+    struct Attempt {
+        std::uint64_t id = 0;
+        const Replica* node = nullptr;
+        std::uint64_t machines = 0;  // of that node then
+        Instant at{};
+    };
+    Attempt latest_, last_answered_;
     std::uint64_t told_ = 0;
     bool hurries_ = false;
     bool stopped_ = false;

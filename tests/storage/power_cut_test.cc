@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <filesystem>
+#include <fstream>
 #include <memory>
 #include <string>
 #include <utility>
@@ -144,13 +145,32 @@ TEST_F(PowerCutTest, AnyPartOfTheLastWriteMayBeThere) {
 TEST_F(PowerCutTest, ItIsCutOffAndSaidSo) {
     ASSERT_NO_FATAL_FAILURE(write_last(random_bytes(20'000)));
     int piece = 0;
-    const fs::path dir = with_wal(without(page, [&] { return ++piece == 3; }));
+    const std::string torn = without(page, [&] { return ++piece == 3; });
+    const fs::path dir = with_wal(torn);
     testing::internal::CaptureStderr();
     const bool is_open = open_store(dir).ok();
     const std::string log = testing::internal::GetCapturedStderr();
     EXPECT_TRUE(is_open);
     EXPECT_THAT(log, HasSubstr(dir.native()));
     EXPECT_THAT(log, HasSubstr(std::to_string(whole_.size() - begin_) + " bytes are cut off"));
+    EXPECT_TRUE(bytes_of(dir / ("CUT." + wal_.filename().native() + "." + std::to_string(begin_))) ==
+                torn.substr(begin_));
+}
+
+// Each sync rewrites the last page, so noise there may have replaced acknowledged records.
+TEST_F(PowerCutTest, NoiseOverTheLastRecordsIsDamage) {
+    ASSERT_NO_FATAL_FAILURE(write_last("x"));
+    for (const bool is_whole_page : {true, false}) {
+        if (!tests_upgraded_stores() && !is_whole_page) break;  // only segments have trailers
+        const fs::path dir = with_wal(whole_);
+        std::fstream file(dir / wal_.filename());
+        const std::size_t last = (whole_.size() - 1) / sector * sector_bytes;
+        file.seekp(offset(is_whole_page ? last / page_bytes * page_bytes : last + sector_content_bytes));
+        file << random_bytes(is_whole_page ? page_bytes : 2) << std::flush;
+        const auto content = read_back(dir);
+        ASSERT_FALSE(content.ok());
+        EXPECT_EQ(content.error().code, Code::damaged) << content.error().message;
+    }
 }
 
 // Zeros of a value are no sign of a power cut.

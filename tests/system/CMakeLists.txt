@@ -118,15 +118,20 @@ add_executable(releases_test endurance/load.cc releases/main.cc ../bus/support/c
                ../bus/support/raw_connection.cc)
 add_dependencies(releases_test kvbus)
 target_link_libraries(releases_test PRIVATE system_harness CLI11::CLI11)
-add_dependencies(tests_system-upgrade product releases_test)
-add_test(NAME build_older_release
-         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/releases/build_older.sh ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
-set_tests_properties(build_older_release PROPERTIES LABELS system-upgrade FIXTURES_SETUP older_release RUN_SERIAL ON
-                     SKIP_RETURN_CODE 77 TIMEOUT 3600)
-add_test(NAME releases_test
-         COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/releases/test.sh ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR}
-                 --wait-max-ms 10000)
-set_tests_properties(releases_test PROPERTIES LABELS system-upgrade FIXTURES_REQUIRED older_release SKIP_RETURN_CODE 77 TIMEOUT 600)
+function(kvbus_upgrade_tests release label)
+  add_dependencies(tests_${label} product releases_test)
+  set(scripts ${CMAKE_CURRENT_SOURCE_DIR}/releases)
+  add_test(NAME build_${release}_release COMMAND ${scripts}/build_older.sh ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
+  set_tests_properties(build_${release}_release PROPERTIES LABELS ${label} FIXTURES_SETUP ${release}_release RUN_SERIAL ON
+                       SKIP_RETURN_CODE 77 TIMEOUT 3600 ENVIRONMENT KVBUS_TEST_RELEASE=${release})
+  add_test(NAME upgrade_from_${release} COMMAND ${scripts}/test.sh ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR} --wait-max-ms 10000)
+  set_tests_properties(upgrade_from_${release} PROPERTIES LABELS ${label} FIXTURES_REQUIRED ${release}_release
+                       SKIP_RETURN_CODE 77 TIMEOUT 600 ENVIRONMENT KVBUS_TEST_RELEASE=${release})
+endfunction()
+kvbus_upgrade_tests(older system-upgrade)
+kvbus_upgrade_tests(previous system-previous)
+kvbus_python_test(older_backups system-upgrade -m unittest releases.backups_test.Oldest FIXTURES older_release)
+kvbus_python_test(previous_backups system-previous -m unittest releases.backups_test.Previous FIXTURES previous_release)
 kvbus_python_test(older_node system-upgrade -m unittest releases.older_node_test FIXTURES older_release)
 kvbus_python_test(security_upgrade system-upgrade -m unittest security.renewal_test.TakingUpKeys FIXTURES older_release)
 
@@ -142,6 +147,10 @@ endforeach()
 foreach(part seeing settings backups)
   kvbus_python_test(operating_${part} system -m unittest operating.${part}_test)
 endforeach()
+foreach(part access addresses certificates crowd failures inputs lockout watches)
+  kvbus_python_test(deployment_${part} system -m unittest deployment.${part}_test FIXTURES etcd)
+endforeach()
+
 
 # The tests that the table of etcd's requests names are there, and the table of limits is true.
 add_test(NAME etcd_table

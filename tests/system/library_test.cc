@@ -172,5 +172,22 @@ TEST_F(HeldLockTest, OutlastsAnElectionAndStillNoticesItsRemoval) {
     harness::wait_for("the loss", harness::patience, [&] { return lock->lost() ? "" : "it is held"; });
 }
 
+using NewWatcherTest = SystemTest;
+
+TEST_F(NewWatcherTest, MissesNoLaterWrite) {
+    harness::Cluster cluster(dir_);
+    cluster.start_all();
+    const ClientOptions options{.endpoints = cluster.endpoints(), .timeout = std::chrono::seconds{20}};
+    Client writer(options);
+    for (int round = 0; round < 50; ++round) {
+        Client reader(options);
+        Watcher watcher(reader, "k");
+        put(writer, "k", "v");
+        const auto batch = watcher.next(options.timeout);
+        ASSERT_TRUE(batch.ok()) << batch.error().message;
+        ASSERT_FALSE(batch->events.empty());
+    }
+}
+
 }  // namespace
 }  // namespace kvbus

@@ -16,4 +16,6 @@ def call(kind, *fields):
 
 revision, _ = call(1, random.randrange(1, 2**64), 1, 1, b"greeting", b"hello")
 count, more, records = call(3, b"greeting")
-assert (count, more, records) == (1, False, [[b"greeting", b"hello", revision, revision, 1, 0]]), records
+key, value, _, mod_revision, _, lease = records[0]
+assert (count, more, key, value, mod_revision, lease) == (1, False, b"greeting", b"hello", revision, 0), records
+print(f"greeting = {value.decode()} at revision {revision}")

@@ -8,7 +8,7 @@ file(GLOB sources CONFIGURE_DEPENDS *.cc)
 list(FILTER sources EXCLUDE REGEX "/main\\.cc$")
 kvbus_library(kvctl
   SOURCES ${sources}
-  DEPENDS kvbus_archive kvbus_bolt kvbus_client kvbus_kvbench kvbus_storage_files
+  DEPENDS kvbus_archive kvbus_bolt kvbus_client_extensions kvbus_kvbench kvbus_setting_values kvbus_storage_files
   PRIVATE_DEPENDS CLI11::CLI11 nlohmann_json::nlohmann_json PkgConfig::libedit)
 # With -I, the script tools/compare would hide the standard header <compare>.
 target_compile_options(kvbus_kvctl PUBLIC -iquote${PROJECT_SOURCE_DIR}/tools)

@@ -7,12 +7,24 @@
 #include "client/part_file.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/interruption.h"
+#include "kvctl/output.h"
 #include "kvctl/progress.h"
 #include "wire/stored_chunk.h"
 
 namespace kvbus::kvctl {
 
+namespace {
+
+Error no_standard_output() {
+    return {Code::invalid_argument,
+            "a backup is verified as a file, and cannot go to standard output; save it to a file and pipe "
+            "that, or write ./- for a file of this name"};
+}
+
+}  // namespace
+
 Result<BackupInfo> download_backup(const Globals& globals, const std::string& file, bool overwrite) {
+    if (file == "-") return no_standard_output();
     if (const auto connected = await_connection(globals); !connected.ok()) return connected.error();
     const Interruption interruption;
     std::optional<Progress> progress;
@@ -31,6 +43,8 @@ Result<LoadedBackup> load_backup(std::istream& in) {
     wire::BackupReader reader(in);
     auto head = reader.head();
     if (!head.ok()) return head.error();
+    if (const Result<void> known = wire::check_level(head->manifest); !known)
+        write_warning(known.error().message);
     Progress progress("MiB verified", wire::backup_bytes(reader.encoded_head(), head->manifest) >> 20);
     wire::ImageReader image(machine::Limits{}, head->manifest);
     for (;;) {
@@ -47,6 +61,7 @@ Result<LoadedBackup> load_backup(std::istream& in) {
 
 Result<void> write_backup(const std::string& path, bool overwrite, const wire::BackupHead& head,
                           std::vector<wire::SnapshotChunk> chunks) {
+    if (path == "-") return no_standard_output();
     std::ranges::sort(chunks, {}, &wire::SnapshotChunk::name);
     auto file = client::PartFile::open(path, overwrite);
     if (!file) return file.error();

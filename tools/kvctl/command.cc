@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/clock.h"
+#include "client/extensions.h"
 #include "kvctl/exit_status.h"
 
 namespace kvbus::kvctl {
@@ -25,6 +26,11 @@ Client& connect(const Globals& globals) {
     return globals.session->client(globals);
 }
 
+Client& connect_for_long(const Globals& globals) {
+    globals.session->outlive_endpoints();
+    return connect(globals);
+}
+
 Globals with_calls_within(Globals globals, Duration timeout) {
     constexpr Duration call_min = std::chrono::seconds{2};  // outlasts an election
     globals.timeout = std::min(globals.timeout, std::max(timeout, call_min));
@@ -42,10 +48,10 @@ Result<void> await_connection(const Globals& globals) {
     return {};
 }
 
-Result<EndpointStatus> await_status(const Globals& globals, Client& client, const std::string& endpoint) {
+Result<wire::NodeStatus> await_status(const Globals& globals, Client& client, const std::string& endpoint) {
     const Instant until = monotonic_now() + std::min(globals.dial_timeout, globals.timeout);
     while (true) {
-        auto status = client.status(endpoint);
+        auto status = client::full_status(client, endpoint);
         if (status.ok() || status.error().code != Code::connection || !globals.dial_chosen ||
             monotonic_now() >= until)
             return status;

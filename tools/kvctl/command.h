@@ -11,6 +11,7 @@
 #include "base/time.h"
 #include "kvctl/printer.h"
 #include "kvctl/session.h"
+#include "wire/node_status.h"
 
 namespace CLI {
 class App;
@@ -54,7 +55,9 @@ using Command = std::function<Finish(const Globals&)>;
 // A watch waits for a connection for ever, and a call to one node not at all. With a --dial-timeout of the
 // user's these wait that long.
 [[nodiscard]] Result<void> await_connection(const Globals& globals);
-[[nodiscard]] Result<EndpointStatus> await_status(const Globals& globals, Client& client,
-                                                  const std::string& endpoint);
+[[nodiscard]] Result<wire::NodeStatus> await_status(const Globals& globals, Client& client,
+                                                    const std::string& endpoint);
+// For a command that runs until it is stopped: see Session::outlive_endpoints().
+[[nodiscard]] Client& connect_for_long(const Globals& globals);
 
 }  // namespace kvbus::kvctl

@@ -5,6 +5,8 @@
 
 #include "kvctl/go_duration.h"
 #include "kvctl/text_forms.h"
+#include "kvd/setting_values.h"
+#include "wire/archive.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -13,6 +15,13 @@ constexpr std::uint64_t healthy_sync_us_max = 100'000;
 constexpr std::chrono::seconds clock_offset_max{1};
 constexpr std::uint64_t healthy_lag_max = 10'000;  // entries: some seconds of a busy cluster
 
+// 1MiB is 1048576, and 1s is 1000ms.
+std::string normalized(const std::string& value) {
+    if (const auto duration = kvd::parse_duration(value)) return std::to_string(to_milliseconds(*duration));
+    const auto bytes = kvd::parse_bytes(value);
+    return bytes ? std::to_string(*bytes) : value;
+}
+
 class Diagnosis {
   public:
     explicit Diagnosis(const Survey& survey) : survey_(survey) {
@@ -20,7 +29,7 @@ class Diagnosis {
             if (seen && seen->status.header.node == member.id) nodes_.push_back(&*seen);
     }
 
-    std::vector<Finding> run() {
+    std::vector<Finding> run(const AuthState& auth) {
         look_at_members();
         look_at_quorum();
         look_for_copies();
@@ -31,6 +40,8 @@ class Diagnosis {
         }
         look_at_clocks();
         look_at_versions();
+        look_at_settings();
+        look_at_rotation(auth);
         return std::move(findings_);
     }
 
@@ -39,20 +50,20 @@ class Diagnosis {
         findings_.push_back({std::move(kind), std::move(what), std::move(way_out)});
     }
 
-    [[nodiscard]] const EndpointStatus* status_of(NodeId id) const {
+    [[nodiscard]] const wire::NodeStatus* status_of(NodeId id) const {
         const auto found =
             std::ranges::find(nodes_, id, [](const Seen* node) { return node->status.header.node; });
         return found == nodes_.end() ? nullptr : &(*found)->status;
     }
 
     // Nothing when the node does not say.
-    static std::optional<bool> hears(const EndpointStatus& node, NodeId other) {
+    static std::optional<bool> hears(const wire::NodeStatus& node, NodeId other) {
         const auto peer = std::ranges::find(node.peers, other, &PeerStatus::id);
         return peer == node.peers.end() ? std::nullopt : std::optional(!peer->is_silent());
     }
 
     [[nodiscard]] bool is_up(const Member& member) const {
-        const EndpointStatus* leader = leader_in(survey_);
+        const wire::NodeStatus* leader = leader_in(survey_);
         return (leader != nullptr ? hears(*leader, member.id) : std::nullopt)
             .value_or(status_of(member.id) != nullptr);
     }
@@ -88,6 +99,11 @@ class Diagnosis {
             add("no-margin", count + ": one more failure stops the cluster",
                 up < voters ? "Bring the others back before you restart any node"
                             : "Add members, to have three: kvctl keys add");
+        } else if (voters % 2 == 0) {
+            add("even-voters",
+                std::to_string(voters) + " voters survive no more failures than " +
+                    std::to_string(voters - 1),
+                "Add or remove one voter");
         }
     }
 
@@ -102,9 +118,9 @@ class Diagnosis {
                 "under its own name");
     }
 
-    void look_at_links(const EndpointStatus& node) {
+    void look_at_links(const wire::NodeStatus& node) {
         for (const PeerStatus& peer : node.peers) {
-            const EndpointStatus* other = status_of(peer.id);
+            const wire::NodeStatus* other = status_of(peer.id);
             if (!peer.is_silent() || other == nullptr || other->uptime_ms < 3000) continue;
             const std::string way_out =
                 "Check that " + peer.name + " can connect to the advertise-peer of " + node.name;
@@ -118,7 +134,7 @@ class Diagnosis {
         }
     }
 
-    void look_at_room(const EndpointStatus& node) {
+    void look_at_room(const wire::NodeStatus& node) {
         for (const Alarm& alarm : node.alarms)
             add("alarm", node.name + " has the alarm " + alarm.type, alarm.message);
         const auto has = [&](const char* type) {
@@ -141,12 +157,20 @@ class Diagnosis {
                 "the archive of " + node.name + " has lost " + std::to_string(node.archive_entries_lost) +
                     " entries since the node started",
                 "Its log says why. Take a backup: moments after that one can be restored again");
+        if (std::chrono::milliseconds(node.archive_lag_ms) >= wire::archive_lag_max)
+            add("archive-behind",
+                "the archive of " + node.name + " is " + std::to_string(node.archive_lag_ms / 1000) +
+                    " s behind",
+                "Check the disk of its archive-dir, which is slow or hangs");
+        if (!node.filesystem_warning.empty())
+            add("filesystem", "the data of " + node.name + " is on " + node.filesystem_warning,
+                "Move data-dir to ext4 or XFS");
         if (node.is_open_to_network)
             add("open-port", node.name + " has a port that is open to the network without keys",
                 "See kvctl keys --help");
     }
 
-    void look_at_speed(const EndpointStatus& node) {
+    void look_at_speed(const wire::NodeStatus& node) {
         if (node.sync_us > healthy_sync_us_max)
             add("slow-disk",
                 "a sync of " + node.name + " takes " + std::to_string(node.sync_us / 1000) + " ms",
@@ -190,6 +214,35 @@ class Diagnosis {
             "Finish the upgrade, one node at a time; until then the cluster's level stays");
     }
 
+    void look_at_settings() {
+        for (const std::string name :
+             {"max-request-bytes", "max-txn-ops", "history-bytes", "history-revisions", "history-age",
+              "heartbeat-interval", "election-timeout"}) {
+            std::set<std::string> values;
+            std::string what = "the members differ in " + name + ":";
+            for (const Seen* node : nodes_) {
+                const auto setting = std::ranges::find(node->settings, name, &NodeSetting::name);
+                if (setting == node->settings.end()) continue;
+                values.insert(normalized(setting->value));
+                what.append(what.ends_with(':') ? " " : ", ")
+                    .append(setting->value)
+                    .append(" on ")
+                    .append(node->status.name);
+            }
+            if (values.size() > 1)
+                add("settings-differ", what,
+                    "Give all nodes the same value, or behaviour changes with the leader");
+        }
+    }
+
+    void look_at_rotation(const AuthState& auth) {
+        for (const NodeKeys& node : auth.nodes)
+            if (node.keys.size() > 1)
+                add("key-rotation",
+                    "the key rotation of " + node.name + " is unfinished, so its old key is still valid",
+                    "Install its new kvd.key and restart it");
+    }
+
     const Survey& survey_;
     std::vector<const Seen*> nodes_;  // that answered
     std::vector<Finding> findings_;
@@ -197,8 +250,8 @@ class Diagnosis {
 
 }  // namespace
 
-std::vector<Finding> diagnose(const Survey& survey) {
-    return Diagnosis(survey).run();
+std::vector<Finding> diagnose(const Survey& survey, const AuthState& auth) {
+    return Diagnosis(survey).run(auth);
 }
 
 }  // namespace kvbus::kvctl

@@ -15,6 +15,6 @@ struct Finding {
 };
 
 // The worst first.
-[[nodiscard]] std::vector<Finding> diagnose(const Survey& survey);
+[[nodiscard]] std::vector<Finding> diagnose(const Survey& survey, const AuthState& auth = {});
 
 }  // namespace kvbus::kvctl

@@ -1,4 +1,5 @@
 // doctor: finds common trouble, and says what to do.
+#include "client/extensions.h"
 #include "kvctl/add_command.h"
 #include "kvctl/diagnosis.h"
 #include "kvctl/rows.h"
@@ -11,7 +12,15 @@ Finish doctor(const Globals& globals) {
     Client& client = connect(globals);
     const auto members = client.members();
     if (!members) return fail(members.error());
-    const std::vector<Finding> findings = diagnose(survey(client, members->members));
+    Survey nodes = survey(client, members->members);
+    const auto auth = globals.keys.empty() ? Result<AuthResult>(AuthResult{})
+                                           : client::auth(client, wire::AuthRequest{.serializable = true});
+    const bool may_see_settings = auth && (!auth->state.is_enabled || !auth->state.nodes.empty());
+    for (auto& [member, seen] : nodes) {
+        if (!seen || !may_see_settings) continue;
+        if (auto list = client.settings(member.client_url)) seen->settings = std::move(list->settings);
+    }
+    const std::vector<Finding> findings = diagnose(nodes, auth ? auth->state : AuthState{});
     Rows rows({{"", "kind"}, {"", "finding"}, {"", "wayOut"}});
     std::string text;
     for (const auto& [kind, what, way_out] : findings) {
@@ -34,7 +43,8 @@ void add_doctor_command(CLI::App& app, Command& chosen) {
         {"doctor", "Finds common trouble, and says what to do; exit status 5 when there is some",
          "It looks for members that do not answer, a quorum without margin, links that work one way, copied\n"
          "data directories, alarms, disks and memory that are nearly full, slow disks, clocks that are off,\n"
-         "and mixed releases. It changes nothing.\n\n"
+         "mixed releases, unsuitable filesystems and an archive that is behind. For root it also finds\n"
+         "settings that differ and an unfinished key rotation. It changes nothing.\n\n"
          "Example: kvctl doctor"},
         doctor);
 }

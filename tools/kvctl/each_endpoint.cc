@@ -43,7 +43,7 @@ Result<Targets> targets(const Globals& globals, bool whole_cluster) {
 
 Statuses ask_for_status(const Globals& globals, const Targets& targets) {
     Client& client = connect(globals);
-    auto answers = ask_each<Result<EndpointStatus>>(targets.endpoints, [&](const std::string& endpoint) {
+    auto answers = ask_each<Result<wire::NodeStatus>>(targets.endpoints, [&](const std::string& endpoint) {
         return await_status(globals, client, endpoint);
     });
     Statuses statuses;

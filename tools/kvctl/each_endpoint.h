@@ -10,6 +10,7 @@
 #include <kvbus/client.h>
 
 #include "kvctl/command.h"
+#include "wire/node_status.h"
 
 namespace kvbus::kvctl {
 
@@ -39,8 +40,8 @@ std::vector<T> ask_each(const std::vector<std::string>& endpoints, Ask&& ask) {
 }
 
 struct Statuses {
-    std::vector<EndpointStatus> nodes;  // that answered
-    Finish finish;                      // with an error for each that did not
+    std::vector<wire::NodeStatus> nodes;  // that answered
+    Finish finish;                        // with an error for each that did not
 };
 [[nodiscard]] Statuses ask_for_status(const Globals& globals, const Targets& targets);
 

@@ -4,6 +4,7 @@
 
 #include <kvbus/lock.h>
 
+#include "base/clock.h"
 #include "kvctl/add_command.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
@@ -24,7 +25,7 @@ void add_flags(CLI::App& app, ElectFlags& flags) {
     add_required(app, "NAME", flags.place.name, "The election");
     add_optional(app, "VALUE", flags.value, "What the others shall know of this candidate, once it leads");
     add_switch(app, "-l,--listen", flags.listen,
-               "Do not stand for election: show who leads, whenever that changes");
+               "Do not stand for election: show who leads, whenever that changes, until --timeout");
     add_place_flags(app, flags.place, "60");
 }
 
@@ -56,12 +57,16 @@ class Leaders {
 Finish listen(const Globals& globals, const ElectFlags& flags) {
     if (const auto connected = await_connection(globals); !connected.ok()) return fail(connected.error());
     const Interruption interruption;
-    Client& client = connect(globals);
+    Client& client = connect_for_long(globals);
     const auto printer = make_printer(globals.print);
     Leaders leaders;
+    const Instant until = flags.place.timeout ? monotonic_now() + *flags.place.timeout : never;
+    bool has_shown = false;
     const Watch watch =
         observe(client, flags.place.name, [&](Result<KeyValue> leader) { leaders.add(std::move(leader)); });
     while (!interruption.over()) {
+        if (monotonic_now() >= until)
+            return has_shown ? Finish{} : fail(exit_error, "no leader was seen within --timeout");
         auto leader = leaders.next();
         if (!leader) continue;
         if (!leader->ok()) return fail(leader->error());
@@ -69,6 +74,7 @@ Finish listen(const Globals& globals, const ElectFlags& flags) {
         const auto now = client.get((*leader)->key, {.count_only = true});
         const GetResult shown{now.ok() ? now->header : Header{}, {std::move(leader->value())}};
         if (!write_out(printer->get(shown, false))) return fail(exit_error, cannot_write);
+        has_shown = true;
     }
     return {};
 }
@@ -80,6 +86,8 @@ Finish elect(const Globals& globals, const ElectFlags& flags) {
     if (!flags.listen && !flags.value)
         return fail(exit_arguments,
                     "VALUE is missing: what this candidate says of itself; to listen only, -l");
+    if (flags.listen && flags.place.ttl != std::chrono::seconds{60})
+        write_warning("--ttl has no effect with -l");
     if (flags.listen) return listen(globals, flags);
     return hold_first_place(globals, flags.place, *flags.value,
                             {.lost = '"' + flags.place.name +

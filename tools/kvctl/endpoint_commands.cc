@@ -29,7 +29,7 @@ Finish status(const Globals& globals, bool whole_cluster) {
     Statuses statuses = ask_for_status(globals, *asked);
     if (!statuses.nodes.empty()) statuses.finish.out = make_printer(globals.print)->status(statuses.nodes);
     std::vector<std::pair<std::string, ClusterId>> clusters;
-    for (const EndpointStatus& node : statuses.nodes)
+    for (const wire::NodeStatus& node : statuses.nodes)
         clusters.emplace_back(node.endpoint, node.header.cluster);
     check_clusters(clusters, statuses.finish);
     return std::move(statuses.finish);

@@ -6,13 +6,14 @@
 #include <vector>
 
 #include "kvctl/command.h"
+#include "wire/node_status.h"
 
 namespace kvbus::kvctl {
 
 [[nodiscard]] Finish hashkv(const Globals& globals, bool whole_cluster);
 
 // Nodes at the same log index whose hashes differ, in words; empty when there are none.
-[[nodiscard]] std::string difference_of_hashes(const std::vector<EndpointStatus>& nodes);
+[[nodiscard]] std::string difference_of_hashes(const std::vector<wire::NodeStatus>& nodes);
 
 // Endpoints that belong to different clusters, in words; empty when there are none. Those of nodes that did
 // not answer have no cluster.

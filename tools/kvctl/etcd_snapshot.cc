@@ -59,7 +59,7 @@ Result<ProtobufFields> fields_in(std::string_view rest) {
 
 Result<machine::Record> record_of_change(std::string_view place, std::string_view message) {
     const Result<ProtobufFields> fields = fields_in(message);
-    if (!fields || place.size() < revision_key_bytes || fields->bytes[1].empty()) return damaged_record();
+    if (!fields || place.size() < revision_key_bytes) return damaged_record();
     machine::Record record{.key = fields->bytes[1],
                            .mod_revision = Revision{wire::load_big_endian<std::uint64_t>(place.data())}};
     if (record.key.size() > wire::limits::key_bytes_max ||
@@ -143,6 +143,7 @@ class Conversion {
                 header().level =
                     std::max(header().level, machine::level_of(machine::Put{record->key, record->value}));
                 header().revision = std::max(header().revision, record->mod_revision);
+                if (record->key.empty()) return {};  // etcdutl --bump-revision leaves such a record
                 if (record->mod_revision > header().compacted) {
                     changes_.push_back(*record);
                 } else if (record->version == 0) {
@@ -198,7 +199,9 @@ Result<ConvertedSnapshot> convert_etcd_snapshot(std::string_view bytes,
     if (!pages) return pages.error();
     const Result<bolt::Reader> file = bolt::Reader::open(*pages);
     if (!file) return file.error();
-    return Conversion(*file, hash_bytes(*pages) | 1).run(progress);
+    Result<ConvertedSnapshot> converted = Conversion(*file, hash_bytes(*pages) | 1).run(progress);
+    if (converted) converted->had_hash = pages->size() < bytes.size();
+    return converted;
 }
 
 }  // namespace kvbus::kvctl

@@ -15,6 +15,7 @@ namespace kvbus::kvctl {
 struct ConvertedSnapshot {
     wire::BackupHead head;
     std::vector<wire::SnapshotChunk> chunks;
+    bool had_hash = false;  // false: a copy of member/snap/db
     std::uint64_t leases = 0;
     std::uint64_t users = 0;  // that are left out: their passwords are hashed in another way
 };

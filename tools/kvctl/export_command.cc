@@ -51,6 +51,7 @@ Result<std::string> lines_of(Client& client, std::vector<KeyValue>& page, bool t
 }
 
 Finish export_keys(const Globals& globals, const ExportFlags& flags) {
+    if (globals.print.hex) write_warning("--hex has no effect: export writes base64 or text");
     const Format format = globals.print.format;
     if (globals.print.demanded && format != Format::simple && format != Format::json &&
         format != Format::jsonl)

@@ -52,7 +52,7 @@ class Fields {
     std::string text_;
 };
 
-void add_status(Fields& fields, const EndpointStatus& node) {
+void add_status(Fields& fields, const wire::NodeStatus& node) {
     fields.add_header(node.header);
     fields.add("Version", node.version);
     fields.add("DBSize", node.disk_bytes);
@@ -173,18 +173,18 @@ class FieldsPrinter final : public Printer {
         return fields.text();
     }
 
-    [[nodiscard]] std::string status(const std::vector<EndpointStatus>& nodes) const override {
+    [[nodiscard]] std::string status(const std::vector<wire::NodeStatus>& nodes) const override {
         Fields fields;
-        for (const EndpointStatus& node : nodes) {
+        for (const wire::NodeStatus& node : nodes) {
             add_status(fields, node);
             fields.end_group();
         }
         return fields.text();
     }
 
-    [[nodiscard]] std::string hashes(const std::vector<EndpointStatus>& nodes) const override {
+    [[nodiscard]] std::string hashes(const std::vector<wire::NodeStatus>& nodes) const override {
         Fields fields;
-        for (const EndpointStatus& node : nodes) {
+        for (const wire::NodeStatus& node : nodes) {
             fields.add_header(node.header);
             fields.add("Endpoint", node.endpoint);
             fields.add("Hash", hex_number(node.state_hash));
@@ -195,9 +195,9 @@ class FieldsPrinter final : public Printer {
         return fields.text();
     }
 
-    [[nodiscard]] std::string alarms(const std::vector<EndpointStatus>& nodes) const override {
+    [[nodiscard]] std::string alarms(const std::vector<wire::NodeStatus>& nodes) const override {
         Fields fields;
-        for (const EndpointStatus& node : nodes) {
+        for (const wire::NodeStatus& node : nodes) {
             for (const Alarm& alarm : node.alarms) {
                 fields.add("MemberID", node.header.node.value);
                 fields.add("Name", node.name);

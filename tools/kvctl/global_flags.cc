@@ -3,6 +3,7 @@
 #include <array>
 #include <cstdlib>
 #include <sstream>
+#include <utility>
 
 #include <CLI/CLI.hpp>
 #include <unistd.h>
@@ -141,17 +142,24 @@ std::vector<std::string> global_words(const Globals& globals) {
 }
 
 std::optional<std::string> password_of(const GlobalFlags& flags) {
-    if (const auto colon = flags.user.find(':'); colon != std::string::npos)
+    if (const auto colon = flags.user.find(':'); colon != std::string::npos && flags.password.empty())
         return flags.user.substr(colon + 1);
     return flags.password.empty() ? std::nullopt : std::optional(flags.password);
 }
 
 Result<Globals> check(const GlobalFlags& flags, const CLI::App& parsed) {
+    // As from an unset variable. The command would run with the default key, which is usually root's.
+    for (const auto& [flag, value] : {std::pair{"--keys", flags.keys}, {"--user", flags.user}})
+        if (parsed.count(flag) > 0 && value.empty())
+            return Error{Code::invalid_argument,
+                         std::string(flag) + " is empty; give it a value, or leave it out"};
+    if (parsed.count("--keepalive-time") + parsed.count("--debug") > 0)
+        write_warning("etcdctl's options for tuning and debugging gRPC have no effect in kvctl");
     Globals globals;
     globals.endpoints = split_endpoints(flags.endpoints);
     globals.keys = flags.keys;
     choose_keys(globals, parsed.count("--endpoints") > 0);
-    globals.user = flags.user.substr(0, flags.user.find(':'));
+    globals.user = !flags.password.empty() ? flags.user : flags.user.substr(0, flags.user.find(':'));
     if (globals.user.empty() && password_of(flags))
         return Error{Code::invalid_argument, "there is a password and no user; name one with --user"};
     const Result<Duration> dial_timeout =

@@ -17,20 +17,20 @@ namespace {
 constexpr int tries_max = 10;
 constexpr std::chrono::milliseconds pause{50};
 
-bool are_at_one_index(const std::vector<EndpointStatus>& nodes) {
+bool are_at_one_index(const std::vector<wire::NodeStatus>& nodes) {
     return std::ranges::all_of(
-        nodes, [&](const EndpointStatus& node) { return node.applied == nodes.front().applied; });
+        nodes, [&](const wire::NodeStatus& node) { return node.applied == nodes.front().applied; });
 }
 
-std::string describe(const EndpointStatus& node) {
+std::string describe(const wire::NodeStatus& node) {
     return node.endpoint + " has " + hex_number(node.state_hash);
 }
 
 }  // namespace
 
-std::string difference_of_hashes(const std::vector<EndpointStatus>& nodes) {
-    std::map<std::uint64_t, const EndpointStatus*> first_at;
-    for (const EndpointStatus& node : nodes) {
+std::string difference_of_hashes(const std::vector<wire::NodeStatus>& nodes) {
+    std::map<std::uint64_t, const wire::NodeStatus*> first_at;
+    for (const wire::NodeStatus& node : nodes) {
         const auto [first, is_new] = first_at.emplace(node.applied, &node);
         if (is_new || first->second->state_hash == node.state_hash) continue;
         return "the nodes differ at log index " + std::to_string(node.applied) + ": " +

@@ -78,6 +78,9 @@ class Importer {
         if (auto ready = no_ttl_ ? Result<void>{} : prepare_leases(keys); !ready.ok()) return ready;
         const auto start = [&](const ImportedKey& key, Client::OnPut done) {
             if (key.may_be_text && !std::exchange(warned_of_base64_, true)) warn_of_base64(key);
+            for (const std::string& field : key.unknown_fields)
+                if (unknown_fields_.size() < 10 && unknown_fields_.insert(field).second)
+                    write_warning("the field " + go_quoted(field) + " is not imported");
             client_.put_async(key.key, key.value, options_for(key), std::move(done));
         };
         for (const auto& result : call_for_each<PutResult>(keys, start)) {
@@ -137,6 +140,7 @@ class Importer {
     bool no_ttl_;
     std::set<LeaseId> leases_;                       // that were granted or found
     std::uint64_t without_lease_ = 0, expired_ = 0;  // keys
+    std::set<std::string> unknown_fields_;
     bool has_begun_ = false;
     bool warned_of_base64_ = false;
 };
@@ -175,7 +179,8 @@ void add_import_command(CLI::App& app, Command& chosen) {
         app, chosen,
         {"import", "Puts the keys that kvctl export wrote, and shows how many",
          "It reads JSON objects in any layout, arrays of them, and what get -w json of kvctl or etcdctl\n"
-         "prints. \"key\" and \"value\" are always base64, \"key_text\" and \"value_text\" always text.\n\n"
+         "prints. \"key\" and \"value\" are base64, \"key_text\" and \"value_text\" always text. It also\n"
+         "reads the output of consul kv export.\n\n"
          "Keys get new revisions, and the time to live that they had left. Their leases are granted again,\n"
          "with the same ids. What is there already is overwritten, what is not in the lines stays.\n\n"
          "Examples: kvctl import all.jsonl\n"

@@ -135,7 +135,7 @@ std::uint64_t number_of_alarm(std::string_view type) {
     return type == "NOSPACE" ? 1 : type == "CORRUPT" ? 2 : type == "MEMORY" ? 3 : type == "SPLIT" ? 4 : 0;
 }
 
-std::string alarm_text(const EndpointStatus& node, const Alarm& alarm) {
+std::string alarm_text(const wire::NodeStatus& node, const Alarm& alarm) {
     JsonObject object;
     object.add("memberID", node.header.node.value);
     object.add("alarm", number_of_alarm(alarm.type));
@@ -146,7 +146,7 @@ std::string alarm_text(const EndpointStatus& node, const Alarm& alarm) {
     return object.text();
 }
 
-std::string hash_text(const EndpointStatus& node) {
+std::string hash_text(const wire::NodeStatus& node) {
     JsonObject hash = with_header(node.header);
     hash.add("hash", hex_number(node.state_hash));
     hash.add("compact_revision", node.compacted.value);
@@ -157,7 +157,7 @@ std::string hash_text(const EndpointStatus& node) {
     return object.text();
 }
 
-std::string status_text(const EndpointStatus& node) {
+std::string status_text(const wire::NodeStatus& node) {
     JsonObject status = with_header(node.header);
     status.add("version", node.version);
     status.add("dbSize", node.disk_bytes);
@@ -291,17 +291,17 @@ class JsonPrinter : public Printer {
         return JsonObject().add_raw("events", events(changes)).text() + "\n";
     }
 
-    [[nodiscard]] std::string status(const std::vector<EndpointStatus>& nodes) const override {
+    [[nodiscard]] std::string status(const std::vector<wire::NodeStatus>& nodes) const override {
         return json_array(nodes, status_text) + "\n";
     }
 
-    [[nodiscard]] std::string hashes(const std::vector<EndpointStatus>& nodes) const override {
+    [[nodiscard]] std::string hashes(const std::vector<wire::NodeStatus>& nodes) const override {
         return json_array(nodes, hash_text) + "\n";
     }
 
-    [[nodiscard]] std::string alarms(const std::vector<EndpointStatus>& nodes) const override {
+    [[nodiscard]] std::string alarms(const std::vector<wire::NodeStatus>& nodes) const override {
         std::vector<std::string> texts;
-        for (const EndpointStatus& node : nodes)
+        for (const wire::NodeStatus& node : nodes)
             for (const Alarm& alarm : node.alarms)
                 texts.push_back(alarm_text(node, alarm));
         JsonObject object;  // without a header, as etcdctl's

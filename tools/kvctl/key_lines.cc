@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <cmath>
 #include <optional>
 #include <utility>
@@ -74,15 +75,39 @@ Result<std::string> bytes_of(const Json& object, const std::string& name) {
     return std::move(*bytes);
 }
 
-// JSON of kvctl and etcdctl leaves an empty value out. A field of another name may be the value, misspelt.
-bool has_empty_value(const Json& object) {
+std::vector<std::string> unknown_fields(const Json& object) {
     constexpr std::array<std::string_view, 11> known{
         "key",   "key_text", "value",        "value_text", "create_revision", "mod_revision", "version",
         "lease", "ttl_ms",   "lease_ttl_ms", "type"};
+    std::vector<std::string> names;
+    for (const auto& field : object.items())
+        if (std::ranges::find(known, field.key()) == known.end()) names.push_back(field.key());
+    return names;
+}
+
+bool is_about_expiry(std::string name) {
+    for (char& letter : name)
+        letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
+    return name.starts_with("ttl") || name.ends_with("ttl") || name.starts_with("expir") ||
+           name.starts_with("lease");
+}
+
+// 'consul kv export' writes the key as text, the value in base64, and "flags".
+void translate_from_consul(Json& object) {
+    if (!object.contains("flags") || !object.contains("key") || object.contains("key_text") ||
+        object.contains("mod_revision"))
+        return;
+    object["key_text"] = std::move(object["key"]);
+    object.erase("key");
+    object["version"] = 1;  // the base64 is intended
+    if (object["flags"] == 0) object.erase("flags");
+}
+
+// JSON of kvctl and etcdctl leaves an empty value out. A field of another name may be the value, misspelt.
+bool has_empty_value(const Json& object) {
     if (find_field(object, "value") != object.end() || find_field(object, "value_text") != object.end())
         return false;
-    for (const auto& field : object.items())
-        if (std::ranges::find(known, field.key()) == known.end()) return false;
+    if (!unknown_fields(object).empty()) return false;
     return object.contains("version") || object.contains("mod_revision") || object.contains("value") ||
            object.contains("value_text");
 }
@@ -118,12 +143,17 @@ std::string key_line(const KeyValue& entry, bool text, std::chrono::milliseconds
 }
 
 Result<ImportedKey> parse_key_line(std::string_view line) {
-    const auto fields = read_object(line);
+    auto fields = read_object(line);
     if (!fields.ok()) return fields.error();
+    translate_from_consul(*fields);
+    std::vector<std::string> unknown = unknown_fields(*fields);
+    if (const auto expiry = std::ranges::find_if(unknown, is_about_expiry); expiry != unknown.end())
+        return wrong(go_quoted(*expiry) +
+                     R"( is no known field, and the key would never expire; a time to live is "ttl_ms")");
     auto key = bytes_of(*fields, "key");
     if (!key.ok()) return key.error();
     const bool is_empty = has_empty_value(*fields);
-    if (is_empty && fields->value("type", Json()) == "DELETE")
+    if (fields->value("type", Json()) == "DELETE")
         return wrong("it tells of a removal, and import only puts keys; leave such lines out");
     auto value = is_empty ? Result<std::string>(std::string()) : bytes_of(*fields, "value");
     if (!value.ok()) return value.error();
@@ -149,7 +179,8 @@ Result<ImportedKey> parse_key_line(std::string_view line) {
         .ttl = std::chrono::milliseconds(*ttl),
         .lease_ttl = std::chrono::milliseconds(*lease_ttl),
         .may_be_text = has_base64 && !fields->contains("mod_revision") && !fields->contains("version"),
-        .lacks_value = is_empty};
+        .lacks_value = is_empty,
+        .unknown_fields = std::move(unknown)};
 }
 
 }  // namespace kvbus::kvctl

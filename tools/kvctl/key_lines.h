@@ -10,6 +10,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include <kvbus/error.h>
 #include <kvbus/types.h>
@@ -27,6 +28,7 @@ struct ImportedKey {
     std::chrono::milliseconds ttl{}, lease_ttl{};
     bool may_be_text = false;  // it has base64, and no sign that a program wrote it
     bool lacks_value = false;  // which stands for an empty one
+    std::vector<std::string> unknown_fields{};
 };
 [[nodiscard]] Result<ImportedKey> parse_key_line(std::string_view line);
 

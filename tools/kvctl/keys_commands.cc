@@ -194,7 +194,7 @@ Finish renew_cluster_key(const Globals& globals, const AuthState& state, const w
     Finish finish = change_auth(
         globals, {.kind = AuthChangeKind::renew_cluster, .public_key = next, .nodes = keys.nodes.at(0).nodes},
         "Wrote " + path_in(dir, "NAME", "kvd.key") + " for " + joined_by(names, ", ") +
-            ".\nFirst add this line to the key file of each user; programs that run learn it by "
+            ".\nFirst add this line to the key file of each other user; programs that run learn it by "
             "themselves:\n" +
             setting_line("next-server-key", next) +
             "Then give each node its file, and restart one after the other",
@@ -229,7 +229,7 @@ Finish renew_key(const Globals& globals, const KeysFlags& flags) {
 
 // --- list --------------------------------------------------------------------------------------------------
 
-std::string use_of_plain_port(const EndpointStatus& node) {
+std::string use_of_plain_port(const wire::NodeStatus& node) {
     if (node.plain_idle_ms == 0) return "closed";
     const std::string seconds = std::to_string(node.plain_idle_ms / 1000) + " s";
     return std::to_string(node.plain_connections) + " connections; " +
@@ -254,7 +254,7 @@ Finish list_keys(const Globals& globals) {
     const Result<Targets> members = targets(globals, true);
     if (!members) return fail(members.error());
     std::map<std::string, std::string> plain_ports;
-    for (const EndpointStatus& node : ask_for_status(globals, *members).nodes)
+    for (const wire::NodeStatus& node : ask_for_status(globals, *members).nodes)
         plain_ports[node.name] = use_of_plain_port(node);
 
     Listing listing = listing_of(auth->header, {"NAME", "PUBLIC KEY", "STATE", "PORT WITHOUT KEYS"});

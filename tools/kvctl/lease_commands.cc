@@ -95,10 +95,14 @@ Finish gone(const Globals& globals, LeaseId lease) {
     return {exit_ok, "lease " + lease_text(lease) + " expired or revoked.\n", {}};
 }
 
+bool is_lasting(Code code) {
+    return code == Code::unauthenticated || code == Code::permission_denied || code == Code::wrong_cluster;
+}
+
 // A third of the ttl leaves time for two more attempts. While there is no leader no lease ends, so failures
 // are told and outlasted once a first renewal has succeeded.
 Finish keep_alive(const Globals& globals, const LeaseFlags& flags) {
-    Client& client = connect(globals);
+    Client& client = connect_for_long(globals);
     const LeaseId lease = lease_meant(client, flags.lease);
     const auto printer = make_printer(globals.print);
     std::chrono::milliseconds pause{};
@@ -113,7 +117,7 @@ Finish keep_alive(const Globals& globals, const LeaseFlags& flags) {
             return fail(result.error());
         } else if (result.error().code == Code::lease_not_found) {
             return gone(globals, lease);
-        } else if (pause == pause.zero()) {
+        } else if (pause == pause.zero() || is_lasting(result.error().code)) {
             return fail(result.error());
         } else {
             write_error(result.error().message + "; trying again");

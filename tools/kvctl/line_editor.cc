@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "kvctl/shell_words.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -86,7 +87,7 @@ struct LineEditor::State {
     // The file is read again first, since another kvctl may have added to it.
     void remember(const std::string& text) {
         ::history(history, &event, H_ENTER, text.c_str());
-        if (path.empty()) return;
+        if (path.empty() || may_hold_password(text)) return;
         const std::unique_ptr<History, void (*)(History*)> saved(load_history(path), history_end);
         ::history(saved.get(), &event, H_ENTER, text.c_str());
         const mode_t before = umask(S_IRWXG | S_IRWXO);  // values may be secrets

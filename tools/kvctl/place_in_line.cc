@@ -36,7 +36,7 @@ struct Candidate {
     std::promise<void> key_removed{};
 
     [[nodiscard]] Result<Leadership> wait(const PlaceFlags& flags, const std::string& value) {
-        Client& client = connect(globals);
+        Client& client = connect_for_long(globals);
         auto campaign = std::async(std::launch::async, [&] {
             return Leadership::campaign(client, flags.name, value,
                                         {.lease = lease,
@@ -59,7 +59,7 @@ struct Candidate {
 
     // As etcdctl: shows the key, and holds it until a signal.
     [[nodiscard]] Finish hold(const Leadership& place) {
-        const auto entry = connect(globals).get(place.key());
+        const auto entry = connect_for_long(globals).get(place.key());
         if (!entry.ok()) return fail(entry.error());
         if (!write_out(make_printer(globals.print)->get(*entry, false)))
             return fail(exit_error, cannot_write);
@@ -110,7 +110,7 @@ Finish hold_first_place(const Globals& given, const PlaceFlags& flags, const std
                         const PlaceMessages& messages) {
     const Globals globals = flags.timeout ? with_calls_within(given, *flags.timeout) : given;
     Interruption interruption;
-    Client& client = connect(globals);
+    Client& client = connect_for_long(globals);
     const auto granted = client.grant_lease(flags.ttl);
     if (!granted.ok()) return fail(granted.error());
     Candidate candidate{globals, interruption, granted->lease,

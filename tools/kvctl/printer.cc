@@ -31,7 +31,7 @@ std::string_view name_of(Format format) {
 std::unique_ptr<Printer> make_printer(const PrintOptions& options) {
     switch (options.format) {
         case Format::simple:
-            return make_simple_printer(options.hex, options.values_only);
+            return make_simple_printer(options.hex, options.values_only, options.columns > 0);
         case Format::table:
             return make_table_printer(options.hex, options.columns);
         case Format::wide:
@@ -69,7 +69,7 @@ std::vector<std::string> printed_results(const Printer& printer, const Txn& aske
     return printed;
 }
 
-std::string alarm_types(const EndpointStatus& node) {
+std::string alarm_types(const wire::NodeStatus& node) {
     std::string types;
     for (const Alarm& alarm : node.alarms)
         types += (types.empty() ? "" : ", ") + alarm.type;

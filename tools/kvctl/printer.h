@@ -13,6 +13,7 @@
 #include <kvbus/client.h>
 
 #include "base/time.h"
+#include "wire/node_status.h"
 
 namespace kvbus::kvctl {
 
@@ -57,9 +58,9 @@ class Printer {
     // Without events: how far the watch is.
     [[nodiscard]] virtual std::string watch(const WatchBatch& batch) const = 0;
     [[nodiscard]] virtual std::string history(const std::vector<WatchEvent>& changes) const = 0;
-    [[nodiscard]] virtual std::string status(const std::vector<EndpointStatus>& nodes) const = 0;
-    [[nodiscard]] virtual std::string hashes(const std::vector<EndpointStatus>& nodes) const = 0;
-    [[nodiscard]] virtual std::string alarms(const std::vector<EndpointStatus>& nodes) const = 0;
+    [[nodiscard]] virtual std::string status(const std::vector<wire::NodeStatus>& nodes) const = 0;
+    [[nodiscard]] virtual std::string hashes(const std::vector<wire::NodeStatus>& nodes) const = 0;
+    [[nodiscard]] virtual std::string alarms(const std::vector<wire::NodeStatus>& nodes) const = 0;
     [[nodiscard]] virtual std::string health(const std::vector<Health>& endpoints) const = 0;
     [[nodiscard]] virtual std::string members(const MemberList& list) const = 0;
     [[nodiscard]] virtual std::string backup(const BackupInfo& backup) const = 0;
@@ -76,7 +77,7 @@ struct PrintOptions {
 };
 [[nodiscard]] std::unique_ptr<Printer> make_printer(const PrintOptions& options);
 
-[[nodiscard]] std::unique_ptr<Printer> make_simple_printer(bool hex, bool values_only);
+[[nodiscard]] std::unique_ptr<Printer> make_simple_printer(bool hex, bool values_only, bool is_terminal);
 [[nodiscard]] std::unique_ptr<Printer> make_table_printer(bool hex, std::size_t columns);
 [[nodiscard]] std::unique_ptr<Printer> make_json_printer(bool text);
 [[nodiscard]] std::unique_ptr<Printer> make_json_lines_printer(bool text);
@@ -88,9 +89,9 @@ struct PrintOptions {
 // What one operation of a txn gave, as the command of its own prints it.
 [[nodiscard]] std::vector<std::string> printed_results(const Printer& printer, const Txn& asked,
                                                        const TxnResult& result);
-[[nodiscard]] std::string alarm_types(const EndpointStatus& node);  // "NOSPACE, MEMORY"
-[[nodiscard]] std::string_view state_of(const Member& member);      // "started", or "unstarted"
-[[nodiscard]] std::string_view type_of(const WatchEvent& event);    // "PUT" or "DELETE"
+[[nodiscard]] std::string alarm_types(const wire::NodeStatus& node);  // "NOSPACE, MEMORY"
+[[nodiscard]] std::string_view state_of(const Member& member);        // "started", or "unstarted"
+[[nodiscard]] std::string_view type_of(const WatchEvent& event);      // "PUT" or "DELETE"
 // What there is after a revision's changes: the last revision that a batch is about.
 [[nodiscard]] Revision progress_of(const WatchBatch& batch);
 

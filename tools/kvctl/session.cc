@@ -4,6 +4,7 @@
 
 #include <kvbus/password.h>
 
+#include "client/extensions.h"
 #include "kvctl/command.h"
 #include "kvctl/credentials.h"
 
@@ -26,6 +27,7 @@ Client& Session::client(const Globals& globals) {
         client_ = std::make_unique<Client>(client_options(globals, globals.endpoints));
         target_ = std::move(target);
     }
+    if (outlives_endpoints_ || in_repl_) client::fall_back_on_members(*client_);
     return *client_;
 }
 

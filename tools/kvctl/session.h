@@ -28,6 +28,8 @@ class Session {
 
     // The same as last time while endpoints, keys and timeouts are the same.
     [[nodiscard]] Client& client(const Globals& globals);
+    // From now on the client uses other members while none of its endpoints is reachable.
+    void outlive_endpoints() { outlives_endpoints_ = true; }
     // For Globals::user. Without a password it is the token of that user's last login, or one is asked for.
     [[nodiscard]] Result<std::string> log_in(const Globals& globals, std::optional<std::string> password);
 
@@ -51,6 +53,7 @@ class Session {
     std::unique_ptr<Client> client_;
     std::string user_, token_;  // of the last login
     bool in_repl_ = false;
+    bool outlives_endpoints_ = false;
 };
 
 }  // namespace kvbus::kvctl

@@ -124,4 +124,10 @@ std::string shell_quoted(std::string_view word) {
     return out + "'";
 }
 
+bool may_hold_password(std::string_view line) {
+    for (const std::string_view word : {"--user", "user ", "user\t"})
+        if (line.find(':', line.find(word)) != line.npos) return true;
+    return line.find("-password") != line.npos || line.find("passwd") != line.npos;
+}
+
 }  // namespace kvbus::kvctl

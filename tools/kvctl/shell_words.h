@@ -27,4 +27,6 @@ struct WrittenWords {
 // A word that stands for these bytes: as they are, or in quotes.
 [[nodiscard]] std::string shell_quoted(std::string_view word);
 
+// Errs on the side of yes, since the line may be mistyped.
+[[nodiscard]] bool may_hold_password(std::string_view line);
 }  // namespace kvbus::kvctl

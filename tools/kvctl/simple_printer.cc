@@ -8,7 +8,8 @@ namespace {
 
 class SimplePrinter final : public Printer {
   public:
-    SimplePrinter(bool hex, bool values_only) : hex_(hex), values_only_(values_only) {}
+    SimplePrinter(bool hex, bool values_only, bool is_terminal)
+        : hex_(hex), values_only_(values_only), is_terminal_(is_terminal) {}
 
     [[nodiscard]] std::string put(const PutResult& result) const override {
         return "OK\n" + (result.previous ? entry(*result.previous) : "");
@@ -109,9 +110,9 @@ class SimplePrinter final : public Printer {
         return out;
     }
 
-    [[nodiscard]] std::string status(const std::vector<EndpointStatus>& nodes) const override {
+    [[nodiscard]] std::string status(const std::vector<wire::NodeStatus>& nodes) const override {
         std::string out;
-        for (const EndpointStatus& node : nodes) {
+        for (const wire::NodeStatus& node : nodes) {
             out += node.endpoint + ", " + hex_number(node.header.node.value) + ", " + node.version + ", " +
                    size_text(node.disk_bytes) + ", " + (node.role == "leader" ? "true" : "false") +
                    (node.is_learner ? ", true, " : ", false, ") + std::to_string(node.header.term) + ", " +
@@ -121,18 +122,18 @@ class SimplePrinter final : public Printer {
         return out;
     }
 
-    [[nodiscard]] std::string hashes(const std::vector<EndpointStatus>& nodes) const override {
+    [[nodiscard]] std::string hashes(const std::vector<wire::NodeStatus>& nodes) const override {
         std::string out;
-        for (const EndpointStatus& node : nodes) {
+        for (const wire::NodeStatus& node : nodes) {
             out += node.endpoint + ", " + hex_number(node.state_hash) + ", " +
                    std::to_string(node.header.revision.value) + ", " + std::to_string(node.applied) + "\n";
         }
         return out;
     }
 
-    [[nodiscard]] std::string alarms(const std::vector<EndpointStatus>& nodes) const override {
+    [[nodiscard]] std::string alarms(const std::vector<wire::NodeStatus>& nodes) const override {
         std::string out;
-        for (const EndpointStatus& node : nodes) {
+        for (const wire::NodeStatus& node : nodes) {
             for (const Alarm& alarm : node.alarms) {
                 out += "memberID:" + std::to_string(node.header.node.value) + " alarm:" + alarm.type +
                        " for " + format_duration(alarm.age) + ": " + alarm.message + "\n";
@@ -173,16 +174,20 @@ class SimplePrinter final : public Printer {
     [[nodiscard]] std::string entry(const KeyValue& entry) const {
         return form(entry.key) + "\n" + form(entry.value) + "\n";
     }
-    [[nodiscard]] std::string form(const std::string& bytes) const { return hex_ ? hex_bytes(bytes) : bytes; }
+
+    [[nodiscard]] std::string form(const std::string& bytes) const {
+        return hex_ ? hex_bytes(bytes) : is_terminal_ ? printable_lines(bytes) : bytes;
+    }
 
     bool hex_;
     bool values_only_;
+    bool is_terminal_;
 };
 
 }  // namespace
 
-std::unique_ptr<Printer> make_simple_printer(bool hex, bool values_only) {
-    return std::make_unique<SimplePrinter>(hex, values_only);
+std::unique_ptr<Printer> make_simple_printer(bool hex, bool values_only, bool is_terminal) {
+    return std::make_unique<SimplePrinter>(hex, values_only, is_terminal);
 }
 
 }  // namespace kvbus::kvctl

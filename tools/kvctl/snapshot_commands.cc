@@ -7,6 +7,7 @@
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
 #include "kvctl/input.h"
+#include "kvctl/output.h"
 #include "kvctl/parse_text.h"
 #include "kvctl/progress.h"
 #include "storage/restore.h"
@@ -107,11 +108,14 @@ Finish restore(const Globals& globals, const RestoreFlags& flags) {
 struct ConvertFlags {
     std::string from;
     FileFlags to;
+    bool skips_hash_check = false;
 };
 
 void add_convert_flags(CLI::App& app, ConvertFlags& flags) {
     add_required(app, "ETCD_FILE", flags.from, "As 'etcdctl snapshot save' makes it");
     add_save_flags(app, flags.to);
+    add_switch(app, "--skip-hash-check", flags.skips_hash_check,
+               "Accept member/snap/db of an etcd that was stopped cleanly");
 }
 
 Finish convert(const Globals& globals, const ConvertFlags& flags) {
@@ -122,6 +126,11 @@ Finish convert(const Globals& globals, const ConvertFlags& flags) {
     Progress progress("records converted", 0);
     auto converted = convert_etcd_snapshot(*bytes, [&](std::uint64_t records) { progress.at(records); });
     if (!converted.ok()) return fail_on(flags.from, converted.error());
+    if (!converted->had_hash && !flags.skips_hash_check)
+        write_warning(
+            flags.from +
+            " has no integrity hash. A copy of member/snap/db lacks the last acknowledged writes unless etcd "
+            "was stopped cleanly; use 'etcdctl snapshot save', or confirm with --skip-hash-check");
     if (const Result<void> written =
             write_backup(flags.to.file, flags.to.overwrite, converted->head, std::move(converted->chunks));
         !written)

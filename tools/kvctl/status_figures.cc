@@ -61,7 +61,7 @@ struct FigureCollector : wire::Visitor {
 
 }  // namespace
 
-std::vector<StatusFigure> status_figures(const EndpointStatus& node) {
+std::vector<StatusFigure> status_figures(const wire::NodeStatus& node) {
     FigureCollector collector;
     wire::fields(collector, node);
     // Bad frames are printed beside bad connections.

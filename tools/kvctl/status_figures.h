@@ -7,6 +7,8 @@
 
 #include <kvbus/status.h>
 
+#include "wire/node_status.h"
+
 namespace kvbus::kvctl {
 
 struct StatusFigure {
@@ -16,6 +18,6 @@ struct StatusFigure {
     bool is_text = false;  // the printer quotes it
 };
 
-[[nodiscard]] std::vector<StatusFigure> status_figures(const EndpointStatus& node);
+[[nodiscard]] std::vector<StatusFigure> status_figures(const wire::NodeStatus& node);
 
 }  // namespace kvbus::kvctl

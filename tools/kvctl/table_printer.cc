@@ -108,11 +108,11 @@ class TablePrinter final : public Printer {
         return changes(all);
     }
 
-    [[nodiscard]] std::string status(const std::vector<EndpointStatus>& nodes) const override {
+    [[nodiscard]] std::string status(const std::vector<wire::NodeStatus>& nodes) const override {
         TextTable table({"ENDPOINT", "NAME", "ID", "VERSION", "DB SIZE", "MEMORY", "IS LEADER", "RAFT TERM",
                          "RAFT INDEX", "RAFT APPLIED INDEX", "SNAPSHOT", "HISTORY", "COMPACTED", "LEASES",
                          "WATCHES", "STATE HASH", "ALARMS"});
-        for (const EndpointStatus& node : nodes) {
+        for (const wire::NodeStatus& node : nodes) {
             table.add_row({node.endpoint, node.name, hex_number(node.header.node.value), node.version,
                            size_text(node.disk_bytes), size_text(node.rss_peak_bytes),
                            yes_or_no(node.role == "leader"), std::to_string(node.header.term),
@@ -124,18 +124,18 @@ class TablePrinter final : public Printer {
         return table.text(columns_);
     }
 
-    [[nodiscard]] std::string hashes(const std::vector<EndpointStatus>& nodes) const override {
+    [[nodiscard]] std::string hashes(const std::vector<wire::NodeStatus>& nodes) const override {
         TextTable table({"ENDPOINT", "NAME", "HASH", "REVISION", "RAFT APPLIED INDEX"});
-        for (const EndpointStatus& node : nodes) {
+        for (const wire::NodeStatus& node : nodes) {
             table.add_row({node.endpoint, node.name, hex_number(node.state_hash),
                            number(node.header.revision), std::to_string(node.applied)});
         }
         return table.text(columns_);
     }
 
-    [[nodiscard]] std::string alarms(const std::vector<EndpointStatus>& nodes) const override {
+    [[nodiscard]] std::string alarms(const std::vector<wire::NodeStatus>& nodes) const override {
         TextTable table({"MEMBER ID", "NAME", "ALARM", "FOR", "WHAT, AND THE WAY OUT"});
-        for (const EndpointStatus& node : nodes) {
+        for (const wire::NodeStatus& node : nodes) {
             for (const Alarm& alarm : node.alarms) {
                 table.add_row({hex_number(node.header.node.value), node.name, alarm.type,
                                format_duration(alarm.age), alarm.message});

@@ -102,6 +102,15 @@ std::string printable(std::string_view text) {
     return out;
 }
 
+std::string printable_lines(std::string_view text) {
+    std::string out;
+    for (std::size_t end = 0; (end = text.find_first_of("\t\n")) != text.npos; text.remove_prefix(end + 1)) {
+        const bool is_crlf = text.substr(0, end + 1).ends_with("\r\n");
+        out.append(printable(text.substr(0, is_crlf ? end - 1 : end))).push_back(text[end]);
+    }
+    return out + printable(text);
+}
+
 std::string json_string(std::string_view text) {
     std::string out = "\"";
     while (!text.empty()) {
@@ -112,9 +121,9 @@ std::string json_string(std::string_view text) {
         } else if (character == "\"" || character == "\\") {
             out += '\\';
             out += character;
-        } else if (length == 1 && is_control(character)) {
+        } else if (is_control(character)) {
             out += "\\u00";
-            append_hex_byte(out, static_cast<unsigned char>(character[0]));
+            append_hex_byte(out, static_cast<unsigned char>(character.back()));
         } else {
             out += character;
         }

@@ -12,8 +12,9 @@ namespace kvbus::kvctl {
 
 [[nodiscard]] std::string hex_bytes(std::string_view bytes);  // \x61\x62
 [[nodiscard]] std::string base64(std::string_view bytes);
-[[nodiscard]] std::string go_quoted(std::string_view bytes);   // "…" as Go quotes: any bytes in one line
-[[nodiscard]] std::string printable(std::string_view text);    // \xNN for what is neither UTF-8 nor visible
+[[nodiscard]] std::string go_quoted(std::string_view bytes);  // "…" as Go quotes: any bytes in one line
+[[nodiscard]] std::string printable(std::string_view text);   // \xNN for what is neither UTF-8 nor visible
+[[nodiscard]] std::string printable_lines(std::string_view text);  // the same, but tabs and line ends stay
 [[nodiscard]] std::string json_string(std::string_view text);  // "…"; bytes that are not UTF-8 become U+FFFD
 [[nodiscard]] std::string hex_number(std::uint64_t number);    // 886b03c4ae679a15
 [[nodiscard]] std::string lease_text(LeaseId lease);           // the same in 16 digits

@@ -37,7 +37,7 @@ Finish top(const Globals& globals, const TopFlags& flags) {
     if (globals.print.demanded && is_for_programs(globals.print.format))
         return fail(exit_arguments,
                     "top is for people; programs use kvctl endpoint status -w json, or /metrics");
-    const auto first = connect(globals).members();
+    const auto first = connect_for_long(globals).members();
     if (!first) return fail(first.error());
     std::vector<Member> members = first->members;
     ClientOptions options = client_options(globals, globals.endpoints);

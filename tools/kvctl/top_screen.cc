@@ -51,13 +51,13 @@ std::string sparkline(const std::string& title, const std::deque<double>& values
     return line + "\n";
 }
 
-std::string lag_behind(const EndpointStatus* leader, NodeId node) {
+std::string lag_behind(const wire::NodeStatus* leader, NodeId node) {
     if (leader == nullptr) return "-";
     const auto peer = std::ranges::find(leader->peers, node, &PeerStatus::id);
     return peer == leader->peers.end() ? "-" : std::to_string(peer->lag);
 }
 
-std::string headline(const EndpointStatus* leader) {
+std::string headline(const wire::NodeStatus* leader) {
     if (leader == nullptr) return "No leader\n\n";
     return "Leader " + leader->name + ", term " + std::to_string(leader->header.term) + ", revision " +
            std::to_string(leader->header.revision.value) + ", " + std::to_string(leader->keys) + " keys, " +
@@ -67,7 +67,7 @@ std::string headline(const EndpointStatus* leader) {
 }  // namespace
 
 std::string TopScreen::next(const Survey& survey, std::size_t columns) {
-    const EndpointStatus* leader = leader_in(survey);
+    const wire::NodeStatus* leader = leader_in(survey);
     std::vector<TopRow> rows{
         {"NAME", "ROLE", "LAG", "REQ/S", "P99", "SYNC", "BUSY", "MEMORY", "FREE", "CONNS"}};
     double all_rates = 0;
@@ -77,7 +77,7 @@ std::string TopScreen::next(const Survey& survey, std::size_t columns) {
             rows.push_back({member.name, "no answer"});
             continue;
         }
-        const EndpointStatus& node = seen->status;
+        const wire::NodeStatus& node = seen->status;
         const Before now{node.uptime_ms, served_requests(node)};
         Before before = std::exchange(before_[member.id], now);
         if (before.uptime_ms > now.uptime_ms) before = {};

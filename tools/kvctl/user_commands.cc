@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <optional>
 
+#include <CLI/CLI.hpp>
 #include <unistd.h>
 
 #include <kvbus/password.h>
@@ -13,6 +14,8 @@
 #include "kvctl/credentials.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
+#include "kvctl/output.h"
+#include "wire/auth.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -24,6 +27,7 @@ struct UserFlags {
     std::string public_key;
     std::string dir;
     bool is_interactive = true;
+    bool asks_for_password = false;
     bool no_password = false;
     bool no_key = false;
     bool detail = false;
@@ -64,6 +68,8 @@ std::string free_key_path(const std::string& dir, std::string name) {
 Finish change_with_key(const Globals& globals, AuthChange change, const UserFlags& flags,
                        const std::string& sentence) {
     change.public_key = flags.public_key;
+    if ((!flags.public_key.empty() || flags.no_key) && !flags.dir.empty())
+        write_warning("--dir has no effect, since no key file is written");
     if (!flags.public_key.empty() || flags.no_key) return change_auth(globals, change, sentence);
     const Result<AuthResult> auth = connect(globals).auth();
     if (!auth) return fail(auth.error());
@@ -97,21 +103,23 @@ void add_user_add_flags(CLI::App& app, UserFlags& flags) {
     add_required(app, "USER", flags.name, "The user's name, or NAME:PASSWORD");
     add_optional(app, "--new-user-password", flags.password, "Its password (default: none)");
     add_interactive(app, flags);
-    add_switch(app, "--no-password", flags.no_password, "As by default");
+    app.get_option("--interactive")->each([&flags](const std::string&) { flags.asks_for_password = true; });
+    add_switch(app, "--no-password", flags.no_password, "As by default; a colon is then part of the name");
     add_switch(app, "--no-key", flags.no_key, "It only logs in, by a password or through a gateway");
     add_key_flags(app, flags);
 }
 
 Finish add_user(const Globals& globals, const UserFlags& given) {
     UserFlags flags = given;
-    if (const auto colon = given.name.find(':'); colon != std::string::npos) {
+    if (const auto colon = given.name.find(':');
+        colon != std::string::npos && !given.no_password && !given.password) {
         flags.name = given.name.substr(0, colon);
         flags.password = given.name.substr(colon + 1);
     }
     AuthChange change{.kind = AuthChangeKind::add_user, .name = flags.name};
     if (flags.no_password && flags.password)
         return fail(exit_arguments, "--no-password, and a password; choose one");
-    if (!flags.no_password && (flags.password || !flags.is_interactive)) {
+    if (!flags.no_password && (flags.password || flags.asks_for_password)) {
         const Result<PasswordHash> password = new_password(globals, flags);
         if (!password) return fail(password.error());
         change.password = *password;
@@ -194,7 +202,7 @@ Listing listing_of_users(const Header& header, const std::vector<User>& users) {
     Listing listing = listing_of(header, {"USER", "ROLES", "KEYS", "PASSWORD"});
     for (const User& user : users)
         listing.table.add_row({printable(user.name), printable(joined_by(user.roles, ", ")),
-                               std::to_string(user.keys.size()), user.password_id ? "yes" : "no"});
+                               std::to_string(user.keys.size()), wire::has_password(user) ? "yes" : "no"});
     return listing;
 }
 
@@ -212,7 +220,7 @@ Finish get_user(const Globals& globals, const UserFlags& flags) {
     listing.simple = "User: " + printable(user->name) + "\nRoles:";
     for (const std::string& role : user->roles)
         listing.simple += " " + printable(role);
-    listing.simple += user->password_id ? "\nPassword: yes\n" : "\n";
+    listing.simple += wire::has_password(*user) ? "\nPassword: yes\n" : "\n";
     for (const PublicKey& key : user->keys)
         listing.simple += "Key " + std::to_string(key.id.value) + ": " + key.key + "\n";
     for (const Role& role : auth->state.roles)
@@ -223,7 +231,7 @@ Finish get_user(const Globals& globals, const UserFlags& flags) {
     };
     listing.json.add_raw("roles", json_array(user->roles, json_string));
     listing.json.add_raw("keys", json_array(user->keys, key_json));
-    listing.json.add_raw("has_password", user->password_id ? "true" : "false");
+    listing.json.add_raw("has_password", wire::has_password(*user) ? "true" : "false");
     return print_listing(globals, listing);
 }
 

@@ -93,7 +93,7 @@ class Streams {
 
 Finish watch_lines(const Globals& globals) {
     if (const auto connected = await_connection(globals); !connected.ok()) return fail(connected.error());
-    static_cast<void>(connect(globals));  // before there are threads, which share it
+    static_cast<void>(connect_for_long(globals));  // before there are threads, which share it
     Streams streams(globals);
     LineReader own_lines(std::cin);
     LineReader& lines = globals.session->lines_or(own_lines);

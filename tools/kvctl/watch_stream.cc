@@ -67,7 +67,7 @@ WatchStream::WatchStream(const Globals& globals, WatchRequest request, std::func
       printer_(make_printer(globals.print)) {}
 
 Finish WatchStream::run() {
-    Watcher watcher(connect(globals_), request_.key, request_.options);
+    Watcher watcher(connect_for_long(globals_), request_.key, request_.options);
     while (!over_()) {
         auto batch = watcher.next(between_looks);
         if (batch.ok()) {

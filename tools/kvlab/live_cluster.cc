@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstdlib>
 #include <future>
 #include <memory>
 #include <utility>
@@ -17,10 +18,18 @@ constexpr std::chrono::milliseconds look_interval{250};
 constexpr std::chrono::milliseconds status_timeout{500};
 constexpr std::size_t live_events_max = 2000;
 
+std::string key_file() {
+    const char* path = std::getenv("KVCTL_KEYS");
+    return path == nullptr ? "" : path;
+}
+
 }  // namespace
 
 LiveCluster::LiveCluster(const std::vector<std::string>& endpoints)
-    : client_({.endpoints = endpoints, .timeout = status_timeout, .connect_timeout = look_interval}),
+    : client_({.endpoints = endpoints,
+               .timeout = status_timeout,
+               .connect_timeout = look_interval,
+               .keys = key_file()}),
       begin_(monotonic_now()),
       node_count_(endpoints.size()) {
     for (const std::string& endpoint : endpoints)

@@ -19,6 +19,7 @@ shard upgrade ci 'system-upgrade' 'a rolling upgrade from the oldest release'
 shard lint ci '' 'formatting, linters, type checks, and that every test has a tier'
 shard packaging full 'install system-packaging' 'Debian packages, tarball, image, manual pages, the installed client and its ABI'
 shard embedded full 'install-embedded' 'the client by FetchContent and add_subdirectory'
+shard previous full 'system-previous' 'a rolling upgrade from release 0.12.5, and backups by its kvctl'
 shard memory full 'system-memory' 'log, disk and memory stay level under overwrites'
 shard upstream full '' "a part of etcd's own tests"
 shard swarm full '' '100 simulated hours on fresh seeds, which must reach every rare state'
@@ -54,7 +55,8 @@ shard_core() { release_tests core; }
 shard_system() { release_tests system "${packages_of_system_tests[@]}"; }
 shard_simulator() { release_tests simulator; }
 shard_packaging() { release_tests packaging "${packages_to_bundle[@]}" git lintian man-db abigail-tools systemd; }
-shard_upgrade() { release_tests upgrade "${packages_of_older_release[@]}" jq; }
+shard_upgrade() { release_tests upgrade "${packages_of_older_release[@]}" "${packages_of_system_tests[@]}"; }
+shard_previous() { release_tests previous git "${packages_of_system_tests[@]}"; }
 shard_embedded() { release_tests embedded git; }
 shard_memory() { release_tests memory; }
 

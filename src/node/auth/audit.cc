@@ -88,8 +88,8 @@ void Audit::tell_refusal(AuditRecord record) {
 
 void Audit::refused(const Asker& asker, Code code, std::string_view message) {
     ++counters_.refused_requests;
-    tell_refusal({.user = name_of(asker.by),
-                  .host = asker.route.host(),
+    tell_refusal({.user = user_of(asker),
+                  .host = asker.host(),
                   .action = wire::name_of(asker.type),
                   .target = std::string(message.substr(0, message.rfind(';'))),  // without the way out
                   .result = code});
@@ -108,7 +108,8 @@ void Audit::applied(const machine::ChangeAuth& command) {
 }
 
 void Audit::answered(const Asker& asker, const machine::Command& command, const machine::Outcome& outcome) {
-    const bool is_routine = std::holds_alternative<machine::LeaseKeepAlive>(command.operation);
+    const bool is_routine =
+        asker.is_this_node() || std::holds_alternative<machine::LeaseKeepAlive>(command.operation);
     if (asker.forwarded_by || outcome.code != Code::ok || is_routine ||
         std::holds_alternative<machine::ChangeAuth>(command.operation))
         return;
@@ -126,11 +127,11 @@ void Audit::answered(const Asker& asker, const MemberChange& change, Code result
     for (const std::string& detail : {change.name, change.peer_url})
         if (!detail.empty()) add_item(target, detail);
     const std::string_view action = actions.at(static_cast<std::size_t>(change.kind) - 1);
-    tell({name_of(asker.by), asker.route.host(), action, std::move(target), result});
+    tell({user_of(asker), asker.host(), action, std::move(target), result});
 }
 
 void Audit::answered(const Asker& asker, std::string_view action, std::string target) {
-    tell({name_of(asker.by), asker.route.host(), action, std::move(target)});
+    tell({user_of(asker), asker.host(), action, std::move(target)});
 }
 
 }  // namespace kvbus::node

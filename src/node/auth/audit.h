@@ -36,6 +36,9 @@ class Audit {
     [[nodiscard]] bool tells_writes() const { return config_.audits_writes; }
 
   private:
+    [[nodiscard]] std::string_view user_of(const Asker& asker) const {
+        return asker.is_anonymous ? "" : name_of(asker.by);
+    }
     void tell(const AuditRecord& record) const;
     void tell_refusal(AuditRecord record);
 

@@ -1,10 +1,13 @@
 #include "node/auth/logins.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/secrets.h"
 #include "machine/auth.h"
 #include "machine/permissions.h"
+#include "machine/tokens/enable_mark.h"
+#include "machine/tokens/tokens_in_use.h"
 #include "wire/auth.h"
 #include "wire/big_endian.h"
 
@@ -13,9 +16,20 @@ namespace {
 
 constexpr std::size_t claim_bytes = 16;  // of a token: credential and time
 constexpr std::size_t seal_bytes = 16;
-constexpr std::uint32_t free_guesses = 5;
-constexpr std::size_t guess_counters = 4096;
+constexpr Duration token_record_interval = std::chrono::minutes{5};
 static_assert(seal_bytes == wire::password_salt_bytes);
+
+Error token_has_ended() {
+    return {Code::unauthenticated, "the token has ended, by its age or with its password; log in again"};
+}
+
+// Of a token that is valid.
+bool predates_enabling(const machine::Machine& machine, std::string_view token) {
+    const machine::TokenUse* enabled = machine.tokens().find(machine::enable_mark);
+    return enabled != nullptr &&
+           machine::ClusterTime{wire::load_big_endian<std::uint64_t>(from_hex(token)->data() + 8)} <
+               enabled->time;
+}
 
 // Without the verifiers. A user that is not root sees itself and its roles.
 AuthState as_seen_by(const machine::Auth& auth, const machine::Principal& who) {
@@ -40,7 +54,6 @@ Logins::Logins(const Config& config, const Replica& replica, Answers& answers, A
     // A restored cluster gives the numbers of credentials again, and has another id.
     sealing_key_ =
         secure_hash("tokens of " + std::to_string(config.cluster.value), 32, config.keys->server_secret_key);
-    guesses_.resize(guess_counters);
 }
 
 std::string Logins::seal_of(std::string_view purpose, std::string_view text) const {
@@ -50,25 +63,28 @@ std::string Logins::seal_of(std::string_view purpose, std::string_view text) con
 // A name without a password gets a salt too, always the same, so the answer tells nobody which names exist.
 PasswordHash Logins::recipe_for(const std::string& name) const {
     const User* user = replica_.machine.auth().user(name);
-    if (user == nullptr || !user->password_id)
+    if (user == nullptr || !wire::has_password(*user))
         return {seal_of("salt", name), wire::password_memory_kib, wire::password_passes};
     return {user->password.salt, user->password.memory_kib, user->password.passes};
 }
 
-Result<CredentialId> Logins::check_proof(Instant now, const wire::LoginRequest& request) {
-    const auto counter = wire::load_big_endian<std::uint64_t>(seal_of("guesses", request.name).data());
-    Guesses& guesses = guesses_[counter % guesses_.size()];
-    if (now < guesses.next)
+Result<CredentialId> Logins::check_proof(Instant now, const Asker& asker, const wire::LoginRequest& request) {
+    const auto number_of = [&](const std::string& text) {
+        return wire::load_big_endian<std::uint64_t>(seal_of("guesses", text).data());
+    };
+    const std::uint64_t sender =
+        number_of(std::string(asker.route.key()).append(asker.host()) + " " + request.name);
+    const std::uint64_t password = number_of(request.proof + request.name);
+    if (!guesses_.allows(now, sender, password))
         return Error{Code::overloaded,
                      "there were too many wrong passwords for that user; try again in a second"};
     const std::string verifier = secure_hash(request.proof, wire::password_proof_bytes);
     const User* user = replica_.machine.auth().user(request.name);
     if (user != nullptr && user->password_id && is_same_secret(verifier, user->password.verifier)) {
-        guesses = {};
+        guesses_.note_right(sender);
         return user->password_id;
     }
-    guesses.wrong = std::min(guesses.wrong + 1, free_guesses);
-    if (guesses.wrong == free_guesses) guesses.next = now + std::chrono::seconds{1};
+    guesses_.note_wrong(now, sender, password);
     return Error{Code::unauthenticated,
                  "there is no user " + request.name +
                      " with that password; root sets a new one with 'kvctl user passwd'"};
@@ -91,17 +107,79 @@ void Logins::answer(Instant now, const Asker& asker, const wire::LoginRequest& r
         return answers_.reply(asker, wire::append_login_reply,
                               wire::LoginReply{{}, recipe_for(request.name)});
     const auto credential =
-        request.by_name ? check_gateway(asker.by, request.name) : check_proof(now, request);
+        request.by_name ? check_gateway(asker.by, request.name) : check_proof(now, asker, request);
     if (!credential) return answers_.error(asker, credential.error());
     std::string claim(claim_bytes, '\0');
     wire::store_big_endian(claim.data(), credential->value);
     wire::store_big_endian(claim.data() + 8, static_cast<std::uint64_t>(replica_.machine.time().count()));
     audit_.answered(asker, "login", request.name);
-    answers_.reply(asker, wire::append_login_reply,
-                   wire::LoginReply{to_hex(claim + seal_of("token", claim))});
+    const std::string token = to_hex(claim + seal_of("token", claim));
+    note_use({digest_of(token), *credential, replica_.machine.auth().find(*credential)->id});
+    answers_.reply(asker, wire::append_login_reply, wire::LoginReply{token});
 }
 
-Result<CredentialId> Logins::bearer_of(std::string_view token) const {
+// With the cluster's id, so that a restored cluster knows no token.
+machine::TokenDigest Logins::digest_of(std::string_view token) const {
+    const std::string hash = secure_hash(std::to_string(config_.cluster.value).append(":").append(token), 16);
+    return {wire::load_big_endian<std::uint64_t>(hash.data()),
+            wire::load_big_endian<std::uint64_t>(hash.data() + 8)};
+}
+
+void Logins::note_use(const machine::UseToken& token) {
+    const machine::Machine& machine = replica_.machine;
+    const machine::TokenUse* last = machine.tokens().find(token.digest);
+    if (last != nullptr && machine.time() - last->time < token_record_interval) return;
+    if (machine.level() >= machine::UseToken::level && proposed_.insert(token.digest).second)
+        uses_.push_back(token);
+}
+
+std::vector<machine::UseToken> Logins::take_uses(Instant now) {
+    if (now >= proposed_until_) {
+        proposed_.clear();
+        proposed_until_ = now + config_.request_timeout;
+    }
+    return std::exchange(uses_, {});
+}
+
+Result<CredentialId> Logins::bearer_of(std::string_view token) {
+    const machine::Machine& machine = replica_.machine;
+    const machine::TokenDigest digest = digest_of(token);
+    const machine::TokenUse* last = machine.tokens().find(digest);
+    const bool is_in_use = last != nullptr && machine.time() - last->time <= token_life;
+    Result<CredentialId> credential = is_in_use ? last->token.credential : unseal(token);
+    if (!credential) return credential;
+    const machine::Principal* who = machine.auth().find(*credential);
+    if (who == nullptr) return token_has_ended();
+    note_use({digest, *credential, who->id});
+    return credential;
+}
+
+// While authentication is off, etcd ignores tokens. A recorded one still names its user here, because a
+// retried write must stay in that user's session.
+Result<CredentialId> Logins::bearer_at_gateway(CredentialId gateway, const wire::Bearer& bearer) {
+    const machine::Machine& machine = replica_.machine;
+    const machine::Auth& auth = machine.auth();
+    Result<CredentialId> current = bearer_of(bearer.token);
+    if (current && predates_enabling(machine, bearer.token)) current = token_has_ended();
+    if (machine.level() < machine::level_access_control ||
+        (!bearer.is_stream && (current || auth.state().is_enabled)))
+        return current;
+    machine::UseToken token{.digest = digest_of(bearer.token)};
+    if (const machine::TokenUse* last = machine.tokens().find(token.digest)) {
+        token = last->token;
+    } else if (current) {
+        token = {token.digest, *current, auth.find(*current)->id};
+    } else {
+        return auth.state().is_enabled || current.error().code != Code::unauthenticated ? current : gateway;
+    }
+    const bool is_login_by_name = token.credential == token.user;  // which must not follow its user to root
+    const CredentialId lasting = is_login_by_name ? token.user : machine::stream_credential_of(token.user);
+    if (auth.find(lasting) == nullptr) return token_has_ended();
+    note_use(token);
+    return lasting;
+}
+
+Result<CredentialId> Logins::unseal(std::string_view token) const {
     const std::string bytes = from_hex(token).value_or("");
     const std::string_view claim = std::string_view(bytes).substr(0, claim_bytes);
     if (bytes.size() != claim_bytes + seal_bytes ||
@@ -113,13 +191,12 @@ Result<CredentialId> Logins::bearer_of(std::string_view token) const {
     const machine::Auth& auth = replica_.machine.auth();
     if (credential > auth.state().last_id)
         return Error{Code::unavailable, "this node does not know the token's user yet; try again"};
-    if (auth.find(credential) == nullptr || replica_.machine.time() - issued > token_life)
-        return Error{Code::unauthenticated,
-                     "the token has ended, by its age or with its password; log in again"};
+    if (replica_.machine.time() - issued > token_life) return token_has_ended();
     return credential;
 }
 
 void Logins::answer(const Asker& asker, const wire::AuthRequest& request) {
+    if (!request.etcd_method.empty()) return answers_.reply(asker, wire::append_auth_reply, AuthResult{});
     const machine::Auth& auth = replica_.machine.auth();
     const machine::Principal& who = *auth.find(asker.by);
     AuthResult result{.header = {}, .caller = std::string(who.name), .state = as_seen_by(auth, who)};

@@ -1,17 +1,22 @@
 // Passwords and tokens, and what a client is told of users and roles. Owned by the loop thread.
 //
-// A token is a credential, the cluster time of its issue, and a keyed hash of both. Every node can check it,
-// and none stores it. It names the password rather than the user, so it ends with the password.
+// A token is a credential, the cluster time of its issue, and a keyed hash of both. Every node can check it.
+// It names the password rather than the user, so it ends with the password.
+//
+// Nodes also record the use of a token in the replicated state (machine/tokens/tokens_in_use.h). A recorded
+// token is valid for token_life after its last use, whichever cluster key it was sealed with.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "node/answers.h"
 #include "node/auth/audit.h"
+#include "node/auth/guess_limit.h"
 
 namespace kvbus::node {
 
@@ -26,15 +31,19 @@ class Logins {
     void answer(const Asker& asker, const wire::AuthRequest& request);
 
     // Errors: unauthenticated; unavailable when this node is behind the one that gave the token.
-    [[nodiscard]] Result<CredentialId> bearer_of(std::string_view token) const;
+    [[nodiscard]] Result<CredentialId> bearer_of(std::string_view token);
+    [[nodiscard]] Result<CredentialId> bearer_at_gateway(CredentialId gateway, const wire::Bearer& bearer);
+    // The uses of tokens that are to be recorded.
+    [[nodiscard]] std::vector<machine::UseToken> take_uses(Instant now);
+    [[nodiscard]] Instant deadline() const { return uses_.empty() ? never : at_once; }
 
   private:
-    struct Guesses {
-        std::uint32_t wrong = 0;
-        Instant next{};
-    };
+    [[nodiscard]] machine::TokenDigest digest_of(std::string_view token) const;
+    [[nodiscard]] Result<CredentialId> unseal(std::string_view token) const;
+    void note_use(const machine::UseToken& token);
 
-    [[nodiscard]] Result<CredentialId> check_proof(Instant now, const wire::LoginRequest& request);
+    [[nodiscard]] Result<CredentialId> check_proof(Instant now, const Asker& asker,
+                                                   const wire::LoginRequest& request);
     [[nodiscard]] Result<CredentialId> check_gateway(CredentialId by, const std::string& name) const;
     [[nodiscard]] PasswordHash recipe_for(const std::string& name) const;
     [[nodiscard]] std::string seal_of(std::string_view purpose, std::string_view text) const;
@@ -44,8 +53,10 @@ class Logins {
     Answers& answers_;
     Audit& audit_;
     std::string sealing_key_;
-    // By a keyed hash of the name, so that names which do not exist are treated alike, in bounded memory.
-    std::vector<Guesses> guesses_;
+    GuessLimit guesses_;
+    std::vector<machine::UseToken> uses_;
+    std::set<machine::TokenDigest> proposed_;  // lately, and perhaps not applied yet
+    Instant proposed_until_{};
 };
 
 }  // namespace kvbus::node

@@ -43,8 +43,11 @@ void Membership::serve(const Asker& asker) const {
 }
 
 void Membership::turn(Instant now) {
-    for (const NodeId member : members_.due(now))
+    subscribers_.turn(now);
+    for (const NodeId member : members_.due(now)) {
+        if (!unanswered_.insert(member).second) transport_.resolve_again(member);
         greet(member, true);
+    }
     connect();
 }
 
@@ -67,7 +70,10 @@ void Membership::on_greeting(Instant now, NodeId from, const wire::Greeting& gre
     if (config_.keys && members_.find(from) != nullptr) plain_urls_[from] = greeting.plain_url;
     if (!twins_.runs_twice(now, from)) members_.greeted(now, from, greeting);
     connect();
-    if (!greeting.reply_wanted) return;
+    if (!greeting.reply_wanted) {
+        unanswered_.erase(from);
+        return;
+    }
     sometimes(Sometimes::greeting_answered);
     greet(from, false);
 }
@@ -83,6 +89,7 @@ void Membership::warn_of(Instant now, NodeId from, const wire::Greeting& greetin
 void Membership::on_new_members(Instant now) {
     members_.changed(now, replica_.core.membership());
     std::erase_if(plain_urls_, [&](const auto& plain) { return members_.find(plain.first) == nullptr; });
+    std::erase_if(unanswered_, [&](NodeId node) { return members_.find(node) == nullptr; });
     std::string names;
     for (const Member& member : members_.list())
         names += (names.empty() ? "" : ", ") + member.name + (member.learner ? " (learner)" : "");
@@ -90,8 +97,16 @@ void Membership::on_new_members(Instant now) {
     connect();
 }
 
-void Membership::on_members_applied() {
+void Membership::announce() {
     as_of_ = replica_.applied.index;
+    subscribers_.for_each([this](const Route& route) {
+        if (route.key().empty() || gate_.client_with(route.key()))
+            serve({.route = route, .type = wire::RequestType::members});
+    });
+}
+
+void Membership::on_members_applied() {
+    announce();
     check_own_removal();
 }
 

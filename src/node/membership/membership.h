@@ -3,12 +3,14 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 
 #include "base/log.h"
 #include "node/answers.h"
 #include "node/auth/gate.h"
 #include "node/membership/members.h"
+#include "node/membership/subscribers.h"
 #include "node/membership/twins.h"
 #include "node/peers.h"
 #include "node/replica.h"
@@ -21,17 +23,16 @@ class Membership {
                Transport& transport, Answers& answers);
 
     void serve(const Asker& asker) const;  // answers with the list of members
+    void subscribe(const Route& route) { subscribers_.add(route); }
 
     // True: the sender was removed, and its frame gets no other answer than the dismissal that was just sent.
     [[nodiscard]] bool dismiss(Instant now, NodeId from, const wire::PeerBody& body);
     void on_greeting(Instant now, NodeId from, const wire::Greeting& greeting);
     void on_dismissal();
     void on_peer_lost(NodeId peer) { members_.lost(peer); }
-    void on_new_members(Instant now);  // in the log; perhaps not committed
-    void on_members_applied();         // by the last entry or snapshot
-    void on_cluster_keys_changed() {
-        as_of_ = replica_.applied.index;
-    }  // clients learn them with the members
+    void on_new_members(Instant now);               // in the log; perhaps not committed
+    void on_members_applied();                      // by the last entry or snapshot
+    void on_cluster_keys_changed() { announce(); }  // clients learn them with the members
     void check_own_removal();
     void turn(Instant now);
 
@@ -41,6 +42,7 @@ class Membership {
     [[nodiscard]] bool is_removed() const { return is_removed_; }
 
   private:
+    void announce();
     void connect();
     void greet(NodeId to, bool reply_wanted);
     void warn_of(Instant now, NodeId from, const wire::Greeting& greeting);
@@ -53,8 +55,10 @@ class Membership {
     Answers& answers_;
 
     Members members_;
+    std::set<NodeId> unanswered_;               // members that have not replied to the last greeting
     std::map<NodeId, std::string> plain_urls_;  // of the other members
     Index as_of_;
+    Subscribers subscribers_;
     Twins twins_;
     LogGate older_release_gate_{std::chrono::minutes{1}};
     bool is_removed_ = false;

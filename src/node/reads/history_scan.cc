@@ -1,5 +1,6 @@
 #include "node/reads/history_scan.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/sometimes.h"
@@ -14,7 +15,7 @@ void HistoryScan::add(WatchGroups& from, WatchGroups::iterator group) {
 void HistoryScan::advance(const machine::Machine& machine, WatchBudget budget, WatchSet& caught_up) {
     budget_ = budget;
     while (may_go_on() && seek()) {
-        if (position_.revision <= machine.compacted()) {
+        if (position_ < machine.first_held_event()) {
             give_up_one();  // a group with events gets them, and its next request is refused
         } else if (scan(machine)) {
             finish(caught_up);
@@ -52,7 +53,7 @@ bool HistoryScan::scan(const machine::Machine& machine) {
         budget_ = WatchBudget(0);
         return goes_on = false;
     };
-    machine.visit_events(position_.revision, visit, position_.offset, wait_for_sweep);
+    machine.visit_held_events(position_, visit, wait_for_sweep);
     if (goes_on) position_ = WatchPosition::after(machine.revision());
     return goes_on;
 }
@@ -98,6 +99,13 @@ WatchGroups HistoryScan::take_next() {
     next.splice(next.end(), queue, queue.begin());
     if (queue.empty()) this_pass_.erase(this_pass_.begin());
     return next;
+}
+
+WatchPosition HistoryScan::oldest_position() const {
+    WatchPosition oldest = active_.empty() ? WatchPosition::none() : position_;
+    for (const auto* pass : {&this_pass_, &next_pass_})
+        if (!pass->empty()) oldest = std::min(oldest, pass->begin()->first);
+    return oldest;
 }
 
 void HistoryScan::abandon() {

@@ -27,6 +27,7 @@ class HistoryScan {
     // Moves all groups to the outbox.
     void abandon();
 
+    [[nodiscard]] WatchPosition oldest_position() const;  // of the groups that are not in the outbox
     [[nodiscard]] WatchOutbox& outbox() { return outbox_; }
     [[nodiscard]] bool has_work() const {
         return !active_.empty() || !this_pass_.empty() || !next_pass_.empty() || !outbox_.groups.empty();

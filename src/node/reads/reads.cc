@@ -68,7 +68,8 @@ void Reads::serve_read(Asker asker, Instant deadline, const Query& query) {
 void Reads::serve_txn(Asker asker, Instant deadline, const machine::Command& txn) {
     const std::size_t bytes = wire::command_bytes_max(txn);
     if (!answers_.admit_request(asker, bytes)) return;
-    gathering_.add({std::move(asker), deadline, std::make_shared<const wire::OwnedCommand>(txn), bytes});
+    Group& group = std::get<machine::Txn>(txn.operation).serializable ? backlog_.emplace_back() : gathering_;
+    group.add({std::move(asker), deadline, std::make_shared<const wire::OwnedCommand>(txn), bytes});
 }
 
 // A node that is ahead may have served a revision that this map lacks, so such a watch waits for a ReadIndex.
@@ -82,7 +83,7 @@ void Reads::serve_watch(Asker asker, Instant deadline, const wire::WatchRequest&
 
 // A client's first request names no index: the ReadIndex says how recent the snapshot must be.
 void Reads::serve_snapshot(Asker asker, Instant deadline, const wire::SnapshotRequest& request) {
-    if (request.at_least) return snapshots_.serve_manifest(asker, deadline, request.at_least);
+    if (request.at_least) return snapshots_.serve_manifest(asker, deadline, request);
     serve_read(std::move(asker), deadline, request);
 }
 
@@ -206,6 +207,7 @@ void Reads::answer(Instant now) {
         lock_queues_.lost_changes();  // each request enters its queue anew, and is checked there
     }
     watches_.answer(now, replica_.machine, answers_);
+    replica_.machine.retain_events_from(watches_.oldest_needed());
     lock_queues_.answer(now, replica_.machine, answers_);
 }
 
@@ -290,7 +292,7 @@ Result<void> Reads::check_permission(CredentialId by, const Query& query) const 
         },
         [&](const wire::SnapshotRequest&) { return machine::check_root(auth, by, "take a backup"); },
         [&](const Txn& txn) { return machine.check_permission(txn->view()); },
-        [&](const wire::LeasesRequest&) { return machine::check_user(auth, by); },
+        [&](const wire::LeasesRequest&) { return machine.check_all_leases(by); },
         [&](const wire::AuthRequest&) { return machine::check_user(auth, by); },
         [&](const wire::LoginRequest&) { return machine::check_user(auth, by); }};
     return std::visit(check, query);
@@ -315,8 +317,8 @@ void Reads::answer_read(const Asker& asker, Instant deadline, const Query& query
             sometimes(Sometimes::watch_from_the_future_waited);
             begin_watch(asker, deadline, watch);
         },
-        [&](const wire::SnapshotRequest&) {
-            snapshots_.serve_manifest(asker, deadline, replica_.applied.index);
+        [&](const wire::SnapshotRequest& request) {
+            snapshots_.serve_manifest(asker, deadline, {replica_.applied.index, request.reads});
         },
         [&](const Txn& txn) { answer_txn(asker, std::get<machine::Txn>(txn->view().operation)); }};
     const std::uint64_t visited = replica_.machine.keys_visited();
@@ -372,10 +374,13 @@ void Reads::begin_watch(const Asker& asker, Instant deadline, const wire::WatchR
                            " is not reached yet, nor can it have been told; the store is at " +
                            std::to_string(now.value));
     } else if (!watch.from) {
-        if (answers_.admit_reply(asker)) answers_.watch(asker, {}, Revision{now.value + 1});
+        if (answers_.admit_reply(asker)) watches_.begin_after(now, asker, answers_);
+    } else if (watch.from <= replica_.machine.compacted() && !watch.resumes && watch.offset == 0) {
+        Watches::refuse_as_compacted(asker, watch.from, replica_.machine.compacted(), answers_);
     } else if (!watches_.add(asker, deadline, watch)) {
         answers_.overloaded(asker, "the node has too many watches waiting; try again later, or another node");
     }
+    replica_.machine.retain_events_from(watches_.oldest_needed());
 }
 
 void Reads::notify() {
@@ -383,7 +388,7 @@ void Reads::notify() {
     if (now == notified_through_) return;
     const Revision first{std::exchange(notified_through_, now).value + 1};
     if (!watches_.anyone_waits() && !lock_queues_.anyone_waits()) return;
-    if (replica_.machine.compacted() >= first) return lose_changes(first);
+    if (WatchPosition{first} < replica_.machine.first_held_event()) return lose_changes(first);
     WatchPosition next;
     const auto pass = [&next](Revision revision, std::uint64_t events) {  // returns the index of the first
         if (revision != next.revision) next = {revision};
@@ -399,7 +404,7 @@ void Reads::notify() {
         lock_queues_.on_gap(gap);
         return true;
     };
-    replica_.machine.visit_events(first, on_change, 0, on_gap);
+    replica_.machine.visit_held_events({first}, on_change, on_gap);
 }
 
 void Reads::on_map_replaced() {

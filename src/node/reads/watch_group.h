@@ -21,13 +21,7 @@
 
 namespace kvbus::node {
 
-struct WatchPosition {
-    Revision revision;
-    std::uint64_t offset = 0;  // the number of the revision's changes before it
-
-    [[nodiscard]] static WatchPosition after(Revision revision) { return {Revision{revision.value + 1}}; }
-    auto operator<=>(const WatchPosition&) const = default;  // NOLINT(*-use-nullptr)
-};
+using WatchPosition = machine::EventPosition;
 
 // The encoded events of one reply. A large event may be shared with other replies.
 class WatchEvents {

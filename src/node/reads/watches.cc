@@ -16,11 +16,14 @@ wire::WatchRequest options_of(wire::WatchRequest request) {
     request.key = request.range_end = {};
     request.from = {};
     request.offset = 0;
+    request.resumes = false;
     if (request.bytes_max == 0) request.bytes_max = wire::limits::watch_reply_bytes;
     return request;
 }
 
-void refuse_as_compacted(const Asker& asker, Revision from, Revision compacted, Answers& answers) {
+}  // namespace
+
+void Watches::refuse_as_compacted(const Asker& asker, Revision from, Revision compacted, Answers& answers) {
     sometimes(Sometimes::watch_place_compacted);
     const Revision first{compacted.value + 1};
     answers.error(asker, Code::compacted,
@@ -29,7 +32,12 @@ void refuse_as_compacted(const Asker& asker, Revision from, Revision compacted, 
                   first);
 }
 
-}  // namespace
+void Watches::begin_after(Revision revision, const Asker& asker, Answers& answers) {
+    const WatchPosition next = WatchPosition::after(revision);
+    answers.watch(asker, {}, next.revision);
+    awaited_.answered(next);
+    oldest_needed_ = std::min(oldest_needed_, next);
+}
 
 bool Watches::is_ahead(const wire::WatchRequest& request, Revision revision) {
     return WatchPosition{request.from, request.offset} > WatchPosition::after(revision);
@@ -46,6 +54,8 @@ bool Watches::add(Asker asker, Instant deadline, const wire::WatchRequest& reque
                          .options = options_of(request),
                          .position = {request.from, request.offset}});
     arrivals_.back().askers.emplace(deadline, std::move(asker));
+    if (request.resumes) awaited_.asked_again(arrivals_.back().position);
+    oldest_needed_ = std::min(oldest_needed_, arrivals_.back().position);
     return true;
 }
 
@@ -98,6 +108,21 @@ void Watches::fall_behind(WatchGroups taken) {
 // --- at the end of a turn ----------------------------------------------------------------------------------
 
 void Watches::answer(Instant now, const machine::Machine& machine, Answers& answers) {
+    serve(now, machine, answers);
+    update_oldest_needed(now, machine.revision());
+}
+
+// Queued groups are not sorted by position. While there are some, the former bound still holds.
+void Watches::update_oldest_needed(Instant now, Revision revision) {
+    const WatchPosition awaited = awaited_.oldest(now);
+    if (!arrivals_.empty() || !outbox_.groups.empty() || !recent_.outbox().groups.empty() ||
+        !distant_.outbox().groups.empty())
+        return;
+    oldest_needed_ = std::min({awaited, recent_.oldest_position(), distant_.oldest_position(),
+                               caught_up_.empty() ? WatchPosition::none() : WatchPosition::after(revision)});
+}
+
+void Watches::serve(Instant now, const machine::Machine& machine, Answers& answers) {
     const Revision revision = machine.revision();
     const std::uint64_t written =
         revision.value - std::min(revision, std::exchange(last_turn_, revision)).value;
@@ -148,6 +173,8 @@ void Watches::sort_arrivals(const machine::Machine& machine, Answers& answers) {
         if (position < end) {
             sometimes(Sometimes::watch_served_from_the_past);
             if (mutated(Mutant::watch_resume_off_by_one)) ++position.offset;
+            if (mutated(Mutant::watch_skips_compacted_events))
+                position = std::max(position, WatchPosition::after(machine.compacted()));
         } else if (!group->options.no_wait) {
             caught_up_.add(arrivals_, group);
             continue;
@@ -186,11 +213,12 @@ void Watches::send(WatchOutbox& outbox, const machine::Machine& machine, Answers
         const Asker& asker = group.askers.begin()->second;
         if (refuse_unless_allowed(group, asker, machine, answers)) {
             // It gets none of the events, not even those from before it lost the permission.
-        } else if (group.events.empty() && next <= compacted) {
+        } else if (group.events.empty() && group.position < machine.first_held_event()) {
             refuse_as_compacted(asker, next, compacted, answers);
         } else if (answers.admit_reply(asker, group.events.bytes())) {
             if (offset > 0) sometimes(Sometimes::watch_reply_split_a_revision);
             answers.watch(asker, group.events.joined(scratch), next, offset);
+            awaited_.answered(group.position);
             left.spend(watch_cost::copy(group.events.bytes()));
         }
         left.spend(watch_cost::reply);

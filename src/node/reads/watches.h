@@ -13,6 +13,7 @@
 #include "machine/machine.h"
 #include "node/answers.h"
 #include "node/pending.h"
+#include "node/reads/awaited_watches.h"
 #include "node/reads/history_scan.h"
 #include "node/reads/watch_set.h"
 #include "wire/client_frames.h"
@@ -51,6 +52,11 @@ class Watches {
     // are out of time, and serves those that are behind, as far as the budgets allow.
     void answer(Instant now, const machine::Machine& machine, Answers& answers);
 
+    // Answers a request that names no position with the one after `revision`.
+    void begin_after(Revision revision, const Asker& asker, Answers& answers);
+    static void refuse_as_compacted(const Asker& asker, Revision from, Revision compacted, Answers& answers);
+    // No watch of this node needs an earlier event.
+    [[nodiscard]] WatchPosition oldest_needed() const { return oldest_needed_; }
     // When answer() has something to do, though nothing was applied.
     [[nodiscard]] Instant deadline() const;
     [[nodiscard]] std::size_t size() const { return size_; }
@@ -63,6 +69,8 @@ class Watches {
     [[nodiscard]] static bool refuse_unless_allowed(const WatchGroup& group, const Asker& asker,
                                                     const machine::Machine& machine, Answers& answers);
     void forget(const WatchGroup& group, const Asker& asker);
+    void serve(Instant now, const machine::Machine& machine, Answers& answers);
+    void update_oldest_needed(Instant now, Revision revision);
     void complete_caught_up(Instant now, Revision revision);
     void send(WatchOutbox& outbox, const machine::Machine& machine, Answers& answers);
     [[nodiscard]] WatchBudget budget(std::uint64_t stages = 1) const {
@@ -82,6 +90,8 @@ class Watches {
     // scan.
     HistoryScan recent_{limits_.pace};
     HistoryScan distant_{limits_.pace};
+    AwaitedWatches awaited_;
+    WatchPosition oldest_needed_ = WatchPosition::none();
     Revision last_turn_;  // the map's revision then
 };
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/sometimes.h"
+#include "wire/compatibility/portable_manifest.h"
 
 namespace kvbus::node {
 namespace {
@@ -22,7 +23,14 @@ void SnapshotHolder::make_current(const wire::SnapshotManifest& manifest) {
     const std::uint64_t chunks = std::uint64_t{manifest.chunks[0]} + manifest.chunks[1];
     last_ = wire::chunk_at(manifest, chunks - 1).value_or(wire::ChunkName{});
     wire::encode_manifest(manifest_, manifest);
+    level_ = manifest.header.level;
+    wire::encode_manifest(portable_manifest_, wire::to_portable(manifest));
+    guards_ = {wire::guard_chunk_after(manifest), guards_.front()};
     fetched_until_ = backed_up_until_ = Instant{};
+}
+
+const std::string& SnapshotHolder::manifest_for(machine::Level client_reads) const {
+    return wire::needs_portable_form(level_, client_reads) ? portable_manifest_ : manifest_;
 }
 
 SnapshotHolder::Asked SnapshotHolder::asked(Instant now, const Fetcher& from, const wire::ChunkName& chunk,

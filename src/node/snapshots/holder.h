@@ -2,9 +2,11 @@
 // a backup. Owned by the loop thread.
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -37,7 +39,10 @@ class SnapshotHolder {
 
     // The manifest has been given to a client, which will fetch the chunks.
     void promised(Instant now) { backed_up_until_ = now + client_patience; }
-    [[nodiscard]] const std::string& manifest() const { return manifest_; }  // encoded
+    [[nodiscard]] const std::string& manifest_for(machine::Level client_reads) const;  // encoded
+    [[nodiscard]] bool is_guard(const wire::ChunkName& chunk) const {
+        return guards_[0] == chunk || guards_[1] == chunk;
+    }
 
     [[nodiscard]] bool is_fetched(Instant now) const {
         return now < fetched_until_ || now < backed_up_until_;
@@ -60,6 +65,11 @@ class SnapshotHolder {
     std::uint64_t id_ = 0;
     wire::ChunkName last_;  // of its chunks
     std::string manifest_;
+    machine::Level level_;
+    std::string portable_manifest_;  // wire/compatibility/portable_manifest.h
+    // Also of the snapshot before: a client asks for the guard after the last chunk, which releases the
+    // snapshot.
+    std::array<std::optional<wire::ChunkName>, 2> guards_;
     std::vector<Waiting> waiting_;
     Instant fetched_until_{};    // by nodes
     Instant backed_up_until_{};  // by clients

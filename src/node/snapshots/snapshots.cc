@@ -78,10 +78,10 @@ void Snapshots::abandon(const Error& why) {
     refuse_backups(why);
 }
 
-void Snapshots::serve_manifest(const Asker& asker, Instant deadline, Index at_least) {
+void Snapshots::serve_manifest(const Asker& asker, Instant deadline, const wire::SnapshotRequest& request) {
     if (backups_.size() >= backups_max)
         return answers_.overloaded(asker, "too many wait for a snapshot of this node; try again later");
-    backups_.push_back({asker, deadline, at_least});
+    backups_.push_back({asker, deadline, request.at_least, request.reads});
 }
 
 void Snapshots::answer_backups(Instant now) {
@@ -90,7 +90,7 @@ void Snapshots::answer_backups(Instant now) {
         const bool is_there = taker_.last_index() && backup.at_least <= taker_.last_index();
         if (!is_there && now < backup.deadline) return false;
         answers_.reply(backup.asker, wire::append_snapshot_reply, backup.at_least,
-                       is_there ? holder_.manifest() : std::string_view{});
+                       is_there ? holder_.manifest_for(backup.client_reads) : std::string_view{});
         if (is_there) holder_.promised(now);
         return true;
     });
@@ -102,6 +102,10 @@ void Snapshots::refuse_backups(const Error& why) {
 }
 
 void Snapshots::serve_chunk(Instant now, const Asker& asker, const wire::ChunkName& chunk) {
+    if (holder_.is_guard(chunk))
+        return answers_.reply(
+            asker, wire::append_snapshot_chunk_reply,
+            wire::ChunkReply{.chunk = chunk, .found = true, .hash = wire::hash_of(chunk, {})});
     const auto asked = holder_.asked(now, asker, chunk, disk_);
     if (asked == SnapshotHolder::Asked::gone)
         answers_.large_reply(asker, 0, wire::append_snapshot_chunk_reply, wire::ChunkReply{.chunk = chunk});

@@ -22,7 +22,7 @@ class Snapshots {
 
     // From clients. At its deadline a request for a manifest is answered without one, and the client asks
     // again.
-    void serve_manifest(const Asker& asker, Instant deadline, Index at_least);
+    void serve_manifest(const Asker& asker, Instant deadline, const wire::SnapshotRequest& request);
     void serve_chunk(Instant now, const Asker& asker, const wire::ChunkName& chunk);
 
     // From other nodes. A node whose state is not trusted takes and hands out no snapshot.
@@ -51,6 +51,7 @@ class Snapshots {
         Asker asker;
         Instant deadline;
         Index at_least;
+        machine::Level client_reads;
         bool is_new = true;  // no turn has looked at it yet
     };
     void take(Instant now);

@@ -14,6 +14,7 @@
 namespace kvbus::node {
 namespace {
 
+constexpr int outage_heartbeats = 4;  // intervals without progress, after which cluster time pauses
 constexpr Duration release_interval = std::chrono::milliseconds{1};
 constexpr Duration unrecorded_max = std::chrono::minutes{5};  // of cluster time, lost at a change of leader
 
@@ -51,6 +52,11 @@ void Writes::serve(Instant now, Asker asker, Instant deadline, machine::Command&
     proposals_.add(command, std::move(write), clock_.at(now));
 }
 
+void Writes::record(Instant now, const machine::UseToken& token) {
+    machine::Command command = machine::without_session(token);
+    serve(now, {.route = {}, .type = wire::RequestType::use_token}, now + config_.request_timeout, command);
+}
+
 // An older node would end at an entry that it cannot read. A forwarded write has passed this check at its
 // sender, by a log that this node has too.
 std::optional<Error> Writes::refusal_by_level(Instant now, const Asker& asker,
@@ -83,7 +89,7 @@ void Writes::submit(Instant now) {
         auto forward = forwarding_.take_unsent(now);
         if (forward.commands.empty()) return;
         forward.term = replica_.role.term;
-        peers_.send(replica_.role.leader, std::move(forward));
+        peers_.send(replica_.role.leader, std::move(forward), Lane::forwarded);
     }
 }
 
@@ -91,6 +97,7 @@ void Writes::submit(Instant now) {
 
 void Writes::began_leading(Instant now) {
     repeats_.leads_anew();
+    uncommitted_since_ = never;
     clock_.start(now, replica_.machine.time());
 }
 
@@ -156,8 +163,30 @@ void Writes::propose_keys(Instant now) {
 }
 
 Instant Writes::deadline() const {
-    if (!config_.keys || !is_settled()) return time_deadline();
-    return std::min(time_deadline(), gate_.deadline(members_));
+    const Instant for_time = std::min(time_deadline(), times_expiries() ? next_clock_tick_ : never);
+    return config_.keys && is_settled() ? std::min(for_time, gate_.deadline(members_)) : for_time;
+}
+
+bool Writes::times_expiries() const {
+    return replica_.leads() &&
+           (!proposals_.empty() || replica_.machine.next_expiry() != machine::ClusterTime::max());
+}
+
+// Time in which no keep-alive could succeed must not count against a lease: this process does not run,
+// entries do not commit, or the disk is too full for keep-alives. Each turn lets the clock run a little
+// further.
+void Writes::extend_clock(Instant now) {
+    next_clock_tick_ = now + config_.raft.heartbeat_interval;
+    if (!replica_.leads() || mutated(Mutant::outage_counts_against_leases)) return;
+    // The pause would hide these bugs.
+    for (const Mutant hidden :
+         {Mutant::old_leaders_expiry_accepted, Mutant::clock_goes_back_with_the_first_commit,
+          Mutant::stopped_process_goes_on})
+        if (mutated(hidden)) return;
+    uncommitted_since_ = proposals_.empty() ? never : std::min(uncommitted_since_, now);
+    const bool takes_keep_alives = !alarms_.refusal_by_disk(machine::LeaseKeepAlive{});
+    const Duration allowance = (takes_keep_alives ? outage_heartbeats : 0) * config_.raft.heartbeat_interval;
+    clock_.run_until(now, times_expiries() ? std::min(uncommitted_since_, now) + allowance : never);
 }
 
 // Leases and keys expire when an entry records their time. An idle leader also commits the time now and then
@@ -234,6 +263,7 @@ std::size_t Writes::apply(Instant now, const raft::Entry& entry) {
     KV_CHECK(commands >= writes.size(), "one outcome per pending write");
     reads_.notify();  // of keys that expired by the time in the entry, when it held no commands
     replica_.applied = entry.id;
+    uncommitted_since_ = never;
 
     if (replica_.leads() && entry.type == raft::EntryType::no_op && entry.id.term == replica_.role.term) {
         // Entries that were proposed since the election have their time from this clock already.

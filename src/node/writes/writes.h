@@ -36,6 +36,7 @@ class Writes {
           answers_(answers) {}
 
     void serve(Instant now, Asker asker, Instant deadline, machine::Command& command);
+    void record(Instant now, const machine::UseToken& token);
     void on_forward(Instant now, NodeId from, wire::Forward& forward);
     void on_forward_reply(Instant now, const wire::ForwardReply& reply);
 
@@ -43,6 +44,7 @@ class Writes {
     // Applies a committed entry to the replica and answers its writes. Returns the number of its commands.
     std::size_t apply(Instant now, const raft::Entry& entry);
     void expire(Instant now);
+    void extend_clock(Instant now);  // once in each turn, after its entries were applied
 
     void on_new_settings(Instant now) { proposals_.limit_history(config_.machine.history, clock_.at(now)); }
     void stopped_leading();
@@ -61,6 +63,7 @@ class Writes {
     void raise_level(Instant now);
     void propose_keys(Instant now);
     [[nodiscard]] bool is_settled() const;
+    [[nodiscard]] bool times_expiries() const;
     [[nodiscard]] Instant time_deadline() const;
     void answer_applied(const PendingWrite& write, const machine::Outcome& outcome,
                         std::string_view explanation);
@@ -83,7 +86,9 @@ class Writes {
     Forwarding forwarding_{config_.session, config_.machine.unanswered_max};
     Repeats repeats_{config_.machine.session_idle_max};
     ClusterClock clock_;
-    Term clock_term_;  // in which the clock was set with all that earlier leaders committed
+    Instant next_clock_tick_{};
+    Instant uncommitted_since_ = never;  // proposals have waited since then, and none was applied
+    Term clock_term_;                    // in which the clock was set with all that earlier leaders committed
     std::pair<Term, machine::Level> level_proposed_;  // by this leader, and in which term
     std::uint64_t history_bytes_tried_ = 0;  // when the last entry was proposed to release some of them
     std::uint64_t leases_drawn_ = 0;

@@ -106,6 +106,8 @@ void ArchiveWriter::add(const raft::Entry& entry, std::uint64_t state_hash) {
         ++lost_;
         return;
     }
+    if (waiting_.empty()) waiting_since_ = monotonic_now();
+    unsynced_since_ = std::min(unsynced_since_.load(), waiting_since_);
     waiting_.push_back({entry, time_of_day(), state_hash});
     waiting_bytes_ += sizeof(wire::ArchivedEntry) + entry.data.size();
 }
@@ -125,12 +127,39 @@ void ArchiveWriter::run() {
         if (is_last || now >= next_sync) {
             sync();
             next_sync = now + archive_sync_interval;
+            lock.lock();
+            unsynced_since_ = waiting_.empty() ? never : waiting_since_;
+            lock.unlock();
         }
         if (now >= next_removal) {
             remove_old(std::exchange(has_failed, false));
             next_removal = now + archive_removal_interval;
         }
     }
+    const std::lock_guard lock(mutex_);
+    is_closed_ = true;
+    wake_.notify_all();
+}
+
+bool ArchiveWriter::close_within(Duration timeout) {
+    std::unique_lock lock(mutex_);
+    is_closing_ = true;
+    wake_.notify_all();
+    return wake_.wait_for(lock, timeout, [this] { return is_closed_; });
+}
+
+Instant ArchiveWriter::next_warning() const {
+    const Instant since = unsynced_since_;
+    return since == never ? never : std::max(since + wire::archive_lag_max, quiet_until_);
+}
+
+void ArchiveWriter::warn_of_lag(Instant now) {
+    if (now < next_warning()) return;
+    quiet_until_ = now + std::chrono::minutes{1};
+    log_warn(fmt::format(
+        "the archive is {} s behind: the disk of {} is slow or hangs. Entries are lost to it once {} MiB "
+        "wait",
+        to_milliseconds(lag(now)) / 1000, options_.dir.native(), archive_waiting_bytes_max >> 20));
 }
 
 // Entries are only lost while the queue is full, so those of one queue follow each other, but for a snapshot.
@@ -181,7 +210,7 @@ Result<void> ArchiveWriter::begin_segment(Index first) {
         File::open(options_.dir / text_of(wire::SegmentName{cluster_, first}), O_WRONLY | O_CREAT | O_TRUNC);
     if (!file) return file.error();
     segment_.emplace(Segment{std::move(*file), first, monotonic_now()});
-    return dir_.sync();
+    return sync_directory(options_.dir);
 }
 
 void ArchiveWriter::sync() {

@@ -5,6 +5,7 @@
 // the next segment then begins behind a gap.
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <condition_variable>
 #include <filesystem>
@@ -44,6 +45,12 @@ class ArchiveWriter {
     void add(const raft::Entry& entry, std::uint64_t state_hash);
     void leave_free(std::uint64_t bytes) { disk_free_min_ = bytes; }
 
+    // The age of the oldest entry that is not synced. It grows while the archive's disk hangs.
+    [[nodiscard]] Duration lag(Instant now) const { return now - std::min(now, unsynced_since_.load()); }
+    void warn_of_lag(Instant now);
+    [[nodiscard]] Instant next_warning() const;
+    // Writes what waits. False: the disk hangs, and so would the destructor.
+    [[nodiscard]] bool close_within(Duration timeout);
     [[nodiscard]] std::uint64_t entries_lost() const { return lost_; }
 
   private:
@@ -69,11 +76,15 @@ class ArchiveWriter {
     std::atomic<std::uint64_t> lost_ = 0;
     std::atomic<std::uint64_t> disk_free_min_ = options_.disk_free_min;
 
+    std::atomic<Instant> unsynced_since_ = never;
+    Instant quiet_until_{};  // after a warning of lag
     std::mutex mutex_;
     std::condition_variable wake_;
     std::vector<wire::ArchivedEntry> waiting_;
     std::size_t waiting_bytes_ = 0;
+    Instant waiting_since_ = never;
     bool is_closing_ = false;
+    bool is_closed_ = false;
 
     std::optional<Segment> segment_;  // these three are the thread's
     bool is_synced_ = true;

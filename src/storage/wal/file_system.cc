@@ -133,6 +133,13 @@ class SegmentFileSystem final : public rocksdb::FileSystemWrapper {
         return status_of(content);
     }
 
+    // RocksDB copies a file that it cannot link, but only after some of the errors that link(2) has for that.
+    IOStatus LinkFile(const std::string& from, const std::string& to, const IOOptions& options,
+                      IODebugContext* debug) override {
+        const IOStatus status = target()->LinkFile(from, to, options, debug);
+        return status.ok() || status.IsNoSpace() ? status : IOStatus::NotSupported();
+    }
+
     IOStatus DeleteFile(const std::string& name, const IOOptions& options, IODebugContext* debug) override {
         const auto segment = segment_of(name);
         if (!segment) return target()->DeleteFile(name, options, debug);

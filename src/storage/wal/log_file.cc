@@ -83,6 +83,17 @@ Result<std::uint64_t> LogFile::content_size() const {
     return least;
 }
 
+Result<std::optional<std::uint64_t>> LogFile::find_garbled(std::uint64_t begin, std::uint64_t end) const {
+    if (!stamp_) return std::optional<std::uint64_t>{};
+    const std::uint64_t first = begin / sector_content_bytes * sector_bytes;
+    std::string sectors((end / sector_content_bytes * sector_bytes / page_bytes + 1) * page_bytes - first,
+                        '\0');
+    if (const auto read = file_.read(sectors, first); !read.ok()) return read.error();
+    for (std::size_t at = 0; at < sectors.size(); at += sector_bytes)
+        if (stamp_->is_garbled(sectors.data() + at)) return std::optional(first + at);
+    return std::optional<std::uint64_t>{};
+}
+
 Result<void> LogFile::cut(std::uint64_t size) const {
     if (auto cut = file_.truncate(stamp_ ? stored_size(size) : size); !cut.ok()) return cut;
     if (const std::size_t used = size % sector_content_bytes; stamp_ && used > 0) {

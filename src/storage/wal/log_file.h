@@ -36,6 +36,10 @@ class LogFile {
     // By bisection, with a few small reads. Content with a hole may seem to end there.
     [[nodiscard]] Result<std::uint64_t> content_size() const;
 
+    // The offset in the file of the first garbled sector, among those of the content from `begin` to `end`
+    // and the rest of the page behind it.
+    [[nodiscard]] Result<std::optional<std::uint64_t>> find_garbled(std::uint64_t begin,
+                                                                    std::uint64_t end) const;
     // Ends the content at `size`, gives back the room behind it, and syncs the file.
     [[nodiscard]] Result<void> cut(std::uint64_t size) const;
 

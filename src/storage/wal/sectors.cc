@@ -18,7 +18,8 @@ constexpr std::uint64_t parity_bit = 1 << 15;
 // Half of the stamp is the number, so stamps of different segments differ. The other half is its hash, so
 // they differ in many bits.
 SectorStamp::SectorStamp(std::uint64_t segment)
-    : stamp_((segment & 0xffffff) << 24 | (hash_bytes("kvbus segment", segment) & 0xffffff)) {
+    : segment_(segment),
+      stamp_((segment & 0xffffff) << 24 | (hash_bytes("kvbus segment", segment) & 0xffffff)) {
     stamp_ = (stamp_ & ~std::uint64_t{1}) | (std::popcount(stamp_ >> 1) & 1);  // and never in just one
 }
 
@@ -27,6 +28,14 @@ void SectorStamp::seal(char* sector, std::size_t used) const {
     const std::uint64_t parity = std::popcount(used) % 2 == 1 ? parity_bit : 0;
     wire::store_big_endian<std::uint64_t>(sector + sector_content_bytes,
                                           stamp_ << stamp_shift | parity | used);
+}
+
+bool SectorStamp::is_garbled(const char* sector) const {
+    const auto trailer = wire::load_big_endian<std::uint64_t>(sector + sector_content_bytes);
+    const std::uint64_t stamp = trailer >> stamp_shift;
+    const std::uint64_t writer = segment_ - ((segment_ - (stamp >> 24)) & 0xffffff);
+    return trailer != 0 && stamp != SectorStamp(writer).stamp_ &&
+           stamp != SectorStamp(writer + (1 << 24)).stamp_;
 }
 
 std::optional<std::size_t> SectorStamp::unseal(std::span<char> sectors) const {

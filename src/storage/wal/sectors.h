@@ -35,7 +35,11 @@ class SectorStamp {
     // flipped bit.
     [[nodiscard]] std::optional<std::size_t> unseal(std::span<char> sectors) const;
 
+    // Whether the sector was written by no segment, and is not blank either.
+    [[nodiscard]] bool is_garbled(const char* sector) const;
+
   private:
+    std::uint64_t segment_;
     std::uint64_t stamp_;  // 48 bits
 };
 

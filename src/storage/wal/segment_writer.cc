@@ -86,7 +86,11 @@ Result<void> SegmentWriter::write_buffer(std::size_t bytes) {
         while (!allocate(file_, room_) && reserve_.give_up_room()) {
         }
     }
-    return file_.write({buffer_->data(), bytes}, buffer_offset_);
+    // A copy-on-write filesystem needs free space even where the file has its blocks.
+    for (;;) {
+        Result<void> written = file_.write({buffer_->data(), bytes}, buffer_offset_);
+        if (written || written.error().code != Code::no_space || !reserve_.give_up_room()) return written;
+    }
 }
 
 }  // namespace kvbus::storage

@@ -1,6 +1,8 @@
 // The parts of a machine's image, as they stand in the chunks of a snapshot (PROTOCOL.md, 14).
 #pragma once
 
+#include <vector>
+
 #include "wire/schema/peers.h"
 
 namespace kvbus::wire {
@@ -26,6 +28,7 @@ struct ImageOutcome {
 };
 struct ImageAuth {
     AuthState state;
+    std::vector<machine::TokenUse> tokens{};
 };
 using ImagePart = std::variant<ImageBase, ImageChange, ImageLease, ImageDeadline, machine::ImageSession,
                                ImageOutcome, ImageAuth>;
@@ -74,10 +77,16 @@ void fields(auto& io, Of<ImageOutcome> auto& part) {
     io("outcome", part.kept);
 }
 
+void fields(auto& io, Of<machine::TokenUse> auto& use) {
+    fields(io, use.token);
+    io("time_ns", use.time);
+}
+
 template <>
 inline constexpr Kind kind_of<ImageAuth>{7, "auth"};
 void fields(auto& io, Of<ImageAuth> auto& part) {
     io("state", part.state);
+    if (io.rare(!part.tokens.empty())) io("tokens", list(part.tokens, machine::TokensInUse::count_max));
 }
 
 }  // namespace kvbus::wire

@@ -157,6 +157,15 @@ void fields(auto& io, Of<machine::ChangeAuth> auto& command) {
     io("host", command.host, url_size);
 }
 
+template <>
+inline constexpr AnsweredBy<void> kind_of<machine::UseToken>{RequestType::use_token, "use_token"};
+void fields(auto& io, Of<machine::UseToken> auto& token) {
+    io("digest_high", token.digest.first);
+    io("digest_low", token.digest.second);
+    io("credential", token.credential);
+    io("user", token.user);
+}
+
 // --- reads -------------------------------------------------------------------------------------------------
 
 void query_fields(auto& io, Of<machine::RangeQuery> auto& query, decltype(&query.keys_only) serializable,
@@ -193,6 +202,7 @@ void fields(auto& io, Of<WatchRequest> auto& watch) {
     io("offset", watch.offset);
     io("options", options(&watch.prev_kv, &watch.keys_only, &watch.no_put, &watch.no_delete, &watch.no_wait));
     io("bytes_max", watch.bytes_max);
+    if (io.rare(watch.resumes)) io("resumes", watch.resumes);
     io.require(watch.from || watch.offset == 0, [&] {
         return broken_rule("offset", std::to_string(watch.offset),
                            "be 0 when from is 0: it counts changes of that revision");
@@ -216,7 +226,11 @@ template <>
 inline constexpr AnsweredBy<NodeStatus> kind_of<StatusRequest>{RequestType::status, "status"};
 template <>
 inline constexpr AnsweredBy<MembersReply> kind_of<MembersRequest>{RequestType::members, "members"};
-void fields(auto& /*io*/, Of<LeasesRequest, StatusRequest, MembersRequest> auto& /*request*/) {}
+void fields(auto& /*io*/, Of<LeasesRequest, StatusRequest> auto& /*request*/) {}
+void fields(auto& io, Of<MembersRequest> auto& request) {
+    io.optional();
+    if (io.rare(request.subscribes)) io("subscribes", request.subscribes);
+}
 
 // --- transactions ------------------------------------------------------------------------------------------
 
@@ -227,6 +241,7 @@ void fields(auto& io, Of<machine::Txn> auto& txn) {
     io("success", parts(txn.success));
     io.optional();
     io("failure", parts(txn.failure));
+    if (io.rare(txn.serializable)) io("serializable", txn.serializable);
 }
 
 void fields(auto& io, Of<machine::Compare> auto& compare) {
@@ -264,6 +279,7 @@ inline constexpr AnsweredBy<SnapshotReply> kind_of<SnapshotRequest>{RequestType:
 void fields(auto& io, Of<SnapshotRequest> auto& request) {
     io.optional();
     io("at_least", request.at_least);
+    if (io.rare(request.reads.value != 0)) io("reads_level", request.reads);
 }
 
 void fields(auto& io, Of<ChunkName> auto& name) {
@@ -311,6 +327,7 @@ inline constexpr AnsweredBy<AuthResult> kind_of<AuthRequest>{RequestType::auth, 
 void fields(auto& io, Of<AuthRequest> auto& request) {
     io.optional();
     io("options", options(&request.with_cluster_secret, &request.serializable));
+    if (io.rare(!request.etcd_method.empty())) io("etcd_method", text(request.etcd_method), name_size);
     io.require(!request.with_cluster_secret || !request.serializable,
                "options: the cluster's secret is not told by a serializable read");
 }
@@ -328,6 +345,10 @@ template <>
 inline constexpr AnsweredBy<void> kind_of<Bearer>{RequestType::bearer, "bearer"};
 void fields(auto& io, Of<Bearer> auto& bearer) {
     io("token", bearer.token, Size{token_bytes_max});
+    if (!io.rare(!bearer.host.empty() || bearer.is_anonymous || bearer.is_stream)) return;
+    io.optional();
+    io("host", bearer.host, name_size);
+    io("options", options(&bearer.is_anonymous, &bearer.is_stream));
 }
 
 // --- looking into a node -----------------------------------------------------------------------------------

@@ -4,6 +4,7 @@
 
 #include <kvbus/status.h>
 
+#include "wire/node_status.h"
 #include "wire/rules.h"
 
 namespace kvbus::wire {
@@ -48,7 +49,7 @@ void fields(auto& io, Of<Alarm> auto& alarm) {
     message_field(io, alarm.message);
 }
 
-void fields(auto& io, Of<EndpointStatus> auto& status) {
+void fields(auto& io, Of<NodeStatus> auto& status) {
     io.optional();
     io("name", text(status.name));
     io("version", text(status.version));
@@ -150,6 +151,11 @@ void fields(auto& io, Of<EndpointStatus> auto& status) {
        gauge("disk_sync_recent_seconds", "The average of the last syncs, or the one under way."));
     io("time_of_day_ms", status.time_of_day_ms, gauge("time_seconds", "The clock of the node, since 1970."));
     io("peers", list(status.peers, limits::members_max, Excess::skipped));
+    io("peer_frames_dropped", status.peer_frames_dropped,
+       counter("peer_frames_dropped_total", "Frames dropped between connected nodes."));
+    io("archive_lag_ms", status.archive_lag_ms,
+       gauge("archive_lag_seconds", "Age of the oldest entry that the archive has not synced."));
+    io("filesystem_warning", text(status.filesystem_warning));
 }
 
 }  // namespace kvbus::wire

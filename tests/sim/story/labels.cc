@@ -56,6 +56,7 @@ std::string change_label(const machine::Change& change) {
                    [](const LeaseRevoke& revoke) { return fmt::format("revoke {}", revoke.lease.value); },
                    [](const LeaseKeepAlive& keep) { return fmt::format("keep {} alive", keep.lease.value); },
                    [](const Compact& compact) { return fmt::format("compact {}", compact.revision.value); },
+                   [](const machine::UseToken&) { return std::string("use a token"); },
                    [](const machine::ChangeAuth&) { return std::string("change users"); },
                    [](const machine::Campaign& campaign) { return "lock " + shortened(campaign.name); }},
         change);

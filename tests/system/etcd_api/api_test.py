@@ -125,7 +125,7 @@ class Watches(EtcdCase):
                                     for revision in (revisions[0], revisions[1], revisions[2] + 2))
         self.assertTrue(all(next(watch)["created"] for watch in (older, compacted, future)))
         self.assertEqual(next(older)["compact_revision"], str(revisions[1]))
-        self.assertEqual(revisions_of(next(compacted)) + revisions_of(next(compacted)), revisions[1:])
+        self.assertEqual(revisions_of(next(compacted)), revisions[1:])
         self.put("k", "too early")
         wanted = self.put("k", "wanted")
         self.assertEqual(revisions_of(next(future)), [wanted])
@@ -279,16 +279,13 @@ class Users(EtcdCase):
             self.assertEqual(self.refusal("kv/put", {"key": b64("other")}, Authorization=token), (401, 16, "etcdserver: invalid auth token"))
 
     # etcd's issue 10131: a watch that has lost its user must not just fall silent.
-    def test_a_watch_ends_with_its_permission_or_its_token(self):
+    def test_a_watch_ends_with_its_permission_but_not_with_its_token(self):
         self.serve(keys=True)
         self.add_alice()
         watch = self.watch(create(prefix("app/")), **self.log_in("alice"))
         next(watch)
-        alice = self.log_in("alice")
-        ending = next(watch)
-        self.assertTrue(ending.get("canceled") or ending["error"]["grpc_code"] == 14, ending)
-        watch = self.watch(create(prefix("app/")), **alice)
-        next(watch)
+        revision = self.put("app/k", "v", **self.log_in("alice"))  # with a new password
+        self.assertEqual(revisions_of(next(watch)), [revision])
         self.sh("kvctl user revoke-role alice app; kvctl put app/k secret")
         self.assertIn("permission denied", next(watch)["cancel_reason"])
 

@@ -18,10 +18,12 @@ AS_USER = ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"] if 
 
 
 class Patroni(EtcdCase):
+    credentials = {}
+
     def start_patroni(self, name):
         port = self.databases.setdefault(name, reserve_ports(2))
         (self.dir / f"{name}.yml").write_text(json.dumps({
-            "scope": "test", "name": name, "etcd3": {"hosts": [f"127.0.0.1:{port}" for port in self.ports.values()]},
+            "scope": "test", "name": name, "etcd3": {"hosts": [f"127.0.0.1:{port}" for port in self.ports.values()], **self.credentials},
             "restapi": {"listen": f"127.0.0.1:{port + 1}", "connect_address": f"127.0.0.1:{port + 1}"},
             "bootstrap": {"dcs": {"ttl": 20, "loop_wait": 2, "retry_timeout": 5, "synchronous_mode": True, "postgresql": {"use_pg_rewind": True}},
                           "initdb": ["data-checksums", "no-sync", {"auth": "trust"}]},
@@ -85,6 +87,13 @@ class Patroni(EtcdCase):
     def test_on_kvbus(self):
         self.serve(3)
         self.measure("kvbus", self.leader, self.start)
+
+    def test_on_kvbus_with_authentication(self):
+        self.serve(3, keys=True)
+        self.sh("kvctl user add patroni:pw --no-key; kvctl role add patroni; kvctl user grant-role patroni patroni;"
+                "kvctl role grant-permission patroni readwrite /service/ --prefix")
+        self.credentials = {"username": "patroni", "password": "pw"}
+        self.measure("kvbus with authentication", self.leader, self.start)
 
     def test_on_etcd(self):
         self.needs_etcd()

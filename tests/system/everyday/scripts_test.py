@@ -148,7 +148,7 @@ class Words(KvctlCase):
                 self.says("kvctl " + line, 128, f"did you mean {meant}?")
 
     def test_words_of_etcdctl(self):
-        self.sh("kvctl --keepalive-time=2s get k --keepalive-timeout 6s --debug")
+        self.says("kvctl --keepalive-time=2s get k --keepalive-timeout 6s --debug", 0, "no effect")
         for line, reason in [("defrag", "nothing to defragment"), ("alarm disarm", "go by themselves"),
                              ("get k --cacert ca.pem", "no TLS")]:
             with self.subTest(line):

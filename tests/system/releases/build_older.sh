@@ -1,28 +1,32 @@
 #!/bin/sh
 # Builds the oldest supported release from this repository's history into BUILD/older, unless it is there.
+# With KVBUS_TEST_RELEASE=previous it builds release 0.12.5 instead, into BUILD/previous.
 # Usage: build_older.sh SOURCE BUILD. Exits 77 (skipped) without the history.
 set -eu
-oldest=6039fd6
+case ${KVBUS_TEST_RELEASE:=older} in
+    older) commit=6039fd6 gateway='' ;;
+    previous) commit=3d9156d gateway=kvetcd ;;
+esac
 source=$1 build=$2
 
-older=$build/older
+older=$build/$KVBUS_TEST_RELEASE
 if [ ! -x "$older/build/bin/kvd" ] || [ ! -x "$older/build/bin/kvctl" ]; then
-    if ! git -C "$source" cat-file -e "$oldest^{commit}" 2>/dev/null; then
-        echo "commit $oldest is not in the history here: git fetch --unshallow brings it"
+    if ! git -C "$source" cat-file -e "$commit^{commit}" 2>/dev/null; then
+        echo "commit $commit is not in the history here: git fetch --unshallow brings it"
         exit 77
     fi
     rm -rf "$older"
     mkdir -p "$older"
-    git -C "$source" archive "$oldest" | tar -x -C "$older"
+    git -C "$source" archive "$commit" | tar -x -C "$older"
     ( # The paths are mapped as in CMakeLists.txt, so that checkouts share ccache's results.
         # The tests ask little speed of this release, and -Og takes two fifths less time to compile.
         cd "$older" &&
             CXXFLAGS="-Og -w '-fdebug-prefix-map=$PWD=.' '-fmacro-prefix-map=$PWD/='" \
                 cmake --preset release -DCMAKE_BUILD_TYPE=None &&
-            CCACHE_BASEDIR=$PWD cmake --build build --target kvd kvctl kvbus
-    ) >"$build/older.log" 2>&1 || {
-        tail -n 30 "$build/older.log"
+            CCACHE_BASEDIR=$PWD cmake --build build --target kvd kvctl kvbus ${gateway:+"$gateway"}
+    ) >"$older.log" 2>&1 || {
+        tail -n 30 "$older.log"
         exit 1
     }
 fi
-[ -f "$older/build/src/client/libkvbus.a" ] || cmake --build "$older/build" --target kvbus >>"$build/older.log"
+[ -f "$older/build/src/client/libkvbus.a" ] || cmake --build "$older/build" --target kvbus >>"$older.log"

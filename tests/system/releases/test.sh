@@ -6,16 +6,16 @@ set -eu
 source=$1 build=$2
 shift 2
 
-older=$build/older
+older=$build/${KVBUS_TEST_RELEASE:-older}
 "$(dirname "$0")/build_older.sh" "$source" "$build"
 
 # program NAME SOURCE BUILD: an example of the older release, with the headers and the library of either release.
 program() {
     "${CXX:-c++}" -std=c++20 -I "$2/include" -I "$older/tests" "$older/tests/examples/put_get.cc" \
-        "$3/src/client/libkvbus.a" -lzmq -pthread -o "$build/bin/$1"
+        "$3/src/client/libkvbus.a" -lzmq -pthread -o "$older/$1"
 }
 program put_get_older "$older" "$older/build"
 program put_get_newer "$source" "$build"
 sync # what the build wrote would hold up the nodes' own syncs, for seconds
 exec "$build/bin/releases_test" --older "$older/build/bin" \
-    --program "$build/bin/put_get_older" --program "$build/bin/put_get_newer" "$@"
+    --program "$older/put_get_older" --program "$older/put_get_newer" "$@"

@@ -24,7 +24,7 @@ REQUESTS = [
     ([1, *SESSION, b"k", b"v"], False), ([2, *SESSION, b"k"], False), ([3, b"k"], False), ([4], True), ([5], True),
     ([6, *SESSION, b"k", b"v"], False), ([7, *SESSION, b"k"], False), ([8, *SESSION, [], [[3, b"k"]]], False),
     ([8, *SESSION, [], [], [[1, b"k", b"v"]]], False), ([9, *SESSION, 77, 60_000], True), ([10, *SESSION, 1], False),
-    ([11, *SESSION, 77], True), ([12, *SESSION, 1], False), ([13, 1, 1], False), ([14], True), ([15, b"k", b"", 1], False),
+    ([11, *SESSION, 77], True), ([12, *SESSION, 1], False), ([13, 1, 1], False), ([14], False), ([28, *SESSION, 1, 2, 1, 1], False), ([15, b"k", b"", 1], False),
     ([15, b"k"], False), ([16, *SESSION, b"k", b"", 77], False), ([17], False), ([17, 1], False), ([18, 1, 0, 0], False),
     ([19, 2, 1], False), ([21, *SESSION, 8, "", "role"], False), ([22], True), ([22, 1], False), ([23, "root"], True),
     ([23, "root", b"", 1], False)]

@@ -32,7 +32,7 @@ TEST_F(SessionTest, PutsEachCallBehindItsOwnToken) {
     for (const char* token : {"", "alice", "alice", "bob", ""}) {
         StoredOperation stored;
         ASSERT_TRUE(stored.store(wire::LeasesRequest{}).ok());
-        stored.token = token;
+        if (*token != '\0') stored.identity = std::make_shared<Identity>(Identity{token});
         session->submit_stored(now, ++tokens, stored, now + 5s);
     }
     std::string sent;

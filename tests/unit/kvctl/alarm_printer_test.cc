@@ -11,8 +11,8 @@ namespace {
 using testing::HasSubstr;
 using namespace std::chrono_literals;
 
-EndpointStatus node(const std::string& name, std::uint64_t id, std::uint64_t applied, std::uint64_t hash) {
-    EndpointStatus status;
+wire::NodeStatus node(const std::string& name, std::uint64_t id, std::uint64_t applied, std::uint64_t hash) {
+    wire::NodeStatus status;
     status.header = {.cluster = ClusterId{10}, .node = NodeId{id}, .term = 3, .revision = Revision{7}};
     status.endpoint = "tcp://" + name;
     status.name = name;
@@ -21,8 +21,8 @@ EndpointStatus node(const std::string& name, std::uint64_t id, std::uint64_t app
     return status;
 }
 
-std::vector<EndpointStatus> two_nodes() {
-    std::vector<EndpointStatus> nodes{node("n1", 0xab, 11, 0xfeed), node("n2", 0xcd, 11, 0xbeef)};
+std::vector<wire::NodeStatus> two_nodes() {
+    std::vector<wire::NodeStatus> nodes{node("n1", 0xab, 11, 0xfeed), node("n2", 0xcd, 11, 0xbeef)};
     nodes[1].alarms = {{"NOSPACE", 63'000ms, "no room"}, {"CORRUPT", 1'500ms, "differs"}};
     return nodes;
 }

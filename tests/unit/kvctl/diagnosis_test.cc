@@ -16,19 +16,19 @@ class Doctor : public testing::Test {
   protected:
     Doctor() {
         for (std::uint64_t id = 1; id <= 3; ++id) {
-            EndpointStatus status{.header = {.node = NodeId{id}, .leader = NodeId{1}},
-                                  .name = "n" + std::to_string(id),
-                                  .version = "1",
-                                  .role = id == 1 ? "leader" : "follower",
-                                  .disk_free_bytes = 1 << 30,
-                                  .uptime_ms = 10'000};
+            wire::NodeStatus status{{.header = {.node = NodeId{id}, .leader = NodeId{1}},
+                                     .name = "n" + std::to_string(id),
+                                     .version = "1",
+                                     .role = id == 1 ? "leader" : "follower",
+                                     .disk_free_bytes = 1 << 30,
+                                     .uptime_ms = 10'000}};
             for (std::uint64_t other = 1; other <= 3; ++other)
                 if (other != id) status.peers.push_back({NodeId{other}, "n" + std::to_string(other)});
             survey_.push_back({{NodeId{id}, status.name}, Seen{status}});
         }
     }
 
-    EndpointStatus& node(std::size_t id) { return survey_.at(id - 1).answer->status; }
+    wire::NodeStatus& node(std::size_t id) { return survey_.at(id - 1).answer->status; }
     [[nodiscard]] std::string found() const {
         std::string all;
         for (const Finding& finding : diagnose(survey_))
@@ -41,6 +41,20 @@ class Doctor : public testing::Test {
 
 TEST_F(Doctor, FindsNothingInAHealthyCluster) {
     EXPECT_EQ(found(), "");
+}
+
+TEST_F(Doctor, FindsSettingsThatDifferInMoreThanSpelling) {
+    survey_[0].answer->settings = {{"history-bytes", "1MiB"}};
+    survey_[1].answer->settings = {{"history-bytes", "1048576"}};
+    EXPECT_EQ(found(), "");
+    survey_[2].answer->settings = {{"history-bytes", "2MiB"}};
+    EXPECT_THAT(found(), testing::StartsWith("settings-differ: the members differ in history-bytes"));
+}
+
+TEST_F(Doctor, FindsAnEvenNumberOfVoters) {
+    survey_.push_back({{NodeId{4}, "n4"}, Seen{node(3)}});
+    node(4).header.node = NodeId{4};
+    EXPECT_EQ(found(), "even-voters: 4 voters survive no more failures than 3\n");
 }
 
 TEST_F(Doctor, ADeadMemberLeavesNoMargin) {

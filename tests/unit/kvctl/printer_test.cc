@@ -19,8 +19,8 @@ GetResult two_keys() {
         true};
 }
 
-EndpointStatus node() {
-    EndpointStatus status;
+wire::NodeStatus node() {
+    wire::NodeStatus status;
     status.header = header;
     status.endpoint = "tcp://h:1";
     status.name = "n1";
@@ -147,7 +147,7 @@ TEST(StatusFigures, KeepTheNamesThatScriptsKnow) {
 }
 
 TEST(StatusFigures, StandInJsonAsInFieldsAlsoWhenTheyAreZero) {
-    EndpointStatus status = node();
+    wire::NodeStatus status = node();
     status.peer_frames_out = 77;
     const std::string json = printer(Format::json)->status({status});
     EXPECT_NE(json.find(R"("peerFramesIn":0,"peerFramesOut":77,)"), std::string::npos) << json;
@@ -156,7 +156,7 @@ TEST(StatusFigures, StandInJsonAsInFieldsAlsoWhenTheyAreZero) {
 }
 
 TEST(StatusFigures, ALearnerSaysThatItIsOne) {
-    EndpointStatus learner = node();
+    wire::NodeStatus learner = node();
     learner.role = "follower";
     learner.is_learner = true;
     EXPECT_EQ(printer(Format::simple)->status({learner}),

@@ -57,5 +57,12 @@ TEST(ShellWords, AreQuotedWhereTheyMustBe) {
     EXPECT_EQ(shell_quoted("a b"), "'a b'");
 }
 
+TEST(ShellHistory, LeavesOutLinesWithPasswords) {
+    for (const char* line : {"user add dave:secret", "--user=a:secret get k", "get k --password secret"})
+        EXPECT_TRUE(may_hold_password(line)) << line;
+    for (const char* line : {"user add dave", "put a:b c"})
+        EXPECT_FALSE(may_hold_password(line)) << line;
+}
+
 }  // namespace
 }  // namespace kvbus::kvctl

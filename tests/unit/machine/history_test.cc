@@ -109,7 +109,7 @@ TEST(History, CompactedChangesAreNotShown) {
     store.put("b", "3");
     store.compact(3);
     EXPECT_EQ(store.events(4), Lines{"4 put b=3 4/4/1"});
-    EXPECT_DEATH((void)store.events(3), "compacted");
+    EXPECT_EQ(store.events(3).size(), 2U) << "to watches in progress, until they are released";
     store.release_all();
     EXPECT_EQ(store.events(4), Lines{"4 put b=3 4/4/1"});
     EXPECT_DEATH((void)store.events(3), "compacted");

@@ -27,8 +27,9 @@ class RecordedImage final : public ImageSink {
                 std::to_string(deadline.count()),
             [=](ImageBuilder& to) { return to.lease(lease, ttl, deadline, owner); });
     }
-    void auth(const AuthState& state) override {
-        add("auth " + std::to_string(state.revision), [state](ImageBuilder& to) { return to.auth(state); });
+    void auth(const AuthState& state, std::vector<TokenUse> tokens) override {
+        add("auth " + std::to_string(state.revision),
+            [=](ImageBuilder& to) { return to.auth(state, tokens); });
     }
     void deadline(std::string_view key, ClusterTime deadline) override {
         add("deadline " + std::string(key) + " " + std::to_string(deadline.count()),

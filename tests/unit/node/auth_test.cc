@@ -6,91 +6,13 @@
 
 #include "base/secrets.h"
 #include "node/auth/logins.h"
-#include "unit/node/fake_ports.h"
+#include "unit/node/users_fixture.h"
 
 namespace kvbus::node::testing {
 namespace {
 
 using ::testing::ElementsAre;
 using ::testing::HasSubstr;
-using enum AuthChangeKind;
-
-std::string key_named(char letter) {
-    return std::string(40, letter);
-}
-
-Config config_with_keys(std::vector<std::string>* audited = nullptr) {
-    Config config{.in_flight_requests_max = 8};
-    config.keys = {.name = "n1",
-                   .public_key = key_named('1'),
-                   .server_key = key_named('c'),
-                   .server_secret_key = key_named('s'),
-                   .nodes = {{"n1", key_named('1')}, {"n2", key_named('2')}},
-                   .root_key = key_named('r')};
-    config.audits_writes = true;
-    if (audited == nullptr) return config;
-    config.audit = [audited](const AuditRecord& record) {
-        audited->push_back(std::string(record.user) + "@" + std::string(record.host) + " " +
-                           std::string(record.action) + ": " + record.target +
-                           (record.left_out > 0 ? " +" + std::to_string(record.left_out) : ""));
-    };
-    return config;
-}
-
-// Root has the key r. Alice (a) and Bob (b) may read and write "app/".
-class NodeWithUsers : public ::testing::Test {
-  protected:
-    NodeWithUsers() {
-        cluster_.advance(std::chrono::seconds{2});
-        change({.kind = add_role, .role = "app"});
-        change(grant_);
-        for (const auto& [name, letter] : {std::pair{"alice", 'a'}, {"bob", 'b'}}) {
-            change({.kind = add_user, .name = name, .public_key = key_named(letter)});
-            change({.kind = grant_role, .name = name, .role = "app"});
-        }
-        audited_.clear();
-    }
-
-    void send(char who, const wire::RequestBody& body, std::string_view token = {}) {
-        std::string frame;
-        if (!token.empty()) wire::append_request(frame, {.body = wire::Bearer{token}});
-        wire::append_request(frame, {.id = 1, .body = body});
-        cluster_.node(1).client_frame(cluster_.now(), {Blob::copy_of(key_named(who) + "host"), false, 40, 4},
-                                      frame);
-    }
-    std::vector<wire::Reply> replies_to(char who) {
-        cluster_.settle();
-        return cluster_.replies(1, key_named(who) + "host");
-    }
-    wire::Reply ask(char who, const wire::RequestBody& body, std::string_view token = {}) {
-        send(who, body, token);
-        return replies_to(who).at(0);
-    }
-    static Code code_of(const wire::Reply& reply) {
-        return std::holds_alternative<Error>(reply.body) ? std::get<Error>(reply.body).code : Code::ok;
-    }
-    static machine::Command command_of(const AuthChange& change) {
-        return machine::without_session(machine::ChangeAuth{std::make_shared<const AuthChange>(change)});
-    }
-    void change(const AuthChange& change) { ASSERT_EQ(code_of(ask('r', command_of(change))), Code::ok); }
-    AuthChange revocation() const {
-        return {.kind = revoke_permission, .role = "app", .permission = grant_.permission};
-    }
-
-    static PasswordHash hash_of_proof(const std::string& proof) {
-        return {std::string(16, 's'), 8, 1, secure_hash(proof, 32)};
-    }
-    std::string token_of(const wire::LoginRequest& login, char who = 'b') {
-        return std::get<wire::LoginReply>(ask(who, login).body).token;
-    }
-    const AuthState& state() { return cluster_.node(1).machine().auth().state(); }
-
-    const AuthChange grant_{
-        .kind = grant_permission, .role = "app", .permission = {Access::read_write, "app/", "app0"}};
-    const wire::RangeRequest read_{{.key = "app/k"}};
-    std::vector<std::string> audited_;
-    Cluster cluster_{1, config_with_keys(&audited_)};
-};
 
 TEST_F(NodeWithUsers, AWriteThatWasTakenInBeforeARevocationAndComesAfterItIsRefused) {
     send('r', command_of(revocation()));
@@ -183,7 +105,7 @@ TEST_F(NodeWithUsers, ASerializableReadOfUsersNeverTellsTheSecret) {
     EXPECT_EQ(code_of(ask('r', wire::AuthRequest{true, true})), Code::invalid_argument);
 }
 
-TEST_F(NodeWithUsers, ATokenEndsWithItsPasswordAndWithItsAge) {
+TEST_F(NodeWithUsers, ATokenEndsWithItsPasswordAndWhenItIsNotUsed) {
     const AuthChange password{.kind = set_password, .name = "alice", .password = hash_of_proof("right")};
     EXPECT_EQ(code_of(ask('b', command_of(password))), Code::permission_denied);
     EXPECT_EQ(code_of(ask('a', command_of(password))), Code::ok);
@@ -201,16 +123,13 @@ TEST_F(NodeWithUsers, ATokenEndsWithItsPasswordAndWithItsAge) {
     EXPECT_EQ(code_of(ask('b', read_, token)), Code::unauthenticated);
 
     token = token_of({"alice", "right"});
-    auto idle = [&, now = cluster_.now()](Duration time) mutable {
-        for (const Instant end = now + time; now < end; now += std::chrono::seconds{30}) {
-            cluster_.node(1).turn(now);
-            if (!cluster_.disk(1).writes.empty()) cluster_.node(1).persisted(now, cluster_.disk(1).finish());
-        }
-    };
     const wire::RangeRequest at_once{read_.query, true};
     idle(Logins::token_life - std::chrono::minutes{10});
     EXPECT_EQ(code_of(ask('b', at_once, token)), Code::ok);
-    idle(std::chrono::minutes{20});
+    cluster_.restart(1);
+    idle(Logins::token_life - std::chrono::minutes{10});
+    EXPECT_EQ(code_of(ask('b', at_once, token)), Code::ok) << "its use has renewed it";
+    idle(Logins::token_life + std::chrono::minutes{10});
     EXPECT_EQ(code_of(ask('b', at_once, token)), Code::unauthenticated);
 }
 
@@ -223,11 +142,41 @@ TEST_F(NodeWithUsers, GuessingIsSlowAndTellsNoNames) {
     EXPECT_NE(salt_of("nobody"), salt_of("somebody"));
     for (const char* name : {"alice", "nobody"}) {
         for (int i = 0; i < 5; ++i)
-            EXPECT_EQ(code_of(ask('b', wire::LoginRequest{name, "wrong"})), Code::unauthenticated);
+            EXPECT_EQ(code_of(ask('b', wire::LoginRequest{name, "wrong " + std::to_string(i)})),
+                      Code::unauthenticated);
         EXPECT_EQ(code_of(ask('b', wire::LoginRequest{name, "right"})), Code::overloaded);
     }
     cluster_.advance(std::chrono::seconds{1});
     EXPECT_NE(token_of({"alice", "right"}), "");
+}
+
+TEST_F(NodeWithUsers, GuessesSlowDownOnlyTheirSender) {
+    change({.kind = set_password, .name = "alice", .password = hash_of_proof("right")});
+    change({.kind = grant_role, .name = "bob", .role = "gateway"});
+    const auto log_in = [&](char who, std::string_view host, const std::string& proof) {
+        return code_of(ask_as(who, {.host = host}, wire::LoginRequest{"alice", proof}));
+    };
+    for (const char who : {'a', 'b'}) {
+        for (int i = 0; i < 5; ++i)
+            EXPECT_EQ(log_in(who, "guesser", std::to_string(i)), Code::unauthenticated);
+        EXPECT_EQ(log_in(who, "guesser", "right"), Code::overloaded);
+    }
+    for (int i = 0; i < 20; ++i)
+        EXPECT_EQ(log_in('b', "other", "outdated"), Code::unauthenticated);
+    EXPECT_EQ(log_in('b', "other", "right"), Code::ok);
+    EXPECT_EQ(log_in('a', "other", "right"), Code::overloaded) << "only a gateway names hosts";
+}
+
+TEST_F(NodeWithUsers, OnlyAGatewaysStreamOutlivesItsToken) {
+    change({.kind = set_password, .name = "alice", .password = hash_of_proof("right")});
+    change({.kind = grant_role, .name = "bob", .role = "gateway"});
+    const std::string token = token_of({"alice", "right"});
+    const wire::Bearer stream{.token = token, .host = "client", .is_stream = true};
+    idle(2 * Logins::token_life);
+    EXPECT_EQ(code_of(ask_as('a', stream, read_)), Code::unauthenticated);
+    EXPECT_EQ(code_of(ask_as('b', stream, read_)), Code::ok);
+    change(revocation());
+    EXPECT_EQ(code_of(ask_as('b', stream, read_)), Code::permission_denied);
 }
 
 TEST_F(NodeWithUsers, AGatewayLogsInByNameButNeverAsRoot) {

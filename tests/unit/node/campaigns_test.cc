@@ -235,7 +235,7 @@ TEST(CampaignLimits, ChangesThatNobodyCanTellAreFoundInTheMap) {
     EXPECT_TRUE(ask("writer", machine::Delete{"lock/2"}));
     EXPECT_GE(cluster.node(1).machine().compacted(), Revision{5}) << "the removal cannot be told any more";
     EXPECT_EQ(end_of(cluster, 1, "2")->code, Code::place_lost);
-    EXPECT_EQ(end_of(cluster, 1, "w")->code, Code::compacted) << "perhaps it missed something";
+    EXPECT_FALSE(end_of(cluster, 1, "w")) << "a watch that keeps up goes on";
     EXPECT_FALSE(end_of(cluster, 1, "3"));
     EXPECT_TRUE(ask("writer", machine::Delete{"lock/1"}));
     EXPECT_EQ(end_of(cluster, 1, "3")->code, Code::ok);

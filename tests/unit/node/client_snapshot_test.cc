@@ -20,7 +20,9 @@ class ClientSnapshots : public Snapshots {
     void ask(int node, const std::string& address, std::uint64_t at_least = 0,
              std::uint32_t timeout_ms = 5000) {
         cluster.request(node, address,
-                        {.id = 1, .timeout_ms = timeout_ms, .body = wire::SnapshotRequest{Index{at_least}}});
+                        {.id = 1,
+                         .timeout_ms = timeout_ms,
+                         .body = wire::SnapshotRequest{Index{at_least}, machine::level_newest}});
     }
     template <class Body>
     std::optional<Body> answer(int node, const std::string& address) {

@@ -46,6 +46,45 @@ TEST_F(Expiry, ALeaseEndsOnAllNodesThoughNobodyWrites) {
     EXPECT_EQ(cluster.node(1).machine().lease_count(), 0U);
 }
 
+class LeaseOutage : public Expiry {
+  protected:
+    void SetUp() override {
+        Expiry::SetUp();
+        grant(LeaseId{7}, seconds{3});
+        put("leased", {.lease = LeaseId{7}});
+        put("timed", {.ttl = seconds{3}});
+    }
+    void expect_that_it_did_not_count() {
+        cluster.advance(seconds{1});
+        EXPECT_TRUE(has(1, "leased") && has(1, "timed"));
+        cluster.advance(seconds{5});
+        EXPECT_FALSE(has(1, "leased") || has(1, "timed"));
+    }
+};
+
+TEST_F(LeaseOutage, OfAllProcesses) {
+    cluster.skip(seconds{7});
+    expect_that_it_did_not_count();
+}
+
+TEST_F(LeaseOutage, OfAllDisks) {
+    for (const int node : {1, 2, 3})
+        cluster.disk(node).held = true;
+    cluster.advance(seconds{7});
+    for (const int node : {1, 2, 3})
+        cluster.disk(node).held = false;
+    expect_that_it_did_not_count();
+}
+
+TEST_F(LeaseOutage, ByDisksThatAreTooFullForKeepAlives) {
+    for (const int node : {1, 2, 3})
+        cluster.disk(node).free_bytes = 12 << 20;
+    cluster.advance(seconds{7});
+    for (const int node : {1, 2, 3})
+        cluster.disk(node).free_bytes = 1 << 30;
+    expect_that_it_did_not_count();
+}
+
 TEST_F(Expiry, AKeyWithADeadlineEndsByItself) {
     put("k", {.ttl = milliseconds{700}});
     cluster.advance(milliseconds{600});

@@ -104,11 +104,12 @@ class Cluster {
 
     // Lets every node take its turns, frames arrive and disks finish, until nothing moves.
     void settle();
-    void advance(Duration time);  // in steps of a millisecond, settling after each
-    void step();                  // a millisecond, in which frames go one hop and each node has one turn
-    void elect(int node);         // by silence: only this node's clock runs
-    int join();                   // starts one more node, that nobody knows yet; its number
-    void restart(int node);       // as after a crash; what it had sent and was not delivered is lost
+    void advance(Duration time);                // in steps of a millisecond, settling after each
+    void skip(Duration time) { now_ += time; }  // in which no node runs
+    void step();             // a millisecond, in which frames go one hop and each node has one turn
+    void elect(int node);    // by silence: only this node's clock runs
+    int join();              // starts one more node, that nobody knows yet; its number
+    void restart(int node);  // as after a crash; what it had sent and was not delivered is lost
 
     void request(int node, const std::string& address, const wire::Request& request, bool single = false);
     // The reply to the request of this id, once; aborts the test's expectations when there is none.

@@ -263,6 +263,11 @@ TEST(WatchPace, ALargeDeleteIsCutShortAndItsCompactionEndsNoOtherWatch) {
     EXPECT_LT(bed.clients[all].events, 200U);
     EXPECT_EQ(bed.clients[last].events, 1U);
     EXPECT_TRUE(bed.clients[other].is_asking);
+    // Nothing retains its events here.
+    bed.write(machine::Put{"y", "v"});
+    bed.write(machine::Compact{bed.map.revision()});
+    for (int batch = 0; batch < 100; ++batch)
+        bed.map.advance({});
     bed.ask(all);
     bed.settle();
     EXPECT_EQ(bed.clients[all].code, Code::compacted);

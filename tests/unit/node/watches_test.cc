@@ -249,7 +249,17 @@ TEST_F(Watching, WhatDidNotFitAndIsCompactedInTheSameTurnIsNotPassedOver) {
     ASSERT_TRUE(woken);
     EXPECT_THAT(woken->events, ElementsAre("2 put k1=v"));
     EXPECT_EQ(std::pair(woken->next, woken->offset), std::pair(std::uint64_t{2}, std::uint64_t{1}));
-    const Told rest = must_tell({.key = "k", .range_end = "l", .from = Revision{2}, .offset = 1});
+    const wire::WatchRequest again{.key = "k", .range_end = "l", .from = Revision{2}, .offset = 1};
+    const auto compact_all = [&](std::uint64_t revision) {
+        cluster.request(1, "writer", change(machine::Put{"x", "v"}));
+        cluster.request(1, "writer", change(machine::Compact{Revision{revision}}));
+        cluster.settle();
+    };
+    compact_all(3);
+    compact_all(4);
+    EXPECT_THAT(must_tell(again).events, ElementsAre("2 put k2=v")) << "it keeps up";
+    cluster.advance(std::chrono::seconds{7});
+    const Told rest = must_tell(again);
     ASSERT_TRUE(rest.error);
     EXPECT_EQ(rest.error->code, Code::compacted);
 }

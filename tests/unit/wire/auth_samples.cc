@@ -86,7 +86,7 @@ std::vector<std::pair<std::string, std::string>> auth_samples() {
         header, ForwardedChange{1, 2, {MemberChangeKind::remove, NodeId{3}}, CredentialId{4}});
 
     ImageWriter image(1, 1 << 20, [&](SnapshotChunk chunk) { add("chunk.users") = std::move(chunk.bytes); });
-    image.auth(sample_auth_state());
+    image.auth(sample_auth_state(), {});
     image.lease(LeaseId{5}, std::chrono::milliseconds{6}, machine::ClusterTime{7}, CredentialId{3});
     SnapshotManifest manifest;
     image.finish(manifest);

@@ -128,7 +128,7 @@ std::vector<std::string> valid_messages() {
         const Latencies latencies{70'000, {1, 2}};
         append_status_reply(
             out, {1, RequestType::status, {}},
-            {.syncs = latencies, .requests = {{"put", latencies}}, .peers = {{NodeId{2}, "n2"}}});
+            {{.syncs = latencies, .requests = {{"put", latencies}}, .peers = {{NodeId{2}, "n2"}}}});
     });
     add([&](std::string& out) {
         append_request(out, {7, 0, ConnectionsRequest{70'000}});

@@ -186,11 +186,12 @@ TEST(Operations, OfALaterVersionAreReadWithoutWhatIsNew) {
         const std::string bytes = request_of(example.operation);
         const auto longer = oracle::edited(bytes, oracle::Edit::one_more);
         // Optional elements come first: nil is no options.
-        const bool is_short = example.fields == "'k' 'v'" || example.fields == "'a' 'b'";
+        const bool is_short =
+            example.fields == "'k' 'v'" || example.fields == "'a' 'b'" || example.type == "8";
         EXPECT_EQ(request_again(longer.at(0)), is_short && example.type != "6" ? std::string() : bytes);
     }
-    const auto later = oracle::write([](auto& packer) {  // [1 8 7 0 0 0 0 [] [[7 'k' 5 nil]] [] nil]
-        packer.pack_array(11);
+    const auto later = oracle::write([](auto& packer) {  // [1 8 7 0 0 0 0 [] [[7 'k' 5 nil]] [] false nil]
+        packer.pack_array(12);
         for (const int number : {1, 8, 7, 0, 0, 0, 0})
             packer.pack(number);
         packer.pack_array(0);
@@ -201,6 +202,7 @@ TEST(Operations, OfALaterVersionAreReadWithoutWhatIsNew) {
         packer.pack(5);
         packer.pack_nil();
         packer.pack_array(0);
+        packer.pack(false);
         packer.pack_nil();
     });
     EXPECT_EQ(oracle::read(request_again(later)), "[1 8 7 0 0 0 0 [] [[7 'k' 5]] []]");

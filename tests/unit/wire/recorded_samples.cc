@@ -120,13 +120,13 @@ void add_other_replies(RecordedSamples& all) {
     append_snapshot_chunk_reply(add(all, "reply.snapshot_chunk"), head(snapshot_chunk),
                                 {chunk, true, "", "bytes", 9});
     append_status_reply(add(all, "reply.status"), head(status),
-                        {.name = "n",
-                         .version = "v",
-                         .role = "r",
-                         .commit = 7,
-                         .alarms = {{"MEMORY", 9s, "m"}},
-                         .level = 2,
-                         .reads_level = 3});
+                        {{.name = "n",
+                          .version = "v",
+                          .role = "r",
+                          .commit = 7,
+                          .alarms = {{"MEMORY", 9s, "m"}},
+                          .level = 2,
+                          .reads_level = 3}});
     append_connections_reply(add(all, "reply.connections"), head(connections),
                              {{}, 9, {{1, "a", "u", 2, 3, 4, 5, 6, 7}}});
     append_settings_reply(add(all, "reply.settings"), head(settings), {{}, {{"n", "v", "o", "p"}}});

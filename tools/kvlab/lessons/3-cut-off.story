@@ -28,7 +28,7 @@ say Node $a gives up by itself
 = A leader needs to hear a majority · thesis §6.2
 wait $b role=leader term=$u
 say The others elect node $b
-| Four nodes heard nothing from their leader and moved on to term $u. Node $a had given up before. A slower node might still believe that it leads, but never in the same term, and it could do no harm: it cannot get anything onto three disks.
+| The others heard nothing from their leader, and a majority has moved on to term $u. Node $a had given up before. A slower node might still believe that it leads, but never in the same term, and it could do no harm: it cannot get anything onto three disks.
 > The new color. It means term $u, and spreads with each message.
 = One leader in a term · §5.2
 do put x 3 by=2 at=$b

@@ -1,6 +1,9 @@
 // A name service of our own: HOST.test is this machine, six.test by IPv6 only, two.test by both. While there
-// is the file that KVBUS_TEST_NAMES_HANG names, nothing is answered, whatever is asked for.
+// is the file that KVBUS_TEST_NAMES_HANG names, nothing is answered, whatever is asked for. A file HOST.test
+// in the directory KVBUS_TEST_HOSTS gives a name another address.
 #include <cstdlib>
+#include <fstream>
+#include <string>
 #include <string_view>
 
 #include <dlfcn.h>
@@ -17,6 +20,9 @@ extern "C" int getaddrinfo(const char* host, const char* service, const addrinfo
     const char* const hang = std::getenv("KVBUS_TEST_NAMES_HANG");
     while (hang != nullptr && access(hang, F_OK) == 0)
         poll(nullptr, 0, 10);
+    const char* const hosts = std::getenv("KVBUS_TEST_HOSTS");
+    if (std::string address; hosts != nullptr && std::ifstream(std::string(hosts) + "/" + host) >> address)
+        return real(address.c_str(), service, hints, found);
     const bool wants_ipv4 = hints != nullptr && hints->ai_family == AF_INET;
     if (name == "six.test") return wants_ipv4 ? EAI_NONAME : real("::1", service, hints, found);
     const int result = real("127.0.0.1", service, hints, found);

@@ -1,7 +1,10 @@
 // A disk whose syncs take as many milliseconds longer as the file KVBUS_TEST_SYNC_DELAY says, while it is
-// there. And a loop that stands still while there is a file KVBUS_TEST_LOOP_STALL.
+// there; with KVBUS_TEST_SYNC_DIR, only those below that directory. And a loop that stands still while there
+// is a file KVBUS_TEST_LOOP_STALL.
 #include <cstdlib>
+#include <filesystem>
 #include <fstream>
+#include <string>
 
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -25,7 +28,11 @@ void wait_a_step() {
     syscall(SYS_ppoll, nullptr, 0, &step, nullptr, 0);
 }
 
-void delay_sync() {
+void delay_sync(int fd) {
+    const char* const dir = std::getenv("KVBUS_TEST_SYNC_DIR");
+    if (dir != nullptr &&
+        !std::filesystem::read_symlink("/proc/self/fd/" + std::to_string(fd)).native().starts_with(dir))
+        return;
     for (int waited = 0; waited < delay_ms(); waited += step_ms)
         wait_a_step();
 }
@@ -33,17 +40,17 @@ void delay_sync() {
 }  // namespace
 
 extern "C" int fsync(int fd) {
-    delay_sync();
+    delay_sync(fd);
     return static_cast<int>(syscall(SYS_fsync, fd));
 }
 
 extern "C" int fdatasync(int fildes) {
-    delay_sync();
+    delay_sync(fildes);
     return static_cast<int>(syscall(SYS_fdatasync, fildes));
 }
 
 extern "C" ssize_t pwrite(int fd, const void* buf, size_t n, off_t offset) {
-    if ((fcntl(fd, F_GETFL) & O_DSYNC) != 0) delay_sync();
+    if ((fcntl(fd, F_GETFL) & O_DSYNC) != 0) delay_sync(fd);
     return syscall(SYS_pwrite64, fd, buf, n, offset);
 }
 

@@ -1,0 +1,85 @@
+#include "client/extensions.h"
+
+#include <utility>
+
+#include "client/client_impl.h"
+#include "client/endpoint_url.h"
+#include "client/operations.h"
+#include "client/watch_impl.h"
+#include "machine/arrange.h"
+
+namespace kvbus::client {
+
+std::unique_ptr<Client> acting_as(Client& shared, Identity identity) {
+    return Client::Impl::acting_as(shared, std::move(identity));
+}
+
+void fall_back_on_members(Client& client) {
+    if (Loop* loop = Client::Impl::of(client).loop()) loop->fall_back_on_members();
+}
+
+void send_together(Client& client, const std::function<void()>& submit) {
+    Client::Impl::of(client).loop()->corked(submit);
+}
+
+Result<wire::NodeStatus> full_status(Client& client, const std::string& endpoint) {
+    if (const Result<void> valid = validate_endpoint_url(endpoint); !valid) return valid.error();
+    auto status = Client::Impl::of(client).ask<wire::NodeStatus>(wire::StatusRequest{}, {.url = endpoint});
+    if (status) status->endpoint = endpoint;
+    return status;
+}
+
+Result<AuthResult> auth(Client& client, const wire::AuthRequest& request) {
+    return Client::Impl::of(client).ask<AuthResult>(request);
+}
+
+void auth_async(Client& client, const wire::AuthRequest& request, Client::OnAuth done) {
+    Client::Impl::of(client).submit(request, std::move(done));
+}
+
+void log_in_async(Client& client, const wire::LoginRequest& request, OnLogin done) {
+    Client::Impl::of(client).submit(request, std::move(done));
+}
+
+void read_serializable(Client& client, std::string_view key, const GetOptions& options,
+                       const ReadTarget& target, Client::OnGet done) {
+    Client::Impl::of(client).submit(wire::RangeRequest{query_of(key, options), true}, std::move(done),
+                                    {target.url, target.timeout});
+}
+
+void read_serializable(Client& client, const Txn& reads, const ReadTarget& target, Client::OnTxn done) {
+    machine::Txn txn = txn_of(reads);
+    txn.serializable = true;
+    Client::Impl::of(client).submit(machine::without_session(std::move(txn)), std::move(done),
+                                    {target.url, target.timeout});
+}
+
+void arrange(GetResult& result, std::string_view key, const GetOptions& options) {
+    const machine::RangeQuery query = query_of(key, options);
+    machine::Arrangement arrangement(query, {});
+    for (const KeyValue& kv : result.kvs)
+        if (!arrangement.add({kv.key, kv.value, kv.create_revision, kv.mod_revision, kv.version, kv.lease}))
+            break;
+    machine::RangeResult arranged;
+    arrangement.finish(arranged);
+    std::vector<KeyValue> kvs;
+    for (machine::Record& record : arranged.records) {
+        if (query.keys_only) record.value = {};
+        kvs.push_back(machine::owned(record));
+    }
+    result.kvs = std::move(kvs);
+    result.more = arranged.more;
+}
+
+Watch start_watch(Client& client, std::string_view key, const WatchOptions& options, const WatchMode& mode,
+                  OnWatch on_batch) {
+    const auto watch = std::make_shared<Watch::Impl>(
+        Client::Impl::of(mode.first_as != nullptr ? *mode.first_as : client).gate(), key, options,
+        mode.is_single_batch ? Watch::Impl::Pace::asked : Watch::Impl::Pace::automatic, std::move(on_batch));
+    watch->continue_through(Client::Impl::of(client).gate());
+    if (mode.resumes) watch->resume();
+    watch->start();
+    return Watch(watch);
+}
+
+}  // namespace kvbus::client

@@ -1,0 +1,53 @@
+// What kvetcd and kvctl need of a Client beyond the public headers. Not installed, and no part of the
+// library's binary interface. Threads and callbacks are as in <kvbus/client.h>.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include <kvbus/client.h>
+
+#include "base/time.h"
+#include "client/identity.h"
+#include "client/password_proof.h"
+#include "wire/client_frames.h"
+
+namespace kvbus::client {
+
+// As Client(shared, token), with what a gateway knows of its own client.
+[[nodiscard]] std::unique_ptr<Client> acting_as(Client& shared, Identity identity);
+// A client that stays on its endpoints uses the other members while none of those is reachable.
+void fall_back_on_members(Client& client);
+// The calls that `submit` makes leave in one frame. One thread at a time.
+void send_together(Client& client, const std::function<void()>& submit);
+
+// Client::status(), with the figures that the public struct lacks.
+[[nodiscard]] Result<wire::NodeStatus> full_status(Client& client, const std::string& endpoint);
+[[nodiscard]] Result<AuthResult> auth(Client& client, const wire::AuthRequest& request);
+void auth_async(Client& client, const wire::AuthRequest& request, Client::OnAuth done);
+void log_in_async(Client& client, const wire::LoginRequest& request,
+                  std::function<void(Result<wire::LoginReply>)> done);
+
+struct ReadTarget {
+    std::string_view url{};             // empty: the client chooses a node
+    std::optional<Duration> timeout{};  // none: the client's
+};
+void read_serializable(Client& client, std::string_view key, const GetOptions& options,
+                       const ReadTarget& target, Client::OnGet done);
+void read_serializable(Client& client, const Txn& reads, const ReadTarget& target, Client::OnTxn done);
+// Filters, sorts and limits a range that was read in pages, as a node does with a whole one.
+void arrange(GetResult& result, std::string_view key, const GetOptions& options);
+
+struct WatchMode {
+    bool resumes = true;  // may read compacted events that the node still holds
+    bool is_single_batch = false;
+    Client* first_as = nullptr;  // makes the first request, if not the watch's own client
+};
+// Unlike Client::watch(), it does not wait for the watch to begin.
+[[nodiscard]] Watch start_watch(Client& client, std::string_view key, const WatchOptions& options,
+                                const WatchMode& mode, OnWatch on_batch);
+
+}  // namespace kvbus::client

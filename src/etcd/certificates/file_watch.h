@@ -1,0 +1,32 @@
+// Notices when files have changed and then stayed unchanged for a moment, so that a writer has likely
+// finished. It polls, since a mounted secret changes through a symbolic link that inotify would not follow.
+// Loop thread.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "base/time.h"
+
+namespace kvbus::etcd {
+
+class FileWatch {
+  public:
+    explicit FileWatch(std::vector<std::string> paths) : paths_(std::move(paths)) {}
+
+    // True once for each change. Call it a few times a second.
+    [[nodiscard]] bool has_settled_change(Instant now);
+
+  private:
+    using Versions = std::vector<std::array<std::int64_t, 4>>;  // inode, size, and time of the last change
+
+    [[nodiscard]] Versions versions() const;
+
+    std::vector<std::string> paths_;
+    Versions seen_ = versions();
+    Instant settled_at_ = never;
+};
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,49 @@
+#include "machine/retention/retained_events.h"
+
+#include <algorithm>
+
+namespace kvbus::machine {
+namespace {
+
+Record viewed(const KeyValue& kv) {
+    return {kv.key, kv.value, kv.create_revision, kv.mod_revision, kv.version, kv.lease};
+}
+
+}  // namespace
+
+std::size_t RetainedEvents::Copy::bytes() const {
+    return sizeof(Copy) + 2 * record.key.size() + record.value.size() +
+           (previous ? previous->value.size() : 0);
+}
+
+void RetainedEvents::retain_from(EventPosition position) {
+    needed_ = position;
+    while (!copies_.empty() && copies_.front().position < needed_)
+        drop_oldest();
+}
+
+void RetainedEvents::add(EventPosition position, const Event& event) {
+    Copy& copy = copies_.emplace_back(Copy{position, owned(event.record), std::nullopt});
+    if (event.previous) copy.previous = owned(*event.previous);
+    bytes_ += copy.bytes();
+    while (bytes_ > bytes_max)
+        drop_oldest();
+}
+
+void RetainedEvents::drop_oldest() {
+    const Copy& oldest = copies_.front();
+    first_ = {oldest.position.revision, oldest.position.offset + 1};
+    bytes_ -= oldest.bytes();
+    copies_.pop_front();
+}
+
+bool RetainedEvents::visit(EventPosition from, const std::function<bool(const Event&)>& visit) const {
+    return std::all_of(std::ranges::lower_bound(copies_, from, {}, &Copy::position), copies_.end(),
+                       [&](const Copy& copy) {
+                           Event event{copy.record.version != 0, viewed(copy.record), std::nullopt};
+                           if (copy.previous) event.previous = viewed(*copy.previous);
+                           return visit(event);
+                       });
+}
+
+}  // namespace kvbus::machine

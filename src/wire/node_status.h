@@ -1,0 +1,21 @@
+// All that a node reports. New figures go here, since the size of EndpointStatus is part of the library's
+// binary interface. Plain data.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include <kvbus/status.h>
+#include <kvbus/types.h>
+
+namespace kvbus::wire {
+
+struct NodeStatus : EndpointStatus {
+    std::uint64_t peer_frames_dropped = 0;  // although the peer was connected
+    std::uint64_t archive_lag_ms = 0;       // the age of the oldest entry that the archive has not synced
+    std::string filesystem_warning{};       // why the data directory's filesystem is unsuitable
+    std::vector<Member> members{};          // for the status page; not on the wire
+};
+
+}  // namespace kvbus::wire

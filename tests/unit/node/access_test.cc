@@ -1,0 +1,117 @@
+// Every request of the native protocol against every kind of caller. tests/system/deployment/access_test.py
+// has the same for etcd's API.
+#include <set>
+#include <string>
+
+#include "unit/node/users_fixture.h"
+
+namespace kvbus::node::testing {
+namespace {
+
+// A caller is a letter: anonymous at a gateway (g), unknown (u), revoked (b), other prefix (o), read-only
+// (v), writer (a), root (r).
+constexpr std::string_view all_callers = "gubovar", all_users = "ovar", readers = "var", writers = "ar";
+constexpr LeaseId guarded_lease{7};  // holds app/k
+
+struct AccessCase {
+    std::string_view allowed;
+    wire::RequestBody request;
+};
+
+class AccessMatrix : public NodeWithUsers {
+  protected:
+    AccessMatrix() {
+        add_caller('o', {Access::read_write, "other/", "other0"});
+        add_caller('v', {Access::read, "app/", "app0"});
+        add_caller('g', grant_.permission);
+        change({.kind = grant_role, .name = "g", .role = "gateway"});
+        change({.kind = delete_user, .name = "bob"});
+    }
+
+    void add_caller(char letter, const Permission& permission) {
+        const std::string name(1, letter);
+        change({.kind = add_user, .name = name, .public_key = key_named(letter)});
+        change({.kind = add_role, .role = name});
+        change({.kind = grant_permission, .role = name, .permission = permission});
+        change({.kind = grant_role, .name = name, .role = name});
+    }
+
+    Code write(char who, machine::Change operation) {
+        return code_of(ask(who, machine::without_session(std::move(operation))));
+    }
+
+    std::string callers_allowed(const wire::RequestBody& request) {
+        std::string allowed;
+        for (const char who : all_callers) {
+            (void)write('r', machine::LeaseGrant{guarded_lease, std::chrono::hours{1}});
+            (void)write('r', machine::Put{.key = "app/k", .value = "1", .lease = guarded_lease});
+            send(who, request,
+                 who == 'g' ? wire::Bearer{.host = "client", .is_anonymous = true} : wire::Bearer{});
+            cluster_.advance(std::chrono::milliseconds{20});
+            const Code code = code_of(replies_to(who).at(0));
+            if (code != Code::permission_denied && code != Code::unauthenticated) allowed += who;
+        }
+        (void)write('r', machine::LeaseRevoke{guarded_lease});
+        return allowed;
+    }
+
+    static std::vector<AccessCase> cases() {
+        using namespace machine;
+        return {{writers, without_session(Put{"app/k", "v"})},
+                {"r", without_session(Put{.key = "other/k", .value = "v", .lease = guarded_lease})},
+                {writers, without_session(Delete{"app/k"})},
+                {writers, without_session(Append{"app/k", "v"})},
+                {writers, without_session(Increment{"app/k"})},
+                {writers, without_session(machine::Txn{{}, {}, {{Put{"app/k", "v"}}}})},
+                {readers, without_session(machine::Txn{{}, {{RangeQuery{"app/k"}}}, {}, true})},
+                {writers, without_session(Campaign{"app/lock", "", guarded_lease})},
+                {all_users, without_session(LeaseGrant{LeaseId{8}, std::chrono::hours{1}})},
+                {writers, without_session(LeaseRevoke{guarded_lease})},
+                {writers, without_session(LeaseKeepAlive{guarded_lease})},
+                {all_users, wire::LeaseStatusRequest{guarded_lease}},
+                {readers, wire::LeaseStatusRequest{guarded_lease, true}},
+                {readers, wire::LeasesRequest{}},
+                {readers, wire::RangeRequest{{"app/k"}}},
+                {readers, wire::RangeRequest{{"app/k"}, true}},
+                {readers, wire::WatchRequest{"app/k"}},
+                {readers, wire::UsageRequest{"app/"}},
+                {all_users, wire::StatusRequest{}},
+                {all_users, wire::MembersRequest{}},
+                {all_users, wire::AuthRequest{}},
+                {"r", wire::AuthRequest{.with_cluster_secret = true}},
+                {"", wire::AuthRequest{.etcd_method = "KV/NotInTheTable"}},
+                {"govar", wire::LoginRequest{"alice"}},
+                {"r", without_session(Compact{Revision{1}})},
+                {"r", wire::SnapshotRequest{}},
+                {"r", wire::SnapshotChunkRequest{{1}}},
+                {"r", MemberChange{.kind = MemberChangeKind::remove, .member = NodeId{9}}},
+                {"r", command_of({.kind = add_role, .role = "new"})},
+                {"r", wire::ConnectionsRequest{}},
+                {"r", wire::SettingsRequest{}},
+                {"", without_session(UseToken{{1, 2}, CredentialId{1}, CredentialId{1}})}};
+    }
+};
+
+TEST_F(AccessMatrix, HoldsForEveryRequestType) {
+    std::set covered{wire::RequestType::addressee, wire::RequestType::bearer};  // prefixes of other requests
+    for (const auto& [allowed, request] : cases()) {
+        covered.insert(wire::type_of(request));
+        EXPECT_EQ(callers_allowed(request), allowed) << wire::name_of(wire::type_of(request));
+    }
+    for (int number = 1; number < 256; ++number) {
+        const auto type = static_cast<wire::RequestType>(number);
+        EXPECT_TRUE(wire::name_of(type).empty() || covered.contains(type))
+            << "no case for " << wire::name_of(type);
+    }
+}
+
+TEST_F(AccessMatrix, GrantingALeaseGivesNoRightToTheKeysOfOthers) {
+    ASSERT_EQ(write('o', machine::LeaseGrant{guarded_lease, std::chrono::hours{1}}), Code::ok);
+    ASSERT_EQ(write('a', machine::Put{.key = "app/k", .value = "v", .lease = guarded_lease}), Code::ok);
+    EXPECT_EQ(write('o', machine::LeaseRevoke{guarded_lease}), Code::permission_denied);
+    ASSERT_EQ(write('a', machine::Delete{"app/k"}), Code::ok);
+    EXPECT_EQ(write('o', machine::LeaseRevoke{guarded_lease}), Code::ok);
+}
+
+}  // namespace
+}  // namespace kvbus::node::testing
