@@ -151,6 +151,11 @@ foreach(part access addresses certificates crowd failures inputs lockout watches
   kvbus_python_test(deployment_${part} system -m unittest deployment.${part}_test FIXTURES etcd)
 endforeach()
 
+add_test(NAME fetch_reference COMMAND ${PROJECT_SOURCE_DIR}/tools/comparison/fetch_reference_etcd ${PROJECT_BINARY_DIR}/reference-etcd)
+set_tests_properties(fetch_reference PROPERTIES LABELS system-differential FIXTURES_SETUP reference SKIP_RETURN_CODE 77 TIMEOUT 600)
+kvbus_python_test(differential_test system-differential -m unittest differential.differential_test FIXTURES reference)
+set_tests_properties(differential_test PROPERTIES TIMEOUT 3600)
+add_dependencies(tests_system-differential product)
 
 # The tests that the table of etcd's requests names are there, and the table of limits is true.
 add_test(NAME etcd_table

@@ -36,6 +36,7 @@ long_proofs=(
     'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_api.clients_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_api.churn_test'
     'env -C ../tests/system KVBUS_TEST_KEYS=100000 /usr/bin/python3 -B -m unittest etcd_api.moving_test'
+    'env KVBUS_TEST_REQUESTS=50000 ctest -V -R differential_test'
     'env -C ../tests/system /usr/bin/python3 -B -m etcd_api.speed'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest operating.systemd_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest operating.prometheus_test'

@@ -20,6 +20,7 @@ shard lint ci '' 'formatting, linters, type checks, and that every test has a ti
 shard packaging full 'install system-packaging' 'Debian packages, tarball, image, manual pages, the installed client and its ABI'
 shard embedded full 'install-embedded' 'the client by FetchContent and add_subdirectory'
 shard previous full 'system-previous' 'a rolling upgrade from release 0.12.5, and backups by its kvctl'
+shard differential full 'system-differential' 'the same random requests to kvetcd and to etcd 3.5'
 shard memory full 'system-memory' 'log, disk and memory stay level under overwrites'
 shard upstream full '' "a part of etcd's own tests"
 shard swarm full '' '100 simulated hours on fresh seeds, which must reach every rare state'
@@ -57,6 +58,7 @@ shard_simulator() { release_tests simulator; }
 shard_packaging() { release_tests packaging "${packages_to_bundle[@]}" git lintian man-db abigail-tools systemd; }
 shard_upgrade() { release_tests upgrade "${packages_of_older_release[@]}" "${packages_of_system_tests[@]}"; }
 shard_previous() { release_tests previous git "${packages_of_system_tests[@]}"; }
+shard_differential() { release_tests differential "${packages_of_system_tests[@]}"; }
 shard_embedded() { release_tests embedded git; }
 shard_memory() { release_tests memory; }
 
