@@ -141,8 +141,15 @@ std::vector<std::string> global_words(const Globals& globals) {
     return words;
 }
 
+// Only the flag --password makes a colon part of the name. NAME:PASSWORD overrides the variable.
+static std::size_t end_of_user_name(const GlobalFlags& flags) {
+    const bool has_flag =
+        !flags.password.empty() && source_of(flags.password, "--password", "KVCTL_PASSWORD") == "--password";
+    return has_flag ? std::string::npos : flags.user.find(':');
+}
+
 std::optional<std::string> password_of(const GlobalFlags& flags) {
-    if (const auto colon = flags.user.find(':'); colon != std::string::npos && flags.password.empty())
+    if (const auto colon = end_of_user_name(flags); colon != std::string::npos)
         return flags.user.substr(colon + 1);
     return flags.password.empty() ? std::nullopt : std::optional(flags.password);
 }
@@ -159,7 +166,7 @@ Result<Globals> check(const GlobalFlags& flags, const CLI::App& parsed) {
     globals.endpoints = split_endpoints(flags.endpoints);
     globals.keys = flags.keys;
     choose_keys(globals, parsed.count("--endpoints") > 0);
-    globals.user = !flags.password.empty() ? flags.user : flags.user.substr(0, flags.user.find(':'));
+    globals.user = flags.user.substr(0, end_of_user_name(flags));
     if (globals.user.empty() && password_of(flags))
         return Error{Code::invalid_argument, "there is a password and no user; name one with --user"};
     const Result<Duration> dial_timeout =

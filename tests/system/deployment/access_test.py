@@ -109,6 +109,10 @@ class Access(DeploymentCase):
         self.assertIn("invalid auth token", root.attempt("Range", **KEY))
         self.put("k", "v", **{"Grpc-Metadata-Token": root.log_in("root").token})
 
+    def test_only_the_password_flag_makes_a_colon_part_of_the_name(self):
+        self.serve_with_users().add_user("system:app", b"app")
+        self.sh("KVCTL_PASSWORD=other kvctl --user root:pw get k; kvctl --user system:app --password pw get app/k")
+
     def test_an_empty_flag_does_not_mean_root(self):
         self.found(1)
         for flag in ("--keys", "--user"):
