@@ -1,4 +1,4 @@
-foreach(tool kvctl kvbench kvlab)
+foreach(tool kvctl kvbench kvlab comparison)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${tool}/CMakeLists.txt)
     add_subdirectory(${tool})
   endif()

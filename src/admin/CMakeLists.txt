@@ -1,8 +1,4 @@
 find_package(fmt REQUIRED)
-find_package(PkgConfig REQUIRED)
-pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
-
-kvbus_library(listener SOURCES listener.cc DEPENDS kvbus_base)  # kvetcd listens too
 
 foreach(file look.css status.css live.js)
   string(MAKE_C_IDENTIFIER ${file} name)
@@ -13,6 +9,6 @@ configure_file(page_files.h.in ${PROJECT_BINARY_DIR}/generated/admin/page_files.
 
 kvbus_library(admin
   SOURCES connections.cc http_server.cc metrics.cc pages.cc published.cc status_page.cc summary.cc
-  DEPENDS kvbus_listener
-  PRIVATE_DEPENDS PkgConfig::MICROHTTPD fmt::fmt)
+  DEPENDS kvbus_http
+  PRIVATE_DEPENDS fmt::fmt)
 target_compile_options(kvbus_admin PRIVATE ${quick_to_compile})

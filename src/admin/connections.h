@@ -11,8 +11,7 @@
 
 #include "admin/pages.h"
 #include "base/time.h"
-
-struct MHD_Daemon;
+#include "http/server.h"
 
 namespace kvbus::admin {
 
@@ -38,15 +37,12 @@ class Connections {
 
   private:
     struct Connection;
-    struct Callbacks;
-    struct Stop {
-        void operator()(MHD_Daemon* daemon) const;
-    };
 
-    const Published& published_;
+    void note(int fd, bool is_open);
+
     Limits limits_;
-    std::list<Connection> open_;                // the oldest first
-    std::unique_ptr<MHD_Daemon, Stop> daemon_;  // its end removes them from the list
+    std::list<Connection> open_;            // the oldest first
+    std::unique_ptr<http::Server> server_;  // its end removes them from the list
 };
 
 }  // namespace kvbus::admin

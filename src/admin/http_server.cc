@@ -11,9 +11,9 @@
 #include <poll.h>
 #include <sys/socket.h>
 
-#include "admin/listener.h"
 #include "base/clock.h"
 #include "base/wake.h"
+#include "http/listener.h"
 
 namespace kvbus::admin {
 namespace {
@@ -29,14 +29,14 @@ int milliseconds_until(Instant then) {
 }  // namespace
 
 struct HttpServer::State {
-    State(Listener&& bound, const Published& published, const Limits& limits)
+    State(http::Listener&& bound, const Published& published, const Limits& limits)
         : listener(std::move(bound)), connections(published, limits), thread([this] { run(); }) {}
     ~State() { stop.wake(); }
 
     void run();
     void accept(int listening);
 
-    Listener listener;
+    http::Listener listener;
     Connections connections;
     Instant accepts_from;  // see `rest`
     Wake stop;
@@ -76,7 +76,7 @@ HttpServer::~HttpServer() = default;
 
 Result<std::unique_ptr<HttpServer>> HttpServer::open(const wire::TcpUrl& address, const Published& published,
                                                      const Limits& limits) {
-    auto listener = Listener::open(address);
+    auto listener = http::Listener::open(address);
     if (!listener.ok()) return listener.error();
     return std::unique_ptr<HttpServer>(
         new HttpServer(std::make_unique<State>(std::move(*listener), published, limits)));

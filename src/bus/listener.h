@@ -8,8 +8,8 @@
 
 #include "base/time.h"
 #include "bus/connections.h"
-#include "bus/door.h"
 #include "bus/handler.h"
+#include "bus/interpose/door.h"
 #include "bus/poll_set.h"
 #include "bus/url.h"
 #include "wire/auth.h"

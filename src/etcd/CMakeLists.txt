@@ -1,3 +1,5 @@
+find_package(CLI11 REQUIRED)
+find_path(BEAST_INCLUDE_DIR boost/beast/http/parser.hpp REQUIRED)
 find_package(OpenSSL 3 REQUIRED)
 find_package(Protobuf REQUIRED)
 find_package(PkgConfig REQUIRED)
@@ -6,8 +8,9 @@ pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 
 # What reads the bytes of strangers, and can be fuzzed by itself.
 kvbus_library(etcd_http
-  SOURCES framing.cc http.cc http1.cc http2.cc
+  SOURCES http/framing.cc http/http.cc http/http1.cc http/http2.cc
   PRIVATE_DEPENDS PkgConfig::NGHTTP2)
+target_include_directories(kvbus_etcd_http SYSTEM PRIVATE ${BEAST_INCLUDE_DIR})
 
 # Generated when the build is configured, since the linter needs the header and builds nothing.
 set(generated ${PROJECT_BINARY_DIR}/generated_protobuf)
@@ -22,13 +25,16 @@ target_include_directories(kvbus_etcd_messages SYSTEM PUBLIC ${generated})
 target_link_libraries(kvbus_etcd_messages PUBLIC protobuf::libprotobuf)
 
 kvbus_library(etcd
-  SOURCES auth.cc call.cc certificate_users.cc cluster.cc cluster_view.cc codec.cc connection.cc election.cc errors.cc
-          gateway.cc kv.cc lease.cc maintenance.cc methods.cc observer.cc options.cc pages.cc relayed_watch.cc router.cc
-          server.cc snapshot_file.cc snapshot_stream.cc tls.cc translation.cc watch_cursor.cc watch_stream.cc workers.cc
-          login.cc certificates/client_verifier.cc certificates/file_watch.cc
-  DEPENDS kvbus_etcd_http kvbus_etcd_messages kvbus_bolt kvbus_client_extensions kvbus_daemon kvbus_listener
-  PRIVATE_DEPENDS OpenSSL::SSL PkgConfig::SYSTEMD)
+  SOURCES cluster_view.cc gateway.cc options.cc pages.cc server.cc certificates/certificate_users.cc
+          certificates/client_verifier.cc certificates/file_watch.cc http/connection.cc http/tls.cc rpc/call.cc
+          rpc/codec.cc rpc/errors.cc rpc/methods.cc rpc/router.cc rpc/workers.cc services/auth.cc services/cluster.cc
+          services/election.cc services/kv.cc services/lease.cc services/login.cc services/maintenance.cc
+          services/observer.cc services/translation.cc snapshot/snapshot_file.cc snapshot/snapshot_stream.cc
+          watch/relayed_watch.cc watch/watch_cursor.cc watch/watch_stream.cc
+  DEPENDS kvbus_etcd_http kvbus_etcd_messages kvbus_bolt kvbus_client_extensions kvbus_config kvbus_process kvbus_listener
+  PRIVATE_DEPENDS CLI11::CLI11 OpenSSL::SSL PkgConfig::SYSTEMD)
 set_target_properties(kvbus_etcd PROPERTIES UNITY_BUILD_BATCH_SIZE 15)
+set_source_files_properties(options.cc PROPERTIES COMPILE_OPTIONS "${quick_to_compile}")
 
 add_executable(kvetcd main.cc)
 target_link_libraries(kvetcd PRIVATE kvbus_etcd)

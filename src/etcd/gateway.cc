@@ -6,8 +6,8 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "client/extensions.h"
-#include "etcd/call.h"
-#include "etcd/errors.h"
+#include "etcd/rpc/call.h"
+#include "etcd/rpc/errors.h"
 
 namespace kvbus::etcd {
 namespace {

@@ -11,13 +11,13 @@
 #include <kvbus/client.h>
 
 #include "base/log.h"
-#include "etcd/admission.h"
-#include "etcd/certificate_users.h"
+#include "etcd/certificates/certificate_users.h"
 #include "etcd/cluster_view.h"
-#include "etcd/gathering.h"
 #include "etcd/options.h"
+#include "etcd/rpc/admission.h"
+#include "etcd/rpc/gathering.h"
+#include "etcd/rpc/workers.h"
 #include "etcd/tasks.h"
-#include "etcd/workers.h"
 
 namespace kvbus::etcd {
 

@@ -12,11 +12,13 @@
 #include "base/write_within.h"
 #include "client/key_files.h"
 #include "etcd/server.h"
-#include "kvd/exit_status.h"
-#include "kvd/open_files.h"
-#include "kvd/signals.h"
+#include "process/open_files.h"
+#include "process/signals.h"
 
 namespace {
+
+// As those of kvd.
+constexpr int exit_ok = 0, exit_error = 1, exit_configuration = 3, exit_arguments = 128;
 
 using namespace kvbus;
 using namespace kvbus::etcd;
@@ -37,7 +39,7 @@ Result<TlsContext> read_files(const Options& options) {
 }
 
 void warn_if_open(const Options& options) {
-    for (const kvd::EtcdUrl& url : options.listen) {
+    for (const EtcdUrl& url : options.listen) {
         if (wire::is_loopback(url.address)) continue;
         if (!url.has_tls)
             log_warn(text_of(url) +
@@ -55,26 +57,26 @@ int run(const Options& options, const TlsContext& tls, FileWatch tls_files) {
     for (const int signal : {SIGTERM, SIGINT, SIGHUP})
         sigaddset(&handled, signal);
     pthread_sigmask(SIG_BLOCK, &handled, nullptr);
-    kvd::raise_open_files_limit();
-    kvd::reserve_descriptor_table();
+    raise_open_files_limit();
+    reserve_descriptor_table();
     write_log_aside();
     warn_if_open(options);
     Gateway gateway(options);
     {
-        const kvd::ExitOnSignal while_waiting;
+        const ExitOnSignal while_waiting;
         if (const Result<void> ready = gateway.await_cluster(); !ready)
-            return fail(ready.error(), kvd::exit_configuration);
+            return fail(ready.error(), exit_configuration);
     }
     const Result<void> served =
         serve(gateway, tls, std::move(tls_files), signalfd(-1, &handled, SFD_NONBLOCK | SFD_CLOEXEC));
-    if (!served) return fail(served.error(), kvd::exit_error);
+    if (!served) return fail(served.error(), exit_error);
     finish_log();
-    return kvd::exit_ok;
+    return exit_ok;
 }
 
 int print(const std::string& text) {
     std::fputs(text.c_str(), stdout);
-    return kvd::exit_ok;
+    return exit_ok;
 }
 
 }  // namespace
@@ -84,17 +86,16 @@ int main(int argc, char** argv) {
     std::signal(SIGPIPE, SIG_IGN);
     const Result<Flags> flags = parse_flags({argv + std::min(argc, 1), argv + argc});
     if (!flags)
-        return fail({Code::invalid_argument, flags.error().message + "; see kvetcd --help"},
-                    kvd::exit_arguments);
+        return fail({Code::invalid_argument, flags.error().message + "; see kvetcd --help"}, exit_arguments);
     if (flags->contains("help")) return print(usage());
     if (flags->contains("version")) return print("kvetcd " KVBUS_VERSION "\n");
     const Result<Options> options = options_from(*flags);
-    if (!options) return fail(options.error(), kvd::exit_configuration);
+    if (!options) return fail(options.error(), exit_configuration);
     FileWatch tls_files(options->tls.files());
     const Result<TlsContext> tls = read_files(*options);
-    if (!tls) return fail(tls.error(), kvd::exit_configuration);
+    if (!tls) return fail(tls.error(), exit_configuration);
     if (const Result<void> valid = *tls ? check_dates(*tls, options->tls) : Result<void>{}; !valid) {
-        if (flags->contains("check-config")) return fail(valid.error(), kvd::exit_configuration);
+        if (flags->contains("check-config")) return fail(valid.error(), exit_configuration);
         log_warn(valid.error().message);
     }
     if (flags->contains("check-config")) return print("kvetcd: the configuration is good\n");

@@ -6,10 +6,12 @@
 #include <filesystem>
 #include <string_view>
 
+#include <CLI/CLI.hpp>
+
 #include "base/log.h"
 #include "base/nearest_name.h"
-#include "kvd/credential.h"
-#include "kvd/setting_values.h"
+#include "config/credential.h"
+#include "config/setting_values.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -63,7 +65,7 @@ Error wrong(const std::string& message) {
 }
 
 std::vector<std::string> items_of(const std::string& list) {
-    const std::vector<std::string_view> items = kvd::list_items(list);
+    const std::vector<std::string_view> items = list_items(list);
     return {items.begin(), items.end()};
 }
 
@@ -79,10 +81,26 @@ std::string did_you_mean(std::string_view written) {
     return suggestion(written, names);
 }
 
+void declare_flags(CLI::App& app) {
+    app.name("kvetcd")->description(
+        "kvetcd: serves etcd's v3 API, by gRPC and by JSON, from a kvbus cluster.");
+    app.footer(
+        "Example: kvetcd --config /etc/kvbus/kvd.toml\n         kvd dev --etcd     (three nodes with a "
+        "kvetcd each)");
+    app.allow_extras()->set_help_flag();
+    for (const Setting& setting : settings) {
+        const std::string name = (setting.name == "help" ? "-h,--" : "--") + std::string(setting.name);
+        CLI::Option* option = setting.value.empty()
+                                  ? app.add_flag(name)
+                                  : app.add_option(name)->type_name(std::string(setting.value));
+        option->description(std::string(setting.help))->take_all();
+    }
+}
+
 // A node that listens on all addresses, or on an interface, is reached where it tells its clients.
-std::string own_endpoint(const kvd::Settings& node) {
+std::string own_endpoint(const Settings& node) {
     for (const char* key : {"advertise-client", "listen-client"})
-        if (std::string url = kvd::text_in(node, key); !url.empty()) return url;
+        if (std::string url = text_in(node, key); !url.empty()) return url;
     return "tcp://127.0.0.1:4370";
 }
 
@@ -110,13 +128,13 @@ Result<void> check_etcd_variables(const Flags& flags) {
 
 Result<std::pair<Flags, Origins>> with_file(Flags flags) {
     Origins origins;
-    kvd::SettingsFile file;
+    SettingsFile file;
     if (flags.contains("config")) {
-        auto read = kvd::read_settings_file(flags["config"]);
+        auto read = read_settings_file(flags["config"]);
         if (!read) return wrong("--config: " + read.error().message);
         file = std::move(*read);
     }
-    for (const auto& [name, value] : file.etcd.value_or(kvd::Settings{})) {
+    for (const auto& [name, value] : file.etcd.value_or(Settings{})) {
         const Setting* setting = find_setting(name);
         if (setting == nullptr || setting->is_flag_only)
             return wrong(value.place + ": [etcd] has no key '" + name + "'" +
@@ -125,22 +143,21 @@ Result<std::pair<Flags, Origins>> with_file(Flags flags) {
         if (flags.emplace(name, *value.text).second) origins[name] = value.place;
     }
     for (const char* name : {"max-request-bytes", "log-level"})
-        if (const std::string text = kvd::text_in(file.node, name); !text.empty()) flags.emplace(name, text);
+        if (const std::string text = text_in(file.node, name); !text.empty()) flags.emplace(name, text);
     if (const Result<void> read = check_etcd_variables(flags); !read) return read.error();
     const std::filesystem::path config = flags["config"];
-    flags.insert(
-        {{"listen-client-urls", std::string(kvd::default_etcd_url)},
-         {"watch-progress-notify-interval", "10m"},
-         {"kvbus-endpoints", own_endpoint(file.node)},
-         {"gateway-key",
-          kvd::find_credential("kvetcd.key", config.empty() ? "" : config.parent_path() / "kvetcd.key")},
-         {"log-level", "info"},
-         {"max-learners", "1"},
-         {"auto-tls", "false"},
-         {"anonymous-discovery", "true"},
-         {"tls-min-version", "TLS1.2"},
-         {"tls-max-version", "TLS1.3"},
-         {"client-cert-auth", "false"}});
+    flags.insert({{"listen-client-urls", std::string(default_etcd_url)},
+                  {"watch-progress-notify-interval", "10m"},
+                  {"kvbus-endpoints", own_endpoint(file.node)},
+                  {"gateway-key",
+                   find_credential("kvetcd.key", config.empty() ? "" : config.parent_path() / "kvetcd.key")},
+                  {"log-level", "info"},
+                  {"max-learners", "1"},
+                  {"auto-tls", "false"},
+                  {"anonymous-discovery", "true"},
+                  {"tls-min-version", "TLS1.2"},
+                  {"tls-max-version", "TLS1.3"},
+                  {"client-cert-auth", "false"}});
     return std::pair(std::move(flags), std::move(origins));
 }
 
@@ -176,7 +193,7 @@ Result<TlsOptions> tls_from(Flags& flags, bool is_used) {
 }
 
 Result<std::uint32_t> count_in(Flags& flags, const std::string& name) {
-    const auto count = kvd::leading_number<std::uint32_t>(flags[name]);
+    const auto count = leading_number<std::uint32_t>(flags[name]);
     if (count && count->first > 0 && count->second.empty()) return count->first;
     return wrong(name + ": is a number from 1 to 4294967295, not " + flags[name]);
 }
@@ -191,12 +208,12 @@ Result<void> read_bounds(Flags& flags, Options& options) {
         options.streams_max = *streams;
     }
     if (const std::string& text = flags["max-request-bytes"]; !text.empty()) {
-        const Result<std::size_t> bytes = kvd::parse_request_bytes(text);
+        const Result<std::size_t> bytes = parse_request_bytes(text);
         if (!bytes) return wrong("max-request-bytes: is " + bytes.error().message + ", not " + text);
         options.request_bytes_max = *bytes;
     }
     if (const std::string& text = flags["quota-backend-bytes"]; !text.empty()) {
-        const Result<std::uint64_t> bytes = kvd::parse_bytes(text);
+        const Result<std::uint64_t> bytes = parse_bytes(text);
         if (!bytes) return wrong("quota-backend-bytes: " + bytes.error().message);
         options.quota_bytes = *bytes;
     }
@@ -207,7 +224,7 @@ Result<Options> checked(Flags& flags) {
     for (const char* name : {"auto-tls", "client-cert-auth", "anonymous-discovery"})
         if (flags[name] != "true" && flags[name] != "false")
             return wrong(name + (": is true or false, not " + flags[name]));
-    auto listen = kvd::parse_etcd_urls("listen-client-urls", flags["listen-client-urls"]);
+    auto listen = parse_etcd_urls("listen-client-urls", flags["listen-client-urls"]);
     if (!listen) return listen.error();
     Options options{.listen = std::move(*listen),
                     .endpoints = items_of(flags["kvbus-endpoints"]),
@@ -215,7 +232,7 @@ Result<Options> checked(Flags& flags) {
                     .root_key = flags["root-key"]};
     options.has_anonymous_discovery = flags["anonymous-discovery"] == "true";
     if (flags.contains("advertise-client-urls")) {
-        auto advertised = kvd::parse_etcd_urls("advertise-client-urls", flags["advertise-client-urls"]);
+        auto advertised = parse_etcd_urls("advertise-client-urls", flags["advertise-client-urls"]);
         if (!advertised) return advertised.error();
         options.advertised = std::move(*advertised);
     }
@@ -227,7 +244,7 @@ Result<Options> checked(Flags& flags) {
             return wrong("kvbus-endpoints: \"" + endpoint + "\" is no URL such as tcp://127.0.0.1:4370");
     if (!options.root_key.empty() && options.gateway_key.empty())
         return wrong("root-key: needs a gateway-key beside it");
-    const Result<Duration> interval = kvd::parse_duration(flags["watch-progress-notify-interval"]);
+    const Result<Duration> interval = parse_duration(flags["watch-progress-notify-interval"]);
     if (!interval || *interval <= Duration{})
         return wrong("watch-progress-notify-interval: is a time such as 5s or 10m");
     options.progress_interval = *interval;
@@ -241,51 +258,46 @@ Result<Options> checked(Flags& flags) {
 }  // namespace
 
 bool Options::has_tls() const {
-    return std::ranges::any_of(listen, &kvd::EtcdUrl::has_tls);
+    return std::ranges::any_of(listen, &EtcdUrl::has_tls);
 }
 
 Result<Flags> parse_flags(const std::vector<std::string>& words) {
+    // CLI11 would take the next word for the value.
+    for (const std::string& word : words)
+        if (word.starts_with("--") && word.find('=') == word.size() - 1)
+            return wrong(word.substr(0, word.size() - 1) + " needs a value");
+    CLI::App app;
+    declare_flags(app);
+    try {
+        app.parse(std::vector(words.rbegin(), words.rend()));
+    } catch (const CLI::ParseError& error) {
+        return wrong(error.what());
+    }
     Flags flags;
-    for (auto word = words.begin(); word != words.end(); ++word) {
-        const std::size_t equals = word->find('=');
-        const std::string flag = *word == "-h" ? "--help" : word->substr(0, equals);
-        const Setting* setting = flag.starts_with("--") ? find_setting(flag.substr(2)) : nullptr;
-        if (setting == nullptr) return wrong("unknown flag " + flag + did_you_mean(flag));
-        std::string value = setting->value.empty() ? "true" : "";
-        if (equals != std::string::npos) {
-            value = word->substr(equals + 1);
-        } else if (value.empty() && word + 1 != words.end() && !word[1].starts_with("--")) {
-            value = *++word;
-        }
-        if (value.empty()) return wrong(flag + " needs a value");
-        if (!flags.emplace(setting->name, value).second)
+    for (const CLI::Option* option : app.parse_order()) {
+        const std::string flag = option->get_name(), &value = option->results().front();
+        if (value.empty() || value.starts_with("--")) return wrong(flag + " needs a value");
+        if (!flags.emplace(flag.substr(2), value).second)
             return wrong(flag + " is given twice; several values go into one, with commas between them");
     }
-    return flags;
+    const std::vector<std::string> unknown = app.remaining();
+    if (unknown.empty()) return flags;
+    const std::string flag = unknown.front().substr(0, unknown.front().find('='));
+    return wrong("unknown flag " + flag + did_you_mean(flag));
 }
 
 Result<Options> options_from(const Flags& given) {
     auto merged = with_file(given);
     if (!merged) return merged.error();
     auto options = checked(merged->first);
-    if (!options) return kvd::located(options.error(), merged->second);
+    if (!options) return located(options.error(), merged->second);
     return options;
 }
 
 std::string usage() {
-    std::string text =
-        "kvetcd: serves etcd's v3 API, by gRPC and by JSON, from a kvbus cluster.\nUsage: kvetcd "
-        "[OPTIONS]\n\n";
-    for (const Setting& setting : settings) {
-        text.append("  --")
-            .append(setting.name)
-            .append(setting.value.empty() ? "" : " ")
-            .append(setting.value);
-        text.append("\n        ").append(setting.help).append("\n");
-    }
-    return text +
-           "\nExample: kvetcd --config /etc/kvbus/kvd.toml\n         kvd dev --etcd     (three nodes with a "
-           "kvetcd each)\n";
+    CLI::App app;
+    declare_flags(app);
+    return app.help();
 }
 
 }  // namespace kvbus::etcd

@@ -12,15 +12,15 @@
 
 #include "base/log.h"
 #include "base/time.h"
-#include "etcd/tls.h"
-#include "kvd/etcd_urls.h"
+#include "config/etcd_urls.h"
+#include "etcd/http/tls.h"
 #include "wire/limits.h"
 
 namespace kvbus::etcd {
 
 struct Options {
-    std::vector<kvd::EtcdUrl> listen;
-    std::vector<kvd::EtcdUrl> advertised;  // none: as the node tells the cluster
+    std::vector<EtcdUrl> listen;
+    std::vector<EtcdUrl> advertised;  // none: as the node tells the cluster
     bool has_anonymous_discovery = true;
     TlsOptions tls;
     std::vector<std::string> endpoints;  // of kvbus; the first is the node beside this kvetcd

@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "etcd/gateway.h"
-#include "etcd/http.h"
+#include "etcd/http/http.h"
 
 namespace kvbus::etcd {
 

@@ -18,13 +18,13 @@
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 
-#include "admin/listener.h"
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/version.h"
-#include "etcd/connection.h"
-#include "etcd/router.h"
+#include "etcd/http/connection.h"
+#include "etcd/rpc/router.h"
+#include "http/listener.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -82,8 +82,8 @@ class Server {
 
     Result<void> listen() {
         std::string urls;
-        for (const kvd::EtcdUrl& url : gateway_.options.listen) {
-            auto listener = admin::Listener::open(url.address, "listen-client-urls");
+        for (const EtcdUrl& url : gateway_.options.listen) {
+            auto listener = http::Listener::open(url.address, "listen-client-urls");
             if (!listener) return listener.error();
             for (const int fd : listener->fds()) {
                 has_tls_[fd] = url.has_tls;
@@ -285,7 +285,7 @@ class Server {
     int signals_;
     int epoll_ = epoll_create1(EPOLL_CLOEXEC);
     std::size_t connections_max_ = connections_max();
-    std::vector<admin::Listener> listeners_;
+    std::vector<http::Listener> listeners_;
     std::map<int, bool> has_tls_;  // by listening socket
     std::unordered_map<int, Accepted> accepted_;
     std::vector<int> due_;

@@ -5,7 +5,7 @@
 
 #include "etcd/certificates/file_watch.h"
 #include "etcd/gateway.h"
-#include "etcd/tls.h"
+#include "etcd/http/tls.h"
 
 namespace kvbus::etcd {
 

@@ -14,9 +14,9 @@
 #include "base/nearest_name.h"
 #include "base/version.h"
 #include "base/write_within.h"
+#include "config/settings_file.h"
 #include "kvd/environment.h"
 #include "kvd/exit_status.h"
-#include "kvd/settings_file.h"
 
 namespace kvbus::kvd {
 namespace {

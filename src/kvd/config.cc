@@ -11,7 +11,7 @@
 
 #include "base/hash.h"
 #include "bus/url.h"
-#include "kvd/etcd_urls.h"
+#include "config/etcd_urls.h"
 #include "kvd/keys.h"
 #include "kvd/machine_memory.h"
 #include "wire/limits.h"

@@ -13,7 +13,7 @@
 
 #include "base/log.h"
 #include "base/time.h"
-#include "kvd/setting_values.h"
+#include "config/setting_values.h"
 #include "machine/machine.h"
 #include "node/node.h"
 #include "wire/tcp_url.h"

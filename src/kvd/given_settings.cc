@@ -4,9 +4,9 @@
 
 #include "base/log.h"
 #include "base/nearest_name.h"
-#include "kvd/etcd_urls.h"
+#include "config/etcd_urls.h"
+#include "config/settings_file.h"
 #include "kvd/keys.h"
-#include "kvd/settings_file.h"
 
 namespace kvbus::kvd {
 namespace {

@@ -3,7 +3,7 @@
 #include <filesystem>
 
 #include "client/key_files.h"
-#include "kvd/credential.h"
+#include "config/credential.h"
 
 namespace kvbus::kvd {
 namespace {

@@ -13,10 +13,10 @@
 #include "kvd/dev.h"
 #include "kvd/exit_status.h"
 #include "kvd/huge_pages.h"
-#include "kvd/open_files.h"
 #include "kvd/process_id.h"
 #include "kvd/recover.h"
 #include "kvd/server.h"
+#include "process/open_files.h"
 
 namespace {
 

@@ -104,7 +104,7 @@ struct Config {
     std::uint64_t follower_window_bytes = 8 << 20;  // sent and not acknowledged, per follower
     std::uint64_t log_window_bytes = 32 << 20;      // committed entries kept in memory for followers
     // Of entries that are not committed, or not on this node's own disk; above it propose() refuses. So much
-    // may still have to go there when others have filled it (storage/reserve.cc).
+    // may still have to go there when others have filled it (storage/space/reserve.cc).
     std::uint64_t uncommitted_bytes_max = 16 << 20;
     std::uint64_t seed = 1;  // of the election timeouts
     // Both are explained in raft/silence.h. Zero turns each off; leader_timeout needs stall_min.

@@ -18,7 +18,7 @@ namespace kvbus::storage {
 // What was created in `dir` is there after a power cut too.
 [[nodiscard]] Result<void> sync_directory(const std::filesystem::path& dir);
 
-// Files whose names begin so hold nothing but space (storage/reserve.h).
+// Files whose names begin so hold nothing but space (storage/space/reserve.h).
 constexpr std::string_view reserve_name = "RESERVE";
 
 // What a filesystem still takes from this user. It may lack inodes while it has bytes, and the other way

@@ -13,7 +13,7 @@
 #include "machine/machine.h"
 #include "raft/types.h"
 #include "storage/rocks.h"
-#include "storage/snapshot_store.h"
+#include "storage/snapshot/snapshot_store.h"
 #include "storage/wal/log_map.h"
 #include "wire/log_record.h"
 #include "wire/snapshot.h"

@@ -14,12 +14,12 @@
 #include "storage/durable_mark.h"
 #include "storage/errors.h"
 #include "storage/log_cursor.h"
-#include "storage/reserve.h"
 #include "storage/restore.h"
 #include "storage/rocks.h"
 #include "storage/rocks_errors.h"
 #include "storage/snapshot_loader.h"
-#include "storage/torn_end.h"
+#include "storage/space/reserve.h"
+#include "storage/wal/torn_end.h"
 
 namespace kvbus::storage {
 namespace {

@@ -21,7 +21,7 @@
 #include "raft/core.h"
 #include "storage/data_dir.h"
 #include "storage/log_loader.h"
-#include "storage/snapshot_store.h"
+#include "storage/snapshot/snapshot_store.h"
 #include "wire/log_record.h"
 #include "wire/snapshot.h"
 
@@ -37,7 +37,8 @@ struct StoreOptions {
     bool provisional = false;
     // Asked for the identity instead, when there is none yet. Without both, a directory must have one.
     std::function<Result<wire::Identity>()> newcomer{};
-    std::uint64_t disk_free_min = 0;  // above it some space is kept for the log itself (storage/reserve.h)
+    std::uint64_t disk_free_min =
+        0;  // above it some space is kept for the log itself (storage/space/reserve.h)
 };
 
 class LogStore {

@@ -18,7 +18,7 @@
 #include "storage/format/pinned_options.h"
 #include "storage/rocks_errors.h"
 #include "storage/rocks_logger.h"
-#include "storage/room_ahead.h"
+#include "storage/space/room_ahead.h"
 #include "storage/wal/file_system.h"
 #include "wire/big_endian.h"
 #include "wire/limits.h"
@@ -59,7 +59,7 @@ rocksdb::DBOptions database_options(bool create) {
     options.paranoid_checks = true;
     // What a killed process had written but not yet synced is read back too. It must be durable before this
     // node speaks of it, and the flush at the end of the recovery makes it so. For the entries in a
-    // segment storage/torn_end.h does.
+    // segment storage/wal/torn_end.h does.
     options.avoid_flush_during_recovery = false;
 
     // There is one writer, so all that coordinates several of them only costs.

@@ -12,7 +12,7 @@
 #include <kvbus/error.h>
 
 #include "base/ids.h"
-#include "storage/reserve.h"
+#include "storage/space/reserve.h"
 #include "storage/wal/segments.h"
 
 namespace rocksdb {
@@ -37,7 +37,7 @@ using LogKey = std::array<char, sizeof(std::uint64_t)>;
 [[nodiscard]] LogKey log_key(Index index);
 [[nodiscard]] Index index_of(std::string_view key);  // zero when it is no such key
 
-// Keys of `chunks`: storage/snapshot_tables.h.
+// Keys of `chunks`: storage/snapshot/snapshot_tables.h.
 [[nodiscard]] std::string chunk_key(std::uint64_t snapshot, std::uint64_t serial);
 
 // Small: it costs its size in memory, twice while it is flushed, and as much of the WAL is read at the next
@@ -66,7 +66,7 @@ struct Rocks {
 
     // Opens what is there. Creates it only if told to: over a database that lost its files, RocksDB would
     // make a new one and delete the rest.
-    // `disk_free_min`: see storage/reserve.h.
+    // `disk_free_min`: see storage/space/reserve.h.
     [[nodiscard]] static Result<std::unique_ptr<Rocks>> open(const std::filesystem::path& dir, bool create,
                                                              std::uint64_t disk_free_min = 0);
 

@@ -7,7 +7,7 @@
 #include <kvbus/error.h>
 
 #include "machine/machine.h"
-#include "storage/snapshot_store.h"
+#include "storage/snapshot/snapshot_store.h"
 #include "wire/snapshot.h"
 
 namespace kvbus::storage {

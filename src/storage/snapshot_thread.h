@@ -18,7 +18,7 @@
 
 #include "base/time.h"
 #include "machine/machine.h"
-#include "storage/snapshot_store.h"
+#include "storage/snapshot/snapshot_store.h"
 #include "wire/snapshot.h"
 
 namespace kvbus::storage {

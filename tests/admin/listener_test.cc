@@ -1,5 +1,5 @@
 // On which addresses the HTTP side listens, and what it says when it cannot.
-#include "admin/listener.h"
+#include "http/listener.h"
 
 #include <fstream>
 #include <string>
@@ -25,9 +25,9 @@ using testing::HasSubstr;
 
 TEST(Listener, TwoCannotHaveOneAddress) {
     const bus::test::ReservedPort port;
-    const auto first = Listener::open({"127.0.0.1", port.number()});
+    const auto first = http::Listener::open({"127.0.0.1", port.number()});
     ASSERT_TRUE(first.ok()) << first.error().message;
-    const auto second = Listener::open({"127.0.0.1", port.number()});
+    const auto second = http::Listener::open({"127.0.0.1", port.number()});
     ASSERT_FALSE(second.ok());
     EXPECT_EQ(second.error().code, Code::in_use);
     EXPECT_THAT(second.error().message, HasSubstr("127.0.0.1:" + std::to_string(port.number()) +
@@ -37,7 +37,7 @@ TEST(Listener, TwoCannotHaveOneAddress) {
 TEST(Listener, AnAddressOfAnotherMachineMayComeLater) {
     for (const auto& [address, written] : {std::pair{wire::TcpUrl{"192.0.2.1", 4372}, "192.0.2.1:4372"},
                                            {{"2001:db8::1", 4372, true}, "[2001:db8::1]:4372"}}) {
-        const auto listener = Listener::open(address);
+        const auto listener = http::Listener::open(address);
         ASSERT_FALSE(listener.ok());
         EXPECT_EQ(listener.error().code, Code::io);
         EXPECT_THAT(listener.error().message, HasSubstr(written));
@@ -80,7 +80,7 @@ void expect_served(const std::string& host, bool ipv6, bool by_ipv4, bool by_ipv
         const auto answer = ask(port, "GET /health HTTP/1.1", "", Loopback::ipv6);
         EXPECT_THAT(answer, HasSubstr("health")) << host;
     }
-    const auto second = Listener::open({"*", port});
+    const auto second = http::Listener::open({"*", port});
     ASSERT_FALSE(second.ok()) << host;
     EXPECT_EQ(second.error().code, Code::in_use) << host;
 }
@@ -109,8 +109,8 @@ TEST(Listener, ANameStandsForAllOfItsAddresses) {
         if (!has_network) return;
         expect_served("both", false, true, true);
         for (const wire::TcpUrl& taken : {wire::TcpUrl{"::1", 4372, true}, {"127.0.0.1", 4372}}) {
-            const auto first = Listener::open(taken);
-            const auto second = Listener::open({"both", taken.port});
+            const auto first = http::Listener::open(taken);
+            const auto second = http::Listener::open({"both", taken.port});
             ASSERT_FALSE(second.ok()) << taken.host;
             EXPECT_EQ(second.error().code, Code::in_use);
         }

@@ -1,5 +1,5 @@
 // The test's thread plays libzmq's, on pairs of sockets.
-#include "bus/hang_ups.h"
+#include "bus/interpose/hang_ups.h"
 
 #include <array>
 #include <deque>

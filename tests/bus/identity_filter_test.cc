@@ -1,4 +1,4 @@
-#include "bus/identity_filter.h"
+#include "bus/interpose/identity_filter.h"
 
 #include <algorithm>
 #include <string>

@@ -1,4 +1,4 @@
-#include "etcd/fair_queue.h"
+#include "etcd/rpc/fair_queue.h"
 
 #include <string>
 

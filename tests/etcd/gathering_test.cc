@@ -1,4 +1,4 @@
-#include "etcd/gathering.h"
+#include "etcd/rpc/gathering.h"
 
 #include <gtest/gtest.h>
 

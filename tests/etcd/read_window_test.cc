@@ -1,4 +1,4 @@
-#include "etcd/read_window.h"
+#include "etcd/rpc/read_window.h"
 
 #include <gtest/gtest.h>
 

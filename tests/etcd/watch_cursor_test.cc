@@ -1,4 +1,4 @@
-#include "etcd/watch_cursor.h"
+#include "etcd/watch/watch_cursor.h"
 
 #include <gmock/gmock.h>
 

@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "bolt/reader.h"
-#include "kvctl/etcd_snapshot.h"
+#include "kvctl/backup/etcd_snapshot.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace kvbus;

@@ -5,8 +5,8 @@
 #include <string>
 
 #include "base/check.h"
-#include "etcd/framing.h"
-#include "etcd/http.h"
+#include "etcd/http/framing.h"
+#include "etcd/http/http.h"
 
 namespace kvbus::etcd {
 namespace {

@@ -7,11 +7,11 @@
 #include <nlohmann/json.hpp>
 
 #include "base/check.h"
-#include "etcd/codec.h"
 #include "etcd/etcd.pb.h"
-#include "etcd/framing.h"
-#include "kvctl/json_records.h"
+#include "etcd/http/framing.h"
+#include "etcd/rpc/codec.h"
 #include "kvctl/key_lines.h"
+#include "kvctl/text/json_records.h"
 
 namespace kvbus {
 namespace {

@@ -14,12 +14,6 @@ target_link_libraries(sim PUBLIC kvbus_node_simulated kvbus_client_core_simulate
                           PRIVATE CLI11::CLI11 fmt::fmt)
 target_include_directories(sim PUBLIC ${PROJECT_SOURCE_DIR}/tests)
 
-# Runs as a person sees them. It links nothing of src, so that kvlab can link it beside the client library.
-find_package(nlohmann_json REQUIRED)
-add_library(recording STATIC recording/link_sentences.cc recording/narrator.cc recording/output.cc recording/tail.cc)
-target_link_libraries(recording PUBLIC kvbus_options PRIVATE fmt::fmt nlohmann_json::nlohmann_json)
-target_include_directories(recording PUBLIC ${PROJECT_SOURCE_DIR}/tests)
-
 file(GLOB_RECURSE with_mutants RELATIVE ${PROJECT_SOURCE_DIR} CONFIGURE_DEPENDS
      ${PROJECT_SOURCE_DIR}/src/*.cc ${PROJECT_SOURCE_DIR}/src/*.h)
 list(APPEND with_mutants tests/sim/disk.cc)
@@ -34,11 +28,9 @@ set_source_files_properties(${sites} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 add_library(story STATIC
   story/act_sentences.cc story/apart.cc story/commands.cc story/condition.cc story/hunt.cc story/labels.cc
   story/node_view.cc story/recorder.cc story/script.cc story/small_plans.cc story/story.cc story/tell.cc ${sites})
-target_link_libraries(story PUBLIC sim recording PRIVATE fmt::fmt)
-foreach(library recording story)
-  target_compile_options(${library} PRIVATE ${quick_to_compile})
-  set_target_properties(${library} PROPERTIES UNITY_BUILD_BATCH_SIZE 16)
-endforeach()
+target_link_libraries(story PUBLIC sim kvbus_recording PRIVATE fmt::fmt)
+target_compile_options(story PRIVATE ${quick_to_compile})
+set_target_properties(story PROPERTIES UNITY_BUILD_BATCH_SIZE 16)
 
 add_executable(kvsim main.cc)
 target_link_libraries(kvsim PRIVATE story)

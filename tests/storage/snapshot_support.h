@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "raft/types.h"
-#include "storage/snapshot_store.h"
+#include "storage/snapshot/snapshot_store.h"
 #include "wire/snapshot.h"
 
 namespace kvbus::storage {

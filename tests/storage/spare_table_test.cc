@@ -1,4 +1,4 @@
-#include "storage/spare_table.h"
+#include "storage/snapshot/spare_table.h"
 
 #include <filesystem>
 #include <future>

@@ -14,8 +14,8 @@
 #include <rocksdb/file_system.h>
 
 #include "base/random.h"
-#include "storage/reserve.h"
 #include "storage/snapshot_support.h"
+#include "storage/space/reserve.h"
 #include "storage/support.h"
 #include "storage/wal/file_system.h"
 #include "storage/wal/log_file.h"

@@ -105,7 +105,7 @@ target_compile_definitions(trouble_test
 
 add_executable(endurance_test
   endurance/crowd.cc endurance/load.cc endurance/main.cc endurance/trouble.cc longevity/figures.cc trouble/preload.cc
-  ../bus/support/raw_connection.cc ${PROJECT_SOURCE_DIR}/src/kvd/open_files.cc)
+  ../bus/support/raw_connection.cc ${PROJECT_SOURCE_DIR}/src/process/open_files.cc)
 target_link_libraries(endurance_test PRIVATE system_harness CLI11::CLI11)
 target_compile_definitions(endurance_test PRIVATE KVBUS_TEST_PRELOADS="${CMAKE_CURRENT_BINARY_DIR}")
 add_dependencies(endurance_test preload_names)

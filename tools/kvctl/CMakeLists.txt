@@ -4,7 +4,7 @@ find_package(PkgConfig REQUIRED)
 pkg_check_modules(libedit REQUIRED IMPORTED_TARGET libedit)
 
 # All but main, which tests/unit/kvctl uses too.
-file(GLOB sources CONFIGURE_DEPENDS *.cc)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cc)
 list(FILTER sources EXCLUDE REGEX "/main\\.cc$")
 kvbus_library(kvctl
   SOURCES ${sources}
@@ -13,7 +13,7 @@ kvbus_library(kvctl
 # With -I, the script tools/compare would hide the standard header <compare>.
 target_compile_options(kvbus_kvctl PUBLIC -iquote${PROJECT_SOURCE_DIR}/tools)
 # An import spends its time here.
-set_source_files_properties(json_records.cc key_lines.cc text_input.cc
+set_source_files_properties(text/json_records.cc key_lines.cc text/text_input.cc
   PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O2>)
 target_compile_options(kvbus_kvctl PRIVATE ${quick_to_compile})
 set_target_properties(kvbus_kvctl PROPERTIES UNITY_BUILD_BATCH_SIZE 24)  # CLI11 alone takes seconds

@@ -1,8 +1,8 @@
 // One "Name" : value a line, for scripts without a JSON parser. The names are etcdctl's, and ours for what it
 // has not.
 #include "kvctl/go_duration.h"
+#include "kvctl/monitor/status_figures.h"
 #include "kvctl/printer.h"
-#include "kvctl/status_figures.h"
 #include "kvctl/text_forms.h"
 
 namespace kvbus::kvctl {

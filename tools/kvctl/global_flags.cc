@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "base/nearest_name.h"
-#include "kvctl/credentials.h"
+#include "kvctl/auth/credentials.h"
 #include "kvctl/go_duration.h"
 #include "kvctl/output.h"
 

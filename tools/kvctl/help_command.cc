@@ -4,7 +4,7 @@
 #include "kvctl/command_line.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/program.h"
-#include "kvctl/unknown_words.h"
+#include "kvctl/text/unknown_words.h"
 
 namespace kvbus::kvctl {
 namespace {

@@ -6,12 +6,12 @@
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
 #include "kvctl/input.h"
-#include "kvctl/json_records.h"
 #include "kvctl/key_lines.h"
 #include "kvctl/lease_lookup.h"
 #include "kvctl/output.h"
 #include "kvctl/parse_text.h"
 #include "kvctl/progress.h"
+#include "kvctl/text/json_records.h"
 #include "kvctl/text_forms.h"
 
 namespace kvbus::kvctl {

@@ -6,8 +6,8 @@
 #include "base/overloaded.h"
 #include "kvctl/go_duration.h"
 #include "kvctl/json_object.h"
+#include "kvctl/monitor/status_figures.h"
 #include "kvctl/printer.h"
-#include "kvctl/status_figures.h"
 #include "kvctl/text_forms.h"
 
 namespace kvbus::kvctl {

@@ -8,7 +8,7 @@
 
 #include <kvbus/error.h>
 
-#include "kvctl/text_input.h"
+#include "kvctl/text/text_input.h"
 #include "wire/limits.h"
 
 namespace kvbus::kvctl {

@@ -11,9 +11,9 @@
 #include "kvctl/command_line.h"
 #include "kvctl/commands.h"
 #include "kvctl/exit_status.h"
-#include "kvctl/help_layout.h"
 #include "kvctl/output.h"
-#include "kvctl/unknown_words.h"
+#include "kvctl/text/help_layout.h"
+#include "kvctl/text/unknown_words.h"
 
 namespace kvbus::kvctl {
 namespace {

@@ -5,8 +5,8 @@
 #include <kvbus/password.h>
 
 #include "client/extensions.h"
+#include "kvctl/auth/credentials.h"
 #include "kvctl/command.h"
-#include "kvctl/credentials.h"
 
 namespace kvbus::kvctl {
 

@@ -2,8 +2,8 @@
 #include <filesystem>
 
 #include "kvctl/add_command.h"
-#include "kvctl/backup_files.h"
-#include "kvctl/etcd_snapshot.h"
+#include "kvctl/backup/backup_files.h"
+#include "kvctl/backup/etcd_snapshot.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
 #include "kvctl/input.h"

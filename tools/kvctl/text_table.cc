@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "kvctl/table_layout.h"
-#include "kvctl/text_width.h"
+#include "kvctl/text/table_layout.h"
+#include "kvctl/text/text_width.h"
 
 namespace kvbus::kvctl {
 namespace {

@@ -8,7 +8,7 @@
 
 #include "kvlab/built_in_files.h"
 #include "kvlab/same_origin.h"
-#include "sim/recording/output.h"
+#include "recording/output.h"
 
 namespace kvbus::lab {
 namespace {

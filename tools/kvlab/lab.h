@@ -7,11 +7,16 @@
 #include <string>
 #include <vector>
 
-#include "kvlab/http_server.h"
+#include "http/server.h"
 #include "kvlab/live_cluster.h"
 #include "kvlab/simulator.h"
 
 namespace kvbus::lab {
+
+using http::Request;
+using http::Response;
+
+inline constexpr std::size_t body_bytes_max = 256 << 10;
 
 struct LabOptions {
     std::filesystem::path simulator;

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "base/clock.h"
-#include "sim/recording/output.h"
-#include "sim/recording/tail.h"
+#include "recording/output.h"
+#include "recording/tail.h"
 
 namespace kvbus::lab {
 namespace {

@@ -10,8 +10,8 @@
 #include <kvbus/client.h>
 
 #include "base/time.h"
-#include "sim/recording/narrator.h"
-#include "sim/recording/recording.h"
+#include "recording/narrator.h"
+#include "recording/recording.h"
 
 namespace kvbus::lab {
 

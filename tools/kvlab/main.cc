@@ -11,7 +11,7 @@
 
 #include "base/own_program.h"
 #include "base/version.h"
-#include "kvlab/http_server.h"
+#include "http/server.h"
 #include "kvlab/lab.h"
 #include "kvlab/same_origin.h"
 
@@ -121,8 +121,10 @@ std::string text_of_file(const std::string& path) {
         if (const auto run = lab.replay(); !run.ok())
             give_up(exit_failure, flags.replay_file + ": " + run.error().message);
     }
-    const auto server =
-        HttpServer::open(address, [&lab](const Request& request) { return lab.answer(request); });
+    const auto server = http::Server::listen(
+        address, {.answer = [&lab](const Request& request) { return lab.answer(request); },
+                  .body_bytes_max = body_bytes_max,
+                  .headers = same_origin_headers});
     if (!server.ok())
         give_up(exit_failure, "cannot listen on " + flags.listen + ": " + server.error().message +
                                   "; --listen 127.0.0.1:0 takes a free port");

@@ -5,9 +5,18 @@
 #include <optional>
 #include <string>
 
-#include "kvlab/http_server.h"
+#include "http/server.h"
 
 namespace kvbus::lab {
+
+using http::Request;
+
+// The page can ask no other host for anything, and no other page can frame it or take its files.
+inline const http::Headers same_origin_headers = {
+    {"Content-Security-Policy", "default-src 'self'; img-src 'self' data:; frame-ancestors 'none'"},
+    {"Cross-Origin-Resource-Policy", "same-origin"},
+    {"X-Content-Type-Options", "nosniff"},
+    {"Cache-Control", "no-store"}};
 
 // localhost, ::1 or 127.x.x.x. A name that only begins like one of these is none.
 [[nodiscard]] bool is_loopback_address(const wire::TcpUrl& url);

@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/random.h"
-#include "bus/door.h"
+#include "bus/interpose/door.h"
 #include "bus/poll_set.h"
 #include "zmq/curve.h"
 #include "zmq/socket.h"

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "etcd/tls.h"
+#include "etcd/http/tls.h"
 
 namespace kvbus::etcd {
 

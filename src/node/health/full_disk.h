@@ -6,8 +6,8 @@
 // - Below a quarter of it a leader refuses all writes.
 // - Below an eighth a node takes no more entries (raft::Core::set_room), and sends readers to other nodes.
 //
-// Entries under way go into the log's reserve (storage/reserve.h). A write to the log that fails all the same
-// ends the process (kvd/server.cc).
+// Entries under way go into the log's reserve (storage/space/reserve.h). A write to the log that fails all
+// the same ends the process (kvd/server.cc).
 #pragma once
 
 #include <optional>

@@ -11,7 +11,7 @@ void pin_newer_options(auto& options) {
     if constexpr (requires { options.write_identity_file; }) options.write_identity_file = true;
     // Adds a record type that storage/wal/fragment.h does not know.
     if constexpr (requires { options.track_and_verify_wals; }) options.track_and_verify_wals = false;
-    // Recovery assumes that the newest WAL file is the one being written (storage/torn_end.cc).
+    // Recovery assumes that the newest WAL file is the one being written (storage/wal/torn_end.cc).
     if constexpr (requires { options.async_wal_precreate; }) options.async_wal_precreate = false;
     if constexpr (requires { options.reuse_manifest_on_open; }) options.reuse_manifest_on_open = false;
     if constexpr (requires { options.optimize_manifest_for_recovery; })

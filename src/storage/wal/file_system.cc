@@ -103,7 +103,7 @@ class SegmentFileSystem final : public rocksdb::FileSystemWrapper {
         return status_of(writer);
     }
 
-    // RocksDB would give back a log's unused room so. storage/torn_end.h has done that.
+    // RocksDB would give back a log's unused room so. storage/wal/torn_end.h has done that.
     IOStatus ReopenWritableFile(const std::string& name, const rocksdb::FileOptions& options,
                                 std::unique_ptr<rocksdb::FSWritableFile>* file,
                                 IODebugContext* debug) override {

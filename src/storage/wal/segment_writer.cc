@@ -7,7 +7,7 @@
 #include <fcntl.h>
 
 #include "base/check.h"
-#include "storage/reserve.h"
+#include "storage/space/reserve.h"
 
 namespace kvbus::storage {
 namespace {

@@ -7,7 +7,7 @@
 #include <fcntl.h>
 #include <rocksdb/env.h>
 
-#include "storage/reserve.h"
+#include "storage/space/reserve.h"
 #include "storage/wal/log_file.h"
 
 namespace kvbus::storage {

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "sim/recording/narrator.h"
+#include "recording/narrator.h"
 
 namespace kvbus::sim {
 namespace {

@@ -9,9 +9,9 @@
 
 #include "base/mutant.h"
 #include "base/time.h"
+#include "recording/recording.h"
 #include "sim/campaign.h"
 #include "sim/plan.h"
-#include "sim/recording/recording.h"
 
 namespace kvbus::sim {
 

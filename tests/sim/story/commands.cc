@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "sim/recording/tail.h"
+#include "recording/tail.h"
 #include "sim/story/apart.h"
 #include "sim/story/hunt.h"
 #include "sim/story/mutant_sites.h"

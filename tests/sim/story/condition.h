@@ -9,7 +9,7 @@
 
 #include <kvbus/error.h>
 
-#include "sim/recording/recording.h"
+#include "recording/recording.h"
 
 namespace kvbus::sim {
 

@@ -6,8 +6,8 @@
 #include <string_view>
 
 #include "raft/types.h"
+#include "recording/recording.h"
 #include "sim/onlooker.h"
-#include "sim/recording/recording.h"
 #include "wire/client_frames.h"
 
 namespace kvbus::sim {

@@ -2,7 +2,7 @@
 // which a mutant may have misled. One thread.
 #pragma once
 
-#include "sim/recording/recording.h"
+#include "recording/recording.h"
 #include "sim/replica.h"
 
 namespace kvbus::sim {

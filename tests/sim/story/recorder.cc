@@ -6,11 +6,11 @@
 #include <utility>
 #include <vector>
 
+#include "recording/narrator.h"
 #include "scenario/violation.h"
 #include "sim/members.h"
 #include "sim/number.h"
 #include "sim/perform.h"
-#include "sim/recording/narrator.h"
 #include "sim/story/act_sentences.h"
 #include "sim/story/labels.h"
 #include "sim/story/node_view.h"

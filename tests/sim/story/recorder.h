@@ -5,8 +5,8 @@
 
 #include <functional>
 
+#include "recording/recording.h"
 #include "sim/plan.h"
-#include "sim/recording/recording.h"
 
 namespace kvbus::sim {
 

@@ -12,8 +12,8 @@
 #include <kvbus/error.h>
 
 #include "base/mutant.h"
+#include "recording/output.h"
 #include "sim/plan.h"
-#include "sim/recording/output.h"
 
 namespace kvbus::sim {
 

@@ -8,8 +8,8 @@
 
 #include "base/check.h"
 #include "base/log.h"
-#include "sim/recording/link_sentences.h"
-#include "sim/recording/tail.h"
+#include "recording/link_sentences.h"
+#include "recording/tail.h"
 #include "sim/run.h"
 #include "sim/story/apart.h"
 #include "sim/story/condition.h"

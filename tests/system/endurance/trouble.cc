@@ -7,7 +7,7 @@
 
 #include "base/clock.h"
 #include "bus/support/raw_connection.h"
-#include "kvd/open_files.h"
+#include "process/open_files.h"
 #include "system/endurance/crowd.h"
 #include "system/harness/log_reader.h"
 #include "system/harness/small_disk.h"
@@ -119,7 +119,7 @@ class NoDescriptors final : public Trouble {
         return {.flags = {"--snapshot-log-bytes", "1MiB", "--snapshot-log-percent", "0"}};
     }
     void begin(harness::Cluster& cluster) override {
-        kvd::raise_open_files_limit();  // a shell's 1,024 are too few for this side of the connections
+        raise_open_files_limit();  // a shell's 1,024 are too few for this side of the connections
         const rlimit few{512, 512};
         for (int node = 0; node < cluster.size(); ++node)
             if (prlimit(cluster.pid(node), RLIMIT_NOFILE, &few, nullptr) != 0)

@@ -205,7 +205,7 @@ TEST_F(ClientsTest, ThatWriteOnceAndGoLeaveRoomForOthers) {
     EXPECT_EQ(put.status(), 0) << put.err;
 }
 
-// libzmq alone would serve only the first of them (bus/identity_filter.h).
+// libzmq alone would serve only the first of them (bus/interpose/identity_filter.h).
 TEST_F(ClientsTest, WithAnIdentityThatIsTakenAreAnswered) {
     start();
     const auto ask = [&] {

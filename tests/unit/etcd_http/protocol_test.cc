@@ -6,8 +6,8 @@
 #include <gmock/gmock.h>
 
 #include "base/random.h"
-#include "etcd/framing.h"
-#include "etcd/http.h"
+#include "etcd/http/framing.h"
+#include "etcd/http/http.h"
 
 namespace kvbus::etcd {
 namespace {

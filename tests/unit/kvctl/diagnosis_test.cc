@@ -1,11 +1,11 @@
 // What doctor finds, and what top shows.
-#include "kvctl/diagnosis.h"
+#include "kvctl/monitor/diagnosis.h"
 
 #include <gmock/gmock.h>
 
 #include "base/latencies.h"
-#include "kvctl/time_of_day.h"
-#include "kvctl/top_screen.h"
+#include "kvctl/monitor/top_screen.h"
+#include "kvctl/text/time_of_day.h"
 
 namespace kvbus::kvctl {
 namespace {

@@ -1,4 +1,4 @@
-#include "kvctl/perf_verdict.h"
+#include "kvctl/monitor/perf_verdict.h"
 
 #include <gtest/gtest.h>
 

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "kvctl/status_figures.h"
+#include "kvctl/monitor/status_figures.h"
 #include "unit/kvctl/printing.h"
 
 namespace kvbus::kvctl {

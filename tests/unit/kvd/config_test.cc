@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "client/key_files.h"
-#include "kvd/setting_values.h"
+#include "config/setting_values.h"
 
 namespace kvbus::kvd {
 namespace {

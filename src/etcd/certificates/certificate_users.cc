@@ -1,0 +1,59 @@
+#include "etcd/certificates/certificate_users.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <kvbus/password.h>
+
+#include "base/clock.h"
+
+namespace kvbus::etcd {
+namespace {
+
+constexpr Duration token_kept = std::chrono::hours{1};  // of the twelve that it lasts
+constexpr Duration absence_kept = std::chrono::minutes{1};
+constexpr Duration root_kept = std::chrono::seconds{1};  // no node checks that user's calls
+constexpr std::size_t identities_kept_max = 10'000;
+
+}  // namespace
+
+const CertificateUsers::Identity* CertificateUsers::find(const std::string& name) const {
+    const auto known = known_.find(name);
+    return known != known_.end() && monotonic_now() < known->second.until ? &known->second.identity : nullptr;
+}
+
+void CertificateUsers::log_in(const std::string& name, OnIdentity done) {
+    std::vector<OnIdentity>& waiting = waiting_[name];
+    waiting.push_back(std::move(done));
+    if (waiting.size() > 1) return;
+    auto tell = tasks_.on_loop([this, name](const Result<Identity>& identity) { logged_in(name, identity); });
+    if (!workers_.add([this, name, tell]() mutable { tell(ask_for(name)); }))
+        tell(Result<Identity>(Error{Code::overloaded, "too many logins wait"}));
+}
+
+Result<CertificateUsers::Identity> CertificateUsers::ask_for(const std::string& name) const {
+    const Result<std::string> token = log_in_by_name(client_, name);
+    if (token) return Identity{*token};
+    if (token.error().code != Code::unauthenticated) return token.error();
+    if (!root_) return Identity{};
+    const Result<AuthResult> auth = root_->auth();
+    if (!auth) return auth.error();
+    const auto user = std::ranges::find(auth->state.users, name, &User::name);
+    return Identity{.is_root =
+                        user != auth->state.users.end() && std::ranges::count(user->roles, root_role) > 0};
+}
+
+void CertificateUsers::logged_in(const std::string& name, const Result<Identity>& identity) {
+    if (known_.size() >= identities_kept_max) known_.clear();
+    if (identity) {
+        const Duration kept = identity->is_root         ? root_kept
+                              : identity->token.empty() ? absence_kept
+                                                        : token_kept;
+        known_[name] = {*identity, monotonic_now() + kept};
+    }
+    const auto waiting = waiting_.extract(name);
+    for (const OnIdentity& done : waiting.mapped())
+        done(identity);
+}
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,100 @@
+#include "etcd/http/connection.h"
+
+#include <array>
+#include <cerrno>
+#include <utility>
+
+#include <sys/socket.h>
+#include <unistd.h>
+
+namespace kvbus::etcd {
+namespace {
+
+using End = Transfer::End;
+
+constexpr std::size_t turn_bytes = 256 << 10;  // in each direction
+constexpr std::size_t idle_output_max = 16 << 10;
+constexpr std::string_view http2_start = "PRI ";
+
+Transfer transfer_of(ssize_t bytes, End when_blocked) {
+    if (bytes > 0) return {static_cast<std::size_t>(bytes)};
+    return {0, bytes < 0 && (errno == EAGAIN || errno == EINTR) ? when_blocked : End::closed};
+}
+
+}  // namespace
+
+Connection::Connection(int fd, const TlsContext& tls, Host host)
+    : fd_(fd), host_(std::move(host)), tls_(tls ? std::make_unique<TlsStream>(tls, fd) : nullptr) {}
+
+Connection::~Connection() {
+    protocol_.reset();
+    tls_.reset();
+    close(fd_);
+}
+
+void Connection::shut_down() {
+    is_unwanted_ = !protocol_;
+    if (protocol_) protocol_->shut_down();
+}
+
+std::optional<Connection::Interest> Connection::turn() {
+    const End reading = is_unwanted_ ? End::closed : read_some();
+    if (reading == End::closed) return std::nullopt;
+    const End writing = protocol_ ? write_some() : End::needs_readable;
+    if (writing == End::closed || (output_.empty() && protocol_ && protocol_->is_over())) return std::nullopt;
+    return Interest{
+        .readable = wants_input(),
+        .writable = reading == End::needs_writable || writing == End::needs_writable,
+        .is_due = writing == End::none || (may_read_ && wants_input() && reading != End::needs_writable)};
+}
+
+// A client that does not read is not heard either.
+bool Connection::wants_input() const {
+    return !protocol_ || (protocol_->wants_input() && output_.empty());
+}
+
+End Connection::read_some() {
+    std::array<char, 64 << 10> room;
+    for (std::size_t total = 0; may_read_ && wants_input() && total < turn_bytes;) {
+        const Transfer read = tls_ ? tls_->read(room)
+                                   : transfer_of(recv(fd_, room.data(), room.size(), 0), End::needs_readable);
+        // OpenSSL may hold bytes of which epoll knows nothing.
+        may_read_ = read.end != End::needs_readable && (tls_ || read.bytes == room.size());
+        if (read.end != End::none) return read.end;
+        consume({room.data(), read.bytes});
+        total += read.bytes;
+    }
+    return End::none;
+}
+
+void Connection::consume(std::string_view bytes) {
+    if (protocol_) return protocol_->consume(bytes);
+    first_bytes_.append(bytes);
+    if (first_bytes_.size() < http2_start.size()) return;
+    protocol_ = first_bytes_.starts_with(http2_start) ? make_http2(host_) : make_http1(host_);
+    protocol_->consume(std::exchange(first_bytes_, {}));
+}
+
+// End::needs_readable: all is sent.
+End Connection::write_some() {
+    for (std::size_t total = 0; total < turn_bytes;) {
+        if (output_.empty()) protocol_->produce(output_, turn_bytes);
+        if (output_.empty()) {
+            if (output_.capacity() > idle_output_max) output_.shrink_to_fit();
+            return End::needs_readable;
+        }
+        while (written_ < output_.size()) {
+            const std::string_view rest = std::string_view(output_).substr(written_);
+            const Transfer sent =
+                tls_ ? tls_->write(rest)
+                     : transfer_of(send(fd_, rest.data(), rest.size(), MSG_NOSIGNAL), End::needs_writable);
+            if (sent.end != End::none) return sent.end == End::closed ? End::closed : End::needs_writable;
+            written_ += sent.bytes;
+        }
+        total += std::exchange(written_, 0);
+        output_.clear();
+    }
+    return End::none;
+}
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,54 @@
+#include "etcd/http/http.h"
+
+#include <algorithm>
+#include <charconv>
+
+namespace kvbus::etcd {
+
+namespace {
+
+// Up to eight digits and a unit, as gRPC's PROTOCOL-HTTP2 defines it.
+std::optional<std::chrono::nanoseconds> parse_grpc_timeout(std::string_view text) {
+    using namespace std::chrono_literals;
+    constexpr std::string_view letters = "HMSmun";
+    constexpr std::chrono::nanoseconds units[] = {1h, 1min, 1s, 1ms, 1us, 1ns}, longest = 24h * 3650;
+    if (text.size() < 2 || letters.find(text.back()) == letters.npos) return std::nullopt;
+    std::uint32_t count = 0;
+    const auto [end, error] = std::from_chars(text.data(), &text.back(), count);
+    if (error != std::errc{} || end != &text.back()) return std::nullopt;
+    const std::chrono::nanoseconds unit = units[letters.find(text.back())];
+    return unit * std::min<std::int64_t>(count, longest / unit);
+}
+
+}  // namespace
+
+void RequestHead::add_field(std::string_view lower_case_name, std::string_view value) {
+    constexpr std::string_view bearer = "Bearer ";
+    constexpr std::size_t kept_max = 1024;  // longer than any path or token, which then stays a wrong one
+    const std::string_view name = lower_case_name;
+    value = value.substr(0, kept_max);
+    if (name == ":method") {
+        method = value;
+    } else if (name == ":path") {
+        target = value;
+    } else if (name == "content-type") {
+        is_grpc = value == "application/grpc" || value.starts_with("application/grpc+");
+    } else if (name == "token" || name == "grpc-metadata-token" || name == "authorization") {
+        if (name != "authorization" || token.empty())
+            token = value.substr(value.starts_with(bearer) ? bearer.size() : 0);
+    } else if (name == "hasleader" || name == "grpc-metadata-hasleader") {
+        needs_leader = value == "true";
+    } else if (name == "grpc-timeout") {
+        timeout = parse_grpc_timeout(value);
+        has_bad_timeout = !timeout;
+    } else if (name == "origin") {
+        is_from_web_page = true;
+    }
+}
+
+std::string_view content_type_of(Content content) {
+    if (content == Content::grpc) return "application/grpc";
+    return content == Content::json ? "application/json" : "text/plain; charset=utf-8";
+}
+
+}  // namespace kvbus::etcd

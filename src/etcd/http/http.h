@@ -1,0 +1,93 @@
+// What HTTP/1 and HTTP/2 have in common: a request's head and body come in, and a response goes out. No I/O
+// and no clock. Owned by the loop thread.
+//
+// Always: a Responder only notes what it is told, and never calls its Receiver back from there.
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "etcd/http/status.h"
+
+namespace kvbus::etcd {
+
+constexpr std::size_t stream_unsent_max = 1 << 20;  // above it a response is congested
+constexpr std::uint32_t usual_streams_max = 4096;   // Java's client opens one for each watch
+
+struct RequestHead {
+    std::string method;
+    std::string target;  // the path, and the query behind it
+    std::string token;
+    std::optional<std::chrono::nanoseconds> timeout;
+    bool has_bad_timeout = false;
+    bool is_grpc = false;
+    bool needs_leader = false;
+    bool is_from_web_page = false;
+
+    void add_field(std::string_view lower_case_name, std::string_view value);
+};
+
+enum class Content : std::uint8_t { grpc, json, text };
+[[nodiscard]] std::string_view content_type_of(Content content);
+
+class Responder {
+  public:
+    virtual ~Responder() = default;
+
+    // Either a whole response,
+    virtual void respond(int status, Content content, std::string_view body) = 0;
+    // or one in pieces. That of gRPC ends with a status, and needs no begin() for that alone.
+    virtual void begin(Content content) = 0;
+    virtual void write(std::string_view piece) = 0;
+    virtual void end(const Status& status) = 0;
+
+    // If so, the receiver is told when all has been sent.
+    [[nodiscard]] virtual bool is_congested() = 0;
+    [[nodiscard]] virtual std::size_t unsent_on_connection() const = 0;
+    virtual void read_on() = 0;  // the receiver wants more of the body again
+};
+
+class Receiver {
+  public:
+    virtual ~Receiver() = default;
+
+    virtual void receive(std::string_view piece) = 0;
+    virtual void end_of_body() = 0;
+    // While not, the client is made to wait. What it had sent already still comes.
+    [[nodiscard]] virtual bool wants_more() const = 0;
+    [[nodiscard]] virtual std::size_t held_bytes() const = 0;
+    virtual void drained() = 0;
+    virtual void detach() = 0;  // the response is sent, or the client is gone; the responder is no more
+};
+
+// What a protocol needs of its connection.
+struct Host {
+    // May respond at once, and then return no receiver.
+    std::function<std::shared_ptr<Receiver>(RequestHead, Responder&)> route;
+    std::function<void()> wake;                     // asks for a call of produce()
+    std::uint32_t streams_max = usual_streams_max;  // of HTTP/2
+};
+
+// The server's side of one connection.
+class Protocol {
+  public:
+    virtual ~Protocol() = default;
+
+    virtual void consume(std::string_view bytes) = 0;
+    // Appends what is to be sent, and stops once `out` has about so many bytes.
+    virtual void produce(std::string& out, std::size_t bytes) = 0;
+    virtual void shut_down() = 0;  // requests under way are still answered
+    [[nodiscard]] virtual bool wants_input() const = 0;
+    [[nodiscard]] virtual bool is_over() const = 0;  // close, when all that was produced is sent
+};
+
+[[nodiscard]] std::unique_ptr<Protocol> make_http1(Host host);
+[[nodiscard]] std::unique_ptr<Protocol> make_http2(Host host);
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,252 @@
+// HTTP/1.1 and 1.0 (RFC 9112), one request after the other. Boost.Beast parses the requests.
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <charconv>
+#include <optional>
+#include <utility>
+
+#include <boost/beast/http/buffer_body.hpp>
+#include <boost/beast/http/parser.hpp>
+
+#include "etcd/http/byte_queue.h"
+#include "etcd/http/http.h"
+
+namespace kvbus::etcd {
+namespace {
+
+namespace beast = boost::beast::http;
+
+constexpr std::size_t head_bytes_max = 16 << 10;
+constexpr std::size_t read_ahead_max = 64 << 10;
+
+std::string lower_case(std::string_view text) {
+    std::string lower(text);
+    for (char& letter : lower)
+        letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
+    return lower;
+}
+
+std::string_view view_of(boost::beast::string_view text) {
+    return {text.data(), text.size()};
+}
+
+class Http1 final : public Protocol, Responder {
+  public:
+    explicit Http1(Host host) : host_(std::move(host)) {}
+    ~Http1() override { release_receiver(); }
+
+    void consume(std::string_view bytes) override {
+        input_.append(bytes);
+        advance();
+    }
+
+    void produce(std::string& out, std::size_t bytes) override {
+        advance();
+        const std::string_view piece = output_.view().substr(0, bytes);
+        out.append(piece);
+        output_.drop(piece.size());
+        if (!output_.empty()) return;
+        if (std::exchange(is_drain_awaited_, false) && request_.receiver) request_.receiver->drained();
+        advance();
+    }
+
+    void shut_down() override {
+        is_stopping_ = true;
+        if (stage_ == Stage::request_line) stage_ = Stage::over;
+    }
+
+    [[nodiscard]] bool wants_input() const override { return input_.size() < read_ahead_max; }
+    [[nodiscard]] bool is_over() const override { return stage_ == Stage::over && output_.empty(); }
+
+  private:
+    enum class Stage : std::uint8_t { request_line, fields, body, response, over };
+
+    struct Request {
+        std::string unparsed_head;
+        std::size_t head_bytes = 0;
+        bool is_version_1_0 = false;
+        bool is_last = false;
+        bool is_head_only = false;
+        bool is_response_begun = false;
+        bool is_answered = false;
+        std::shared_ptr<Receiver> receiver;
+    };
+
+    // --- the request ---
+
+    void advance() {
+        while (step()) {
+        }
+    }
+
+    bool step() {
+        if (stage_ == Stage::over) {
+            input_.drop(input_.size());
+            return false;
+        }
+        if (stage_ == Stage::body) return pass_body();
+        if (stage_ == Stage::response) return await_response();
+        if (stage_ == Stage::request_line && output_.size() >= stream_unsent_max) return false;
+        const std::size_t room = head_bytes_max - request_.head_bytes;
+        const std::size_t end = input_.view().substr(0, room).find('\n');
+        if (end == std::string_view::npos) {
+            if (input_.size() >= room) refuse(431, "the head of the request has more than 16 KiB");
+            return false;
+        }
+        std::string line(input_.view().substr(0, end));
+        input_.drop(end + 1);
+        request_.head_bytes += end + 1;
+        if (line.ends_with('\r')) line.pop_back();
+        take_line(line);
+        return true;
+    }
+
+    // Beast takes only CRLF. RFC 9112 lets a server take LF in the head, as hand-written health checks send
+    // it.
+    void take_line(std::string_view line) {
+        if (stage_ == Stage::request_line) {
+            if (line.empty()) return;
+            parser_.emplace().body_limit(UINT64_MAX);  // the receiver has its own
+            parser_->header_limit(2 * head_bytes_max);
+        }
+        std::string& unparsed = request_.unparsed_head.append(line).append("\r\n");
+        boost::beast::error_code error;
+        unparsed.erase(0, parser_->put(boost::asio::buffer(unparsed), error));
+        if (error && error != beast::error::need_more)
+            return refuse(400, stage_ == Stage::fields
+                                   ? error.message()
+                                   : "this is no HTTP request; for TLS, the server needs an https:// URL");
+        stage_ = Stage::fields;
+        if (parser_->is_header_done()) begin_body();
+    }
+
+    void begin_body() {
+        const auto& message = parser_->get();
+        RequestHead head;
+        head.add_field(":method", view_of(message.method_string()));
+        head.add_field(":path", view_of(message.target()));
+        for (const auto& field : message) {
+            if (field.name() == beast::field::transfer_encoding &&
+                !boost::beast::iequals(field.value(), "chunked"))
+                return refuse(501, "Transfer-Encoding can only be chunked");
+            head.add_field(lower_case(view_of(field.name_string())), view_of(field.value()));
+        }
+        request_.is_version_1_0 = message.version() == 10;
+        request_.is_last = request_.is_version_1_0 || !parser_->keep_alive();
+        request_.is_head_only = message.method() == beast::verb::head;
+        if (head.is_grpc) return refuse(505, "gRPC needs HTTP/2");
+        if (boost::beast::iequals(message[beast::field::expect], "100-continue"))
+            output_.append("HTTP/1.1 100 Continue\r\n\r\n");
+        stage_ = Stage::body;
+        request_.receiver = host_.route(std::move(head), *this);
+    }
+
+    bool pass_body() {
+        if (parser_->is_done()) {
+            end_body();
+            return true;
+        }
+        const bool is_heard = request_.receiver && !request_.is_answered;
+        if (input_.empty() || (is_heard && !request_.receiver->wants_more())) return false;
+        std::array<char, head_bytes_max> piece;  // also bounds a chunk's header, and the trailers
+        const std::string_view input = input_.view().substr(0, piece.size());
+        auto& room = parser_->get().body() = {piece.data(), piece.size()};
+        boost::beast::error_code error;
+        input_.drop(parser_->put(boost::asio::buffer(input.data(), input.size()), error));
+        if (is_heard && room.size < piece.size())
+            request_.receiver->receive({piece.data(), piece.size() - room.size});
+        if (error == beast::error::need_more && input.size() == piece.size())
+            refuse(431, "a chunk's header or the trailers have more than 16 KiB");
+        if (error && error != beast::error::need_more) refuse(400, error.message());
+        return !error;
+    }
+
+    void end_body() {
+        stage_ = Stage::response;
+        if (request_.receiver) request_.receiver->end_of_body();
+    }
+
+    bool await_response() {
+        if (!request_.is_answered) return false;
+        stage_ = is_last() ? Stage::over : Stage::request_line;
+        release_receiver();
+        request_ = {};
+        return true;
+    }
+
+    // Where the next request begins is unknown from here on.
+    void refuse(int status, const std::string& why) {
+        request_.is_last = true;
+        release_receiver();
+        if (!request_.is_response_begun) respond(status, Content::text, why + "\n");
+        stage_ = Stage::over;
+    }
+
+    void release_receiver() {
+        if (const auto receiver = std::exchange(request_.receiver, nullptr)) receiver->detach();
+    }
+
+    [[nodiscard]] bool is_last() const { return request_.is_last || is_stopping_; }
+
+    // --- the response ---
+
+    void write_head(int status, Content content, const std::string& length_field) {
+        request_.is_response_begun = true;
+        output_.append("HTTP/1.1 " + std::to_string(status) + (status == 200 ? " OK" : " Error") +
+                       "\r\nContent-Type: ");
+        output_.append(content_type_of(content));
+        output_.append("\r\n" + length_field + (is_last() ? "Connection: close\r\n\r\n" : "\r\n"));
+        host_.wake();
+    }
+
+    void respond(int status, Content content, std::string_view body) override {
+        write_head(status, content, "Content-Length: " + std::to_string(body.size()) + "\r\n");
+        if (!request_.is_head_only) output_.append(body);
+        request_.is_answered = true;
+    }
+
+    void begin(Content content) override {
+        write_head(200, content, request_.is_version_1_0 ? "" : "Transfer-Encoding: chunked\r\n");
+    }
+
+    // Some clients take each chunk for one message.
+    void write(std::string_view piece) override {
+        host_.wake();
+        if (request_.is_version_1_0 || piece.empty()) return output_.append(piece);
+        std::array<char, 16> size{};
+        output_.append({size.data(), std::to_chars(size.begin(), size.end(), piece.size(), 16).ptr});
+        for (const std::string_view part : {std::string_view("\r\n"), piece, std::string_view("\r\n")})
+            output_.append(part);
+    }
+
+    void end(const Status& /*status*/) override {
+        if (!request_.is_version_1_0) output_.append("0\r\n\r\n");
+        request_.is_answered = true;
+        host_.wake();
+    }
+
+    bool is_congested() override {
+        if (output_.size() < stream_unsent_max) return false;
+        return is_drain_awaited_ = true;
+    }
+    [[nodiscard]] std::size_t unsent_on_connection() const override { return output_.size(); }
+    void read_on() override { host_.wake(); }
+
+    Host host_;
+    ByteQueue input_;
+    ByteQueue output_;
+    Stage stage_ = Stage::request_line;
+    Request request_;
+    std::optional<beast::request_parser<beast::buffer_body>> parser_;
+    bool is_drain_awaited_ = false;
+    bool is_stopping_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Protocol> make_http1(Host host) {
+    return std::make_unique<Http1>(std::move(host));
+}
+
+}  // namespace kvbus::etcd

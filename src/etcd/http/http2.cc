@@ -1,0 +1,320 @@
+// HTTP/2, by libnghttp2, whose defaults bound the known ways to misuse it.
+#include <algorithm>
+#include <array>
+#include <cstring>
+#include <span>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include <nghttp2/nghttp2.h>
+
+#include "base/check.h"
+#include "etcd/http/byte_queue.h"
+#include "etcd/http/http.h"
+
+namespace kvbus::etcd {
+namespace {
+
+// A client may send 64 KiB ahead on each stream, and gets more room as long as its connection holds less:
+constexpr std::size_t connection_held_max = 16 << 20;
+constexpr std::size_t window_update_min = 32 << 10;
+// Above it each stream with unsent bytes is congested.
+constexpr std::size_t connection_unsent_max = 16 << 20;
+
+nghttp2_nv field(std::string_view name, std::string_view value) {
+    const auto bytes = [](std::string_view text) {
+        return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));  // libnghttp2 copies them
+    };
+    return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
+}
+
+std::string_view view_of(const std::uint8_t* bytes, std::size_t size) {
+    return {reinterpret_cast<const char*>(bytes), size};
+}
+
+std::string percent_encoded(std::string_view text) {
+    constexpr std::string_view digits = "0123456789ABCDEF";
+    std::string encoded;
+    for (const unsigned char byte : text) {
+        if (byte >= ' ' && byte <= '~' && byte != '%') {
+            encoded += static_cast<char>(byte);
+        } else {
+            encoded += {'%', digits[byte / 16], digits[byte % 16]};
+        }
+    }
+    return encoded;
+}
+
+// What the streams of a connection share.
+struct Multiplex {
+    Host host;
+    nghttp2_session* session = nullptr;
+    std::size_t unsent = 0;
+    std::vector<std::int32_t> drained{};  // streams whose receivers are to be told so
+};
+
+class Http2Stream final : public Responder {
+  public:
+    Http2Stream(Multiplex& shared, std::int32_t id) : shared_(shared), id_(id) {}
+    ~Http2Stream() override {
+        shared_.unsent -= output_.size();
+        if (receiver) receiver->detach();
+    }
+
+    void respond(int status, Content content, std::string_view body) override {
+        submit_head(status, content);
+        write(body);
+        is_ended_ = true;
+    }
+
+    void begin(Content content) override { submit_head(200, content); }
+
+    void write(std::string_view piece) override {
+        output_.append(piece);
+        shared_.unsent += piece.size();
+        resume();
+    }
+
+    void end(const Status& status) override {
+        is_ended_ = true;
+        status_ = status;
+        if (!has_head_) submit_status();
+        resume();
+    }
+
+    bool is_congested() override {
+        if (output_.size() < (shared_.unsent < connection_unsent_max ? stream_unsent_max : 1)) return false;
+        return is_drain_awaited_ = true;
+    }
+    [[nodiscard]] std::size_t unsent_on_connection() const override { return shared_.unsent; }
+    void read_on() override { shared_.host.wake(); }
+
+    [[nodiscard]] std::size_t held_bytes() const { return receiver ? receiver->held_bytes() : 0; }
+
+    RequestHead head;
+    std::shared_ptr<Receiver> receiver;
+    std::size_t window_used = 0;
+
+  private:
+    void submit_head(int status, Content content) {
+        has_head_ = true;
+        is_grpc_ = content == Content::grpc;
+        const std::string number = std::to_string(status);
+        const std::array fields{field(":status", number), field("content-type", content_type_of(content))};
+        const nghttp2_data_provider body{
+            {.ptr = this},
+            [](nghttp2_session*, std::int32_t, std::uint8_t* to, std::size_t room, std::uint32_t* flags,
+               nghttp2_data_source* source,
+               void*) { return static_cast<Http2Stream*>(source->ptr)->fill(to, room, *flags); }};
+        nghttp2_submit_response(shared_.session, id_, fields.data(), fields.size(), &body);
+        shared_.host.wake();
+    }
+
+    void resume() {
+        if (std::exchange(is_deferred_, false)) nghttp2_session_resume_data(shared_.session, id_);
+        shared_.host.wake();
+    }
+
+    ssize_t fill(std::uint8_t* to, std::size_t room, std::uint32_t& flags) {
+        is_deferred_ = output_.empty() && !is_ended_;
+        if (is_deferred_) return NGHTTP2_ERR_DEFERRED;
+        const std::size_t size = std::min(room, output_.size());
+        std::memcpy(to, output_.view().data(), size);
+        output_.drop(size);
+        shared_.unsent -= size;
+        if (output_.empty() && std::exchange(is_drain_awaited_, false)) shared_.drained.push_back(id_);
+        if (output_.empty() && is_ended_) {
+            flags |= NGHTTP2_DATA_FLAG_EOF | (is_grpc_ ? NGHTTP2_DATA_FLAG_NO_END_STREAM : 0);
+            if (is_grpc_) submit_status();
+        }
+        return static_cast<ssize_t>(size);
+    }
+
+    // Alone it is the whole response, which then passes replies that wait for the window.
+    void submit_status() {
+        const std::string code = std::to_string(static_cast<int>(status_.code));
+        const std::string text = percent_encoded(status_.text);
+        const std::array fields{field(":status", "200"),
+                                field("content-type", content_type_of(Content::grpc)),
+                                field("grpc-status", code), field("grpc-message", text)};
+        const auto sent = std::span(fields).first(text.empty() ? 3 : 4).subspan(has_head_ ? 2 : 0);
+        has_head_ ? nghttp2_submit_trailer(shared_.session, id_, sent.data(), sent.size())
+                  : nghttp2_submit_response(shared_.session, id_, sent.data(), sent.size(), nullptr);
+    }
+
+    Multiplex& shared_;
+    std::int32_t id_;
+    ByteQueue output_;
+    Status status_;
+    bool has_head_ = false;
+    bool is_grpc_ = false;
+    bool is_ended_ = false;
+    bool is_deferred_ = false;
+    bool is_drain_awaited_ = false;
+};
+
+class Http2 final : public Protocol {
+  public:
+    explicit Http2(Host host) : shared_{std::move(host)} {
+        nghttp2_session_callbacks* callbacks = nullptr;
+        nghttp2_option* options = nullptr;
+        KV_CHECK(nghttp2_session_callbacks_new(&callbacks) == 0 && nghttp2_option_new(&options) == 0);
+        nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks, on_begin_head);
+        nghttp2_session_callbacks_set_on_header_callback(callbacks, on_field);
+        nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
+        nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, on_frame);
+        nghttp2_session_callbacks_set_on_frame_send_callback(callbacks, on_sent);
+        nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_close);
+        nghttp2_option_set_no_http_messaging(options, 1);  // Go's client of 3.4 has a whole URL as :authority
+        nghttp2_option_set_no_auto_window_update(options, 1);
+        nghttp2_option_set_no_closed_streams(options, 1);
+        // A client may cancel all of its streams at once, and do so every few seconds.
+        const std::uint64_t streams =
+            std::clamp(shared_.host.streams_max, usual_streams_max, 16 * usual_streams_max);
+        nghttp2_option_set_stream_reset_rate_limit(options, 2 * streams, streams / 4);
+        KV_CHECK(nghttp2_session_server_new2(&shared_.session, callbacks, this, options) == 0);
+        nghttp2_session_callbacks_del(callbacks);
+        nghttp2_option_del(options);
+        const nghttp2_settings_entry setting{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS,
+                                             shared_.host.streams_max};
+        nghttp2_submit_settings(shared_.session, NGHTTP2_FLAG_NONE, &setting, 1);
+        nghttp2_session_set_local_window_size(shared_.session, NGHTTP2_FLAG_NONE, 0, connection_held_max);
+    }
+    ~Http2() override {
+        nghttp2_session_del(shared_.session);
+        streams_.clear();
+    }
+
+    void consume(std::string_view bytes) override {
+        const auto* data = reinterpret_cast<const std::uint8_t*>(bytes.data());
+        is_broken_ = is_broken_ || nghttp2_session_mem_recv(shared_.session, data, bytes.size()) < 0;
+    }
+
+    void produce(std::string& out, std::size_t bytes) override {
+        if (!starved_.empty()) open_windows();
+        while (!is_broken_ && out.size() < bytes) {
+            const std::uint8_t* data = nullptr;
+            const ssize_t size = nghttp2_session_mem_send(shared_.session, &data);
+            is_broken_ = size < 0;
+            if (size <= 0) break;
+            out.append(view_of(data, static_cast<std::size_t>(size)));
+        }
+        for (const std::int32_t id : std::exchange(shared_.drained, {}))
+            if (Receiver* receiver = receiver_of(id)) receiver->drained();
+    }
+
+    // RFC 9113, 6.8: the last stream is named one round trip after the notice.
+    void shut_down() override {
+        nghttp2_submit_shutdown_notice(shared_.session);
+        nghttp2_submit_ping(shared_.session, NGHTTP2_FLAG_NONE, nullptr);
+    }
+
+    [[nodiscard]] bool wants_input() const override { return true; }
+    [[nodiscard]] bool is_over() const override {
+        return is_broken_ || (nghttp2_session_want_read(shared_.session) == 0 &&
+                              nghttp2_session_want_write(shared_.session) == 0);
+    }
+
+  private:
+    static Http2& of(void* self) { return *static_cast<Http2*>(self); }
+    static bool begins_request(const nghttp2_frame& frame) {
+        return frame.hd.type == NGHTTP2_HEADERS && frame.headers.cat == NGHTTP2_HCAT_REQUEST;
+    }
+    static bool ends_stream(const nghttp2_frame& frame) {
+        return (frame.hd.type == NGHTTP2_HEADERS || frame.hd.type == NGHTTP2_DATA) &&
+               (frame.hd.flags & NGHTTP2_FLAG_END_STREAM) != 0;
+    }
+
+    Http2Stream* find(std::int32_t id) {
+        const auto found = streams_.find(id);
+        return found == streams_.end() ? nullptr : &found->second;
+    }
+    Receiver* receiver_of(std::int32_t id) {
+        const Http2Stream* stream = find(id);
+        return stream == nullptr ? nullptr : stream->receiver.get();
+    }
+
+    static int on_begin_head(nghttp2_session*, const nghttp2_frame* frame, void* self) {
+        const std::int32_t id = frame->hd.stream_id;
+        if (begins_request(*frame)) of(self).streams_.try_emplace(id, of(self).shared_, id);
+        return 0;
+    }
+
+    static int on_field(nghttp2_session*, const nghttp2_frame* frame, const std::uint8_t* name,
+                        std::size_t name_size, const std::uint8_t* value, std::size_t value_size,
+                        std::uint8_t, void* self) {
+        if (Http2Stream* stream = of(self).find(frame->hd.stream_id))
+            stream->head.add_field(view_of(name, name_size), view_of(value, value_size));
+        return 0;
+    }
+
+    static int on_data(nghttp2_session* session, std::uint8_t, std::int32_t id, const std::uint8_t* data,
+                       std::size_t size, void* self) {
+        nghttp2_session_consume_connection(session, size);
+        Http2Stream* stream = of(self).find(id);
+        if (stream == nullptr) return 0;
+        const bool was_starved = stream->window_used >= window_update_min;
+        stream->window_used += size;
+        if (!was_starved && stream->window_used >= window_update_min) of(self).starved_.push_back(id);
+        if (stream->receiver) stream->receiver->receive(view_of(data, size));
+        return 0;
+    }
+
+    static int on_frame(nghttp2_session* session, const nghttp2_frame* frame, void* self) {
+        if (frame->hd.type == NGHTTP2_PING && (frame->hd.flags & NGHTTP2_FLAG_ACK) != 0)
+            nghttp2_submit_goaway(session, NGHTTP2_FLAG_NONE,
+                                  nghttp2_session_get_last_proc_stream_id(session), NGHTTP2_NO_ERROR, nullptr,
+                                  0);
+        Http2Stream* stream = of(self).find(frame->hd.stream_id);
+        if (stream == nullptr) return 0;
+        if (begins_request(*frame))
+            stream->receiver = of(self).shared_.host.route(std::move(stream->head), *stream);
+        if (ends_stream(*frame) && stream->receiver) stream->receiver->end_of_body();
+        return 0;
+    }
+
+    // A client that has its whole response need not send the rest of its request.
+    static int on_sent(nghttp2_session* session, const nghttp2_frame* frame, void* /*self*/) {
+        if (ends_stream(*frame) && nghttp2_session_get_stream_remote_close(session, frame->hd.stream_id) == 0)
+            nghttp2_submit_rst_stream(session, NGHTTP2_FLAG_NONE, frame->hd.stream_id, NGHTTP2_NO_ERROR);
+        return 0;
+    }
+
+    static int on_close(nghttp2_session*, std::int32_t id, std::uint32_t, void* self) {
+        of(self).streams_.erase(id);
+        if (!of(self).starved_.empty()) of(self).shared_.host.wake();
+        return 0;
+    }
+
+    // The stream that holds the most always goes on, so that some message gets whole.
+    void open_windows() {
+        std::size_t held = 0;
+        std::pair<std::size_t, std::int32_t> most{};
+        for (const auto& [id, stream] : streams_) {
+            held += stream.held_bytes();
+            most = std::max(most, {stream.held_bytes(), -id});
+        }
+        std::erase_if(starved_, [&](std::int32_t id) {
+            Http2Stream* stream = find(id);
+            if (stream == nullptr) return true;
+            if (stream->receiver && !stream->receiver->wants_more()) return false;
+            if (held >= connection_held_max && id != -most.second) return false;
+            nghttp2_session_consume_stream(shared_.session, id, std::exchange(stream->window_used, 0));
+            return true;
+        });
+    }
+
+    Multiplex shared_;
+    std::unordered_map<std::int32_t, Http2Stream> streams_;
+    std::vector<std::int32_t> starved_;  // streams that have used half of their window
+    bool is_broken_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Protocol> make_http2(Host host) {
+    return std::make_unique<Http2>(std::move(host));
+}
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,326 @@
+#include "etcd/rpc/call.h"
+
+#include <algorithm>
+
+#include "base/clock.h"
+#include "client/extensions.h"
+#include "etcd/etcd.pb.h"
+#include "wire/auth.h"
+
+namespace kvbus::etcd {
+namespace {
+
+constexpr std::size_t held_by_all_max = 512 << 20;
+constexpr std::size_t unread_bytes_max = 128 << 20;  // of one connection
+constexpr Duration leaderless_max = std::chrono::seconds{3};
+
+}  // namespace
+
+Call::Call(Gateway& gateway, const Method& method, RequestHead head, const Origin& origin,
+           Responder& responder)
+    : gateway_(gateway),
+      method_(method),
+      head_(std::move(head)),
+      host_(origin.host),
+      certificate_name_(origin.certificate_name),
+      reads_(method.reads ? origin.reads : nullptr),
+      responder_(&responder),
+      reader_(head_.is_grpc, gateway.options.request_bytes_max) {}
+
+Call::~Call() {
+    if (deadline_ != never) gateway_.timed_calls.erase(among_timed_);
+    gateway_.held_bytes -= held_;
+    leave_admission();
+}
+
+void Call::start() {
+    if (head_.has_bad_timeout)
+        return finish(
+            {GrpcCode::invalid_argument, "grpc-timeout: is a number and a unit, such as 5S or 250m"});
+    if (head_.timeout) {
+        deadline_ = monotonic_now() + *head_.timeout;
+        among_timed_ = gateway_.timed_calls.insert(gateway_.timed_calls.end(), this);
+    }
+    if (head_.needs_leader && !gateway_.cluster.has_leader()) return finish(errors::no_leader);
+    if (method_.open != nullptr) {
+        if (gateway_.is_stopping) return finish(errors::stopped);
+        gateway_.lasting_calls.push_back(weak_from_this());
+        handler_ = method_.open(*this);
+    }
+    if (method_.has_reply_stream && head_.is_grpc) begin_response();
+    identify();
+}
+
+// A cluster without keys has no users. For JSON a certificate names none, as with etcd: it may be a proxy's.
+void Call::identify() {
+    const bool has_users = !gateway_.options.gateway_key.empty();
+    if (!has_users || !head_.token.empty() || !head_.is_grpc) certificate_name_.clear();
+    if (!has_users) return;
+    if (method_.need == wire::Need::nothing) return act_as({});
+    if (certificate_name_.empty()) return act_as({head_.token.substr(0, wire::token_bytes_max)});
+    if (const auto* identity = gateway_.certificate_users.find(certificate_name_)) return act_as(*identity);
+    wait_ = Wait::login;
+    gateway_.certificate_users.log_in(certificate_name_, [call = shared_from_this()](const auto& identity) {
+        if (!identity) return call->fail(identity.error());
+        call->wait_ = Wait::none;
+        call->act_as(*identity);
+        call->take_requests();
+    });
+}
+
+void Call::act_as(const CertificateUsers::Identity& identity) {
+    is_root_ = identity.is_root;
+    is_anonymous_ = identity.token.empty() && !is_root_;
+    as_caller_ = client::acting_as(is_root_ ? *gateway_.root : gateway_.client,
+                                   {identity.token, host_, is_anonymous_});
+    if (method_.open != nullptr && !identity.token.empty())
+        on_stream_ =
+            client::acting_as(gateway_.client, {.token = identity.token, .host = host_, .is_stream = true});
+    if (!needs_authorization()) return;
+    wait_ = Wait::login;
+    authorize([this] {
+        wait_ = Wait::none;
+        take_requests();
+    });
+}
+
+// Requests for keys are checked by the node that serves them. The token of a stream is checked when the
+// stream opens, or for Watch when each watch is created.
+bool Call::needs_authorization() const {
+    if (method_.need == wire::Need::discovery) return !gateway_.options.has_anonymous_discovery;
+    if (method_.need == wire::Need::keys) return method_.open != nullptr && method_.open != open_watch;
+    return method_.need != wire::Need::nothing;
+}
+
+void Call::authorize(std::string_view rule, std::function<void()> then) {
+    if (!as_caller_) return then();
+    const Client::OnAuth done = on_result([this, then = std::move(then)](Result<AuthResult>& allowed) {
+        allowed ? then() : fail(allowed.error());
+    });
+    client::auth_async(*as_caller_, {.serializable = true, .etcd_method = std::string(rule)}, done);
+}
+
+void Call::send_away(const Status& status) {
+    if (is_open() && handler_) handler_->abandoned();
+    finish(status);
+}
+
+void Call::check_deadline(Instant now) {
+    if (now >= deadline_) send_away(errors::past_deadline);
+}
+
+// The nodes see the root key, so they cannot end this call when its user loses the role. Clients begin anew.
+void Call::check_root_again() {
+    const auto take = [call = shared_from_this()](const Result<CertificateUsers::Identity>& identity) {
+        call->checks_root_ = false;
+        if (!call->is_open() || (identity && identity->is_root)) return;
+        call->send_away(
+            {GrpcCode::unavailable, "kvbus: the user of the certificate is not known as root any more"});
+    };
+    if (const auto* known = gateway_.certificate_users.find(certificate_name_)) return take(*known);
+    checks_root_ = true;
+    gateway_.certificate_users.log_in(certificate_name_, take);
+}
+
+void Call::tick(Instant now) {
+    if (is_open() && is_root_ && !checks_root_) check_root_again();
+    if (!is_open()) return;
+    if (!head_.needs_leader || gateway_.cluster.time_without_leader(now) <= leaderless_max)
+        return handler_->tick(now);
+    send_away(errors::no_leader);
+}
+
+// --- requests ----------------------------------------------------------------------------------------------
+
+void Call::receive(std::string_view piece) {
+    if (!takes_requests()) return;
+    reader_.append(piece);
+    advance();
+    if (held_ > 0 && gateway_.held_bytes > held_by_all_max) finish(errors::too_many_requests);
+}
+
+void Call::end_of_body() {
+    has_whole_body_ = true;
+    const bool is_empty_json = !head_.is_grpc && !has_request_ && reader_.held_bytes() == 0;
+    is_empty_json ? receive("{}") : advance();
+}
+
+void Call::admit() {
+    wait_ = Wait::none;
+    is_admitted_ = true;
+    take_requests();
+}
+
+void Call::admit_among_json_calls() {
+    if (!is_open()) return;
+    gateway_.json_calls.enter(0);
+    is_among_json_calls_ = true;
+    wait_ = Wait::none;
+    take_requests();
+}
+
+void Call::take_requests() {
+    advance();
+    if (is_open()) responder_->read_on();
+}
+
+void Call::drained() {
+    if (is_open() && handler_) handler_->drained();
+    take_requests();
+}
+
+bool Call::is_ready() {
+    if (wait_ != Wait::none) return false;
+    if (!head_.is_grpc && !is_among_json_calls_) {  // with etcd they share one connection, and so its streams
+        gateway_.json_calls.add(weak_from_this());
+        wait_ = Wait::admission;
+        return false;
+    }
+    if (handler_) return handler_->is_ready() && !is_congested();
+    if (is_admitted_) return true;
+    if (reads_ && !is_in_read_window_) {
+        if (reads_->waiting() > 0 || !reads_->has_room()) {
+            if (reads_->waiting() > std::size_t{2} * usual_streams_max) reads_->forget_gone();
+            reads_->add(weak_from_this());
+            wait_ = Wait::admission;
+            return false;
+        }
+        enter_read_window();
+    }
+    gateway_.admission.add(weak_from_this());
+    wait_ = Wait::admission;
+    return false;
+}
+
+void Call::advance() {
+    while (takes_requests() && reader_.front() && is_ready())
+        dispatch(*reader_.front());
+    if (takes_requests() && reader_.flaw()) finish(*reader_.flaw());
+    if (takes_requests() && has_whole_body_ && !reader_.front()) note_end_of_requests();
+    account();
+}
+
+void Call::dispatch(std::string_view bytes) {
+    const std::unique_ptr<Message> request(method_.request().New());
+    const std::optional<Status> flaw =
+        head_.is_grpc ? parse_binary(bytes, *request) : parse_json(bytes, *request);
+    const std::size_t size = bytes.size();
+    reader_.pop();
+    has_request_ = true;
+    if (flaw) return finish(*flaw);
+    if (handler_) return handler_->request(*request);
+    gateway_.admission.enter(size);
+    admitted_bytes_ = size;
+    method_.run(*this, *request);
+}
+
+void Call::note_end_of_requests() {
+    if (std::exchange(has_told_end_, true)) return;
+    if (method_.has_request_stream && reader_.held_bytes() == 0) return handler_->end_of_requests();
+    finish({head_.is_grpc ? GrpcCode::internal : GrpcCode::invalid_argument,
+            "the request ends before its message does"});
+}
+
+void Call::account() {
+    if (!takes_requests() && reader_.held_bytes() > 0)
+        reader_ = MessageReader(head_.is_grpc, gateway_.options.request_bytes_max);
+    gateway_.held_bytes += reader_.held_bytes() - std::exchange(held_, reader_.held_bytes());
+}
+
+// --- replies -----------------------------------------------------------------------------------------------
+
+bool Call::has_too_much_unread() const {
+    return is_open() && unsent_on_connection() > unread_bytes_max;
+}
+
+void Call::complete(pb::Header& header) const {
+    const Header& known = gateway_.cluster.header();
+    header.set_cluster_id(known.cluster.value);
+    header.set_member_id(known.node.value);
+    header.set_raft_term(known.term);
+    if (header.revision() == 0) header.set_revision(static_cast<std::int64_t>(known.revision.value));
+    gateway_.told = std::max(gateway_.told, Revision{static_cast<std::uint64_t>(header.revision())});
+}
+
+void Call::begin_response() {
+    if (!std::exchange(has_begun_response_, true))
+        responder_->begin(head_.is_grpc ? Content::grpc : Content::json);
+}
+
+void Call::send_message(const Message& message) {
+    if (!is_open()) return;
+    const std::string bytes = head_.is_grpc ? grpc_frame_of(message) : json_of(message);
+    if (reads_) reads_->replied(bytes.size());
+    if (!head_.is_grpc && !method_.has_reply_stream) return responder_->respond(200, Content::json, bytes);
+    begin_response();
+    head_.is_grpc ? responder_->write(bytes) : responder_->write(R"({"result":)" + bytes + "}\n");
+}
+
+void Call::fail(const Error& error) {
+    finish(head_.needs_leader && error.code == Code::unavailable ? errors::no_leader : status_of(error));
+}
+
+// The user of a certificate may have come or gone since it was looked for.
+Status Call::note_refusal(const Status& status) {
+    const bool lacks_user = status == errors::denied && is_anonymous_;
+    if (status == errors::invalid_token || lacks_user) gateway_.certificate_users.forget(certificate_name_);
+    return lacks_user && certificate_name_.empty() ? errors::no_user_name : status;
+}
+
+void Call::finish(const Status& status) {
+    if (!is_open()) return;
+    send_status(note_refusal(status));
+    is_finished_ = true;
+    leave_admission();
+    release();
+}
+
+void Call::send_status(const Status& status) {
+    const bool has_failed = status.code != GrpcCode::ok;
+    if (!head_.is_grpc && !has_begun_response_ && has_failed)
+        return responder_->respond(http_status_of(status.code), Content::json,
+                                   method_.has_reply_stream ? json_in_stream_of(status) : json_of(status));
+    if (!head_.is_grpc && !method_.has_reply_stream) return;  // the message was all
+    if (!head_.is_grpc) begin_response();
+    if (!head_.is_grpc && has_failed) responder_->write(json_in_stream_of(status));
+    responder_->end(status);
+}
+
+void Call::detach() {
+    const bool was_open = is_open();
+    responder_ = nullptr;
+    is_abandoned_ = true;
+    if (!was_open) return;
+    if (handler_) handler_->abandoned();
+    release();
+}
+
+// The handler goes in a later turn, since it may be running now.
+void Call::release() {
+    account();
+    if (handler_) gateway_.tasks.post([call = shared_from_this()] { call->handler_.reset(); });
+}
+
+void Call::leave_admission() {
+    if (const auto bytes = std::exchange(admitted_bytes_, std::nullopt)) gateway_.admission.leave(*bytes);
+    if (std::exchange(is_among_json_calls_, false)) gateway_.json_calls.leave(0);
+    leave_read_window();
+}
+
+void Call::enter_read_window() {
+    reads_->enter(0);
+    is_in_read_window_ = true;
+}
+
+// Those that waited only go on to the gateway's admission here, so no method runs inside of another.
+void Call::leave_read_window() {
+    if (!std::exchange(is_in_read_window_, false)) return;
+    reads_->leave(0);
+    reads_->admit_waiting([](Call& next) {
+        if (!next.is_open()) return;
+        next.enter_read_window();
+        next.gateway_.admission.add(next.weak_from_this());
+    });
+}
+
+}  // namespace kvbus::etcd

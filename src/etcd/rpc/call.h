@@ -1,0 +1,192 @@
+// One call of a method, by gRPC or by JSON: messages in, messages out, and an end with a status. Owned by the
+// loop thread, through its HTTP stream and through whatever it waits for.
+//
+// Always: a call that is over ignores what it is told, and runs no more callbacks of its method.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <list>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include <kvbus/client.h>
+
+#include "etcd/gateway.h"
+#include "etcd/http/framing.h"
+#include "etcd/http/http.h"
+#include "etcd/rpc/codec.h"
+#include "etcd/rpc/errors.h"
+#include "etcd/rpc/methods.h"
+#include "etcd/rpc/origin.h"
+#include "etcd/rpc/read_window.h"
+
+namespace kvbus::etcd {
+
+namespace pb {
+class Header;
+}
+
+// Who makes a call, for a method that runs on a worker.
+struct Caller {
+    Client& client;
+    Gateway& gateway;  // only its clients and options
+    bool is_anonymous;
+    const std::atomic<bool>& is_gone;
+    const std::string& host;
+};
+
+class Call final : public Receiver, public std::enable_shared_from_this<Call> {
+  public:
+    Call(Gateway& gateway, const Method& method, RequestHead head, const Origin& origin,
+         Responder& responder);
+    ~Call() override;
+    void start();
+    void admit();
+    void admit_among_json_calls();
+    void tick(Instant now);
+    void check_deadline(Instant now);
+
+    // --- for the method ---
+
+    [[nodiscard]] Gateway& gateway() const { return gateway_; }
+    // Acts as the caller. On a stream it goes on doing so after the caller's token has ended, unlike
+    // token_client().
+    [[nodiscard]] Client& client() { return on_stream_ ? *on_stream_ : token_client(); }
+    [[nodiscard]] Client& token_client() { return as_caller_ ? *as_caller_ : gateway_.client; }
+    [[nodiscard]] const std::string& host() const { return host_; }
+    // For what kvetcd answers itself. A node checks the caller against the rule of that name in
+    // wire/access/rules.h, and audits a refusal, which ends the call.
+    void authorize(std::string_view rule, std::function<void()> then);
+    void authorize(std::function<void()> then) { authorize(method_.name(), std::move(then)); }
+    [[nodiscard]] bool is_open() const { return !is_finished_ && responder_ != nullptr; }
+    [[nodiscard]] bool needs_leader() const { return head_.needs_leader; }
+    [[nodiscard]] bool is_congested() const { return !is_open() || responder_->is_congested(); }
+    [[nodiscard]] std::size_t unsent_on_connection() const { return responder_->unsent_on_connection(); }
+
+    [[nodiscard]] bool has_too_much_unread() const;  // for a further read, whose answer may be large
+
+    // Fills in the header, but for a revision that is there.
+    template <class Reply>
+    void send(Reply&& reply) {
+        if constexpr (requires { reply.mutable_header(); }) complete(*reply.mutable_header());
+        send_message(reply);
+    }
+    template <class Reply>
+    void answer(Reply&& reply) {
+        send(reply);
+        finish({});
+    }
+    void finish(const Status& status);
+    void fail(const Error& error);
+    Status note_refusal(const Status& status);  // of a node; returns it as etcd words it for this caller
+    void take_requests();                       // the handler is ready again
+
+    // Callbacks for the client library. `use` gets the Result, on the loop thread.
+    template <class Use>
+    [[nodiscard]] auto on_result(Use use) {
+        return gateway_.tasks.on_loop(
+            [call = shared_from_this(), use = std::move(use)](auto& result) mutable {
+                if (result.ok()) call->gateway_.cluster.note(result->header);
+                if (call->is_open()) use(result);
+            });
+    }
+    // The call ends with the error, or with the reply that `translate` makes of the value.
+    template <class Translate>
+    [[nodiscard]] auto answer_with(Translate translate) {
+        return on_result([this, translate = std::move(translate)](auto& result) {
+            result.ok() ? answer(translate(*result)) : fail(result.error());
+        });
+    }
+
+    // `job` makes an OrStatus of the Caller. It runs on a worker, and may block. The call ends with a Status;
+    // `use` gets a value, on the loop thread.
+    template <class Job, class Use>
+    void on_worker(Job job, Use use) {
+        on_worker(gateway_.workers, {}, std::move(job), std::move(use));
+    }
+    template <class Job, class Use>
+    void on_worker(Workers& workers, const std::string& subject, Job job, Use use) {
+        auto end = gateway_.tasks.on_loop([call = shared_from_this(), use = std::move(use)](auto& outcome) {
+            if (outcome.index() != 0) return call->finish(std::get<Status>(outcome));
+            if (call->is_open()) use(std::get<0>(outcome));
+        });
+        const Caller caller{client(), gateway_, is_anonymous_, is_abandoned_, host_};
+        auto work = [job = std::move(job), end = std::move(end), caller]() mutable {
+            end(caller.is_gone ? decltype(job(caller))(Status(errors::timed_out)) : job(caller));
+        };
+        if (!workers.add(std::move(work), host_, subject)) finish(errors::too_many_requests);
+    }
+    template <class Job>
+    void answer_on_worker(Job job, bool is_read = false) {
+        on_worker(std::move(job), [this, is_read](auto& reply) {
+            is_read&& has_too_much_unread() ? finish(errors::too_many_requests) : answer(reply);
+        });
+    }
+
+  private:
+    enum class Wait : std::uint8_t { none, login, admission };
+
+    void receive(std::string_view piece) override;
+    void end_of_body() override;
+    [[nodiscard]] bool wants_more() const override { return !takes_requests() || !reader_.front(); }
+    [[nodiscard]] std::size_t held_bytes() const override { return reader_.held_bytes(); }
+    void drained() override;
+    void detach() override;
+
+    void identify();
+    void act_as(const CertificateUsers::Identity& identity);
+    void check_root_again();
+    [[nodiscard]] bool needs_authorization() const;
+    void send_away(const Status& status);
+    [[nodiscard]] bool takes_requests() const {
+        return is_open() && (method_.has_request_stream || !has_request_);
+    }
+    [[nodiscard]] bool is_ready();
+    void advance();
+    void dispatch(std::string_view bytes);
+    void note_end_of_requests();
+    void account();
+
+    void complete(pb::Header& header) const;
+    void send_message(const Message& message);
+    void begin_response();
+    void send_status(const Status& status);
+    void release();
+    void leave_admission();
+    void enter_read_window();
+    void leave_read_window();
+
+    Gateway& gateway_;
+    const Method& method_;
+    RequestHead head_;
+    std::string host_;
+    std::string certificate_name_;
+    std::shared_ptr<ReadWindow<Call>> reads_;
+    Responder* responder_;
+    MessageReader reader_;
+    std::size_t held_ = 0;  // as the gateway counts it
+    Instant deadline_ = never;
+    std::list<Call*>::iterator among_timed_;  // with a deadline
+    std::unique_ptr<Client> as_caller_;       // none: the cluster has no users
+    std::unique_ptr<Client> on_stream_;
+    bool is_anonymous_ = true;
+    bool is_root_ = false;  // by its certificate
+    bool checks_root_ = false;
+    std::unique_ptr<Handler> handler_;
+    Wait wait_ = Wait::none;
+    std::optional<std::size_t> admitted_bytes_;
+    bool is_admitted_ = false;
+    bool is_among_json_calls_ = false;
+    bool is_in_read_window_ = false;
+    bool has_request_ = false;
+    bool has_whole_body_ = false;
+    bool has_told_end_ = false;
+    bool has_begun_response_ = false;
+    bool is_finished_ = false;
+    std::atomic<bool> is_abandoned_ = false;  // for workers
+};
+
+}  // namespace kvbus::etcd

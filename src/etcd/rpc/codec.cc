@@ -1,0 +1,93 @@
+#include "etcd/rpc/codec.h"
+
+#include <cstdint>
+
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/message.h>
+#include <google/protobuf/util/json_util.h>
+
+#include "etcd/http/framing.h"
+#include "etcd/rpc/errors.h"
+#include "wire/big_endian.h"
+#include "wire/limits.h"
+
+namespace kvbus::etcd {
+namespace {
+
+namespace protobuf = google::protobuf;
+
+// Two messages for each transaction, and room for one that is too deep, which then gets etcd's error.
+constexpr int nesting_max = 4 * wire::limits::txn_depth_max;
+
+// The text of an error may quote anything, also half a character.
+std::string json_string(std::string_view text) {
+    constexpr std::size_t shown_max = 1000;
+    std::string quoted = "\"";
+    for (const char letter : text.substr(0, shown_max)) {
+        if (letter == '"' || letter == '\\') quoted += '\\';
+        quoted += letter >= ' ' && letter <= '~' ? letter : ' ';
+    }
+    return quoted + '"';
+}
+
+std::string number_of(GrpcCode code) {
+    return std::to_string(static_cast<int>(code));
+}
+
+}  // namespace
+
+std::optional<Status> parse_binary(std::string_view bytes, Message& message) {
+    protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(bytes.data()),
+                                      static_cast<int>(bytes.size()));
+    in.SetRecursionLimit(nesting_max);
+    if (message.MergeFromCodedStream(&in) && in.ConsumedEntireMessage()) return std::nullopt;
+    return Status{GrpcCode::internal, "grpc: error unmarshalling request"};
+}
+
+// libprotobuf can only pass over unknown fields together with unknown values of enumerations, and a misspelt
+// "GREATER" would then mean "EQUAL". So it does that only for a message that has an unknown field.
+std::optional<Status> parse_json(std::string_view text, Message& message) {
+    protobuf::util::JsonParseOptions options;
+    options.case_insensitive_enum_parsing = true;
+    const auto parse = [&] {
+        return protobuf::util::JsonStringToMessage({text.data(), text.size()}, &message, options);
+    };
+    auto parsed = parse();
+    if (!parsed.ok() && parsed.message().ends_with("Cannot find field.")) {
+        options.ignore_unknown_fields = true;
+        parsed = parse();
+    }
+    if (parsed.ok()) return std::nullopt;
+    return Status{GrpcCode::invalid_argument,
+                  "the JSON is not this method's request (keys and values are in base64): " +
+                      parsed.message().as_string()};
+}
+
+std::string grpc_frame_of(const Message& message) {
+    const std::size_t size = message.ByteSizeLong();
+    std::string frame(grpc_prefix_bytes + size, '\0');
+    wire::store_big_endian(frame.data() + 1, static_cast<std::uint32_t>(size));
+    message.SerializeWithCachedSizesToArray(
+        reinterpret_cast<std::uint8_t*>(frame.data() + grpc_prefix_bytes));
+    return frame;
+}
+
+std::string json_of(const Message& message) {
+    protobuf::util::JsonPrintOptions options;
+    options.preserve_proto_field_names = true;
+    std::string text;
+    const auto printed = protobuf::util::MessageToJsonString(message, &text, options);
+    return printed.ok() ? text : json_of(Status{GrpcCode::internal, printed.message().as_string()});
+}
+
+std::string json_of(const Status& error) {
+    const std::string text = json_string(error.text);
+    return R"({"error":)" + text + R"(,"message":)" + text + R"(,"code":)" + number_of(error.code) + "}";
+}
+
+std::string json_in_stream_of(const Status& error) {
+    return R"({"error":{"grpc_code":)" + number_of(error.code) + R"(,"http_code":)" +
+           std::to_string(http_status_of(error.code)) + R"(,"message":)" + json_string(error.text) + "}}\n";
+}
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,27 @@
+// Messages and errors as bytes of gRPC, or as JSON in the form of etcd's gateway. Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "etcd/http/status.h"
+
+namespace google::protobuf {
+class Message;
+}
+
+namespace kvbus::etcd {
+
+using Message = google::protobuf::Message;
+
+// Fills an empty message, or tells why it cannot.
+[[nodiscard]] std::optional<Status> parse_binary(std::string_view bytes, Message& message);
+[[nodiscard]] std::optional<Status> parse_json(std::string_view text, Message& message);
+
+[[nodiscard]] std::string grpc_frame_of(const Message& message);  // with its prefix
+[[nodiscard]] std::string json_of(const Message& message);
+[[nodiscard]] std::string json_of(const Status& error);
+[[nodiscard]] std::string json_in_stream_of(const Status& error);
+
+}  // namespace kvbus::etcd

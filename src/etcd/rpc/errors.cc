@@ -1,0 +1,95 @@
+#include "etcd/rpc/errors.h"
+
+#include <utility>
+
+namespace kvbus::etcd {
+namespace {
+
+// Go's client repeats no write that has timed out, so that is the error of an unknown outcome. It takes "no
+// leader" as final for a watch, so that is told only to who asked for it.
+constexpr std::pair<Code, KnownError> known_errors[] = {
+    {Code::too_large, errors::too_large},
+    {Code::overloaded, errors::too_many_requests},
+    {Code::unavailable, errors::timed_out},
+    {Code::timeout, errors::timed_out},
+    {Code::outcome_unknown, errors::timed_out},
+    {Code::connection, errors::timed_out},
+    {Code::closed, errors::stopped},
+    {Code::no_space, errors::no_space},
+    {Code::damaged, errors::corrupt},
+    {Code::compacted, errors::compacted},
+    {Code::future_revision, errors::future_revision},
+    {Code::key_not_found, errors::key_not_found},
+    {Code::lease_not_found, errors::lease_not_found},
+    {Code::lease_exists, errors::lease_exists},
+    {Code::duplicate_key, errors::duplicate_key},
+    {Code::place_lost, errors::session_expired},
+    {Code::member_not_found, errors::member_not_found},
+    {Code::member_exists, errors::peer_url_exists},
+    {Code::quorum_at_risk, errors::too_few_members},
+    {Code::not_caught_up, errors::learner_not_ready},
+    {Code::unauthenticated, errors::invalid_token},
+    {Code::permission_denied, errors::denied},
+};
+
+GrpcCode grpc_code_of(Code code) {
+    switch (code) {
+        case Code::invalid_argument:
+            return GrpcCode::invalid_argument;
+        case Code::wrong_cluster:
+            return GrpcCode::unavailable;
+        case Code::unsupported:
+        case Code::name_not_found:
+        case Code::name_exists:
+        case Code::still_needed:
+            return GrpcCode::failed_precondition;
+        default:
+            return GrpcCode::internal;
+    }
+}
+
+}  // namespace
+
+Status status_of(const Error& error) {
+    for (const auto& [code, known] : known_errors)
+        if (code == error.code) return known;
+    return {grpc_code_of(error.code), "kvbus: " + error.message};
+}
+
+std::string cancel_reason_of(const Status& status) {
+    const auto named = [&](const std::string& name) {
+        return "rpc error: code = " + name + " desc = " + status.text;
+    };
+    if (status.code == GrpcCode::permission_denied) return named("PermissionDenied");
+    if (status.code == GrpcCode::unauthenticated) return named("Unauthenticated");
+    return status.code == GrpcCode::invalid_argument ? named("InvalidArgument") : status.text;
+}
+
+int http_status_of(GrpcCode code) {
+    switch (code) {
+        case GrpcCode::ok:
+            return 200;
+        case GrpcCode::invalid_argument:
+        case GrpcCode::failed_precondition:
+        case GrpcCode::out_of_range:
+            return 400;
+        case GrpcCode::unauthenticated:
+            return 401;
+        case GrpcCode::permission_denied:
+            return 403;
+        case GrpcCode::not_found:
+            return 404;
+        case GrpcCode::resource_exhausted:
+            return 429;
+        case GrpcCode::unimplemented:
+            return 501;
+        case GrpcCode::unavailable:
+            return 503;
+        case GrpcCode::deadline_exceeded:
+            return 504;
+        default:
+            return 500;
+    }
+}
+
+}  // namespace kvbus::etcd

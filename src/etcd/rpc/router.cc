@@ -1,0 +1,49 @@
+#include "etcd/rpc/router.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "etcd/pages.h"
+#include "etcd/rpc/call.h"
+
+namespace kvbus::etcd {
+namespace {
+
+Page refusal(int status, GrpcCode code, const std::string& text) {
+    return {status, Content::json, json_of(Status{code, text})};
+}
+
+Page page_for(const RequestHead& head, std::string_view path, const Method* method, const Gateway& gateway) {
+    if (method != nullptr && head.method != "POST")
+        return refusal(405, GrpcCode::unimplemented, "Method Not Allowed: send the request by POST");
+    if (method != nullptr)
+        return refusal(403, GrpcCode::permission_denied, "a web page may not call this server");
+    const std::string_view query =
+        std::string_view(head.target).substr(std::min(head.target.size(), path.size() + 1));
+    if (auto page = page_at(path, query, gateway)) return std::move(*page);
+    return refusal(404, GrpcCode::not_found,
+                   path.starts_with("/v2") ? "Not Found: only etcd's API v3 is served" : "Not Found");
+}
+
+}  // namespace
+
+// Any page that somebody opens could else make the browser post to a kvetcd on that machine.
+std::shared_ptr<Receiver> route(Gateway& gateway, RequestHead head, const Origin& origin,
+                                Responder& responder) {
+    const std::string_view path = std::string_view(head.target).substr(0, head.target.find('?'));
+    const Method* method = head.is_grpc ? find_grpc_method(path) : find_json_method(path);
+    if (method != nullptr && head.method == "POST" && !head.is_from_web_page) {
+        auto call = std::make_shared<Call>(gateway, *method, std::move(head), origin, responder);
+        call->start();
+        return call;
+    }
+    if (head.is_grpc) {
+        responder.end({GrpcCode::unimplemented, "unknown method " + std::string(path)});
+    } else {
+        const Page page = page_for(head, path, method, gateway);
+        responder.respond(page.status, page.content, page.body);
+    }
+    return nullptr;
+}
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,18 @@
+// Gives a request to its method or its page, or refuses it. Owned by the loop thread.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "etcd/gateway.h"
+#include "etcd/http/http.h"
+#include "etcd/rpc/origin.h"
+#include "etcd/rpc/read_window.h"
+
+namespace kvbus::etcd {
+
+// As Host::route.
+[[nodiscard]] std::shared_ptr<Receiver> route(Gateway& gateway, RequestHead head, const Origin& origin,
+                                              Responder& responder);
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,134 @@
+// The service Cluster, and the change of leaders.
+#include <algorithm>
+
+#include "base/random.h"
+#include "config/etcd_urls.h"
+#include "config/setting_values.h"
+#include "etcd/services/services.h"
+#include "wire/announced_member.h"
+
+namespace kvbus::etcd {
+namespace {
+
+// etcd's clients refuse other schemes than its own.
+pb::MembersReply members_reply(const MemberList& list) {
+    pb::MembersReply reply;
+    for (const Member& member : list.members) {
+        pb::Member& told = *reply.add_members();
+        told.set_id(member.id.value);
+        if (!wire::is_announced(member)) told.set_name(member.name);  // else it has not started
+        told.set_islearner(member.learner);
+        if (const auto peer = wire::tcp_url_of(member.peer_url))
+            told.add_peerurls(text_of(EtcdUrl{false, *peer}));
+        if (member.etcd_urls.empty()) continue;
+        for (const std::string_view url : list_items(member.etcd_urls))
+            told.add_clienturls(std::string(url));
+    }
+    return reply;
+}
+
+void answer_with_members(Call& call) {
+    call.gateway().client.members_async(call.answer_with([&gateway = call.gateway()](const MemberList& list) {
+        pb::MembersReply reply = members_reply(list);
+        if (gateway.options.advertised.empty()) return reply;
+        for (pb::Member& member : *reply.mutable_members()) {
+            if (member.id() != gateway.cluster.header().node.value) continue;
+            member.clear_clienturls();
+            for (const EtcdUrl& url : gateway.options.advertised)
+                member.add_clienturls(text_of(url));
+        }
+        return reply;
+    }));
+}
+
+// A node has one address for its peers.
+std::optional<std::string> peer_url_of(const auto& request) {
+    if (request.peerurls_size() != 1) return std::nullopt;
+    const auto urls = parse_etcd_urls("", request.peerurls(0));
+    if (!urls || urls->size() != 1) return std::nullopt;
+    return text_of(urls->front().address);
+}
+
+OrStatus<pb::MembersReply> change_member(const Caller& caller, const MemberChange& change) {
+    if (!change.member) return errors::member_not_found;
+    const Result<MemberList> list = caller.client.change_members(change);
+    if (!list) return status_of(list.error());
+    return members_reply(*list);
+}
+
+OrStatus<Member> find_member(const Caller& caller, NodeId id) {
+    const Result<MemberList> list = caller.client.members();
+    if (!list) return status_of(list.error());
+    const auto member = std::ranges::find(list->members, id, &Member::id);
+    if (member == list->members.end()) return errors::member_not_found;
+    return *member;
+}
+
+}  // namespace
+
+// Clients ask for it before they log in.
+void list_members(Call& call, pb::MemberList& request) {
+    if (!request.linearizable()) return answer_with_members(call);
+    // Any linearizable read brings the node up to date, and this one needs no permission.
+    call.gateway().client.lease_status_async(
+        LeaseId{1}, false, call.on_result([&call](Result<LeaseStatus>& read) {
+            read || read.error().code == Code::lease_not_found ? answer_with_members(call)
+                                                               : call.fail(read.error());
+        }));
+}
+
+OrStatus<pb::MemberAddReply> add_member(const Caller& caller, const pb::MemberAdd& request) {
+    const auto peer_url = peer_url_of(request);
+    if (!peer_url) return errors::bad_member_urls;
+    const Result<MemberList> before = caller.client.members();
+    if (!before) return status_of(before.error());
+    if (request.islearner() &&
+        std::ranges::count(before->members, true, &Member::learner) >= caller.gateway.options.learners_max)
+        return errors::too_many_learners;
+    const NodeId id{random_seed() | 1};
+    const auto added = change_member(caller, {.kind = MemberChangeKind::add,
+                                              .member = id,
+                                              .name = wire::announced_name(id),
+                                              .peer_url = *peer_url,
+                                              .stays_learner = request.islearner()});
+    if (const auto* failure = std::get_if<Status>(&added)) return *failure;
+    pb::MemberAddReply reply;
+    *reply.mutable_members() = std::get<pb::MembersReply>(added).members();
+    for (const pb::Member& member : reply.members())
+        if (member.id() == id.value) *reply.mutable_member() = member;
+    return reply;
+}
+
+OrStatus<pb::MembersReply> remove_member(const Caller& caller, const pb::MemberChange& request) {
+    return change_member(caller, {.kind = MemberChangeKind::remove, .member = NodeId{request.id()}});
+}
+
+OrStatus<pb::MembersReply> update_member(const Caller& caller, const pb::MemberChange& request) {
+    const auto peer_url = peer_url_of(request);
+    if (!peer_url) return errors::bad_member_urls;
+    return change_member(
+        caller, {.kind = MemberChangeKind::update, .member = NodeId{request.id()}, .peer_url = *peer_url});
+}
+
+OrStatus<pb::MembersReply> promote_member(const Caller& caller, const pb::MemberChange& request) {
+    const OrStatus<Member> member = find_member(caller, NodeId{request.id()});
+    if (const auto* failure = std::get_if<Status>(&member)) return *failure;
+    if (!std::get<Member>(member).learner) return errors::not_a_learner;
+    return change_member(caller, {.kind = MemberChangeKind::promote, .member = NodeId{request.id()}});
+}
+
+OrStatus<pb::Done> move_leader(const Caller& caller, const pb::MoveLeader& request) {
+    const Result<EndpointStatus> own = caller.client.status(caller.gateway.options.endpoints.front());
+    if (!own) return status_of(own.error());
+    if (own->header.leader != own->header.node) return errors::not_leader;
+    const OrStatus<Member> target = find_member(caller, NodeId{request.targetid()});
+    if (const auto* failure = std::get_if<Status>(&target))
+        return *failure == errors::member_not_found ? errors::bad_transferee : *failure;
+    if (std::get<Member>(target).learner) return errors::bad_transferee;
+    const auto moved =
+        change_member(caller, {.kind = MemberChangeKind::lead, .member = NodeId{request.targetid()}});
+    if (const auto* failure = std::get_if<Status>(&moved)) return *failure;
+    return pb::Done{};
+}
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,186 @@
+// The service KV.
+#include <algorithm>
+#include <utility>
+
+#include "client/extensions.h"
+#include "etcd/services/services.h"
+#include "etcd/services/translation.h"
+
+namespace kvbus::etcd {
+namespace {
+
+constexpr std::size_t range_bytes_max = 512 << 20;
+constexpr Duration leader_patience = std::chrono::milliseconds{500};  // of a serializable read
+
+constexpr auto as_reply = [](auto& result) { return reply_of(result); };
+
+// By the branch that puts more.
+std::size_t bytes_put_by(const pb::Txn& txn) {
+    const auto sum_of = [](const auto& operations) {
+        std::size_t bytes = 0;
+        for (const pb::Operation& each : operations)
+            bytes += each.has_request_txn()
+                         ? bytes_put_by(each.request_txn())
+                         : each.request_put().key().size() + each.request_put().value().size();
+        return bytes;
+    };
+    return std::max(sum_of(txn.success()), sum_of(txn.failure()));
+}
+
+// For a range that is more than one answer of a node holds. All parts are of the revision of the count.
+OrStatus<pb::RangeReply> range_in_parts(Client& client, const std::string& key, const GetOptions& asked) {
+    Result<GetResult> whole =
+        client.get(key, {.range_end = asked.range_end, .count_only = true, .revision = asked.revision});
+    if (!whole) return status_of(whole.error());
+    const bool is_by_key = asked.sort_target == SortTarget::key && asked.sort_order != SortOrder::descend;
+    GetOptions parts = asked;
+    parts.revision = asked.revision ? asked.revision : whole->header.revision;
+    parts.serializable = false;
+    parts.sort_order = SortOrder::none;
+    parts.sort_target = SortTarget::key;
+    parts.limit = is_by_key && asked.limit != 0 ? asked.limit + 1 : 0;
+    parts.keys_only = asked.keys_only && asked.sort_target != SortTarget::value;
+    std::size_t bytes = 0;
+    const Result<Header> scanned = client.scan(key, parts, [&](std::vector<KeyValue>& part) {
+        for (KeyValue& kv : part) {
+            bytes += sizeof kv + kv.key.size() + kv.value.size();
+            whole->kvs.push_back(std::move(kv));
+        }
+        return bytes <= range_bytes_max;
+    });
+    if (!scanned) return status_of(scanned.error());
+    if (bytes > range_bytes_max)
+        return Status{GrpcCode::resource_exhausted,
+                      "the range has more than 512 MiB; ask for it in parts, with a limit"};
+    client::arrange(*whole, key, asked);
+    return reply_of(*whole);
+}
+
+void answer_range(Call& call, const std::string& key, const GetOptions& options, Result<GetResult>& result) {
+    if (call.has_too_much_unread()) return call.finish(errors::too_many_requests);
+    if (result) return call.answer(reply_of(*result));
+    if (result.error().code != Code::too_large) return call.fail(result.error());
+    call.answer_on_worker(
+        [key, options](const Caller& caller) { return range_in_parts(caller.client, key, options); }, true);
+}
+
+// Asks the node that the client library chooses. While this machine is cut off from that node, the node
+// beside this kvetcd answers. If the answer is older than a revision that a client was told here,
+// `linearizable` is called instead of `use`, so reads at one endpoint never go backwards.
+template <class Value>
+struct SerializableRead {
+    Call& call;
+    std::function<void(const client::ReadTarget&, std::function<void(Result<Value>)>)> send;
+    std::function<void(Result<Value>&)> use;
+    std::function<void()> linearizable;
+    Revision told = call.gateway().told;
+    void start() const {
+        ask({.timeout = leader_patience}, [read = *this](Result<Value>& result) {
+            if (read.is_current(result)) return read.use(result);
+            const ClusterView& cluster = read.call.gateway().cluster;
+            read.ask(cluster.hears_own_node() ? client::ReadTarget{.url = cluster.own_endpoint()}
+                                              : client::ReadTarget{},
+                     [read](Result<Value>& second) {
+                         read.is_current(second) ? read.use(second) : read.linearizable();
+                     });
+        });
+    }
+
+    void ask(const client::ReadTarget& target, auto then) const {
+        send(target, call.on_result(std::move(then)));
+    }
+
+    [[nodiscard]] bool is_current(const Result<Value>& result) const {
+        if (result) return result->header.revision >= told;
+        const Category category = category_of(result.error().code);
+        return category != Category::unavailable && category != Category::outcome_unknown &&
+               result.error().code != Code::future_revision;
+    }
+};
+
+void read_linearizable(Call& call, const std::string& key, GetOptions options) {
+    options.serializable = false;
+    call.client().get_async(key, options, call.on_result([&call, key, options](Result<GetResult>& result) {
+        answer_range(call, key, options, result);
+    }));
+}
+
+void read_serializable(Call& call, const std::string& key, const GetOptions& options) {
+    SerializableRead<GetResult>{
+        call,
+        [&call, key, options](const client::ReadTarget& target, Client::OnGet done) {
+            client::read_serializable(call.client(), key, options, target, std::move(done));
+        },
+        [&call, key, options](Result<GetResult>& result) { answer_range(call, key, options, result); },
+        [&call, key, options] { read_linearizable(call, key, options); }}
+        .start();
+}
+
+void answer_txn(Call& call, bool writes_nothing, Result<TxnResult>& result) {
+    if (writes_nothing && call.has_too_much_unread()) return call.finish(errors::too_many_requests);
+    if (result) return call.answer(reply_of(*result));
+    // How many operations are too many is the node's setting, and all that it can still find invalid.
+    call.finish(result.error().code == Code::invalid_argument ? errors::too_many_operations
+                                                              : status_of(result.error()));
+}
+
+void run_txn(Call& call, const Txn& txn, bool writes_nothing) {
+    call.client().txn_async(txn, call.on_result([&call, writes_nothing](Result<TxnResult>& result) {
+        answer_txn(call, writes_nothing, result);
+    }));
+}
+
+void run_serializable(Call& call, const std::shared_ptr<const Txn>& txn) {
+    const auto send = [&call, txn](const client::ReadTarget& target, Client::OnTxn done) {
+        client::read_serializable(call.client(), *txn, target, std::move(done));
+    };
+    SerializableRead<TxnResult>{call, send,
+                                [&call](Result<TxnResult>& result) { answer_txn(call, true, result); },
+                                [&call, txn] { run_txn(call, *txn, true); }}
+        .start();
+}
+
+}  // namespace
+
+void range(Call& call, pb::Range& request) {
+    if (const auto flaw = flaw_of(request)) return call.finish(*flaw);
+    const GetOptions options = options_of(request);
+    options.serializable ? read_serializable(call, request.key(), options)
+                         : read_linearizable(call, request.key(), options);
+}
+
+void put(Call& call, pb::Put& request) {
+    if (const auto flaw = flaw_of(request)) return call.finish(*flaw);
+    if (!call.gateway().has_quota_for(request.key().size() + request.value().size()))
+        return call.finish(errors::no_space);
+    call.client().put_async(request.key(), request.value(), options_of(request), call.answer_with(as_reply));
+}
+
+void delete_range(Call& call, pb::Delete& request) {
+    if (const auto flaw = flaw_of(request)) return call.finish(*flaw);
+    call.client().remove_async(request.key(), options_of(request), call.answer_with(as_reply));
+}
+
+void txn(Call& call, pb::Txn& request) {
+    if (const auto flaw = flaw_of(request)) return call.finish(*flaw);
+    if (const std::size_t bytes = bytes_put_by(request); bytes > 0 && !call.gateway().has_quota_for(bytes))
+        return call.finish(errors::no_space);
+    const auto all_operations = [&](const auto& holds) {
+        return std::ranges::all_of(request.success(), holds) && std::ranges::all_of(request.failure(), holds);
+    };
+    const bool writes_nothing = all_operations(&pb::Operation::has_request_range);
+    const bool is_serializable =
+        request.success_size() + request.failure_size() > 0 &&
+        all_operations([](const pb::Operation& each) { return each.request_range().serializable(); });
+    is_serializable ? run_serializable(call, std::make_shared<const Txn>(txn_of(request)))
+                    : run_txn(call, txn_of(request), writes_nothing);
+}
+
+void compact(Call& call, pb::AtRevision& request) {
+    if (request.revision() <= 0) return call.finish(errors::compacted);
+    call.client().compact_async(revision_of(request.revision()), call.answer_with([](const Done& done) {
+        return reply_at<pb::Done>(done.revision);
+    }));
+}
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,117 @@
+// The service Lease.
+#include <algorithm>
+#include <chrono>
+#include <deque>
+#include <optional>
+
+#include "etcd/services/services.h"
+#include "etcd/services/translation.h"
+#include "wire/limits.h"
+
+namespace kvbus::etcd {
+namespace {
+
+constexpr std::int64_t etcd_ttl_max = 9'000'000'000;  // seconds
+constexpr std::size_t renewals_max = 256;             // under way on one stream
+
+std::int64_t seconds_of(std::chrono::milliseconds duration) {
+    return std::chrono::floor<std::chrono::seconds>(duration).count();
+}
+
+pb::LeaseReply lease_reply(LeaseId lease, std::int64_t ttl) {
+    pb::LeaseReply reply;
+    reply.set_id(signed_of(lease));
+    reply.set_ttl(ttl);
+    return reply;
+}
+
+// Renews many leases at once, and answers in the order of the requests.
+class KeepAliveStream final : public Handler {
+  public:
+    explicit KeepAliveStream(Call& call) : call_(call) {}
+
+    void request(Message& message) override {
+        const LeaseId lease = lease_id_of(static_cast<pb::Lease&>(message).id());
+        Renewal& renewal = renewals_.emplace_back(Renewal{lease});
+        auto done =
+            call_.on_result([this, &renewal](Result<LeaseResult>& result) { renewed(renewal, result); });
+        lease ? call_.client().keep_alive_async(lease, done)
+              : done(Result<LeaseResult>(Error{Code::lease_not_found}));
+    }
+
+    [[nodiscard]] bool is_ready() const override { return renewals_.size() < renewals_max; }
+
+    void end_of_requests() override {
+        has_all_requests_ = true;
+        if (renewals_.empty()) call_.finish({});
+    }
+
+  private:
+    struct Renewal {
+        LeaseId lease;
+        std::optional<std::int64_t> ttl{};  // once it is answered; 0: the lease is gone
+    };
+
+    void renewed(Renewal& renewal, const Result<LeaseResult>& result) {
+        if (!result && result.error().code != Code::lease_not_found) return call_.fail(result.error());
+        renewal.ttl = result ? seconds_of(result->ttl) : 0;
+        for (; !renewals_.empty() && renewals_.front().ttl; renewals_.pop_front())
+            call_.send(lease_reply(renewals_.front().lease, *renewals_.front().ttl));
+        if (has_all_requests_ && renewals_.empty()) return call_.finish({});
+        call_.take_requests();
+    }
+
+    Call& call_;
+    std::deque<Renewal> renewals_;  // which keeps their addresses
+    bool has_all_requests_ = false;
+};
+
+}  // namespace
+
+void grant_lease(Call& call, pb::Grant& request) {
+    if (request.ttl() > etcd_ttl_max) return call.finish(errors::ttl_too_large);
+    const std::chrono::seconds ttl{
+        std::clamp<std::int64_t>(request.ttl(), 1, wire::limits::ttl_ms_max / 1000)};
+    call.client().grant_lease_async(ttl, lease_id_of(request.id()),
+                                    call.answer_with([](const LeaseResult& granted) {
+                                        return lease_reply(granted.lease, seconds_of(granted.ttl));
+                                    }));
+}
+
+void revoke_lease(Call& call, pb::Lease& request) {
+    if (request.id() == 0) return call.authorize([&call] { call.finish(errors::lease_not_found); });
+    call.client().revoke_lease_async(lease_id_of(request.id()), call.answer_with([](const Done& done) {
+        return reply_at<pb::Done>(done.revision);
+    }));
+}
+
+void lease_time_to_live(Call& call, pb::Lease& request) {
+    const LeaseId lease = lease_id_of(request.id());
+    if (!lease) return call.authorize([&call] { call.answer(lease_reply({}, -1)); });
+    call.client().lease_status_async(lease, request.keys(),
+                                     call.on_result([&call, lease](Result<LeaseStatus>& status) {
+                                         if (!status && status.error().code == Code::lease_not_found)
+                                             return call.answer(lease_reply(lease, -1));
+                                         if (!status) return call.fail(status.error());
+                                         pb::LeaseReply reply = lease_reply(lease, seconds_of(status->left));
+                                         reply.set_grantedttl(seconds_of(status->granted));
+                                         for (std::string& key : status->keys)
+                                             reply.add_keys(std::move(key));
+                                         call.answer(reply);
+                                     }));
+}
+
+void list_leases(Call& call, pb::Empty& /*request*/) {
+    call.client().leases_async(call.answer_with([](const LeaseList& list) {
+        pb::LeasesReply reply;
+        for (const LeaseId lease : list.leases)
+            reply.add_leases()->set_id(signed_of(lease));
+        return reply;
+    }));
+}
+
+std::unique_ptr<Handler> open_keep_alive(Call& call) {
+    return std::make_unique<KeepAliveStream>(call);
+}
+
+}  // namespace kvbus::etcd

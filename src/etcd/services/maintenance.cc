@@ -1,0 +1,126 @@
+// The services Maintenance and Health. They tell of the node beside this kvetcd.
+#include <algorithm>
+
+#include "etcd/pages.h"
+#include "etcd/services/services.h"
+#include "etcd/services/translation.h"
+
+namespace kvbus::etcd {
+namespace {
+
+pb::Alarm::Type type_of(const Alarm& alarm) {
+    return etcd_name_of(alarm) == "CORRUPT" ? pb::Alarm::CORRUPT : pb::Alarm::NOSPACE;
+}
+
+pb::StatusReply status_reply(const EndpointStatus& status, std::uint64_t quota_bytes) {
+    auto reply = reply_at<pb::StatusReply>(status.header.revision);
+    reply.set_version(std::string(etcd_version));
+    reply.set_storageversion(std::string(etcd_version));
+    reply.set_dbsize(static_cast<std::int64_t>(status.disk_bytes));
+    reply.set_dbsizeinuse(static_cast<std::int64_t>(status.memory_bytes));
+    reply.set_dbsizequota(
+        static_cast<std::int64_t>(quota_bytes > 0 ? quota_bytes : status.memory_limit_bytes));
+    reply.set_leader(status.header.leader.value);
+    reply.set_raftindex(status.commit);
+    reply.set_raftterm(status.header.term);
+    reply.set_raftappliedindex(status.applied);
+    reply.set_islearner(status.is_learner);
+    if (!status.header.leader) reply.add_errors(std::string(errors::no_leader.text));
+    for (const Alarm& alarm : status.alarms)
+        reply.add_errors("memberID:" + std::to_string(status.header.node.value) +
+                         " alarm:" + std::string(etcd_name_of(alarm)) + " ");
+    return reply;
+}
+
+template <class Use>
+void ask_own_node(Call& call, Client& client, Use use) {
+    ClusterView& cluster = call.gateway().cluster;
+    client.status_async(cluster.own_endpoint(),
+                        call.on_result([&call, &cluster, use](Result<EndpointStatus>& status) {
+                            if (!status) return call.fail(status.error());
+                            cluster.note(*status);
+                            use(*status);
+                        }));
+}
+
+pb::HealthReply serving() {
+    pb::HealthReply reply;
+    reply.set_status(pb::HealthReply::SERVING);
+    return reply;
+}
+
+// As with etcd, it serves as long as it answers.
+class HealthWatch final : public Handler {
+  public:
+    explicit HealthWatch(Call& call) : call_(call) {}
+    void request(Message& /*message*/) override { call_.send(serving()); }
+
+  private:
+    Call& call_;
+};
+
+}  // namespace
+
+void node_status(Call& call, pb::Empty& /*request*/) {
+    ask_own_node(call, call.gateway().client, [&call](const EndpointStatus& status) {
+        pb::StatusReply reply = status_reply(status, call.gateway().options.quota_bytes);
+        reply.mutable_header()->set_revision(
+            signed_of(std::max(status.header.revision, call.gateway().told)));
+        call.answer(reply);
+    });
+}
+
+void hash(Call& call, pb::AtRevision& request) {
+    ask_own_node(call, call.client(),
+                 [&call, asked = revision_of(request.revision())](const EndpointStatus& status) {
+                     if (asked > status.header.revision) return call.finish(errors::future_revision);
+                     if (asked && asked < status.header.revision)
+                         return call.finish(
+                             {GrpcCode::unimplemented,
+                              "a node has the hash of its present revision only; leave the revision out"});
+                     auto reply = reply_at<pb::HashReply>(status.header.revision);
+                     reply.set_hash(static_cast<std::uint32_t>(status.state_hash ^ status.state_hash >> 32));
+                     reply.set_compact_revision(status.compacted ? signed_of(status.compacted) : -1);
+                     reply.set_hash_revision(signed_of(status.header.revision));
+                     call.answer(reply);
+                 });
+}
+
+// An alarm goes with its cause, so there is never one that DEACTIVATE could report as taken away.
+void alarm(Call& call, pb::AlarmRequest& request) {
+    if (request.action() != pb::AlarmRequest::GET)
+        return call.authorize("Maintenance/Alarm:change", [&call, action = request.action()] {
+            if (action == pb::AlarmRequest::ACTIVATE)
+                return call.finish({GrpcCode::unimplemented, "only a node raises an alarm"});
+            call.answer(pb::AlarmsReply{});
+        });
+    pb::AlarmsReply reply;
+    for (const auto& [node, status] : call.gateway().cluster.statuses()) {
+        for (const Alarm& raised : status->alarms) {
+            if (request.alarm() != pb::Alarm::NONE && request.alarm() != type_of(raised)) continue;
+            pb::Alarm& told = *reply.add_alarms();
+            told.set_memberid(node.value);
+            told.set_alarm(type_of(raised));
+        }
+    }
+    call.answer(reply);
+}
+
+// There is nothing to do, but as with etcd it is root's to ask.
+OrStatus<pb::Done> defragment(const Caller& caller, const pb::Empty& /*request*/) {
+    if (caller.gateway.options.gateway_key.empty()) return pb::Done{};
+    const Result<AuthResult> auth = caller.client.auth();
+    if (!auth) return status_of(auth.error());
+    if (auth->state.is_enabled && !is_of_root(*auth)) return errors::denied;
+    return pb::Done{};
+}
+
+void check_health(Call& call, pb::Empty& /*request*/) {
+    call.answer(serving());
+}
+
+std::unique_ptr<Handler> open_health_watch(Call& call) {
+    return std::make_unique<HealthWatch>(call);
+}
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,78 @@
+// Observe of the service Election: tells each leader, and each value that it proclaims.
+#include <map>
+
+#include "etcd/services/services.h"
+#include "etcd/services/translation.h"
+#include "etcd/watch/relayed_watch.h"
+#include "machine/line.h"
+
+namespace kvbus::etcd {
+namespace {
+
+class Observer final : public Handler {
+  public:
+    explicit Observer(Call& call) : call_(call) {}
+
+    void request(Message& message) override {
+        line_ = machine::range_of_line(static_cast<pb::Campaign&>(message).name());
+        load();
+    }
+
+    // A client that was slow gets the latest.
+    void drained() override { tell(); }
+
+  private:
+    void load() {
+        watch_.stop();
+        call_.client().get_async(
+            line_.key, {.range_end = line_.range_end}, call_.on_result([this](Result<GetResult>& line) {
+                if (!line) return call_.fail(line.error());
+                candidates_.clear();
+                for (const KeyValue& kv : line->kvs)
+                    candidates_[kv.key] = kv;
+                revision_ = line->header.revision;
+                tell();
+                watch_.start(call_, line_.key,
+                             {.range_end = line_.range_end, .revision = Revision{revision_.value + 1}}, {},
+                             [this](Result<WatchBatch>& batch) { changed(batch); });
+            }));
+    }
+
+    void changed(const Result<WatchBatch>& batch) {
+        if (!batch && batch.error().code == batch_left_out) return load();
+        if (!batch) return batch.error().code == Code::compacted ? load() : call_.fail(batch.error());
+        for (const WatchEvent& event : batch->events) {
+            if (event.kv.mod_revision != revision_) tell();
+            revision_ = event.kv.mod_revision;
+            if (event.is_put) candidates_[event.kv.key] = event.kv;
+            if (!event.is_put) candidates_.erase(event.kv.key);
+        }
+        if (!batch->fragment) tell();
+    }
+
+    void tell() {
+        const KeyValue* leader = nullptr;
+        for (const auto& [key, kv] : candidates_)
+            if (leader == nullptr || kv.create_revision < leader->create_revision) leader = &kv;
+        if (leader == nullptr || *leader == told_ || call_.is_congested()) return;
+        KeyValue copy = told_ = *leader;
+        auto reply = reply_at<pb::LeaderReply>(revision_);
+        *reply.mutable_kv() = message_of(copy);
+        call_.send(reply);
+    }
+
+    Call& call_;
+    machine::LineRange line_;
+    std::map<std::string, KeyValue> candidates_;
+    Revision revision_;
+    KeyValue told_;
+    RelayedWatch watch_;
+};
+
+}  // namespace
+
+std::unique_ptr<Handler> open_observe(Call& call) {
+    return std::make_unique<Observer>(call);
+}
+
+}  // namespace kvbus::etcd

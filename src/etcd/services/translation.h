@@ -1,0 +1,49 @@
+// etcd's messages about keys as operations of kvbus, and their results as replies. Pure; keys and values are
+// moved where the argument is not const.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+
+#include <kvbus/operations.h>
+
+#include "etcd/etcd.pb.h"
+#include "etcd/http/status.h"
+
+namespace kvbus::etcd {
+
+// etcd's numbers have a sign. A revision that is not positive is none; an id keeps its bits.
+[[nodiscard]] Revision revision_of(std::int64_t number);
+[[nodiscard]] LeaseId lease_id_of(std::int64_t number);
+template <class Tag>
+[[nodiscard]] std::int64_t signed_of(Strong<Tag> number) {
+    return static_cast<std::int64_t>(number.value);
+}
+
+// What etcd refuses whatever its state.
+[[nodiscard]] std::optional<Status> flaw_of(const pb::Range& request);
+[[nodiscard]] std::optional<Status> flaw_of(const pb::Put& request);
+[[nodiscard]] std::optional<Status> flaw_of(const pb::Delete& request);
+[[nodiscard]] std::optional<Status> flaw_of(const pb::Txn& request);
+
+// Of requests without a flaw.
+[[nodiscard]] GetOptions options_of(const pb::Range& request);
+[[nodiscard]] PutOptions options_of(const pb::Put& request);
+[[nodiscard]] RemoveOptions options_of(const pb::Delete& request);
+[[nodiscard]] Txn txn_of(pb::Txn& request);
+
+// Their headers have the revision alone.
+[[nodiscard]] pb::KeyValue message_of(KeyValue& kv);
+[[nodiscard]] pb::RangeReply reply_of(GetResult& result);
+[[nodiscard]] pb::PutReply reply_of(PutResult& result);
+[[nodiscard]] pb::DeleteReply reply_of(RemoveResult& result);
+[[nodiscard]] pb::TxnReply reply_of(TxnResult& result);
+
+template <class Reply>
+[[nodiscard]] Reply reply_at(Revision revision) {
+    Reply reply;
+    reply.mutable_header()->set_revision(signed_of(revision));
+    return reply;
+}
+
+}  // namespace kvbus::etcd

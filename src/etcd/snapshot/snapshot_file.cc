@@ -1,0 +1,182 @@
+// The bucket "key" has each change under its revision, "lease" the leases, and "meta" the compacted revision.
+#include "etcd/snapshot/snapshot_file.h"
+
+#include <algorithm>
+#include <chrono>
+#include <istream>
+#include <map>
+#include <optional>
+#include <streambuf>
+#include <utility>
+#include <vector>
+
+#include <openssl/evp.h>
+
+#include "base/check.h"
+#include "base/overloaded.h"
+#include "bolt/writer.h"
+#include "etcd/services/translation.h"
+#include "wire/backup.h"
+#include "wire/big_endian.h"
+#include "wire/image_parts.h"
+
+namespace kvbus::etcd {
+namespace {
+
+struct ViewBuffer final : std::streambuf {
+    explicit ViewBuffer(std::string_view bytes) {
+        char* first = const_cast<char*>(bytes.data());  // it is only read
+        setg(first, first, first + bytes.size());
+    }
+};
+
+std::string big_endian(std::uint64_t number) {
+    std::string bytes(sizeof number, '\0');
+    wire::store_big_endian(bytes.data(), number);
+    return bytes;
+}
+
+std::string revision_key(Revision revision, std::uint64_t place) {
+    return big_endian(revision.value) + '_' + big_endian(place);
+}
+
+std::int64_t whole_seconds(std::chrono::nanoseconds time) {
+    return std::max<std::int64_t>(1, std::chrono::ceil<std::chrono::seconds>(time).count());
+}
+
+// What etcd has a place for.
+struct StoreContents {
+    machine::ImageHeader header;
+    std::vector<machine::Record> records;
+    std::map<LeaseId, std::int64_t> leases;                      // with their seconds
+    std::map<std::string_view, machine::ClusterTime> deadlines;  // of keys without a lease
+
+    Result<void> read(std::string_view backup) {
+        ViewBuffer buffer(backup);
+        std::istream in(&buffer);
+        wire::BackupReader reader(in);
+        const Result<wire::BackupHead> head = reader.head();
+        if (!head) return head.error();
+        header = head->manifest.header;
+        for (;;) {
+            const auto chunk = reader.next();
+            if (!chunk) return chunk.error();
+            if (!*chunk) return {};
+            const std::size_t size = (*chunk)->bytes.size();
+            if (Result<void> taken =
+                    take((*chunk)->name.section, backup.substr(reader.offset() - size, size));
+                !taken)
+                return taken;
+        }
+    }
+
+    Result<void> take(wire::SnapshotSection section, std::string_view chunk) {
+        const Overloaded keep{
+            [&](const wire::ImageBase& base) {
+                if (base.record.version != 0) records.push_back(base.record);
+            },
+            [&](const wire::ImageChange& change) { records.push_back(change.record); },
+            [&](const wire::ImageLease& lease) { leases[lease.lease] = whole_seconds(lease.ttl); },
+            [&](const wire::ImageDeadline& key) { deadlines[key.key] = key.deadline; }, [](const auto&) {}};
+        return wire::for_each_image_part(section, chunk, [&](const auto& part) {
+            keep(part);
+            return Result<void>{};
+        });
+    }
+
+    // etcd has no time to live without a lease.
+    void give_leases_for_deadlines() {
+        LeaseId next{1};
+        for (auto record = records.rbegin(); record != records.rend() && !deadlines.empty(); ++record) {
+            const auto deadline = deadlines.extract(record->key);
+            if (deadline.empty()) continue;
+            while (leases.contains(next))
+                ++next.value;
+            leases[next] = whole_seconds(deadline.mapped() - header.time);
+            record->lease = next;
+        }
+    }
+};
+
+bolt::Item item_of_record(const std::vector<machine::Record>& records, std::size_t number) {
+    const machine::Record& record = records[number];
+    const auto first =
+        std::ranges::lower_bound(records, record.mod_revision, {}, &machine::Record::mod_revision);
+    const std::string key = revision_key(record.mod_revision, number - (first - records.begin()));
+    const bool is_removal = record.version == 0;
+    KeyValue kv = is_removal ? KeyValue{.key = std::string(record.key)} : machine::owned(record);
+    return {is_removal ? key + 't' : key, message_of(kv).SerializeAsString()};
+}
+
+bolt::Bucket bucket_of(std::string name, std::vector<bolt::Item> items) {
+    const std::size_t count = items.size();
+    return {std::move(name), count, [items = std::move(items)](std::size_t number) { return items[number]; }};
+}
+
+std::vector<bolt::Bucket> buckets_of(const StoreContents& contents) {
+    std::vector<bolt::Item> leases, meta;
+    for (const auto& [id, seconds] : contents.leases) {
+        pb::StoredLease lease;
+        lease.set_id(signed_of(id));
+        lease.set_ttl(seconds);
+        leases.push_back({big_endian(id.value), lease.SerializeAsString()});
+    }
+    for (const char* name : {"finishedCompactRev", "scheduledCompactRev"})
+        if (contents.header.compacted) meta.push_back({name, revision_key(contents.header.compacted, 0)});
+    const auto record = [&contents](std::size_t number) { return item_of_record(contents.records, number); };
+    return {{"alarm"},
+            {"auth"},
+            {"authRoles"},
+            {"authUsers"},
+            {"cluster"},
+            {"key", contents.records.size(), record},
+            bucket_of("lease", std::move(leases)),
+            {"members"},
+            {"members_removed"},
+            bucket_of("meta", std::move(meta))};
+}
+
+}  // namespace
+
+struct SnapshotFile::State {
+    StoreContents contents;
+    std::optional<bolt::Writer> writer;
+    std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> hash{EVP_MD_CTX_new(),
+                                                                 EVP_MD_CTX_free};  // until it is told
+};
+
+SnapshotFile::SnapshotFile(std::unique_ptr<State> state) : state_(std::move(state)) {}
+SnapshotFile::SnapshotFile(SnapshotFile&&) noexcept = default;
+SnapshotFile::~SnapshotFile() = default;
+
+Result<SnapshotFile> SnapshotFile::of(std::string_view backup) {
+    auto state = std::make_unique<State>();
+    if (const Result<void> read = state->contents.read(backup); !read) return read.error();
+    std::ranges::stable_sort(state->contents.records, {}, &machine::Record::mod_revision);
+    state->contents.give_leases_for_deadlines();
+    state->writer.emplace(buckets_of(state->contents));
+    KV_CHECK(state->hash && EVP_DigestInit(state->hash.get(), EVP_sha256()) == 1);
+    return SnapshotFile(std::move(state));
+}
+
+Revision SnapshotFile::revision() const {
+    return state_->contents.header.revision;
+}
+
+std::uint64_t SnapshotFile::bytes_left() const {
+    return state_->writer->bytes_left();
+}
+
+std::string SnapshotFile::next(std::size_t bytes) {
+    if (!state_->hash) return {};
+    if (std::string pages = state_->writer->next(bytes); !pages.empty()) {
+        EVP_DigestUpdate(state_->hash.get(), pages.data(), pages.size());
+        return pages;
+    }
+    std::string hash(EVP_MD_get_size(EVP_sha256()), '\0');
+    EVP_DigestFinal(state_->hash.get(), reinterpret_cast<unsigned char*>(hash.data()), nullptr);
+    state_->hash.reset();
+    return hash;
+}
+
+}  // namespace kvbus::etcd

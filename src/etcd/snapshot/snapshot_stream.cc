@@ -1,0 +1,140 @@
+// One call of Snapshot. A backup goes to a temporary file first, since etcd's format wants its records in
+// another order. From there workers make one piece after the other, as fast as the client reads.
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <optional>
+#include <utility>
+
+#include <fcntl.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include <kvbus/backup.h>
+
+#include "etcd/pages.h"
+#include "etcd/services/services.h"
+#include "etcd/services/translation.h"
+#include "etcd/snapshot/snapshot_file.h"
+
+namespace kvbus::etcd {
+namespace {
+
+constexpr int snapshots_max = 2;  // of the four workers
+constexpr std::size_t snapshot_piece_bytes = 256 << 10;
+constexpr Duration snapshot_stall_max = std::chrono::minutes{1};
+
+Status no_temporary_file(const std::string& why) {
+    return {GrpcCode::internal, "kvetcd cannot keep the snapshot in a temporary file: " + why +
+                                    "; set its TMPDIR to a directory with room, or use kvctl snapshot save"};
+}
+
+// Used by one worker at a time. Its file has no name once it is whole.
+class SnapshotSource {
+  public:
+    explicit SnapshotSource(std::atomic<int>& count) : count_(count) { ++count_; }
+    ~SnapshotSource() {
+        if (!backup_.empty()) munmap(const_cast<char*>(backup_.data()), backup_.size());
+        --count_;
+    }
+    SnapshotSource(const SnapshotSource&) = delete;
+    SnapshotSource& operator=(const SnapshotSource&) = delete;
+
+    // Its blob is empty after the last.
+    OrStatus<pb::SnapshotReply> next(const Caller& caller) {
+        if (const auto failure = file_ ? std::nullopt : open(caller)) return *failure;
+        auto reply = reply_at<pb::SnapshotReply>(file_->revision());
+        reply.set_blob(file_->next(snapshot_piece_bytes));
+        reply.set_remaining_bytes(file_->bytes_left());
+        reply.set_version(std::string(etcd_version));
+        return reply;
+    }
+
+  private:
+    std::optional<Status> open(const Caller& caller) {
+        const char* parent = std::getenv("TMPDIR");
+        std::string directory = std::string(parent != nullptr ? parent : "/var/tmp") + "/kvetcd.XXXXXX";
+        if (mkdtemp(directory.data()) == nullptr)
+            return no_temporary_file(directory + ": " + std::strerror(errno));
+        std::optional<Status> failure = download(caller, directory + "/backup");
+        std::error_code ignored;
+        std::filesystem::remove_all(directory, ignored);
+        if (failure) return failure;
+        Result<SnapshotFile> file = SnapshotFile::of(backup_);
+        if (!file) return status_of(file.error());
+        file_.emplace(std::move(*file));
+        return std::nullopt;
+    }
+
+    std::optional<Status> download(const Caller& caller, const std::string& path) {
+        BackupOptions options{.endpoints = caller.gateway.options.endpoints,
+                              .cancelled = [&] { return caller.is_gone.load(); }};
+        if (const Result<MemberList> list = caller.client.members()) {
+            for (const Member& member : list->members)
+                if (!member.client_url.empty()) options.endpoints.push_back(member.client_url);
+        }
+        const auto saved = save_backup(caller.client, path, options);
+        if (!saved) {
+            const Error& why = saved.error();
+            return why.code == Code::io || why.code == Code::no_space ? no_temporary_file(why.message)
+                                                                      : status_of(why);
+        }
+        const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
+        void* bytes = fd < 0 ? MAP_FAILED : mmap(nullptr, saved->bytes, PROT_READ, MAP_PRIVATE, fd, 0);
+        const int failure = errno;
+        if (fd >= 0) close(fd);
+        if (bytes == MAP_FAILED) return no_temporary_file(path + ": " + std::strerror(failure));
+        backup_ = {static_cast<const char*>(bytes), saved->bytes};
+        return std::nullopt;
+    }
+
+    std::atomic<int>& count_;
+    std::string_view backup_;
+    std::optional<SnapshotFile> file_;
+};
+
+class SnapshotStream final : public Handler {
+  public:
+    explicit SnapshotStream(Call& call) : call_(call) {}
+
+    void request(Message& /*message*/) override {
+        if (call_.gateway().snapshots >= snapshots_max) return call_.finish(errors::too_many_requests);
+        source_ = std::make_shared<SnapshotSource>(call_.gateway().snapshots);
+        drained();
+    }
+
+    void drained() override {
+        if (!source_ || is_piece_under_way_ || call_.is_congested()) return;
+        is_piece_under_way_ = true;
+        call_.on_worker([source = source_](const Caller& caller) { return source->next(caller); },
+                        [this](pb::SnapshotReply& piece) {
+                            if (piece.blob().empty()) return call_.finish({});
+                            call_.send(piece);
+                            has_sent_ = true;
+                            is_piece_under_way_ = false;
+                            drained();
+                        });
+    }
+
+    // A client that stopped reading gives its place to another.
+    void tick(Instant now) override {
+        if (is_piece_under_way_ || std::exchange(has_sent_, false)) give_up_at_ = now + snapshot_stall_max;
+        if (source_ && now > give_up_at_) call_.finish(errors::timed_out);
+    }
+
+  private:
+    Call& call_;
+    std::shared_ptr<SnapshotSource> source_;
+    bool is_piece_under_way_ = false;
+    bool has_sent_ = false;  // since the last tick
+    Instant give_up_at_ = never;
+};
+
+}  // namespace
+
+std::unique_ptr<Handler> open_snapshot(Call& call) {
+    return std::make_unique<SnapshotStream>(call);
+}
+
+}  // namespace kvbus::etcd

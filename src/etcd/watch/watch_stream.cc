@@ -1,0 +1,340 @@
+// One call of Watch, with any number of watches. It takes one request at a time, so that `created` and the
+// answer to a progress request keep their order.
+//
+// A watch whose client is slow is stopped, and begun again from its cursor: its events wait in the nodes'
+// history and nowhere else.
+#include <algorithm>
+#include <deque>
+#include <map>
+#include <optional>
+#include <utility>
+
+#include "base/clock.h"
+#include "etcd/services/services.h"
+#include "etcd/services/translation.h"
+#include "etcd/watch/relayed_watch.h"
+#include "etcd/watch/watch_cursor.h"
+
+namespace kvbus::etcd {
+namespace {
+
+using WatchId = std::int64_t;
+constexpr WatchId no_watch = -1;  // of a refusal, and of progress for all
+constexpr int resumed_at_once = 4;
+constexpr std::size_t unsent_events_max = 16 << 20;  // above it even a batch that has come is left for later
+
+WatchOptions watch_options(const pb::WatchCreate& request, Revision from) {
+    const auto filters = [&](pb::WatchCreate::Filter kind) {
+        return std::ranges::count(request.filters(), kind) > 0;
+    };
+    return {.range_end = request.range_end(),
+            .revision = from,
+            .prev_kv = request.prev_kv(),
+            .no_put = filters(pb::WatchCreate::NOPUT),
+            .no_delete = filters(pb::WatchCreate::NODELETE),
+            .progress = true};
+}
+
+class WatchStream final : public Handler {
+  public:
+    explicit WatchStream(Call& call) : call_(call), next_notices_(monotonic_now() + notice_interval()) {}
+    ~WatchStream() override { call_.gateway().watches -= watches_.size(); }
+
+    void request(Message& message) override {
+        auto& request = static_cast<pb::WatchRequest&>(message);
+        if (request.has_create_request()) create(std::move(*request.mutable_create_request()));
+        if (request.has_progress_request()) ask_for_progress();
+        const WatchId id = request.cancel_request().watch_id();
+        if (request.has_cancel_request() && watches_.contains(id)) cancel(id, {});
+    }
+
+    [[nodiscard]] bool is_ready() const override { return !is_creating_ && !owes_progress_; }
+
+    void drained() override { resume(resumed_at_once); }
+
+    void tick(Instant now) override {
+        resume(resumed_at_once);
+        if (now < next_notices_) return;
+        next_notices_ = now + notice_interval();
+        for (auto& [id, watch] : watches_) {
+            const bool is_quiet = !std::exchange(watch.has_told_events, false);
+            if (!is_quiet || !watch.request.progress_notify() || !watch.cursor) continue;
+            watch.owes_notice = true;
+            ask_how_far(watch);
+        }
+    }
+
+  private:
+    struct Entry {
+        WatchId id = 0;
+        pb::WatchCreate request;
+        std::optional<WatchCursor> cursor;  // from `created` on
+        Revision told_before;               // by this kvetcd, when the watch was requested
+        bool begins_at_compaction = false;
+        RelayedWatch relay;
+        RelayedWatch probe;            // asks how far the store is, while `relay` waits at a node
+        bool has_told_events = false;  // since the last round of notices
+        bool owes_notice = false;
+    };
+
+    [[nodiscard]] Duration notice_interval() const { return call_.gateway().options.progress_interval; }
+
+    void tell(WatchId id, pb::WatchReply reply) {
+        reply.set_watch_id(id);
+        call_.send(reply);
+        told_max_ = std::max(told_max_, revision_of(reply.header().revision()));
+    }
+
+    // --- creating and canceling ---
+
+    void create(pb::WatchCreate request) {
+        const std::string open_end(1, '\0');
+        if (request.key().empty()) request.set_key(open_end);
+        if (!request.range_end().empty() && request.range_end() != open_end &&
+            request.range_end() <= request.key())
+            return refuse(errors::empty_watch_range);
+        if (request.start_revision() < 0) return refuse(errors::compacted.text);
+        if (request.watch_id() != 0 && watches_.contains(request.watch_id()))
+            return refuse(errors::duplicate_watch_id);
+        WatchId id = request.watch_id();
+        if (id == 0) {
+            while (watches_.contains(next_id_))
+                ++next_id_;
+            id = next_id_++;
+        }
+        Entry& watch = watches_[id];
+        ++call_.gateway().watches;
+        watch.id = id;
+        watch.told_before = call_.gateway().told;
+        watch.request = std::move(request);
+        is_creating_ = true;
+        try_from(watch, revision_of(watch.request.start_revision()));
+    }
+
+    void try_from(Entry& watch, Revision from) {
+        const RelayedWatch::Start how{.checks_token = !watch.cursor,
+                                      .resumes = watch.cursor || watch.begins_at_compaction};
+        watch.relay.start(call_, watch.request.key(), watch_options(watch.request, from), how,
+                          [this, &watch, from](Result<WatchBatch>& batch) {
+                              if (!batch && batch.error().code == batch_left_out)
+                                  return watch.cursor ? pause(watch, paused_) : try_from(watch, from);
+                              if (watch.cursor) return take(watch, batch);
+                              if (batch && !batch->header.leader && call_.needs_leader())
+                                  return call_.finish(errors::no_leader);
+                              batch ? take_first(watch, from, *batch) : take_refusal(watch, batch.error());
+                              call_.take_requests();
+                          });
+    }
+
+    // A watch of a future revision begins now, and its cursor drops what is earlier.
+    void take_first(Entry& watch, Revision from, WatchBatch& batch) {
+        const Revision wanted = revision_of(watch.request.start_revision());
+        const Revision begun = from                   ? from
+                               : batch.events.empty() ? batch.next
+                                                      : batch.events.front().kv.mod_revision;
+        if (wanted && begun > wanted) return try_from(watch, wanted);  // it has come meanwhile
+        // A node that is behind would deliver writes that were acknowledged before the watch began.
+        if (!wanted && begun <= watch.told_before)
+            return try_from(watch, Revision{watch.told_before.value + 1});
+        confirm(
+            watch, begun,
+            std::max(watch.told_before, from && wanted ? batch.header.revision : Revision{begun.value - 1}));
+        advance(watch, std::move(batch));
+    }
+
+    void take_refusal(Entry& watch, const Error& error) {
+        const Revision wanted = revision_of(watch.request.start_revision());
+        if (error.code == Code::future_revision || (error.code == Code::compacted && !wanted))
+            return try_from(watch, {});
+        if (error.code == Code::compacted) {
+            // etcd lets a watch begin at the compacted revision itself.
+            if (error.first_revision == wanted.value + 1 && !std::exchange(watch.begins_at_compaction, true))
+                return try_from(watch, wanted);
+            confirm(watch, wanted, call_.gateway().cluster.header().revision);
+            return cancel_as_compacted(watch, error);
+        }
+        forget(watch.id);
+        is_creating_ = false;
+        refuse(cancel_reason_of(call_.note_refusal(status_of(error))));
+    }
+
+    void confirm(Entry& watch, Revision next, Revision present) {
+        watch.cursor.emplace(watch.request, next, present);
+        auto reply = reply_at<pb::WatchReply>(present);
+        reply.set_created(true);
+        tell(watch.id, std::move(reply));
+        is_creating_ = false;
+    }
+
+    void refuse(std::string_view reason) {
+        pb::WatchReply reply;
+        reply.set_created(true);
+        reply.set_canceled(true);
+        reply.set_cancel_reason(std::string(reason));
+        tell(no_watch, std::move(reply));
+    }
+
+    void forget(WatchId id) { call_.gateway().watches -= watches_.erase(id); }
+
+    void cancel(WatchId id, pb::WatchReply reply) {
+        forget(id);
+        reply.set_canceled(true);
+        tell(id, std::move(reply));
+    }
+
+    // Clients may resume at the reported revision, so it is never the one that has just failed.
+    void cancel_as_compacted(const Entry& watch, const Error& error) {
+        pb::WatchReply reply;
+        reply.set_compact_revision(
+            signed_of(Revision{std::max(error.first_revision - 1, watch.cursor->next().value + 1)}));
+        cancel(watch.id, std::move(reply));
+    }
+
+    // --- events ---
+
+    void begin_again(Entry& watch) { try_from(watch, watch.cursor->next()); }
+
+    void pause(Entry& watch, std::deque<WatchId>& among) {
+        watch.relay.stop();
+        watch.cursor->begin_again();
+        among.push_back(watch.id);
+    }
+
+    // A few at a time, since each may bring a full batch. Each that brings less makes room for two more.
+    void resume(int count) {
+        for (; count > 0 && !paused_.empty() && !call_.is_congested(); paused_.pop_front()) {
+            const auto found = watches_.find(paused_.front());
+            if (found == watches_.end() || !found->second.cursor || found->second.relay.runs()) continue;
+            begin_again(found->second);
+            --count;
+        }
+    }
+
+    void take(Entry& watch, Result<WatchBatch>& batch) {
+        const bool was_behind = is_behind(watch);
+        batch ? advance(watch, std::move(*batch)) : end(watch, batch.error());
+        resume(2);
+        if (!was_behind) return;
+        batch&& is_behind(watch) ? ask_how_far(watch) : count_down();
+    }
+
+    void advance(Entry& watch, WatchBatch batch) {
+        if (!batch.events.empty() && call_.is_congested() && call_.unsent_on_connection() > unsent_events_max)
+            return pause(watch, paused_);
+        if (watch.begins_at_compaction) {
+            for (WatchEvent& event : batch.events)  // the values that it replaced are compacted
+                if (signed_of(event.kv.mod_revision) == watch.request.start_revision())
+                    event.previous.reset();
+        }
+        WatchCursor::Step step = watch.cursor->advance(std::move(batch), progress_);
+        for (pb::WatchReply& reply : step.replies)
+            tell(watch.id, std::move(reply));
+        if (step.replies.empty()) {
+            give_notice(watch);
+        } else {
+            watch.has_told_events = true;
+            watch.owes_notice = false;
+        }
+        if (step.was_cut) return pause(watch, beyond_progress_);
+        if (!step.replies.empty() && call_.is_congested()) pause(watch, paused_);
+    }
+
+    // When a stream is unavailable, clients log in again and resume its watches.
+    void end(const Entry& watch, const Error& error) {
+        if (error.code == Code::compacted) return cancel_as_compacted(watch, error);
+        call_.note_refusal(status_of(error));
+        if (error.code != Code::permission_denied)
+            return call_.finish({GrpcCode::unavailable, "kvbus: " + error.message});
+        pb::WatchReply reply;
+        reply.set_cancel_reason(cancel_reason_of(status_of(error)));
+        cancel(watch.id, std::move(reply));
+    }
+
+    // --- progress ---
+
+    // Whatever else the probe finds, events or a compaction, the watch itself is answered within seconds.
+    void ask_how_far(Entry& watch) {
+        if (!watch.relay.runs() || watch.probe.runs() || watch.cursor->is_within_revision()) return;
+        WatchOptions options = watch_options(watch.request, watch.cursor->next());
+        options.keys_only = true;
+        watch.probe.ask_once(call_, watch.request.key(), options,
+                             [this, &watch, from = options.revision](Result<WatchBatch>& found) {
+                                 watch.probe.stop();
+                                 const bool was_behind = is_behind(watch),
+                                            is_quiet = found && found->events.empty();
+                                 if (is_quiet) {
+                                     watch.cursor->skip_to(found->next);
+                                     give_notice(watch);
+                                 }
+                                 if (was_behind && !is_behind(watch)) return count_down();
+                                 if (was_behind && (is_quiet || watch.cursor->next() > from))
+                                     ask_how_far(watch);
+                             });
+    }
+
+    void give_notice(Entry& watch) {
+        const Revision reached{watch.cursor->next().value - 1};
+        const bool has_begun = signed_of(reached) + 1 >= watch.request.start_revision();
+        if (!watch.owes_notice || !has_begun || progress_ || call_.is_congested()) return;
+        watch.owes_notice = false;
+        tell(watch.id, reply_at<pb::WatchReply>(reached));
+    }
+
+    [[nodiscard]] bool is_behind(const Entry& watch) const {
+        return progress_ && watch.cursor->next() <= progress_;
+    }
+
+    // The answer names a revision when all watches have told all up to it, and nothing later.
+    void ask_for_progress() {
+        if (watches_.empty()) return tell(no_watch, {});
+        owes_progress_ = true;
+        const std::string& key = watches_.begin()->second.request.key();
+        call_.client().get_async(key,
+                                 {.serializable = !call_.gateway().cluster.has_leader(), .count_only = true},
+                                 call_.on_result([this](Result<GetResult>& now) {
+                                     progress_ = std::max(told_max_, now ? now->header.revision : Revision{});
+                                     behind_ = 1;
+                                     for (auto& [id, watch] : watches_) {
+                                         if (!is_behind(watch)) continue;
+                                         ++behind_;
+                                         ask_how_far(watch);
+                                     }
+                                     count_down();
+                                 }));
+    }
+
+    void count_down() {
+        if (--behind_ > 0) return;
+        // After a reconnect, a client would resume a watch of a later revision from this one.
+        const Revision reached = std::exchange(progress_, {});
+        const auto has_begun = [&](const auto& each) {
+            return each.second.request.start_revision() <= signed_of(reached) + 1;
+        };
+        if (std::ranges::all_of(watches_, has_begun)) tell(no_watch, reply_at<pb::WatchReply>(reached));
+        owes_progress_ = false;
+        for (const WatchId id : std::exchange(beyond_progress_, {}))
+            paused_.push_back(id);
+        resume(resumed_at_once);
+        call_.take_requests();
+    }
+
+    Call& call_;
+    std::map<WatchId, Entry> watches_;
+    std::deque<WatchId> paused_;           // until the client has read
+    std::deque<WatchId> beyond_progress_;  // until that is named
+    WatchId next_id_ = 0;
+    bool is_creating_ = false;
+    Instant next_notices_;
+    Revision told_max_;
+    bool owes_progress_ = false;
+    Revision progress_;       // that is to be named; none: not known yet
+    std::size_t behind_ = 0;  // watches that have not reached it
+};
+
+}  // namespace
+
+std::unique_ptr<Handler> open_watch(Call& call) {
+    return std::make_unique<WatchStream>(call);
+}
+
+}  // namespace kvbus::etcd

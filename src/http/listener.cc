@@ -1,0 +1,103 @@
+#include "http/listener.h"
+
+#include <cerrno>
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+#include <system_error>
+#include <utility>
+
+#include <netdb.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+namespace kvbus::http {
+namespace {
+
+// How many may wait to be accepted. Whoever finds no place tries again after a second, and in a longer queue
+// that somebody floods everybody would wait as long.
+constexpr int backlog = 1024;
+
+using Addresses = std::unique_ptr<addrinfo, decltype(&freeaddrinfo)>;
+
+Error because(const wire::TcpUrl& address, std::string_view flag, Code code, std::string_view reason) {
+    const std::string host = address.ipv6 ? "[" + address.host + "]" : address.host;
+    return {code, "cannot listen on " + host + ":" + std::to_string(address.port) + " (" + std::string(flag) +
+                      "): " + std::string(reason)};
+}
+
+Error listen_error(const wire::TcpUrl& address, std::string_view flag, int error) {
+    switch (error) {
+        case EADDRINUSE:
+            return because(address, flag, Code::in_use,
+                           "another process uses this address; stop it or choose another port");
+        case EADDRNOTAVAIL:
+        case EAFNOSUPPORT:
+            return because(
+                address, flag, Code::io,  // it may come with a network that is still on its way up
+                "this machine does not have that address now; choose one of its own, or * for all");
+        case EACCES:
+            return because(address, flag, Code::io, "not permitted; choose a port above 1023");
+        default:
+            return because(address, flag, Code::io, std::generic_category().message(error));
+    }
+}
+
+// An errno, or 0. SO_REUSEADDR does not let two listen on one address, as SO_REUSEPORT does.
+int listen_on(int fd, const addrinfo& address) {
+    const int on = 1, off = 0;
+    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0) return errno;
+    if (address.ai_family == AF_INET6 && setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off) != 0)
+        return errno;
+    if (bind(fd, address.ai_addr, address.ai_addrlen) != 0 || listen(fd, backlog) != 0) return errno;
+    return 0;
+}
+
+}  // namespace
+
+Result<Listener> Listener::open(const wire::TcpUrl& address, std::string_view flag) {
+    if (address.host == "*") {
+        auto both = open({"::", address.port, true}, flag);
+        return both.ok() || both.error().code == Code::in_use ? std::move(both)
+                                                              : open({"0.0.0.0", address.port}, flag);
+    }
+    addrinfo hints{};
+    hints.ai_family = address.ipv6 ? AF_INET6 : AF_UNSPEC;
+    hints.ai_socktype = SOCK_STREAM;
+    hints.ai_flags = AI_NUMERICSERV;
+    addrinfo* found = nullptr;
+    if (const int unknown =
+            getaddrinfo(address.host.c_str(), std::to_string(address.port).c_str(), &hints, &found);
+        unknown != 0)
+        return because(address, flag, Code::io,
+                       "this machine knows no such address now (" + std::string(gai_strerror(unknown)) +
+                           "); choose one of its own, or * for all");
+    const Addresses addresses(found, freeaddrinfo);
+
+    Listener listener;
+    std::set<std::string_view> tried;  // a hosts file may name an address twice
+    int error = 0;
+    for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
+        if (!tried.emplace(reinterpret_cast<const char*>(each->ai_addr), each->ai_addrlen).second) continue;
+        const int fd = socket(each->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+        error = fd < 0 ? errno : listen_on(fd, *each);
+        if (error == 0) {
+            listener.fds_.push_back(fd);
+        } else if (fd >= 0) {
+            close(fd);
+        }
+        if (error == EADDRINUSE) return listen_error(address, flag, error);
+    }
+    if (listener.fds_.empty()) return listen_error(address, flag, error);
+    return listener;
+}
+
+Listener::~Listener() {
+    for (const int fd : fds_)
+        close(fd);
+}
+
+Listener::Listener(Listener&& other) noexcept : fds_(std::exchange(other.fds_, {})) {}
+
+}  // namespace kvbus::http

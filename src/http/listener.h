@@ -1,0 +1,38 @@
+// The TCP sockets that listen for the HTTP side. One thread at a time.
+//
+// Always: no other process listens on the same address, and a restart does not wait for connections of the
+// last process to be forgotten.
+#pragma once
+
+#include <span>
+#include <string_view>
+#include <vector>
+
+#include <kvbus/error.h>
+
+#include "wire/tcp_url.h"
+
+namespace kvbus::http {
+
+class Listener {
+  public:
+    // On "*" and [::] it takes IPv4 and IPv6. A name is looked up, which may take as long as the name service
+    // does, and stands for all of its addresses that this machine has.
+    // Errors: in_use, when any of them is; io, when the machine has none of them, or not yet. They name
+    // `flag`.
+    [[nodiscard]] static Result<Listener> open(const wire::TcpUrl& address,
+                                               std::string_view flag = "--listen-http");
+    ~Listener();
+    Listener(Listener&& other) noexcept;
+    Listener& operator=(Listener&&) = delete;
+
+    // One for each address. It is readable when a client waits, and does not block.
+    [[nodiscard]] std::span<const int> fds() const { return fds_; }
+
+  private:
+    Listener() = default;
+
+    std::vector<int> fds_;
+};
+
+}  // namespace kvbus::http

@@ -1,0 +1,1 @@
+kvbus_library(process SOURCES open_files.cc DEPENDS kvbus_base)

@@ -1,0 +1,13 @@
+// How many descriptors the process may have open: one for each client, and some for the node.
+#pragma once
+
+namespace kvbus {
+
+// Takes all that this process is allowed to ask for; a shell gives 1,024 to begin with.
+void raise_open_files_limit();
+
+// Has the kernel grow its table of descriptors now, before there are threads. With threads, each doubling
+// waits for an RCU grace period: some 15 ms in which the thread that accepts connections serves no client.
+void reserve_descriptor_table();
+
+}  // namespace kvbus

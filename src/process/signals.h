@@ -1,0 +1,56 @@
+// Signals as something to poll. Made before any thread starts, so that all of them leave the signals to it.
+#pragma once
+
+#include <csignal>
+#include <initializer_list>
+
+#include <sys/signalfd.h>
+#include <unistd.h>
+
+namespace kvbus {
+
+class Signals {
+  public:
+    Signals(std::initializer_list<int> numbers) {
+        sigset_t handled;
+        sigemptyset(&handled);
+        for (const int number : numbers)
+            sigaddset(&handled, number);
+        sigprocmask(SIG_BLOCK, &handled, nullptr);
+        fd_ = signalfd(-1, &handled, SFD_NONBLOCK | SFD_CLOEXEC);
+    }
+    ~Signals() { close(fd_); }
+    Signals(const Signals&) = delete;
+    Signals& operator=(const Signals&) = delete;
+
+    [[nodiscard]] int fd() const { return fd_; }
+    [[nodiscard]] bool take() const {  // whether one had come
+        signalfd_siginfo signal{};
+        return read(fd_, &signal, sizeof signal) > 0;
+    }
+
+  private:
+    int fd_ = -1;
+};
+
+// While this thread blocks on other machines and has nothing to save, SIGTERM and SIGINT end the process with
+// status 0. It takes a handler, since PID 1 gets no signal without one. Both are blocked before and after.
+class ExitOnSignal {
+  public:
+    ExitOnSignal() {
+        sigemptyset(&ending_);
+        for (const int number : {SIGTERM, SIGINT}) {
+            sigaddset(&ending_, number);
+            std::signal(number, [](int) { _exit(0); });
+        }
+        pthread_sigmask(SIG_UNBLOCK, &ending_, nullptr);
+    }
+    ~ExitOnSignal() { pthread_sigmask(SIG_BLOCK, &ending_, nullptr); }
+    ExitOnSignal(const ExitOnSignal&) = delete;
+    ExitOnSignal& operator=(const ExitOnSignal&) = delete;
+
+  private:
+    sigset_t ending_{};
+};
+
+}  // namespace kvbus

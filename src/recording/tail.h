@@ -1,0 +1,16 @@
+// The end of a recording that is too long to watch. A pure function.
+#pragma once
+
+#include <cstddef>
+
+#include "recording/recording.h"
+
+namespace kvbus::recording {
+
+inline constexpr std::size_t events_max = 60'000;
+
+// Keeps the last `count` events. Nodes and links as they were before those come first, at Recording::begin.
+// Sentences from before then go.
+void keep_tail(Recording& recording, std::size_t count = events_max);
+
+}  // namespace kvbus::recording

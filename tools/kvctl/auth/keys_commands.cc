@@ -1,0 +1,314 @@
+// keys create, add, remove, renew, list: the keys of nodes and of the cluster.
+#include <algorithm>
+#include <cstdio>
+#include <filesystem>
+#include <map>
+
+#include "client/key_files.h"
+#include "kvctl/add_command.h"
+#include "kvctl/auth/auth_support.h"
+#include "kvctl/auth/credentials.h"
+#include "kvctl/auth/node_files.h"
+#include "kvctl/each_endpoint.h"
+#include "kvctl/exit_status.h"
+#include "kvctl/flags.h"
+#include "kvctl/output.h"
+
+namespace kvbus::kvctl {
+namespace {
+
+struct KeysFlags {
+    std::vector<std::string> nodes;
+    std::string node;
+    std::string dir;
+    bool from_cluster = false;
+};
+
+void add_keys_dir(CLI::App& app, KeysFlags& flags) {
+    add_optional(app, "--dir", flags.dir, "Where the files are written (default: here)");
+}
+
+std::string path_in(const std::string& dir, const std::string& name, const char* file = "") {
+    return std::filesystem::path(dir) / name / file;
+}
+
+// --- create ------------------------------------------------------------------------------------------------
+
+void add_keys_create_flags(CLI::App& app, KeysFlags& flags) {
+    add_optional(app, "NODE", flags.nodes, "NAME=HOST, or NAME=HOST:PORT; the node also takes the next port");
+    add_switch(app, "--from-cluster", flags.from_cluster,
+               "For the members of a cluster that runs without keys");
+    add_keys_dir(app, flags);
+}
+
+// The files of the nodes, and root's key where kvctl finds it, unless that place is taken.
+Finish write_cluster(const KeysFlags& flags, const std::vector<NodePlace>& nodes, std::vector<NewFile> files,
+                     const std::string& advice) {
+    std::vector<std::string> names, endpoints, dirs;
+    for (const NodePlace& node : nodes) {
+        names.push_back(node.name);
+        endpoints.push_back(text_of(node.client));
+        dirs.push_back(path_in(flags.dir, node.name));
+    }
+    const client::ClusterKeys keys = client::make_cluster_keys(names, endpoints);
+    for (const wire::KeyFile& node : keys.nodes)
+        files.push_back(key_file_at(path_in(flags.dir, node.name, "kvd.key"), node));
+    std::error_code ignored;
+    const bool is_found = !own_key_path().empty() && !std::filesystem::exists(own_key_path(), ignored);
+    const std::string root_path =
+        is_found ? own_key_path() : (std::filesystem::path(flags.dir) / "root.key").native();
+    files.push_back(key_file_at(root_path, keys.root));
+    if (const Result<void> written = write_files(files); !written) return fail(written.error());
+    return {exit_ok,
+            "Wrote " + joined_by(dirs, " ") +
+                " (for /etc/kvbus of each node), and the key of the user root: " + root_path + "\n" +
+                (is_found ? "" : "kvctl takes it with --keys, or from KVCTL_KEYS\n") + advice,
+            {}};
+}
+
+// Clients without a key keep their port, and those with one get another.
+Finish create_for_cluster(const Globals& globals, const KeysFlags& flags) {
+    constexpr std::uint16_t port_distance = 3;  // beyond those for nodes and for HTTP
+    const Result<MemberList> members = connect(globals).members();
+    if (!members) return fail(members.error());
+    if (!globals.keys.empty())
+        return fail(exit_arguments,
+                    "that cluster has keys already; 'kvctl keys renew cluster' makes new ones");
+    std::vector<NodePlace> nodes;
+    std::string advice =
+        "Give each node its kvd.key, and in its kvd.toml these lines in place of those for clients:\n";
+    for (const Member& member : members->members) {
+        const auto plain = wire::tcp_url_of(member.client_url);
+        if (!plain) return fail(exit_error, "member " + member.name + ": " + std::string(place_unknown));
+        wire::TcpUrl keyed = *plain;
+        keyed.port += port_distance;
+        nodes.push_back({member.name, keyed, {}});
+        advice += "\n# " + member.name + "\n" + listening_lines("client", keyed) +
+                  setting_line("listen-plain", text_of(listened_on(*plain))) + "require-keys = true\n";
+    }
+    return write_cluster(flags, nodes, {}, advice + "\nThen restart the nodes, one right after the other.\n");
+}
+
+Finish create_keys(const Globals& globals, const KeysFlags& flags) {
+    if (flags.nodes.empty() != flags.from_cluster)
+        return fail(exit_arguments,
+                    "name the nodes, as in n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3, or else --from-cluster");
+    if (flags.from_cluster) return create_for_cluster(globals, flags);
+    const auto nodes = parse_node_places(flags.nodes);
+    if (!nodes) return fail_on_argument(nodes.error());
+    std::vector<std::string> founders;
+    for (const NodePlace& node : *nodes)
+        founders.push_back(node.name + "=" + text_of(node.peer));
+    std::vector<NewFile> files;
+    for (const NodePlace& node : *nodes)
+        files.push_back({path_in(flags.dir, node.name, "kvd.toml"),
+                         node_configuration(node, setting_line("initial-cluster", joined_by(founders, ","))),
+                         false});
+    return write_cluster(flags, *nodes, std::move(files), "");
+}
+
+// --- add, remove, renew ------------------------------------------------------------------------------------
+
+// A key file for any node of the cluster, but for the node's own pair.
+Result<wire::KeyFile> shared_by_nodes(const Globals& globals, const AuthResult& auth) {
+    Result<wire::KeyFile> file = cluster_part_of_key_files(globals, auth.state);
+    if (!file) return file;
+    file->server_secret_key = auth.cluster_secret;
+    file->cluster = auth.header.cluster;
+    file->auth_revision = auth.state.revision + 1;
+    for (const NodeKeys& node : auth.state.nodes)
+        file->nodes.push_back({node.name, node.keys.back().key});
+    return file;
+}
+
+wire::KeyFile node_key_file(const std::string& name, const wire::KeyFile& shared) {
+    const wire::KeyFile own = client::make_key_file(name, shared);
+    wire::KeyFile file = shared;
+    file.name = name;
+    file.public_key = own.public_key;
+    file.secret_key = own.secret_key;
+    std::erase_if(file.nodes, [&](const NamedKey& node) { return node.name == name; });
+    file.nodes.push_back({name, file.public_key});
+    return file;
+}
+
+void add_keys_add_flags(CLI::App& app, KeysFlags& flags) {
+    add_required(app, "NODE", flags.node, "NAME=HOST, or NAME=HOST:PORT");
+    add_keys_dir(app, flags);
+}
+
+Finish add_node_key(const Globals& globals, const KeysFlags& flags) {
+    const auto places = parse_node_places({flags.node});
+    if (!places) return fail_on_argument(places.error());
+    const NodePlace& node = places->front();
+    const Result<AuthResult> auth = connect(globals).auth(true);
+    if (!auth) return fail(auth.error());
+    const Result<wire::KeyFile> shared = shared_by_nodes(globals, *auth);
+    if (!shared) return fail(shared.error());
+    wire::KeyFile file = node_key_file(node.name, *shared);
+    file.endpoints.push_back(text_of(node.client));
+    const std::string configuration =
+        node_configuration(node, setting_line("join", joined_by(shared->endpoints, ",")));
+    return change_auth(
+        globals, {.kind = AuthChangeKind::add_node, .name = node.name, .public_key = file.public_key},
+        "Wrote " + path_in(flags.dir, node.name) + " (for /etc/kvbus of that node); it joins when it starts",
+        {key_file_at(path_in(flags.dir, node.name, "kvd.key"), file),
+         {path_in(flags.dir, node.name, "kvd.toml"), configuration, false}});
+}
+
+void add_keys_remove_flags(CLI::App& app, KeysFlags& flags) {
+    add_required(app, "NAME", flags.node, "Of a node that has not joined");
+}
+
+Finish remove_node_key(const Globals& globals, const KeysFlags& flags) {
+    return change_auth(globals, {.kind = AuthChangeKind::remove_node, .name = flags.node},
+                       "The key of " + flags.node + " is removed");
+}
+
+// So that kvctl finds the nodes with either key. A node's file is replaced anyway.
+void note_next_cluster_key(const std::string& path, const std::string& present, const std::string& next) {
+    Result<wire::KeyFile> own = client::read_key_file(path);
+    if (!own || own->is_of_node()) return;
+    own->server_key = present;
+    own->next_server_key = next;
+    std::error_code error;
+    const std::string real = std::filesystem::canonical(path, error), beside = real + ".new";
+    if (error || !client::write_key_file(beside, *own) || std::rename(beside.c_str(), real.c_str()) != 0)
+        write_warning(path + " cannot be changed; add the line next-server-key to it yourself");
+}
+
+Finish renew_cluster_key(const Globals& globals, const AuthState& state, const wire::KeyFile& shared,
+                         const std::string& dir) {
+    std::vector<std::string> names;
+    for (const NodeKeys& node : state.nodes)
+        if (node.has_joined) names.push_back(node.name);
+    client::ClusterKeys keys = client::make_cluster_keys(names, shared.endpoints);
+    std::vector<NewFile> files;
+    for (wire::KeyFile& node : keys.nodes) {
+        node.root_key.clear();
+        node.cluster = shared.cluster;
+        node.auth_revision = shared.auth_revision;
+        files.push_back(key_file_at(path_in(dir, node.name, "kvd.key"), node));
+    }
+    const std::string& next = keys.root.server_key;
+    Finish finish = change_auth(
+        globals, {.kind = AuthChangeKind::renew_cluster, .public_key = next, .nodes = keys.nodes.at(0).nodes},
+        "Wrote " + path_in(dir, "NAME", "kvd.key") + " for " + joined_by(names, ", ") +
+            ".\nFirst add this line to the key file of each other user; programs that run learn it by "
+            "themselves:\n" +
+            setting_line("next-server-key", next) +
+            "Then give each node its file, and restart one after the other",
+        files);
+    if (finish.status == exit_ok) note_next_cluster_key(globals.keys, shared.server_key, next);
+    return finish;
+}
+
+void add_keys_renew_flags(CLI::App& app, KeysFlags& flags) {
+    add_required(app, "NAME", flags.node, "Of a node; or \"cluster\", which also renews those of all nodes");
+    add_optional(app, "--dir", flags.dir,
+                 "Where the files are written (default: a new directory, renewed-N)");
+}
+
+Finish renew_key(const Globals& globals, const KeysFlags& flags) {
+    const Result<AuthResult> auth = connect(globals).auth(true);
+    if (!auth) return fail(auth.error());
+    const Result<wire::KeyFile> shared = shared_by_nodes(globals, *auth);
+    if (!shared) return fail(shared.error());
+    const std::string dir =
+        flags.dir.empty() ? "renewed-" + std::to_string(shared->auth_revision) : flags.dir;
+    if (flags.node == "cluster") return renew_cluster_key(globals, auth->state, *shared, dir);
+    if (std::ranges::find(auth->state.nodes, flags.node, &NodeKeys::name) == auth->state.nodes.end())
+        return fail(exit_server, "node " + flags.node + " has no key; 'kvctl keys list' shows which have");
+    const wire::KeyFile file = node_key_file(flags.node, *shared);
+    const std::string path = path_in(dir, flags.node, "kvd.key");
+    return change_auth(
+        globals, {.kind = AuthChangeKind::renew_node, .name = flags.node, .public_key = file.public_key},
+        "Wrote " + path + ": give it to " + flags.node + " and restart that; its old key goes then",
+        {key_file_at(path, file)});
+}
+
+// --- list --------------------------------------------------------------------------------------------------
+
+std::string use_of_plain_port(const wire::NodeStatus& node) {
+    if (node.plain_idle_ms == 0) return "closed";
+    const std::string seconds = std::to_string(node.plain_idle_ms / 1000) + " s";
+    return std::to_string(node.plain_connections) + " connections; " +
+           (node.plain_client.empty() ? "no request in " + seconds
+                                      : "last request " + seconds + " ago from " + node.plain_client);
+}
+
+void warn_of_retired_key(const std::string& path, const AuthState& state) {
+    const Result<wire::KeyFile> own = client::read_key_file(path);
+    if (own && state.cluster_keys.size() == 1 && own->server_key != state.cluster_keys.front())
+        write_warning(path +
+                      " still trusts the cluster's former key; make its next-server-key its server-key");
+}
+
+Finish list_keys(const Globals& globals) {
+    const Result<AuthResult> auth = connect(globals).auth();
+    if (!auth) return fail(auth.error());
+    const AuthState& state = auth->state;
+    if (state.cluster_keys.empty())
+        return fail(exit_server,
+                    "user " + auth->caller + " may not list the keys of nodes; that takes the role root");
+    const Result<Targets> members = targets(globals, true);
+    if (!members) return fail(members.error());
+    std::map<std::string, std::string> plain_ports;
+    for (const wire::NodeStatus& node : ask_for_status(globals, *members).nodes)
+        plain_ports[node.name] = use_of_plain_port(node);
+
+    Listing listing = listing_of(auth->header, {"NAME", "PUBLIC KEY", "STATE", "PORT WITHOUT KEYS"});
+    std::vector<std::string> objects;
+    const auto add = [&](const std::string& name, const std::string& key, const std::string& what,
+                         const std::string& port) {
+        listing.table.add_row({name, key, what, port});
+        listing.simple +=
+            name + ", " + key + ", " + what + (port.empty() ? "" : ", port without keys: " + port) + "\n";
+        objects.push_back(
+            JsonObject().add("name", name).add("key", key).add("state", what).add("plain_port", port).text());
+    };
+    for (const std::string& key : state.cluster_keys)
+        add("cluster", key, &key == &state.cluster_keys.front() ? "in use" : "next", "");
+    for (const NodeKeys& node : state.nodes) {
+        const auto port = plain_ports.find(node.name);
+        add(node.name, node.keys.front().key, node.has_joined ? "in use" : "may join",
+            port != plain_ports.end() ? port->second
+            : node.has_joined         ? "no answer"
+                                      : "");
+        if (node.keys.size() > 1) add(node.name, node.keys.back().key, "waits for a restart", "");
+    }
+    listing.json.add_raw("keys", "[" + joined_by(objects, ",") + "]");
+    warn_of_retired_key(globals.keys, state);
+    return print_listing(globals, listing);
+}
+
+}  // namespace
+
+void add_keys_commands(CLI::App& app, Command& chosen) {
+    CLI::App& group = add_group(app, "keys", "Makes and renews the secret keys of nodes (for data, see get)",
+                                "Example: kvctl keys create n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3");
+    add_command(group, chosen,
+                {"create", "Writes all that a new cluster needs: each node's files, and root's key",
+                 "It overwrites nothing. Root's key goes to ~/.config/kvbus/kvctl.key if that is free.\n\n"
+                 "Example: kvctl keys create n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3"},
+                add_keys_create_flags, create_keys);
+    add_command(
+        group, chosen,
+        {"add", "Lets one more node join, and writes its files", "Example: kvctl keys add n4=10.0.0.4"},
+        add_keys_add_flags, add_node_key);
+    add_command(group, chosen,
+                {"remove", "Takes back the key of a node that has not joined",
+                 "The key of a member goes with \"member remove\".\n\nExample: kvctl keys remove n4"},
+                add_keys_remove_flags, remove_node_key);
+    add_command(group, chosen,
+                {"renew", "Writes a new key for a node, or for the cluster; the cluster goes on meanwhile",
+                 "Old and new key both count, until the node was restarted with the new one.\n\n"
+                 "Example: kvctl keys renew n2"},
+                add_keys_renew_flags, renew_key);
+    add_command(group, chosen,
+                {"list", "Lists the public keys, renewals under way, and the use of ports without keys",
+                 "Example: kvctl keys list -w table"},
+                list_keys);
+}
+
+}  // namespace kvbus::kvctl

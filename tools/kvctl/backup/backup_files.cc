@@ -1,0 +1,95 @@
+#include "kvctl/backup/backup_files.h"
+
+#include <algorithm>
+#include <cstdio>
+#include <filesystem>
+
+#include "client/part_file.h"
+#include "kvctl/exit_status.h"
+#include "kvctl/interruption.h"
+#include "kvctl/output.h"
+#include "kvctl/progress.h"
+#include "wire/stored_chunk.h"
+
+namespace kvbus::kvctl {
+
+namespace {
+
+Error no_standard_output() {
+    return {Code::invalid_argument,
+            "a backup is verified as a file, and cannot go to standard output; save it to a file and pipe "
+            "that, or write ./- for a file of this name"};
+}
+
+}  // namespace
+
+Result<BackupInfo> download_backup(const Globals& globals, const std::string& file, bool overwrite) {
+    if (file == "-") return no_standard_output();
+    if (const auto connected = await_connection(globals); !connected.ok()) return connected.error();
+    const Interruption interruption;
+    std::optional<Progress> progress;
+    const auto show_progress = [&](std::uint64_t bytes, std::uint64_t total) {
+        if (!progress) progress.emplace("MiB saved", total >> 20);
+        progress->at(bytes >> 20);
+    };
+    return save_backup(connect(globals), file,
+                       {.progress = show_progress,
+                        .notice = [](const std::string& line) { std::fprintf(stderr, "%s\n", line.c_str()); },
+                        .cancelled = [&] { return interruption.signal() != 0; },
+                        .overwrite = overwrite});
+}
+
+Result<LoadedBackup> load_backup(std::istream& in) {
+    wire::BackupReader reader(in);
+    auto head = reader.head();
+    if (!head.ok()) return head.error();
+    if (const Result<void> known = wire::check_level(head->manifest); !known)
+        write_warning(known.error().message);
+    Progress progress("MiB verified", wire::backup_bytes(reader.encoded_head(), head->manifest) >> 20);
+    wire::ImageReader image(machine::Limits{}, head->manifest);
+    for (;;) {
+        const auto chunk = reader.next();
+        if (!chunk.ok()) return chunk.error();
+        if (!*chunk) break;
+        if (auto added = image.add((*chunk)->name, (*chunk)->bytes); !added.ok()) return added.error();
+        progress.at(reader.offset() >> 20);
+    }
+    auto machine = image.finish();
+    if (!machine.ok()) return machine.error();
+    return LoadedBackup{std::move(*head), std::move(*machine)};
+}
+
+Result<void> write_backup(const std::string& path, bool overwrite, const wire::BackupHead& head,
+                          std::vector<wire::SnapshotChunk> chunks) {
+    if (path == "-") return no_standard_output();
+    std::ranges::sort(chunks, {}, &wire::SnapshotChunk::name);
+    auto file = client::PartFile::open(path, overwrite);
+    if (!file) return file.error();
+    Result<void> written = file->truncate(0);
+    if (written) written = file->append(wire::encode_backup_head(head));
+    for (const wire::SnapshotChunk& chunk : chunks) {
+        const wire::ChunkHeaderBytes header = wire::encode_chunk_header(wire::header_of(chunk));
+        if (written) written = file->append({header.data(), header.size()});
+        if (written) written = file->append(chunk.bytes);
+    }
+    return written ? file->finish() : written;
+}
+
+Finish fail_on(const std::string& file, const Error& error) {
+    const bool is_bad = error.code == Code::damaged || error.code == Code::unsupported;
+    return fail(is_bad ? exit_input : exit_status_of(error.code), file + ": " + error.message);
+}
+
+Finish fail_to_write(const std::string& file, bool overwrite, const Error& error) {
+    if (error.code != Code::invalid_argument) return fail(error);
+    std::error_code ignored;
+    const bool is_in_the_way = !overwrite && std::filesystem::is_regular_file(file, ignored);
+    return fail(exit_input, "FILE: " + error.message + (is_in_the_way ? ", or say --overwrite" : ""));
+}
+
+Finish done_with(const Globals& globals, const std::string& sentence, const BackupInfo& info) {
+    if (globals.print.format == Format::simple) return {exit_ok, sentence + "\n", {}};
+    return {exit_ok, make_printer(globals.print)->backup(info), {}};
+}
+
+}  // namespace kvbus::kvctl

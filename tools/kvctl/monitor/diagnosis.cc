@@ -1,0 +1,257 @@
+#include "kvctl/monitor/diagnosis.h"
+
+#include <map>
+#include <set>
+
+#include "config/setting_values.h"
+#include "kvctl/go_duration.h"
+#include "kvctl/text_forms.h"
+#include "wire/archive.h"
+
+namespace kvbus::kvctl {
+namespace {
+
+constexpr std::uint64_t healthy_sync_us_max = 100'000;
+constexpr std::chrono::seconds clock_offset_max{1};
+constexpr std::uint64_t healthy_lag_max = 10'000;  // entries: some seconds of a busy cluster
+
+// 1MiB is 1048576, and 1s is 1000ms.
+std::string normalized(const std::string& value) {
+    if (const auto duration = parse_duration(value)) return std::to_string(to_milliseconds(*duration));
+    const auto bytes = parse_bytes(value);
+    return bytes ? std::to_string(*bytes) : value;
+}
+
+class Diagnosis {
+  public:
+    explicit Diagnosis(const Survey& survey) : survey_(survey) {
+        for (const auto& [member, seen] : survey)
+            if (seen && seen->status.header.node == member.id) nodes_.push_back(&*seen);
+    }
+
+    std::vector<Finding> run(const AuthState& auth) {
+        look_at_members();
+        look_at_quorum();
+        look_for_copies();
+        for (const Seen* node : nodes_) {
+            look_at_links(node->status);
+            look_at_room(node->status);
+            look_at_speed(node->status);
+        }
+        look_at_clocks();
+        look_at_versions();
+        look_at_settings();
+        look_at_rotation(auth);
+        return std::move(findings_);
+    }
+
+  private:
+    void add(std::string kind, std::string what, std::string way_out) {
+        findings_.push_back({std::move(kind), std::move(what), std::move(way_out)});
+    }
+
+    [[nodiscard]] const wire::NodeStatus* status_of(NodeId id) const {
+        const auto found =
+            std::ranges::find(nodes_, id, [](const Seen* node) { return node->status.header.node; });
+        return found == nodes_.end() ? nullptr : &(*found)->status;
+    }
+
+    // Nothing when the node does not say.
+    static std::optional<bool> hears(const wire::NodeStatus& node, NodeId other) {
+        const auto peer = std::ranges::find(node.peers, other, &PeerStatus::id);
+        return peer == node.peers.end() ? std::nullopt : std::optional(!peer->is_silent());
+    }
+
+    [[nodiscard]] bool is_up(const Member& member) const {
+        const wire::NodeStatus* leader = leader_in(survey_);
+        return (leader != nullptr ? hears(*leader, member.id) : std::nullopt)
+            .value_or(status_of(member.id) != nullptr);
+    }
+
+    void look_at_members() {
+        for (const auto& [member, seen] : survey_) {
+            if (status_of(member.id) != nullptr) continue;
+            if (seen) {
+                add("wrong-node", "another node than " + member.name + " answers at " + member.client_url,
+                    "Give each node an advertise-client of its own, and see that " + member.name +
+                        " has its data directory");
+            } else {
+                add("no-answer", member.name + " does not answer: " + seen.error().message,
+                    "Look at 'systemctl status kvd' there, and at the firewall. If it is gone for good: "
+                    "kvctl member replace");
+            }
+        }
+    }
+
+    void look_at_quorum() {
+        std::size_t voters = 0;
+        std::size_t up = 0;
+        for (const auto& [member, seen] : survey_) {
+            voters += member.learner ? 0 : 1;
+            up += !member.learner && is_up(member) ? 1 : 0;
+        }
+        const std::string count = std::to_string(up) + " of " + std::to_string(voters) + " voters run";
+        if (leader_in(survey_) == nullptr) {
+            add("no-leader", "no member says that it leads; " + count,
+                "More than half of them must run and hear each other. If they cannot: 'Most nodes are lost' "
+                "in README.md");
+        } else if (up <= voters / 2 + 1) {
+            add("no-margin", count + ": one more failure stops the cluster",
+                up < voters ? "Bring the others back before you restart any node"
+                            : "Add members, to have three: kvctl keys add");
+        } else if (voters % 2 == 0) {
+            add("even-voters",
+                std::to_string(voters) + " voters survive no more failures than " +
+                    std::to_string(voters - 1),
+                "Add or remove one voter");
+        }
+    }
+
+    void look_for_copies() {
+        std::set<std::string> names;
+        for (const Seen* node : nodes_)
+            for (const PeerStatus& peer : node->status.peers)
+                if (peer.runs_twice) names.insert(peer.name);
+        for (const std::string& name : names)
+            add("copy", name + " runs twice, from a copied data directory; writes can be lost",
+                "The logs of the others say where. Stop the copy, empty its data directory, and let it join "
+                "under its own name");
+    }
+
+    void look_at_links(const wire::NodeStatus& node) {
+        for (const PeerStatus& peer : node.peers) {
+            const wire::NodeStatus* other = status_of(peer.id);
+            if (!peer.is_silent() || other == nullptr || other->uptime_ms < 3000) continue;
+            const std::string way_out =
+                "Check that " + peer.name + " can connect to the advertise-peer of " + node.name;
+            if (hears(*other, node.header.node).value_or(true)) {
+                add("one-way-link",
+                    node.name + " hears nothing from " + peer.name + ", which runs and hears it", way_out);
+            } else if (node.name < peer.name) {
+                add("no-link", node.name + " and " + peer.name + " run, and do not hear each other",
+                    way_out + ", and the other way round");
+            }
+        }
+    }
+
+    void look_at_room(const wire::NodeStatus& node) {
+        for (const Alarm& alarm : node.alarms)
+            add("alarm", node.name + " has the alarm " + alarm.type, alarm.message);
+        const auto has = [&](const char* type) {
+            return std::ranges::count(node.alarms, type, &Alarm::type) > 0;
+        };
+        // A snapshot is written beside the last one.
+        if (!has("NOSPACE") &&
+            node.disk_free_bytes < 4 * node.disk_free_min_bytes + 2 * (node.bytes + node.history_bytes))
+            add("disk-nearly-full",
+                "the disk of " + node.name + " has only " + size_text(node.disk_free_bytes) + " free",
+                "Make room there: a snapshot needs as much as the data, and writes stop at disk-free-min");
+        if (!has("MEMORY") && node.memory_limit_bytes != 0 &&
+            node.memory_bytes > node.memory_limit_bytes / 5 * 4)
+            add("memory-nearly-full",
+                node.name + " uses " + size_text(node.memory_bytes) + " of its " +
+                    size_text(node.memory_limit_bytes),
+                "'kvctl du' shows what fills it. Remove keys and compact, or raise memory-limit and reload");
+        if (node.archive_entries_lost > 0)
+            add("archive-gap",
+                "the archive of " + node.name + " has lost " + std::to_string(node.archive_entries_lost) +
+                    " entries since the node started",
+                "Its log says why. Take a backup: moments after that one can be restored again");
+        if (std::chrono::milliseconds(node.archive_lag_ms) >= wire::archive_lag_max)
+            add("archive-behind",
+                "the archive of " + node.name + " is " + std::to_string(node.archive_lag_ms / 1000) +
+                    " s behind",
+                "Check the disk of its archive-dir, which is slow or hangs");
+        if (!node.filesystem_warning.empty())
+            add("filesystem", "the data of " + node.name + " is on " + node.filesystem_warning,
+                "Move data-dir to ext4 or XFS");
+        if (node.is_open_to_network)
+            add("open-port", node.name + " has a port that is open to the network without keys",
+                "See kvctl keys --help");
+    }
+
+    void look_at_speed(const wire::NodeStatus& node) {
+        if (node.sync_us > healthy_sync_us_max)
+            add("slow-disk",
+                "a sync of " + node.name + " takes " + std::to_string(node.sync_us / 1000) + " ms",
+                "Look for other writers to its disk ('iostat -x 1'), or move data-dir to a disk of its own");
+        if (node.loop_busy_permille >= 950)
+            add("saturated", node.name + " is as busy as it can be",
+                "'kvctl client list' shows who asks the most");
+        for (const PeerStatus& peer : node.peers) {
+            if (peer.lag > healthy_lag_max && !peer.is_silent())
+                add("lag", peer.name + " is " + std::to_string(peer.lag) + " entries behind",
+                    "If that does not fall, its disk or its network is too slow for the load");
+        }
+    }
+
+    // Most clocks are taken to be right. This machine's is one of them.
+    void look_at_clocks() {
+        std::vector<std::pair<std::chrono::milliseconds, std::string>> clocks{{{}, "this machine"}};
+        for (const Seen* node : nodes_)
+            clocks.emplace_back(node->clock_offset, node->status.name);
+        std::ranges::sort(clocks);
+        const std::chrono::milliseconds median = clocks[clocks.size() / 2].first;
+        for (const auto& [offset, name] : clocks) {
+            if (std::chrono::abs(offset - median) <= clock_offset_max) continue;
+            add("clock",
+                "the clock of " + name + " is " + format_duration(std::chrono::abs(offset - median)) +
+                    (offset > median ? " ahead" : " behind"),
+                "Run 'timedatectl set-ntp true' there. Consensus does not need it, but logs and the archive "
+                "have its time");
+        }
+    }
+
+    void look_at_versions() {
+        std::map<std::string, std::string> names;
+        for (const Seen* node : nodes_)
+            names[node->status.version] += " " + node->status.name;
+        if (names.size() < 2) return;
+        std::string what = "the members run different releases:";
+        for (const auto& [version, of] : names)
+            what.append(what.ends_with(':') ? " " : ", ").append(version).append(" on").append(of);
+        add("mixed-versions", what,
+            "Finish the upgrade, one node at a time; until then the cluster's level stays");
+    }
+
+    void look_at_settings() {
+        for (const std::string name :
+             {"max-request-bytes", "max-txn-ops", "history-bytes", "history-revisions", "history-age",
+              "heartbeat-interval", "election-timeout"}) {
+            std::set<std::string> values;
+            std::string what = "the members differ in " + name + ":";
+            for (const Seen* node : nodes_) {
+                const auto setting = std::ranges::find(node->settings, name, &NodeSetting::name);
+                if (setting == node->settings.end()) continue;
+                values.insert(normalized(setting->value));
+                what.append(what.ends_with(':') ? " " : ", ")
+                    .append(setting->value)
+                    .append(" on ")
+                    .append(node->status.name);
+            }
+            if (values.size() > 1)
+                add("settings-differ", what,
+                    "Give all nodes the same value, or behaviour changes with the leader");
+        }
+    }
+
+    void look_at_rotation(const AuthState& auth) {
+        for (const NodeKeys& node : auth.nodes)
+            if (node.keys.size() > 1)
+                add("key-rotation",
+                    "the key rotation of " + node.name + " is unfinished, so its old key is still valid",
+                    "Install its new kvd.key and restart it");
+    }
+
+    const Survey& survey_;
+    std::vector<const Seen*> nodes_;  // that answered
+    std::vector<Finding> findings_;
+};
+
+}  // namespace
+
+std::vector<Finding> diagnose(const Survey& survey, const AuthState& auth) {
+    return Diagnosis(survey).run(auth);
+}
+
+}  // namespace kvbus::kvctl

@@ -1,0 +1,30 @@
+// What kvctl top shows: one row for each member, charts of the last surveys, and the findings of doctor.
+// Pure.
+#pragma once
+
+#include <deque>
+#include <map>
+#include <string>
+
+#include "kvctl/monitor/survey.h"
+
+namespace kvbus::kvctl {
+
+class TopScreen {
+  public:
+    // Rates are those since the survey before; of the first one, since the nodes started.
+    [[nodiscard]] std::string next(const Survey& survey, std::size_t columns);
+
+  private:
+    struct Before {
+        std::uint64_t uptime_ms = 0;
+        Latencies served;
+    };
+
+    std::map<NodeId, Before> before_;
+    bool has_begun_ = false;
+    std::deque<double> rates_;
+    std::deque<double> latencies_;  // in milliseconds
+};
+
+}  // namespace kvbus::kvctl
