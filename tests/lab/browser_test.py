@@ -9,7 +9,7 @@ import unittest
 import zlib
 
 from browser import DESKTOP, PHONE, Browser, Keys
-from lab import BROKEN, LESSONS, Cluster, Lab, run, sentences_of_trace, wait_for
+from lab import BROKEN, LESSONS, Lab, LiveCluster, run, sentences_of_trace, wait_for
 
 # The cluster is idle at 2 s, unless the story of a row has done something before. Page.setUpClass finds a seed with
 # which node 3 leads.
@@ -237,14 +237,14 @@ class Page(unittest.TestCase):
                     self.browser.driver.save_screenshot(f"{directory}/{lesson.stem}-{size[0]}-{theme}.png")
 
     def test_a_live_cluster_is_followed(self):
-        with Cluster() as cluster, Lab("--live", ",".join(cluster.endpoints)) as lab:
+        with LiveCluster() as cluster, Lab("--live", ",".join(cluster.endpoints)) as lab:
             def leader():
                 return self.browser.texts(".node.leader .number")
 
             self.browser.open(lab.url)
             first = wait_for("a leader", leader)
             cluster.put("a")
-            cluster.kill(int(first[0]) - 1)
+            cluster.kill(f"n{first[0]}")
             wait_for("another leader", lambda: leader() not in ([], first))
             self.assertTrue(any(re.fullmatch(r"Node \d leads term \d+", sentence) for sentence in self.sentences()))
             if directory := os.environ.get("KVBUS_TEST_SCREENSHOTS"):

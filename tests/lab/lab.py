@@ -7,12 +7,11 @@ import pathlib
 import re
 import subprocess
 import sys
-import tempfile
 import time
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "tests/system"))
-from harness.ports import reserve_ports
+from harness.cluster import Cluster
 
 BIN = pathlib.Path(os.environ.get("KVBUS_TEST_BIN", ROOT / "build/bin"))
 LESSONS = sorted((ROOT / "tools/kvlab/lessons").glob("*.story"))
@@ -94,34 +93,12 @@ class Lab:
         return pids
 
 
-class Cluster:
-    """Three nodes on free ports of loopback."""
-
-    def __init__(self):
-        self.directory = tempfile.TemporaryDirectory(prefix="kvbus-lab-")
-        first = reserve_ports(6)
-        urls = [f"tcp://127.0.0.1:{port}" for port in range(first, first + 6)]
-        self.endpoints, self.peer_urls = urls[:3], urls[3:]
-        self.nodes = [self.start(i) for i in range(3)]
-
-    def start(self, i):
-        founders = ",".join(f"n{j + 1}={url}" for j, url in enumerate(self.peer_urls))
-        return start("kvd", "--name", f"n{i + 1}", "--data-dir", f"{self.directory.name}/n{i + 1}", "--log-level", "error",
-                     "--listen-client", self.endpoints[i], "--listen-peer", self.peer_urls[i], "--initial-cluster", founders)
-
-    def put(self, key):
-        done = run("kvctl", "--endpoints", ",".join(self.endpoints), "--dial-timeout", "30s", "--command-timeout", "30s",
-                   "put", key, "1")
-        assert done.returncode == 0, done.stderr
-
-    def kill(self, i):
-        self.nodes[i].kill()
-        self.nodes[i].wait()
-
+class LiveCluster(Cluster):
     def __enter__(self):
+        super().__enter__()
+        self.endpoints = self.configure_without_keys(["n1", "n2", "n3"])
+        self.start_all(["n1", "n2", "n3"])
         return self
 
-    def __exit__(self, *_):
-        for i in range(3):
-            self.kill(i)
-        self.directory.cleanup()
+    def put(self, key):
+        self.sh(f"kvctl --dial-timeout 30s --command-timeout 30s put {key} 1")

@@ -6,7 +6,7 @@ import subprocess
 import tempfile
 import unittest
 
-from lab import BIN, LESSONS, Cluster, Lab, run, wait_for
+from lab import BIN, LESSONS, Lab, LiveCluster, run, wait_for
 
 STORY = "slow-motion\nduration_us 1500000\n"
 
@@ -129,7 +129,7 @@ class CommandLine(unittest.TestCase):
 
 class Live(unittest.TestCase):
     def test_a_change_of_leaders_is_shown_and_told(self):
-        with Cluster() as cluster, Lab("--live", cluster.endpoints[0]) as lab:
+        with LiveCluster() as cluster, Lab("--live", cluster.endpoints[0]) as lab:
             def nodes():
                 now = {}
                 for _, _, number, change in lab.json("/live")["events"]:
@@ -143,7 +143,7 @@ class Live(unittest.TestCase):
             wait_for("all three members, with the write",
                      lambda: [node.get("commit", 0) > 1 for node in nodes().values()] == [True] * 3)
             first = wait_for("a leader", leader)
-            cluster.kill(int(first[1]) - 1)
+            cluster.kill(f"n{first[1]}")
             second = wait_for("another leader", lambda: (name := leader()) != first and name)
             wait_for("the silence of the first", lambda: nodes()[first]["process"] == "silent")
             told = [sentence[2] for sentence in lab.json("/live")["sentences"]]

@@ -14,11 +14,10 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tools/comparison"))
-import clusters
 import steal
 import tables
-from everyday.fixture import BOUNDS_SPEED
-from harness.ports import reserve_ports
+from harness.cluster import BOUNDS_SPEED
+from harness.ports import require_free, reserve_ports
 
 PROGRAMS = Path(sys.argv.pop(1))
 SHORT = ["--seconds=0.5", "--warmup=0"]
@@ -154,7 +153,7 @@ class Kvbench(LeavesNothingBehind):
             bench.send_signal(signal.SIGINT)
             self.assertEqual(bench.wait(60), 1)
             self.assertEqual(list(self.directory.iterdir()), [])
-            clusters.require_free(range(port, port + 6))
+            require_free(range(port, port + 6))
         self.assertEqual(revision(), before)
         with socket.create_server(("127.0.0.1", port + 4)):
             self.assert_fails(1, f"port {port + 4} is in use", "kvbench", "failover", f"--base-port={port}")

@@ -1,16 +1,20 @@
-"""The two sides of the comparison: three nodes each on loopback, and the load generator that fits them."""
+"""The sides of the comparison: three nodes each on loopback, and the load generator that fits them."""
 import json
 import os
-import socket
 import subprocess
 import time
 from abc import ABC, abstractmethod
+from collections.abc import Sequence
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
 
-NODES = 3
+from harness.cluster import BUILD, Cluster
+
+NAMES = ["n1", "n2", "n3"]
+NODES = len(NAMES)
 PORTS = 2 * NODES  # of one cluster: first those for clients, then those for peers
+REFERENCE_ETCD = BUILD / "reference-etcd/usr/bin"
 KEYS = 100_000
 VALUE_BYTES = 256
 WARM_UP_SECONDS = 0.5
@@ -34,63 +38,51 @@ def output_of(program: Path, *arguments: str, seconds: float = 0) -> str:
     return done.stdout
 
 
-def require_free(ports: range) -> None:
-    for port in ports:
-        with socket.socket() as probe:
-            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-            try:
-                probe.bind(("127.0.0.1", port))
-            except OSError:
-                raise Failure(f"port {port} is in use; choose another --base-port") from None
+def start_kvd(cluster: Cluster, programs: Path, port: int | None = None) -> None:
+    cluster.kvd = programs / "kvd"
+    cluster.configure_without_keys(NAMES, port)
+    cluster.start_all(NAMES)
 
 
-class Cluster(ABC):
+class Side(ABC):
     name: str
 
     def __init__(self, programs: Path, base_port: int) -> None:
         self.programs = programs
         self.clients = [f"127.0.0.1:{base_port + node}" for node in range(NODES)]
-        self.peers = [f"127.0.0.1:{base_port + NODES + node}" for node in range(NODES)]
-        self.nodes: dict[Path, subprocess.Popen[bytes]] = {}  # by their logs
+        self.base_port = base_port
+        self.cluster = Cluster()
 
     @abstractmethod
     def version(self) -> str: ...
 
     @abstractmethod
-    def server_command(self, node: int) -> list[str]:
-        """Without the node's name and directory, for which both sides have the same flags."""
+    def start_nodes(self) -> None: ...
 
     @abstractmethod
     def generate(self, workload: str, *flags: str, seconds: float = 0) -> str:
         """Runs the load generator, and returns its output."""
 
-    def members(self, scheme: str) -> str:
-        return ",".join(f"n{node}={scheme}://{peer}" for node, peer in enumerate(self.peers))
+    def start_empty(self, cleanup: ExitStack) -> None:
+        cleanup.enter_context(self.cluster)
+        self.start_nodes()
 
-    def start_nodes(self, directory: Path, cleanup: ExitStack) -> None:
-        """The nodes end with `cleanup`, or when this process dies."""
-        for node in range(NODES):
-            data = directory / f"{self.name}-n{node}"
-            command = ["setpriv", "--pdeathsig=KILL", *self.server_command(node), f"--name=n{node}", f"--data-dir={data}"]
-            with data.with_suffix(".log").open("w") as log:
-                process = subprocess.Popen(command, env=ENVIRONMENT, stdout=log, stderr=log, start_new_session=True)
-            cleanup.enter_context(process)
-            cleanup.callback(process.kill)
-            self.nodes[Path(log.name)] = process
+    def pids(self) -> str:
+        return ",".join(str(process.pid) for process in self.cluster.nodes.values())
 
-    def start(self, directory: Path, cleanup: ExitStack) -> None:
+    def start(self, cleanup: ExitStack) -> None:
         """Starts the nodes and writes all keys."""
-        self.start_nodes(directory, cleanup)
+        self.start_empty(cleanup)
         try:
             self.generate("load", "--clients=256", f"--keys={KEYS}", f"--value-size={VALUE_BYTES}")
         finally:
             self.require_running()
 
     def require_running(self) -> None:
-        for log, process in self.nodes.items():
+        for name, process in self.cluster.nodes.items():
             if process.poll() is not None:
-                last_lines = "\n".join(log.read_text(errors="replace").splitlines()[-3:])
-                raise Failure(f"{log.stem} has ended with status {process.returncode}; its log ends:\n{last_lines}")
+                last_lines = "\n".join(self.cluster.log(name).splitlines()[-3:])
+                raise Failure(f"{name} has ended with status {process.returncode}; its log ends:\n{last_lines}")
 
     def measure(self, workload: str, seconds: float, *flags: str, value_bytes: int = VALUE_BYTES) -> Run:
         try:
@@ -101,7 +93,7 @@ class Cluster(ABC):
         return json.loads(line)
 
     def cpu_ticks(self) -> int:
-        stats = (Path(f"/proc/{process.pid}/stat").read_text() for process in self.nodes.values())
+        stats = (Path(f"/proc/{process.pid}/stat").read_text() for process in self.cluster.nodes.values())
         return sum(int(ticks) for stat in stats for ticks in stat.rpartition(")")[2].split()[11:13])
 
     def settle(self) -> None:
@@ -113,7 +105,7 @@ class Cluster(ABC):
                 return
 
 
-class Kvbus(Cluster):
+class Kvbus(Side):
     name = "kvbus"
 
     def version(self) -> str:
@@ -122,9 +114,8 @@ class Kvbus(Cluster):
     def endpoints_flag(self) -> str:
         return "--endpoints=" + ",".join(f"tcp://{client}" for client in self.clients)
 
-    def server_command(self, node: int) -> list[str]:
-        return [str(self.programs / "kvd"), f"--listen-client=tcp://{self.clients[node]}",
-                f"--listen-peer=tcp://{self.peers[node]}", f"--initial-cluster={self.members('tcp')}", "--log-level=warn"]
+    def start_nodes(self) -> None:
+        start_kvd(self.cluster, self.programs, self.base_port)
 
     def generate(self, workload: str, *flags: str, seconds: float = 0) -> str:
         return output_of(self.programs / "kvbench", workload, self.endpoints_flag(), "--json", *flags, seconds=seconds)
@@ -152,21 +143,35 @@ class Kvbus(Cluster):
         return [json.loads(line) for line in lines.splitlines()]
 
 
-class Etcd(Cluster):
+class Etcd(Side):
     name = "etcd"
+    tls: Sequence[str] = ()  # the flags for a certificate
 
     def version(self) -> str:
-        return output_of(self.programs / "usr/bin/etcd", "--version").split()[2]
+        return output_of(self.programs / "etcd", "--version").split()[2]
 
-    def server_command(self, node: int) -> list[str]:
-        client, peer = f"http://{self.clients[node]}", f"http://{self.peers[node]}"
-        # The quota lets etcd keep its whole history, so that it spends no time on compaction.
-        return [str(self.programs / "usr/bin/etcd"), f"--listen-client-urls={client}", f"--advertise-client-urls={client}",
-                f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}",
-                f"--initial-cluster={self.members('http')}", f"--quota-backend-bytes={8 << 30}", "--logger=zap",
-                "--log-level=error"]
+    def urls(self) -> list[str]:
+        return [f"{'https' if self.tls else 'http'}://{client}" for client in self.clients]
+
+    def start_nodes(self) -> None:
+        peers = [f"http://127.0.0.1:{self.base_port + NODES + node}" for node in range(NODES)]
+        for name, client, peer in zip(NAMES, self.urls(), peers):
+            # The quota lets etcd keep its whole history, so that it spends no time on compaction.
+            self.cluster.spawn(name, [
+                self.programs / "etcd", f"--name={name}", f"--listen-client-urls={client}", f"--advertise-client-urls={client}",
+                f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}", f"--quota-backend-bytes={8 << 30}",
+                "--initial-cluster=" + ",".join(map("=".join, zip(NAMES, peers))), "--log-level=error", *self.tls])
 
     def generate(self, workload: str, *flags: str, seconds: float = 0) -> str:
-        pids = ",".join(str(process.pid) for process in self.nodes.values())
-        return output_of(self.programs / "etcdload", f"--workload={workload}", f"--endpoints={','.join(self.clients)}",
-                         f"--pids={pids}", *flags, seconds=seconds)
+        return output_of(BUILD / "compare/etcdload", f"--workload={workload}", f"--endpoints={','.join(self.clients)}",
+                         f"--pids={self.pids()}", f"--tls={bool(self.tls)}", *flags, seconds=seconds)
+
+
+class Kvetcd(Etcd):
+    """Gateways with nodes of their own, whose CPU counts too."""
+    name = "kvetcd"
+
+    def start_nodes(self) -> None:
+        start_kvd(self.cluster, self.programs)
+        for name, url in zip(NAMES, self.urls()):
+            self.cluster.start_kvetcd(name, f"--listen-client-urls={url}", *self.tls)

@@ -14,14 +14,19 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from pathlib import Path
 
+import encryption
+import fleet
+import gateway
+import kvctl_start
 import scaling
 import scaling_plot
 import steal
 import tables
-from clusters import KEYS, PORTS, VALUE_BYTES, Etcd, Failure, Kvbus, Run, output_of, require_free
+from clusters import KEYS, PORTS, REFERENCE_ETCD, VALUE_BYTES, Etcd, Failure, Kvbus, Run, output_of
+from harness.cluster import BUILD
+from harness.ports import require_free
 
 HERE = Path(__file__).resolve().parent
-BUILD = HERE.parents[1] / "build"
 IN_FLIGHT = (1, 256, 1000)
 FAILOVERS = {"kill": 4, "stop": 10}  # trials in each round
 ALL_PORTS = 3 * PORTS  # kvbus, etcd, and the nodes of `kvbench failover`
@@ -55,8 +60,13 @@ def parse_flags() -> argparse.Namespace:
                         help="take kvd, kvctl and kvbench from here instead of building them")
     parser.add_argument("--json", type=Path, default=Path(os.devnull), metavar="FILE",
                         help="also write each run to this file, one line each")
-    alone = parser.add_argument_group("kvbus alone, in place of the comparison")
+    alone = parser.add_argument_group("other benchmarks, in place of the one with a pipelining client")
     mode = alone.add_mutually_exclusive_group()
+    mode.add_argument("--fleet", nargs="*", metavar="ROW", help="many clients and steady rates; all rows, or those with these words")
+    for flag, report, text in (("--gateway", gateway.report, "kvetcd beside etcd, with and without TLS"),
+                               ("--encryption", encryption.report, "the cost of encryption and RBAC"),
+                               ("--kvctl", kvctl_start.report, "kvctl put beside etcdctl put, from start to exit")):
+        mode.add_argument(flag, dest="report", action="store_const", const=report, help=text)
     mode.add_argument("--growth", nargs="*", metavar="ROW",
                       help="large requests at N and 10 N, and how long others wait; all rows, or those named")
     mode.add_argument("--scaling", type=Path, metavar="FILE.svg",
@@ -100,7 +110,7 @@ def progress_line(run: Run) -> str:
 def heading(kvbus: Kvbus, etcd: Etcd, directory: Path, rounds: int) -> str:
     filesystem = output_of(Path("df"), "--output=fstype", str(directory)).split()[-1]
     if filesystem == "tmpfs":
-        tell(f"{directory.parent} is in memory, where a sync costs nothing; set TMPDIR to a directory on a disk")
+        tell(f"{directory} is in memory, where a sync costs nothing; set TMPDIR to a directory on a disk")
     return (f"kvbus {kvbus.version()} and etcd {etcd.version()}: three nodes and the load on "
             f"{len(os.sched_getaffinity(0))} cores, data on {filesystem}, {KEYS:,} keys,\n{VALUE_BYTES}-byte values, "
             f"one connection to the leader, synced writes, linearizable reads; medians of {rounds}.")
@@ -108,50 +118,44 @@ def heading(kvbus: Kvbus, etcd: Etcd, directory: Path, rounds: int) -> str:
 
 def compare(flags: argparse.Namespace, cleanup: ExitStack) -> str:
     lines = cleanup.enter_context(flags.json.open("w"))
-    prepare("etcd")
-    kvbus = Kvbus(flags.programs or BUILD / "bin", flags.base_port)
-    etcd = Etcd(BUILD / "compare", flags.base_port + PORTS)
+    kvbus = Kvbus(flags.programs, flags.base_port)
+    etcd = Etcd(REFERENCE_ETCD, flags.base_port + PORTS)
     if not kvbus.has_watch_and_failover():
         tell("this kvbench is too old for watch and failover; they are left out")
 
-    require_free(range(flags.base_port, flags.base_port + ALL_PORTS))
-    directory = Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="kvbus-compare-")))
-    setting = heading(kvbus, etcd, directory, flags.rounds)
+    setting = heading(kvbus, etcd, Path(tempfile.gettempdir()), flags.rounds)
     for side in (kvbus, etcd):
         tell(f"starting {side.name}, and writing {KEYS:,} keys")
-        side.start(directory, cleanup)
+        side.start(cleanup)
         side.settle()
 
     runs = []
-    ticks = steal.cpu_ticks()
     for number in range(1, flags.rounds + 1):
         for run in run_round(number, kvbus, etcd, flags):
             tell(f"[{number}/{flags.rounds}] {progress_line(run)}")
             print(json.dumps(run), file=lines, flush=True)
             runs.append(run)
-    return f"{setting}\n\n{tables.report(runs)}\n\n{steal.report(ticks, steal.cpu_ticks())}"
+    return f"{setting}\n\n{tables.report(runs)}"
 
 
 def become_growth_benchmark(flags: argparse.Namespace) -> None:
     prepare("growth")
-    script = HERE.parents[1] / "tests/bench/growth.py"
-    os.execv(script, [script, f"--rounds={flags.rounds}", (flags.programs or BUILD / "bin") / "kvd", *flags.growth])
+    script = HERE / "growth.py"
+    os.execv(script, [script, f"--rounds={flags.rounds}", flags.programs / "kvd", *flags.growth])
 
 
 def measure_scaling(flags: argparse.Namespace, cleanup: ExitStack) -> str:
     lines = cleanup.enter_context(flags.json.open("w"))
     flags.scaling.open("a").close()  # a wrong path fails now, and an earlier plot stays until the new one is ready
-    require_free(range(flags.base_port, flags.base_port + PORTS))
     _, descriptors_max = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors_max, descriptors_max))
     points: dict[str, list[scaling.Point]] = {}
     failures = []
-    ticks = steal.cpu_ticks()
     for name, loads in scaling.series(flags.keys_max).items():
         for load in loads:
             tell(f"{name}: {load.label}")
             try:
-                point = scaling.measure(load, flags.programs or BUILD / "bin", flags.base_port)
+                point = scaling.measure(load, flags.programs, flags.base_port)
             except Failure as failure:  # a cliff is a result too, and the other points stay
                 if not points:
                     raise
@@ -163,7 +167,7 @@ def measure_scaling(flags: argparse.Namespace, cleanup: ExitStack) -> str:
                 tell(f"  {progress_line(run)}")
                 print(json.dumps(run), file=lines, flush=True)
     flags.scaling.write_text(scaling_plot.svg(points))
-    return "\n\n".join([scaling.table(points), *failures, steal.report(ticks, steal.cpu_ticks())])
+    return "\n\n".join([scaling.table(points), *failures])
 
 
 def main() -> None:
@@ -173,11 +177,17 @@ def main() -> None:
     try:
         if not flags.programs:
             prepare("kvbus")
+            flags.programs = BUILD / "bin"
         if flags.growth is not None:
             become_growth_benchmark(flags)
+        report = measure_scaling if flags.scaling else fleet.report if flags.fleet is not None else flags.report or compare
+        if report not in (measure_scaling, encryption.report):
+            prepare("etcd")
+        require_free(range(flags.base_port, flags.base_port + ALL_PORTS))
+        ticks = steal.cpu_ticks()
         with ExitStack() as cleanup:
-            print(measure_scaling(flags, cleanup) if flags.scaling else compare(flags, cleanup))
-    except (Failure, OSError, subprocess.TimeoutExpired) as error:
+            print(report(flags, cleanup), steal.report(ticks, steal.cpu_ticks()), sep="\n\n")
+    except (AssertionError, Failure, OSError, subprocess.TimeoutExpired) as error:
         sys.exit(f"compare: {error}")
 
 

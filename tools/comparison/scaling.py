@@ -1,6 +1,5 @@
 """Throughput and memory of kvbus alone, as keys, values and clients grow. Each point has a cluster of its own."""
 import json
-import tempfile
 from contextlib import ExitStack
 from dataclasses import dataclass
 from pathlib import Path
@@ -51,7 +50,7 @@ def measure(load: Load, programs: Path, base_port: int) -> Point:
     cluster = Kvbus(programs, base_port)
     data = (f"--keys={load.keys}", f"--value-size={load.value_bytes}")
     with ExitStack() as cleanup:
-        cluster.start_nodes(Path(cleanup.enter_context(tempfile.TemporaryDirectory(prefix="kvbus-scaling-"))), cleanup)
+        cluster.start_empty(cleanup)
         try:
             cluster.generate("load", *data, f"--clients={min(8192, BYTES_IN_FLIGHT_MAX // load.value_bytes)}",
                              seconds=load.keys / 10_000)

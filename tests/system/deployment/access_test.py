@@ -6,7 +6,7 @@ import signal
 
 from deployment.fixture import ROOT_KEY, DeploymentCase
 from etcd_api.grpc_client import PATHS, TYPES, as_dict
-from everyday.fixture import PATIENCE, wait_for
+from harness.cluster import PATIENCE, wait_for
 
 ROOT = {"root"}
 WRITERS = ROOT | {"writer"}

@@ -2,7 +2,7 @@
 import socket
 
 from deployment.fixture import DeploymentCase, preload
-from everyday.fixture import PATIENCE, wait_for
+from harness.cluster import PATIENCE, wait_for
 from harness.ports import reserve_ports
 
 

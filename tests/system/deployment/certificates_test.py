@@ -3,7 +3,7 @@ import http.client
 import ssl
 
 from deployment.fixture import ROOT_KEY, DeploymentCase
-from everyday.fixture import PATIENCE, wait_for
+from harness.cluster import PATIENCE, wait_for
 
 TLS = 'cert-file = "live/server.crt"\nkey-file = "live/server.key"\ntrusted-ca-file = "trusted.pem"\n'
 AUTHORITY = "basicConstraints=CA:true"

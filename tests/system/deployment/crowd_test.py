@@ -6,7 +6,7 @@ import msgpack
 import zmq
 
 from deployment.fixture import DeploymentCase
-from everyday.fixture import PATIENCE
+from harness.cluster import PATIENCE
 
 
 class Crowd(DeploymentCase):

@@ -5,7 +5,7 @@ import time
 from pathlib import Path
 
 from deployment.fixture import DeploymentCase, preload
-from everyday.fixture import PATIENCE, wait_for
+from harness.cluster import PATIENCE, wait_for
 from harness.ports import reserve_ports
 from operating.fixture import fetch
 

@@ -1,9 +1,7 @@
-"""A cluster with kvetcd, gRPC clients, and commands that run in the background."""
-import subprocess
-
+"""A cluster with kvetcd, and gRPC clients of it."""
 from etcd_api.fixture import EtcdCase, text_of
 from etcd_api.grpc_client import Client
-from everyday.fixture import BUILD, wait_for
+from harness.cluster import BUILD
 
 ROOT_KEY = 'root-key = ".config/kvbus/kvctl.key"\n'
 
@@ -36,12 +34,3 @@ class DeploymentCase(EtcdCase):
         stream = client.watch(**fields)
         self.assertEqual(stream.next().keys(), {"header", "created"})
         return stream
-
-    def background(self, name, command):
-        """Its output goes to NAME.log."""
-        with (self.dir / f"{name}.log").open("ab") as output:
-            self.nodes[name] = subprocess.Popen(["bash", "-c", "exec " + command], stdout=output, stderr=output, cwd=self.dir, env=self.env)
-        return self.nodes[name]
-
-    def wait_for_log(self, name, text):
-        wait_for(lambda: text in self.log(name), lambda: text + self.logs())

@@ -9,7 +9,7 @@ import msgpack
 
 from deployment.fixture import DeploymentCase, revision_of
 from etcd_api.fixture import Http2, b64
-from everyday.fixture import PATIENCE
+from harness.cluster import PATIENCE
 
 
 class Inputs(DeploymentCase):

@@ -1,6 +1,6 @@
 """A watch loses no event silently, and reads at one endpoint never go backwards."""
 from deployment.fixture import DeploymentCase, events_of, revision_of
-from everyday.fixture import wait_for
+from harness.cluster import wait_for
 
 ALL = dict(key=b"\0", range_end=b"\0")
 

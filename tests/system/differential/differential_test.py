@@ -10,7 +10,7 @@ from deployment.fixture import DeploymentCase, revision_of
 from differential.known import explanation_of, is_left_out
 from differential.requests import Requests, UserRequests
 from etcd_api.grpc_client import PATHS, TYPES, as_dict
-from everyday.fixture import BUILD, PATIENCE
+from harness.cluster import BUILD, PATIENCE
 from harness.ports import reserve_ports
 
 REFERENCE = BUILD / "reference-etcd/usr/bin"

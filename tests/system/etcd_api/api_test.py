@@ -9,7 +9,7 @@ import ssl
 import subprocess
 
 from etcd_api.fixture import EtcdCase, b64, prefix, text_of
-from everyday.fixture import KVD, PATIENCE, read_line, wait_for
+from harness.cluster import KVD, PATIENCE, read_line, wait_for
 from harness.ports import reserve_ports
 
 VALUE_BYTES_MAX = (10 << 20) - (64 << 10)

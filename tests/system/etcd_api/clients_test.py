@@ -7,7 +7,7 @@ import etcd3gw
 
 from etcd_api.fixture import EtcdCase, b64, text_of
 from etcd_api.go_program import finish_go_program, start_go_program
-from everyday.fixture import wait_for
+from harness.cluster import wait_for
 
 LEASE_SECONDS = 20
 

@@ -4,10 +4,9 @@ import http.client
 import json
 import socket
 import struct
-import subprocess
 from pathlib import Path
 
-from everyday.fixture import BUILD, KVD, PATIENCE, wait_for
+from harness.cluster import BUILD, KVD, PATIENCE
 from harness.ports import reserve_ports
 from security.fixture import SecureCase
 
@@ -66,19 +65,6 @@ class EtcdCase(SecureCase):
             self.sh("kvctl user add kvetcd; kvctl user grant-role kvetcd gateway; for n in n?; do cp kvetcd.key $n; done")
         for name in names:
             self.start_kvetcd(name)
-
-    def start_kvetcd(self, name, *flags, prefix=()):
-        log = self.dir / f"{name}.etcd.log"
-        log.touch()
-        known = log.stat().st_size
-        with log.open("ab") as output:
-            self.nodes[f"{name}.etcd"] = subprocess.Popen([*prefix, KVETCD, "--config", f"{name}/kvd.toml", *flags],
-                                                          stderr=output, cwd=self.dir, env=self.env)
-        wait_for(lambda: b" serves" in log.read_bytes()[known:], self.logs)
-
-    def kill(self, name):
-        self.nodes[name].kill()
-        self.nodes[name].wait()
 
     def leader(self):
         self.eventually("kvctl endpoint status --cluster")  # a new node tells its endpoint when it serves already

@@ -3,7 +3,7 @@ import os
 import subprocess
 from pathlib import Path
 
-from everyday.fixture import BUILD, PATIENCE, read_line
+from harness.cluster import BUILD, PATIENCE, read_line
 
 
 def start_go_program(case, mode):

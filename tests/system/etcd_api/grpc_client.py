@@ -10,7 +10,7 @@ from pathlib import Path
 import grpc
 from google.protobuf.json_format import MessageToDict
 
-from everyday.fixture import PATIENCE
+from harness.cluster import PATIENCE
 
 SOURCE = Path(__file__).resolve().parents[3] / "src/etcd"
 with tempfile.TemporaryDirectory() as generated:
@@ -19,7 +19,7 @@ with tempfile.TemporaryDirectory() as generated:
 
 # The gRPC path and the JSON path of every method that kvetcd serves.
 PATHS = {("Health" if "Health" in path else "") + path.rpartition("/")[2]: (path, json_path)
-         for path, json_path in re.findall(r'"(/[\w.]+/\w+)",\s*"([^"]*)"', (SOURCE / "methods.cc").read_text())}
+         for path, json_path in re.findall(r'"(/[\w.]+/\w+)",\s*"([^"]*)"', (SOURCE / "rpc/methods.cc").read_text())}
 TYPES = {method: (MESSAGES[request], MESSAGES[reply]) for request, reply, *methods in map(str.split, """\
     Range RangeReply Range
     Put PutReply Put

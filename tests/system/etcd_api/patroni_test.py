@@ -9,7 +9,7 @@ import time
 from pathlib import Path
 
 from etcd_api.fixture import EtcdCase
-from everyday.fixture import wait_for
+from harness.cluster import wait_for
 from harness.ports import reserve_ports
 
 POSTGRES = Path("/usr/lib/postgresql/15/bin")

@@ -6,7 +6,7 @@ import socket
 import struct
 
 from etcd_api.fixture import EtcdCase, Http2, b64, figure_of, grpc_message, prefix
-from everyday.fixture import wait_for
+from harness.cluster import wait_for
 
 RANGE, PUT, WATCH = "/etcdserverpb.KV/Range", "/etcdserverpb.KV/Put", "/etcdserverpb.Watch/Watch"
 SNAPSHOT = "/etcdserverpb.Maintenance/Snapshot"

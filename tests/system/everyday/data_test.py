@@ -5,7 +5,8 @@ import shutil
 import urllib.request
 from base64 import b64decode, b64encode
 
-from .fixture import KvctlCase, reserve_ports, wait_for
+from .fixture import KvctlCase
+from harness.cluster import reserve_ports, wait_for
 
 HOUR_MS = 3_600_000
 LEASES = {1000 + number: HOUR_MS * (number + 1) for number in range(5)}
@@ -66,16 +67,16 @@ class RandomData(KvctlCase):
             self.clear()
             self.assertEqual(self.sh("kvctl import", lines), b"10000\n")
             self.assert_holds(self.records)
-        self.sh("kvctl snapshot save all.kvb; kvctl snapshot restore all.kvb --data-dir restored")
+        self.sh("kvctl snapshot save all.kvb; kvctl snapshot restore all.kvb --data-dir restored.data")
         self.assert_holds(self.records, "--endpoints " + self.start_node("restored")[1])
 
     def test_from_etcd(self):
         etcd = shutil.which("etcd", path=self.env["PATH"]) or self.skipTest("no etcd; ctest -R fetch_etcd fetches it")
         port = reserve_ports(2)
         url, peer = (f"http://127.0.0.1:{port + number}" for number in range(2))
-        self.start_server(etcd, f"--data-dir={self.dir}/etcd", f"--listen-client-urls={url}",
+        self.cluster.spawn("etcd", [etcd, f"--data-dir={self.dir}/etcd", f"--listen-client-urls={url}",
                           f"--advertise-client-urls={url}", f"--listen-peer-urls={peer}",
-                          f"--initial-advertise-peer-urls={peer}", f"--initial-cluster=default={peer}")
+                          f"--initial-advertise-peer-urls={peer}", f"--initial-cluster=default={peer}"])
         get = f"etcdctl --endpoints {url} get '' --prefix -w json"
         wait_for(lambda: self.attempt(get).returncode == 0, lambda: "etcd")
 

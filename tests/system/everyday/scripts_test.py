@@ -4,7 +4,8 @@ import select
 import signal
 import socket
 
-from .fixture import PATIENCE, KvctlCase, read_line, reserve_ports
+from .fixture import KvctlCase
+from harness.cluster import PATIENCE, read_line, reserve_ports
 
 
 class Scripts(KvctlCase):

@@ -3,7 +3,8 @@ import subprocess
 import unicodedata
 from pathlib import Path
 
-from .fixture import KvctlCase, wait_for
+from .fixture import KvctlCase
+from harness.cluster import wait_for
 
 
 def columns_of(line):

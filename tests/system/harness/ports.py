@@ -1,22 +1,27 @@
 """Ports for the tests in Python, held until their module ends."""
 import random
 import socket
-import sys
 import unittest
-from pathlib import Path
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "tools/comparison"))
-import clusters
 
 
-def reserve_ports(count):
+def require_free(ports: range) -> None:
+    for port in ports:
+        with socket.socket() as probe:
+            probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+            try:
+                probe.bind(("127.0.0.1", port))
+            except OSError:
+                raise OSError(f"port {port} is in use; choose another --base-port") from None
+
+
+def reserve_ports(count: int) -> int:
     """Returns the first. Other tests keep off them: see harness/ports.cc."""
     for first in random.sample(range(10_000, 31_000), 100):
         try:
             for port in range(first, first + count):
                 unittest.enterModuleContext(socket.socket(socket.AF_UNIX)).bind(f"\0kvbus-test-port-{port}")
-            clusters.require_free(range(first, first + count))
+            require_free(range(first, first + count))
             return first
-        except (OSError, clusters.Failure):
+        except OSError:
             continue
     raise AssertionError("no free ports")

@@ -2,7 +2,7 @@
 import math
 import time
 
-from everyday.fixture import wait_for
+from harness.cluster import wait_for
 from operating.fixture import OperatedCase
 
 ALL_KEYS = "kvctl get '' --prefix -w json | jq -c '[.header.revision, .kvs]'; kvctl lease list"

@@ -7,7 +7,7 @@ import urllib.error
 import urllib.request
 from pathlib import Path
 
-from everyday.fixture import BUILD, PATIENCE, wait_for
+from harness.cluster import BUILD, PATIENCE, wait_for
 from security.fixture import SecureCase
 
 SOURCE = Path(__file__).resolve().parents[3]

@@ -6,7 +6,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from everyday.fixture import BUILD, wait_for
+from harness.cluster import BUILD, wait_for
 
 BARE = BUILD / "bare-debian"
 

@@ -5,7 +5,7 @@ import statistics
 import sys
 import time
 
-from everyday.fixture import wait_for
+from harness.cluster import wait_for
 from operating.fixture import SOURCE, OperatedCase
 
 sys.path.append(str(SOURCE / "tests/lab"))

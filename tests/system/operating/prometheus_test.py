@@ -10,12 +10,12 @@ import urllib.parse
 from pathlib import Path
 from unittest import mock
 
-from everyday.fixture import wait_for
+from harness.cluster import wait_for
 from harness.ports import reserve_ports
 from operating.fixture import SOURCE, OperatedCase, fetch, prometheus_program, queries
 
 
-@mock.patch("everyday.fixture.PATIENCE", 150)
+@mock.patch("harness.cluster.PATIENCE", 150)
 class Scraped(OperatedCase):
     def query(self, expression):
         status, text = fetch(f"http://{self.server}/api/v1/query?" + urllib.parse.urlencode({"query": expression}))

@@ -4,7 +4,7 @@ import re
 import socket
 import subprocess
 
-from everyday.fixture import wait_for
+from harness.cluster import wait_for
 from operating.fixture import SOURCE, OperatedCase, prometheus_program, queries
 
 

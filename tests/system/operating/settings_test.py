@@ -2,7 +2,7 @@
 import json
 import signal
 
-from everyday.fixture import wait_for
+from harness.cluster import wait_for
 from operating.fixture import OperatedCase
 
 # A line, and the fix that its message has.

@@ -2,7 +2,7 @@
 import json
 import statistics
 
-from everyday.fixture import wait_for
+from harness.cluster import wait_for
 from operating.fixture import OperatedCase
 
 

@@ -9,7 +9,7 @@ import unittest
 from pathlib import Path
 from unittest import mock
 
-from everyday.fixture import BUILD, wait_for
+from harness.cluster import BUILD, wait_for
 from operating.fixture import SLOW_DISK, SOURCE
 from operating.machine import Machine
 from security.fixture import OLDER
@@ -62,7 +62,7 @@ class Increments:
         self.process.communicate()
 
 
-@mock.patch("everyday.fixture.PATIENCE", 90)
+@mock.patch("harness.cluster.PATIENCE", 90)
 class UnderSystemd(unittest.TestCase):
     @classmethod
     def setUpClass(cls):

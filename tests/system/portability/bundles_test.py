@@ -7,7 +7,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from everyday.fixture import BUILD
+from harness.cluster import BUILD
 from harness.ports import reserve_ports
 from operating.fixture import SOURCE
 from security.fixture import SecureCase

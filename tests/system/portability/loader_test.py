@@ -4,7 +4,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from everyday.fixture import KVCTL, KVD, wait_for
+from harness.cluster import KVCTL, KVD, wait_for
 from harness.ports import reserve_ports
 from security.fixture import SecureCase
 

@@ -1,6 +1,6 @@
 """Upgrading the servers stops nobody's backups, and an old node refuses to start from such a backup."""
 from deployment.fixture import DeploymentCase, events_of
-from everyday.fixture import BUILD
+from harness.cluster import BUILD
 
 CONTENTS = "kvctl get '' --prefix -w json | jq -c '[.header.revision, .kvs]'; kvctl lease list"
 

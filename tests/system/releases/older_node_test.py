@@ -1,5 +1,6 @@
 """This release's kvctl with a node of the oldest release."""
-from everyday.fixture import BUILD, KvctlCase
+from everyday.fixture import KvctlCase
+from harness.cluster import BUILD
 
 
 class OlderNode(KvctlCase):

@@ -1,88 +1,18 @@
-"""A cluster with keys, set up as deploy/README.md says, and a client that writes all the time."""
+"""A test case that is a cluster, a user for it, and a client that writes all the time."""
 import shlex
 import subprocess
-import tempfile
 import threading
 import time
 import unittest
-from pathlib import Path
 
-from everyday.fixture import BOUNDS_SPEED, BUILD, KVCTL, KVD, PATIENCE, SANITIZER_OPTIONS, read_line, wait_for
-from harness.ports import reserve_ports
+from harness.cluster import BOUNDS_SPEED, BUILD, KVCTL, Cluster, read_line, wait_for
 
 OLDER = BUILD / "older/build/bin"
 
 
-class SecureCase(unittest.TestCase):
-    """Each test has a directory, which is also its home. Node NAME has NAME/kvd.toml, NAME.data and NAME.log."""
-
+class SecureCase(Cluster, unittest.TestCase):
     def setUp(self):
-        self.dir = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        self.env = {"PATH": f"{KVCTL.parent}:/usr/bin:/bin:/usr/sbin", "HOME": str(self.dir)} | SANITIZER_OPTIONS
-        self.nodes = {}
-        self.addCleanup(self.stop_all)
-
-    def stop_all(self):
-        for node in self.nodes.values():
-            node.kill()
-            node.wait()
-
-    def attempt(self, script, stdin=b""):
-        return subprocess.run(["bash", "-eo", "pipefail", "-c", script], input=stdin, capture_output=True,
-                              env=self.env, cwd=self.dir, timeout=2 * PATIENCE)
-
-    def sh(self, script, stdin=b""):
-        done = self.attempt(script, stdin)
-        self.assertEqual(done.returncode, 0, (script, done.stderr.decode(), self.logs()))
-        return done.stdout.decode()
-
-    def says(self, script, status, text):
-        done = self.attempt(script)
-        self.assertIn(text, done.stderr.decode())
-        self.assertEqual(done.returncode, status, done.stderr)
-
-    def eventually(self, script):
-        wait_for(lambda: self.attempt(script).returncode == 0, lambda: f"{self.attempt(script)}{self.logs()}")
-
-    def logs(self):
-        return "".join(f"\n{log.name}:\n{log.read_text()[-1500:]}" for log in sorted(self.dir.glob("*.log")))
-
-    def log(self, name):
-        return (self.dir / f"{name}.log").read_text()
-
-    def place(self, name):
-        """NAME=HOST:PORT, with room for the ports that follow."""
-        return f"{name}=127.0.0.1:{reserve_ports(4)}"
-
-    def start(self, name, *flags, kvd=KVD, prefix=(), wait=True):
-        log = self.dir / f"{name}.log"
-        known = log.stat().st_size if log.exists() else 0
-        with log.open("ab") as output:
-            self.nodes[name] = subprocess.Popen([*prefix, kvd, "--config", f"{name}/kvd.toml", "--data-dir", f"{name}.data", *flags],
-                                                stderr=output, cwd=self.dir, env=self.env)
-        if wait:
-            wait_for(lambda: b" serves" in log.read_bytes()[known:], lambda: f"{name} to serve" + self.logs())
-
-    def stop(self, name):
-        self.nodes[name].terminate()
-        self.nodes.pop(name).wait(PATIENCE)
-
-    def restart(self, name, key_file=None, **options):
-        self.stop(name)
-        if key_file:
-            self.sh(f"cp {key_file} {name}/kvd.key")
-        self.start(name, **options)
-
-    def start_all(self, names, *flags, **options):
-        for name in names:
-            self.start(name, *flags, wait=False, **options)
-        for name in names:
-            wait_for(lambda: " serves" in self.log(name), self.logs)
-
-    def found(self, count=3, *flags):
-        names = [f"n{number}" for number in range(1, count + 1)]
-        self.sh("kvctl keys create " + " ".join(self.place(name) for name in names))
-        self.start_all(names, *flags)
+        self.enterContext(self)
 
     def add_alice(self):
         self.sh("kvctl user add alice; kvctl role add app; kvctl role grant-permission app readwrite app/ --prefix;"

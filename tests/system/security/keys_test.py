@@ -3,7 +3,7 @@ import json
 import re
 import subprocess
 
-from everyday.fixture import KVD, PATIENCE, read_line, wait_for
+from harness.cluster import KVD, PATIENCE, read_line, wait_for
 from harness.ports import reserve_ports
 from security.fixture import SecureCase
 

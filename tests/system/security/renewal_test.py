@@ -2,7 +2,7 @@
 import json
 import unittest
 
-from everyday.fixture import PATIENCE, wait_for
+from harness.cluster import PATIENCE, wait_for
 from harness.ports import reserve_ports
 from security.fixture import OLDER, SecureCase
 

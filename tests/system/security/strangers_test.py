@@ -14,7 +14,7 @@ import zmq
 import zmq.auth
 from zmq.utils.monitor import recv_monitor_message
 
-from everyday.fixture import PATIENCE, read_line, wait_for
+from harness.cluster import PATIENCE, read_line, wait_for
 from security.fixture import SecureCase
 from security.namespaces import Namespaces, can_make_namespaces
 

@@ -13,13 +13,15 @@ import signal
 import statistics
 import sys
 import time
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from contextlib import ExitStack
 from pathlib import Path
+from typing import Any
 
-from balloon import Balloon
-from growth_node import Client, Node, Refused, idle_connection
-
-sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "tools/comparison"))
 import steal
+from balloon import Balloon
+from growth_node import Client, Node, Refused, Requests, idle_connection
+from harness.cluster import Cluster
 
 PUT, REMOVE, RANGE, TXN, GRANT, REVOKE, COMPACT, WATCH = 1, 2, 3, 8, 9, 10, 12, 15
 NO_SESSION = (0, 0, 0)
@@ -27,27 +29,31 @@ ALL = (b"k", b"l")
 COUNT_ONLY, DESCENDING, BY_MOD_REVISION, BY_VALUE = 4, 2, 3, 4
 VALUE = b"v" * 64
 RESTART = "restart"  # a row yields this to have the node's next start measured
-ROWS = []
+
+Steps = Iterator[Any]
+Work = Callable[[Client, int], Steps]
+Figures = tuple[float, float, float, float | None]
+ROWS: list[tuple[str, int, str, Work]] = []
 
 
-def row(name, size, text):
+def row(name: str, size: int, text: str) -> Callable[[Work], None]:
     """Registers a generator: it prepares the node, yields, and then does the work that is measured."""
     return lambda steps: ROWS.append((name, size, text, steps))
 
 
-def key(number):
+def key(number: int) -> bytes:
     return b"k%015d" % number
 
 
-def puts(numbers, lease=0, ttl_ms=0):
+def puts(numbers: Iterable[int], lease: int = 0, ttl_ms: int = 0) -> Requests:
     return ((PUT, *NO_SESSION, key(number), VALUE, 0, lease, ttl_ms) for number in numbers)
 
 
-def fill(client, keys, lease=0, ttl_ms=0):
+def fill(client: Client, keys: int, lease: int = 0, ttl_ms: int = 0) -> None:
     client.send_all(client.frames(puts(range(keys), lease, ttl_ms)))
 
 
-def txn(client, compares, reads):
+def txn(client: Client, compares: list[Any], reads: list[Any]) -> None:
     """The put sends the transaction through the log."""
     client.call(TXN, *NO_SESSION, compares, [*reads, [PUT, b"txn", VALUE]], [])
 
@@ -55,20 +61,20 @@ def txn(client, compares, reads):
 class Watches:
     """Watches on one connection, each asked again from the position of its last reply."""
 
-    def __init__(self, client, ranges, first=None):
+    def __init__(self, client: Client, ranges: list[tuple[bytes, bytes]], first: int | None = None) -> None:
         self.client = Client(client.url)
         self.ranges = ranges
-        self.answered = []
+        self.answered: list[int] = []
         self.positions = [(first or client.revision() + 1, 0)] * len(ranges)
         self.ask(range(len(ranges)))
         if first is None:
             self.client.revision()  # answered after the node has read the watches
 
-    def ask(self, ids):
+    def ask(self, ids: Sequence[int]) -> None:
         for frame, _ in self.client.frames(((WATCH, *self.ranges[i], *self.positions[i]) for i in ids), ids):
             self.client.socket.send(frame)
 
-    def receive(self):
+    def receive(self) -> int:
         """The number of events in the next frame. They are not decoded."""
         events = 0
         for i, position, count in self.client.watch_replies():
@@ -80,27 +86,27 @@ class Watches:
             self.answered = []
         return events
 
-    def expect(self, events):
+    def expect(self, events: int) -> None:
         while events > 0:
             events -= self.receive()
         assert events == 0, "too many events"
 
 
 @row("idle", 100, "nothing, for N ms")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     yield
     time.sleep(n / 1000)
 
 
 @row("watch-past", 1_000, "N watches come back, 100,000 revisions behind")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     client.send_all(client.frames(puts(i % 50_000 for i in range(100_000))))
     yield
     Watches(client, [(key(49_999 - i), b"") for i in range(n)], first=2).expect(2 * n)
 
 
 @row("export", 100_000, "N keys of a past revision, in pages of 1,000")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     fill(client, n)
     revision = client.revision()
     fill(client, 1)
@@ -110,14 +116,14 @@ def _(client, n):
 
 
 @row("puts", 10_000, "N puts, nothing watched")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     frames = list(client.frames(puts(i * 7919 % n for i in range(n))))
     yield
     client.send_all(frames)
 
 
 @row("watch-ranges", 1_000, "100,000 puts between N watched ranges")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     watches = Watches(client, [(key(i) + b"a", key(i) + b"x") for i in range(0, 100_000, 100_000 // n)])
     frames = list(client.frames(puts(i * 7919 % 100_000 for i in range(100_000))))
     yield
@@ -126,41 +132,41 @@ def _(client, n):
 
 
 @row("txn-reads", 100_000, "ten counts and ten sorted reads of N keys")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     fill(client, n)
     yield
     txn(client, [], [[RANGE, *ALL, 0, COUNT_ONLY], [RANGE, *ALL, 1, 0, 0, DESCENDING, BY_MOD_REVISION]] * 10)
 
 
 @row("txn-compares", 100_000, "ten comparisons of N mod revisions")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     fill(client, n)
     yield
     txn(client, [[*ALL, 2, 1, 0]] * 10, [])
 
 
 @row("txn-values", 100_000, "one comparison of N values")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     fill(client, n)
     yield
     txn(client, [[*ALL, 3, 0, VALUE]], [])
 
 
 @row("txn-large-reads", 10_000, "100 reads of N keys, too large")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     fill(client, n)
     yield
     txn(client, [], [[RANGE, *ALL]] * 100)
 
 
 @row("txn-large-read", 100_000, "one read of N keys, too large")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     fill(client, n)
     yield
     txn(client, [], [[RANGE, *ALL]])
 
 
-def delete_under(client, keys, ranges, events):
+def delete_under(client: Client, keys: int, ranges: list[tuple[bytes, bytes]], events: int) -> Steps:
     fill(client, keys)
     watches = Watches(client, ranges)
     yield
@@ -169,22 +175,22 @@ def delete_under(client, keys, ranges, events):
 
 
 @row("watch-delete", 1_000, "delete of 10,000 keys, to N watches of all")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     return delete_under(client, 10_000, [ALL] * n, 10_000 * n)
 
 
 @row("watch-delete-keys", 1_000, "the same, to N watches of one key each")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     return delete_under(client, 10_000, [(key(i), b"") for i in range(n)], n)
 
 
 @row("watch-delete-ranges", 1_000, "delete of 1,000 keys, to N different ranges")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     return delete_under(client, 1_000, [(b"k", b"l%d" % i) for i in range(n)], 1_000 * n)
 
 
 @row("watch-value", 1_000, "a value of 100 KiB, to N watches")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     watches = Watches(client, [ALL] * n)
     yield
     client.call(PUT, *NO_SESSION, key(0), b"v" * (100 << 10))
@@ -192,7 +198,7 @@ def _(client, n):
 
 
 @row("watch-fan-out", 10, "20,000 puts, 50 at a time, to N watches")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     watches = Watches(client, [ALL] * n)
     yield
     for _ in range(400):
@@ -201,14 +207,14 @@ def _(client, n):
 
 
 @row("delete", 100_000, "delete of a prefix of N keys")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     fill(client, n)
     yield
     client.call(REMOVE, *NO_SESSION, *ALL)
 
 
 @row("revoke", 100_000, "revoking a lease with N keys")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     client.call(GRANT, *NO_SESSION, 1, 600_000)
     fill(client, n, lease=1)
     yield
@@ -216,19 +222,19 @@ def _(client, n):
 
 
 @row("delete-ttl", 100_000, "delete of N keys with a time to live")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     fill(client, n, ttl_ms=600_000)
     yield
     client.call(REMOVE, *NO_SESSION, *ALL)
 
 
 @row("delete-watched", 100_000, "delete of N keys, to one watch")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     return delete_under(client, n, [ALL], n)
 
 
 @row("expire", 10_000, "N keys are put, and expire a second later")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     yield
     fill(client, n, ttl_ms=1000)
     while client.call(RANGE, *ALL, 1)[-1]:
@@ -236,28 +242,28 @@ def _(client, n):
 
 
 @row("compact", 50_000, "compaction of N revisions")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     client.send_all(client.frames(puts(i % 1000 for i in range(n))))
     yield
     client.call(COMPACT, *NO_SESSION, client.revision())
 
 
 @row("read", 10_000, "one answer of N keys")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     fill(client, n)
     yield
     client.ask_without_decoding([(RANGE, *ALL)])
 
 
 @row("read-sorted", 10_000, "the same, sorted by value")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     client.send_all(client.frames((PUT, *NO_SESSION, key(i), b"%064d" % (i * 7919 % n)) for i in range(n)))
     yield
     client.ask_without_decoding([(RANGE, *ALL, 0, 0, 0, DESCENDING, BY_VALUE)])
 
 
 @row("read-past", 100_000, "the ten greatest of N values of the past")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     fill(client, n)
     revision = client.revision()
     client.send_all(client.frames(puts(range(0, n, 100))))
@@ -265,26 +271,26 @@ def _(client, n):
     client.call(RANGE, *ALL, 10, 0, revision, DESCENDING, BY_VALUE)
 
 
-def put_mebibytes(client, count):
+def put_mebibytes(client: Client, count: int) -> None:
     for number in range(count):
         client.call(PUT, *NO_SESSION, key(number), b"v" * (1 << 20))
 
 
 @row("large-puts", 30, "N puts of 1 MiB")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     yield
     put_mebibytes(client, n)
 
 
 @row("answers", 10, "N answers of 9 MiB, asked for in one message")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     put_mebibytes(client, 9)
     yield
     client.ask_without_decoding([(RANGE, *ALL)] * n)
 
 
 @row("answers-unread", 10, "the same, never read")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     put_mebibytes(client, 9)
     deaf = Client(client.url, unread_max=1)
     yield
@@ -294,14 +300,14 @@ def _(client, n):
 
 
 @row("sessions", 10_000, "N new clients write once")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     frames = list(client.frames((PUT, 1 + i, 1, 1, key(0), VALUE) for i in range(n)))
     yield
     client.send_all(frames)
 
 
 @row("connections", 1_000, "N connections come, and leave together")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     client.revision()
     yield
     for connection in [idle_connection(client.url) for _ in range(n)]:
@@ -309,7 +315,7 @@ def _(client, n):
 
 
 @row("restart", 10, "a start after N sorted reads of a million keys in the log")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     fill(client, 1_000_000)
     for _ in range(n):
         txn(client, [], [[RANGE, *ALL, 1, 0, 0, DESCENDING, BY_MOD_REVISION]])
@@ -317,23 +323,26 @@ def _(client, n):
 
 
 @row("key-past", 80_000, "100 reads of a key as it was N writes ago")
-def _(client, n):
+def _(client: Client, n: int) -> Steps:
     client.send_all(client.frames(puts([0] * n)))
     yield
     client.send_all(client.frames([(RANGE, key(0), b"", 0, 0, 2)] * 100))
 
 
-def measure_start(node):
-    node.kill()
+def measure_start(node: Node) -> Figures:
+    node.cluster.kill("n1")
     began = time.monotonic()
     node.start()
     Client(node.url).revision()
     return (time.monotonic() - began) * 1e3, node.cpu_seconds() * 1e3, node.memory_mib("VmHWM"), None
 
 
-def measure(kvd, balloon, steps, size, is_refused):
+def measure(kvd: str, balloon: Balloon, steps: Work, size: int, is_refused: bool) -> Figures:
     os.sync()  # what a build has left to write back would hold up the node's syncs for 100 ms
-    with Node(kvd, balloon) as node:
+    with Cluster() as cluster, ExitStack() as cleanup:
+        cluster.kvd = Path(kvd).resolve()
+        node = Node(cluster)
+        cleanup.callback(lambda: balloon.note_freed(node.memory_mib("VmHWM") if node.process.poll() is None else 0))
         work = steps(Client(node.url), size)
         if next(work) == RESTART:
             return measure_start(node)
@@ -353,12 +362,12 @@ def measure(kvd, balloon, steps, size, is_refused):
                 max(0, node.memory_mib("VmHWM") - memory_before), node.stop_probe() * 1e3)
 
 
-def medians(runs):
+def medians(runs: Iterable[Figures]) -> list[str]:
     return ["-" if None in figures else f"{statistics.median(figures):,.{decimals}f}"
             for figures, decimals in zip(zip(*runs), (0, 0, 0, 1))]
 
 
-def main():
+def main() -> None:
     names = [name for name, *_ in ROWS]
     parser = argparse.ArgumentParser(description=__doc__, epilog="rows: " + ", ".join(names))
     parser.add_argument("kvd", help="the path of the kvd to measure")

@@ -1,0 +1,138 @@
+"""The cluster fixture of all tests and benchmarks in Python: processes on loopback, in a directory of their own."""
+import os
+import select
+import subprocess
+import tempfile
+import time
+from collections.abc import Callable, Iterable, Sequence
+from pathlib import Path
+from typing import IO, Any
+
+from harness.ports import reserve_ports
+
+BUILD = Path(os.environ.get("KVBUS_TEST_BUILD", Path(__file__).resolve().parents[3] / "build"))
+KVCTL = Path(os.environ.get("KVBUS_TEST_KVCTL", BUILD / "bin/kvctl"))
+KVD = Path(os.environ.get("KVBUS_TEST_KVD", BUILD / "bin/kvd"))
+PATIENCE = int(os.environ.get("KVBUS_TEST_PATIENCE", 40))  # seconds
+BOUNDS_SPEED = "KVBUS_TEST_SPEED" in os.environ  # see tests/support/speed.h
+SANITIZER_OPTIONS = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
+
+
+def wait_for(condition: Callable[[], object], what: Callable[[], str]) -> None:
+    """`what` is called for the message."""
+    deadline = time.monotonic() + PATIENCE
+    while not condition():
+        assert time.monotonic() < deadline, f"waited in vain for {what()}"
+        time.sleep(0.005)
+
+
+def read_line(stream: IO[bytes]) -> bytes:
+    assert select.select([stream], [], [], PATIENCE)[0], "waited in vain for a line"
+    return stream.readline()
+
+
+class Cluster:
+    """A context manager. Node NAME has NAME/kvd.toml, NAME.data and NAME.log; its kvetcd is the process NAME.etcd.
+
+    The directory is also the home directory. The environment is as bare as cron's, since this shell's may name a real cluster."""
+    kvd = KVD
+
+    def __enter__(self) -> "Cluster":
+        self._directory = tempfile.TemporaryDirectory(prefix="kvbus-")
+        self.dir = Path(self._directory.name)
+        self.env = {"PATH": f"{KVCTL.parent}:/usr/bin:/bin:/usr/sbin", "HOME": str(self.dir)} | SANITIZER_OPTIONS
+        self.nodes: dict[str, subprocess.Popen[bytes]] = {}
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.stop_all()
+        self._directory.cleanup()
+
+    def attempt(self, script: str, stdin: bytes = b"", **options: Any) -> subprocess.CompletedProcess[bytes]:
+        return subprocess.run(["bash", "-eo", "pipefail", "-c", script], input=stdin, capture_output=True,
+                              env=self.env, cwd=self.dir, timeout=2 * PATIENCE, **options)
+
+    def sh(self, script: str, stdin: bytes = b"") -> str:
+        done = self.attempt(script, stdin)
+        assert done.returncode == 0, f"{script}: exit status {done.returncode}\n{done.stderr.decode()}{self.logs()}"
+        return done.stdout.decode()
+
+    def says(self, script: str, status: int, text: str, stdin: bytes = b"") -> None:
+        done = self.attempt(script, stdin)
+        assert text in done.stderr.decode() and done.returncode == status, (script, done.returncode, done.stderr.decode())
+
+    def eventually(self, script: str) -> None:
+        wait_for(lambda: self.attempt(script).returncode == 0, lambda: f"{self.attempt(script)}{self.logs()}")
+
+    def log(self, name: str) -> str:
+        return (self.dir / f"{name}.log").read_text(errors="replace")
+
+    def logs(self) -> str:
+        return "".join(f"\n{log.name}:\n{self.log(log.stem)[-1500:]}" for log in sorted(self.dir.glob("*.log")))
+
+    def wait_for_log(self, name: str, text: str, after: int = 0) -> None:
+        wait_for(lambda: text in self.log(name)[after:], lambda: f"{name} to print {text!r}{self.logs()}")
+
+    def spawn(self, name: str, command: Sequence[str | Path], ready: str = "") -> subprocess.Popen[bytes]:
+        """Returns once the process has printed `ready`. The process dies with this one."""
+        with (self.dir / f"{name}.log").open("ab") as output:
+            known = len(self.log(name))
+            self.nodes[name] = subprocess.Popen(["setpriv", "--pdeathsig=KILL", *command], stdout=output, stderr=output, cwd=self.dir, env=self.env)
+        self.wait_for_log(name, ready, known)
+        return self.nodes[name]
+
+    def background(self, name: str, command: str) -> subprocess.Popen[bytes]:
+        return self.spawn(name, ["bash", "-c", "exec " + command])
+
+    def place(self, name: str) -> str:
+        """NAME=HOST:PORT, with three more free ports."""
+        return f"{name}=127.0.0.1:{reserve_ports(4)}"
+
+    def configure_without_keys(self, names: Sequence[str], port: int | None = None) -> list[str]:
+        """Takes the ports for clients from `port` on, and then those for peers. Returns the endpoints."""
+        first = port or reserve_ports(2 * len(names))
+        urls = [f"tcp://127.0.0.1:{first + number}" for number in range(2 * len(names))]
+        clients, peers = urls[:len(names)], urls[len(names):]
+        members = ",".join(map("=".join, zip(names, peers)))
+        for name, client, peer in zip(names, clients, peers):
+            (self.dir / name).mkdir()
+            (self.dir / name / "kvd.toml").write_text(
+                f'name = "{name}"\nlisten-client = "{client}"\nlisten-peer = "{peer}"\ninitial-cluster = "{members}"\n')
+        self.env.setdefault("KVCTL_ENDPOINTS", ",".join(clients))
+        return clients
+
+    def found(self, count: int = 3, *flags: str) -> None:
+        """Starts a cluster with authentication, as the manual does."""
+        names = [f"n{number}" for number in range(1, count + 1)]
+        self.sh("kvctl keys create " + " ".join(self.place(name) for name in names))
+        self.start_all(names, *flags)
+
+    def start(self, name: str, *flags: str, kvd: Path | None = None, prefix: Sequence[str] = (), wait: bool = True) -> None:
+        self.spawn(name, [*prefix, kvd or self.kvd, "--config", f"{name}/kvd.toml", "--data-dir", f"{name}.data", *flags], " serves" * wait)
+
+    def start_all(self, names: Iterable[str], *flags: str, **options: Any) -> None:
+        for name in names:
+            self.start(name, *flags, wait=False, **options)
+        for name in names:
+            self.wait_for_log(name, " serves")
+
+    def start_kvetcd(self, name: str, *flags: str, prefix: Sequence[str] = ()) -> None:
+        self.spawn(f"{name}.etcd", [*prefix, self.kvd.with_name("kvetcd"), "--config", f"{name}/kvd.toml", *flags], " serves")
+
+    def stop(self, name: str) -> None:
+        self.nodes[name].terminate()
+        self.nodes.pop(name).wait(PATIENCE)
+
+    def kill(self, name: str) -> None:
+        self.nodes[name].kill()
+        self.nodes[name].wait()
+
+    def stop_all(self) -> None:
+        for name in self.nodes:
+            self.kill(name)
+
+    def restart(self, name: str, key_file: str = "", **options: Any) -> None:
+        self.stop(name)
+        if key_file:
+            self.sh(f"cp {key_file} {name}/kvd.key")
+        self.start(name, **options)

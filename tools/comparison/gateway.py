@@ -1,0 +1,29 @@
+"""kvetcd beside etcd under gRPC for Go, with and without TLS: 256 calls in flight on one connection to the leader."""
+import tempfile
+from argparse import Namespace
+from contextlib import ExitStack
+from pathlib import Path
+
+import tables
+from clusters import PORTS, REFERENCE_ETCD, Etcd, Kvetcd, output_of
+from fleet import cell
+
+
+def report(flags: Namespace, cleanup: ExitStack) -> str:
+    files = cleanup.enter_context(tempfile.TemporaryDirectory())
+    output_of(Path("openssl"), *"req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test".split(),
+              "-keyout", f"{files}/key", "-out", f"{files}/crt")
+    sides = [Kvetcd(flags.programs, flags.base_port), Etcd(REFERENCE_ETCD, flags.base_port + PORTS)]
+    table = [["calls a second / p99, ms / server CPU, us", "through kvetcd", f"etcd {sides[1].version()}"]]
+    for has_tls in (False, True):
+        with ExitStack() as clusters:
+            for side in sides:
+                side.tls = [f"--cert-file={files}/crt", f"--key-file={files}/key"] * has_tls
+                side.start(clusters)
+            for workload in ("put", "get"):
+                runs = []
+                for side in sides * flags.rounds:
+                    runs.append(side.measure(workload, flags.seconds / 2, "--clients=256"))
+                    side.settle()
+                table.append([workload + ", TLS" * has_tls, cell(runs[::2]), cell(runs[1::2])])
+    return tables.markdown(table)
