@@ -13,8 +13,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 PAGES = {"kvd": (8, "a node of a kvbus cluster"), "kvetcd": (8, "serve the API of etcd from a kvbus cluster"),
-         "kvctl": (1, "ask and change a kvbus cluster"), "kvbench": (1, "measure a kvbus cluster"),
-         "kvlab": (1, "watch Raft at work, and break it"), "kvsim": (1, "simulate kvbus clusters under faults"),
+         "kvctl": (1, "command-line client of kvbus"), "kvbench": (1, "benchmark a kvbus cluster"),
+         "kvlab": (1, "interactive Raft sandbox"), "kvsim": (1, "simulate kvbus clusters under faults"),
          "kvd.toml": (5, "configuration of a kvbus node")}
 NOT_IN_THE_FILE = {"help", "version", "config", "check-config"}
 
@@ -36,6 +36,7 @@ def parse(text: str) -> Help:
     for line in text.splitlines():
         if line.startswith("Usage:"):
             parsed.usage = line.removeprefix("Usage:").strip()
+            parsed.about = [" ".join(parsed.about).strip()]  # the summary may be wrapped
         elif re.match("Examples?:", line):
             heading = "Example"
             parsed.examples += filter(None, [line.partition(":")[2].strip()])
@@ -128,9 +129,9 @@ class Manual:
 
     def configuration(self) -> Iterator[str]:
         yield ".SH SYNOPSIS\n/etc/kvbus/kvd.toml\n.SH DESCRIPTION"
-        yield from prose(["A file in TOML. Each key is a flag of kvd, which wins over it, as does a variable KVD_NAME.",
-                          "A running node takes those marked [SIGHUP] anew at that signal, or at systemctl reload kvd.",
-                          "kvd --config FILE --check-config says what is wrong with a file."])
+        yield from prose(["A TOML file whose keys are the flags of kvd. Flags and KVD_ variables override the file.",
+                          "SIGHUP, or systemctl reload kvd, reloads the settings marked [SIGHUP].",
+                          "kvd --config FILE --check-config validates a file."])
         yield ".SH KEYS"
         yield from self.keys_of("kvd")
         yield ".SH KEYS OF THE SECTION [etcd]"

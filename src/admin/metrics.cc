@@ -67,7 +67,7 @@ void add_role(Exposition& out, const wire::NodeStatus& status) {
     out.each_peer(wire::gauge("peer_silence_seconds", "Time since the last message of a member."),
                   status.peers,
                   [](const PeerStatus& peer) { return static_cast<double>(peer.silence_ms) / 1e3; });
-    out.each_peer(wire::gauge("peer_runs_twice", "1 when two processes speak as that member."), status.peers,
+    out.each_peer(wire::gauge("peer_runs_twice", "1 when two processes run as that member."), status.peers,
                   [](const PeerStatus& peer) { return peer.runs_twice ? 1 : 0; });
     if (!leads) return;
     out.each_peer(wire::gauge("raft_follower_lag_entries", "Entries that a follower has not acknowledged."),
@@ -75,9 +75,9 @@ void add_role(Exposition& out, const wire::NodeStatus& status) {
 }
 
 void add_histograms(Exposition& out, const wire::NodeStatus& status) {
-    constexpr wire::Metric syncs{"histogram", "disk_sync_duration_seconds", "Synced writes of the log."};
+    constexpr wire::Metric syncs{"histogram", "disk_sync_duration_seconds", "Latency of WAL syncs (fsync)."};
     constexpr wire::Metric requests{"histogram", "request_duration_seconds",
-                                    "Requests of this node's clients."};
+                                    "Latency of client requests at this node."};
     out.describe(syncs);
     out.histogram(syncs.name, "", status.syncs);
     if (!status.requests.empty()) out.describe(requests);
@@ -89,12 +89,12 @@ void add_histograms(Exposition& out, const wire::NodeStatus& status) {
 
 std::string metrics_of(const wire::NodeStatus& status, bool is_healthy) {
     Exposition out;
-    out.single(wire::gauge("node_info", "Who the node is."), 1,
+    out.single(wire::gauge("node_info", "The node's name, release and cluster id."), 1,
                fmt::format(R"(name="{}",version="{}",cluster_id="{:x}")", status.name, status.version,
                            status.header.cluster.value));
-    out.single(wire::gauge("healthy", "1 while /health says yes."), is_healthy ? 1 : 0);
+    out.single(wire::gauge("healthy", "1 while /health succeeds."), is_healthy ? 1 : 0);
     out.single(wire::gauge("revision", "The last revision that the node has."), status.header.revision.value);
-    out.describe(wire::gauge("alarm", "1 while the node refuses work for this reason."));
+    out.describe(wire::gauge("alarm", "1 while this alarm is active."));
     for (const char* type : {"NOSPACE", "MEMORY", "CORRUPT", "SPLIT"})
         out.sample("alarm", fmt::format("type=\"{}\"", type),
                    std::ranges::count(status.alarms, type, &Alarm::type));

@@ -61,7 +61,7 @@ std::string member_row(const wire::NodeStatus& status, const PeerStatus& member)
     const bool leads = member.id == status.header.leader;
     const bool knows_lag = !leads && (is_self || status.role == "leader");
     const auto listed = std::ranges::find(status.members, member.id, &Member::id);
-    std::string contact = is_self ? "this node" : "heard";
+    std::string contact = is_self ? "this node" : "connected";
     if (member.is_silent()) contact = "silent for " + time_in_words(member.silence_ms);
     if (member.runs_twice) contact = "runs twice: stop the copy";
     return fmt::format(
@@ -73,7 +73,7 @@ std::string member_row(const wire::NodeStatus& status, const PeerStatus& member)
                             : "follower",
         knows_lag              ? grouped(member.lag)
         : leads                ? "0"
-        : status.header.leader ? "<small>leader knows</small>"
+        : status.header.leader ? "<small>see the leader</small>"
                                : "<small>unknown</small>",
         member.is_silent() || member.runs_twice ? "wrong" : "", contact);
 }
@@ -103,7 +103,8 @@ struct Chart {
 std::string chart_html(const Report& report, const Chart& chart) {
     using Seconds = std::chrono::duration<double>;
     const std::vector<Sample>& samples = report.samples;
-    if (samples.empty()) return fmt::format("<section><h2>{}</h2><p>Nothing yet.</p></section>", chart.title);
+    if (samples.empty())
+        return fmt::format("<section><h2>{}</h2><p>No samples yet.</p></section>", chart.title);
     const double most = std::ranges::max(samples, {}, chart.value).*chart.value;
     const Duration span = std::max<Duration>(report.at - samples.front().at, std::chrono::seconds{30});
     const auto x_of = [&](const Sample& sample) {
@@ -131,15 +132,15 @@ std::string figures_html(const wire::NodeStatus& status) {
         {"Keys", grouped(status.keys)},
         {"Revision", grouped(status.header.revision.value)},
         {"Memory", size_in_words(status.memory_bytes) + limit},
-        {"Of it history", size_in_words(status.history_bytes)},
+        {"MVCC history", size_in_words(status.history_bytes)},
         {"Disk free", size_in_words(status.disk_free_bytes)},
-        {"A sync takes", fmt::format("{:.1f} ms", static_cast<double>(status.sync_us) / 1000)},
-        {"Loop busy", fmt::format("{} %", status.loop_busy_permille / 10)},
+        {"Fsync latency", fmt::format("{:.1f} ms", static_cast<double>(status.sync_us) / 1000)},
+        {"Event loop busy", fmt::format("{} %", status.loop_busy_permille / 10)},
         {"Connections", grouped(status.client_connections)},
         {"Watches", grouped(status.watches)},
         {"Leases", grouped(status.leases)},
-        {"Leaders seen", grouped(status.leader_changes)},
-        {"Up for", time_in_words(status.uptime_ms)}};
+        {"Leader changes", grouped(status.leader_changes)},
+        {"Uptime", time_in_words(status.uptime_ms)}};
     std::string html;
     for (const auto& [name, value] : figures)
         html += fmt::format("<div><dt>{}</dt><dd>{}</dd></div>", name, value);
@@ -150,9 +151,9 @@ std::string main_html(const Report& report) {
     constexpr auto rate = [](double each_second) {
         return grouped(static_cast<std::uint64_t>(std::lround(each_second)));
     };
-    const Chart writes{"throughput", "Writes a second, in all", &Sample::writes_per_second, rate};
-    const Chart throughput{"throughput", "Requests a second, here", &Sample::requests_per_second, rate};
-    const Chart latency{"latency", "Their latency, p99", &Sample::p99_ms,
+    const Chart writes{"throughput", "Cluster writes per second", &Sample::writes_per_second, rate};
+    const Chart throughput{"throughput", "Node requests per second", &Sample::requests_per_second, rate};
+    const Chart latency{"latency", "Request latency, p99", &Sample::p99_ms,
                         [](double ms) { return fmt::format("{:.1f} ms", ms); }};
     return alarms_html(report.status) + members_html(report.status) + chart_html(report, writes) +
            chart_html(report, throughput) + chart_html(report, latency) + figures_html(report.status);
@@ -171,7 +172,7 @@ constexpr std::string_view frame = R"(<!doctype html>
 <p id="summary" role="status" class="{state}">{summary}</p></header>
 <main>{main}</main>
 <footer>kvbus {version} · <a href="metrics">metrics</a> · <a href="readyz?verbose">readiness</a>
-<noscript> · <a href="">load again</a></noscript></footer>
+<noscript> · <a href="">reload</a></noscript></footer>
 <script>{script}</script>
 </html>
 )";

@@ -4,11 +4,17 @@
 
 #include "client/client_impl.h"
 #include "client/endpoint_url.h"
+#include "client/key_files.h"
 #include "client/operations.h"
 #include "client/watch_impl.h"
 #include "machine/arrange.h"
 
 namespace kvbus::client {
+
+Result<void> check_key_file(const std::string& path) {
+    const auto file = read_key_file(path);
+    return file ? Result<void>{} : file.error();
+}
 
 std::unique_ptr<Client> acting_as(Client& shared, Identity identity) {
     return Client::Impl::acting_as(shared, std::move(identity));

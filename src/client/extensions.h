@@ -17,6 +17,7 @@
 
 namespace kvbus::client {
 
+[[nodiscard]] Result<void> check_key_file(const std::string& path);
 // As Client(shared, token), with what a gateway knows of its own client.
 [[nodiscard]] std::unique_ptr<Client> acting_as(Client& shared, Identity identity);
 // A client that stays on its endpoints uses the other members while none of those is reachable.

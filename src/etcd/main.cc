@@ -10,7 +10,7 @@
 #include "base/standard_files.h"
 #include "base/version.h"
 #include "base/write_within.h"
-#include "client/key_files.h"
+#include "client/extensions.h"
 #include "etcd/server.h"
 #include "process/open_files.h"
 #include "process/signals.h"
@@ -33,7 +33,7 @@ int fail(const Error& error, int status) {
 Result<TlsContext> read_files(const Options& options) {
     for (const std::string& path : {options.gateway_key, options.root_key}) {
         if (path.empty()) continue;
-        if (const auto file = client::read_key_file(path); !file) return file.error();
+        if (const auto file = client::check_key_file(path); !file) return file.error();
     }
     return options.has_tls() ? make_tls_context(options.tls) : TlsContext{};
 }

@@ -91,13 +91,14 @@ Exit refuse(const std::string& why) {
 std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* argv) {
     CommandLine line;
     CLI::App app{
-        "kvd: a node of a kvbus cluster, a replicated key-value store. Alone it is a cluster of one.", "kvd"};
+        "kvd: a node of a kvbus cluster, a replicated key-value store. By default, kvd runs a single-node "
+        "cluster.",
+        "kvd"};
     app.set_version_flag("--version", "kvd " KVBUS_VERSION);
     app.footer(
-        "Every flag can also be set as KVD_… in the environment (KVD_DATA_DIR; an empty one is as good as "
-        "none), "
-        "or in the TOML file of --config. At SIGHUP the node takes those from the file anew that are marked "
-        "so.\n"
+        "Every flag can also be set as KVD_… in the environment (KVD_DATA_DIR; an empty variable is "
+        "ignored), "
+        "or in the TOML file of --config. SIGHUP reloads the marked settings from that file.\n"
         "Example: kvd --name n1 --data-dir /var/lib/kvbus\n"
         "         kvd dev            (three nodes on this machine, for trying things out)");
     for (const auto& flag : flag_texts()) {
@@ -111,7 +112,7 @@ std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* 
     app.add_option("--config", line.config_path, "TOML file with flags' names as keys")
         ->envname("KVD_CONFIG");
     bool check_only = false;
-    app.add_flag("--check-config", check_only, "Check flags and file, say what is wrong, and end");
+    app.add_flag("--check-config", check_only, "Validate the configuration and exit");
 
     auto* dev = app.add_subcommand("dev", "Run a whole local cluster until Ctrl-C");
     dev->add_option("--nodes", line.dev.nodes, "Nodes")->check(CLI::Range(1, 9))->capture_default_str();
@@ -122,10 +123,9 @@ std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* 
                     "Keep the data here (default: temporary, removed at the end)");
 
     dev->add_flag("--keys", line.dev.has_keys,
-                  "With keys and the user root; the files stand beside the data");
-    dev->add_flag("--etcd", line.dev.has_etcd, "With a kvetcd for each node, three ports above its first");
-    dev->add_flag("--http", line.dev.has_http,
-                  "With status page and metrics, two ports above the first of each node");
+                  "Enable authentication; the key files are written beside the data");
+    dev->add_flag("--etcd", line.dev.has_etcd, "Run a kvetcd for each node, at the client port + 3");
+    dev->add_flag("--http", line.dev.has_http, "Serve the status page and metrics, at the client port + 2");
     auto* recover = app.add_subcommand("recover", "What 'kvctl cluster recover' runs");
     recover->add_option("--data-dir", line.recover.data_dir, "Of a node of the lost cluster")->required();
     recover->add_option("--bump-revision", line.recover.bump, "Go on from so many revisions later");

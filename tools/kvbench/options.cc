@@ -121,7 +121,8 @@ void add_common_flags(CLI::App& app, Options& options, Words& words) {
         ->check(CLI::IsMember(workloads).description(""));
     app.add_option("--endpoints", words.endpoints,
                    "Client URLs of any nodes, comma-separated; or KVCTL_ENDPOINTS");
-    app.add_option("--key-file", options.key_file, "For a cluster with keys, as kvctl --keys; or KVCTL_KEYS");
+    app.add_option("--key-file", options.key_file,
+                   "For a cluster with authentication, as kvctl --keys; or KVCTL_KEYS");
     app.add_option("--target", words.target,
                    "Nodes to load: leader | all (default: all for sget, else leader)")
         ->check(CLI::IsMember(targets).description(""));
@@ -142,7 +143,7 @@ void add_common_flags(CLI::App& app, Options& options, Words& words) {
     add_seconds(app, "--seconds", options.seconds, "Measured time of a run", 0.1, 86'400);
     add_seconds(app, "--warmup", options.warm_up, "Seconds before the measurement begins", 0, 3600);
     app.add_option("--runs", options.runs, "Measured runs, one line each")->check(CLI::Range(1u, 1000u));
-    app.add_flag("--no-preload", words.no_preload, "Take it that the keys are there");
+    app.add_flag("--no-preload", words.no_preload, "Assume that the keys exist");
     app.add_flag("--json", options.json, "Print each run as one line of JSON");
     app.add_option("--plot", options.plot, "Draw throughput and latency into this file")
         ->type_name("FILE.svg");

@@ -18,12 +18,11 @@ Finish list_alarms(const Globals& globals) {
 }  // namespace
 
 void add_alarm_commands(CLI::App& app, Command& chosen) {
-    CLI::App& group =
-        add_group(app, "alarm", "Tells for what nodes refuse work", "Example: kvctl alarm list -w table");
+    CLI::App& group = add_group(app, "alarm", "Shows active alarms", "Example: kvctl alarm list -w table");
     add_command(
         group, chosen,
         {"list",
-         "Lists the alarms of all members: NOSPACE, MEMORY, CORRUPT, SPLIT; they go when their cause is gone",
+         "Lists the alarms of all members: NOSPACE, MEMORY, CORRUPT, SPLIT; alarms clear automatically",
          "Example: kvctl alarm list -w table"},
         list_alarms);
 }

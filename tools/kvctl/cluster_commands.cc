@@ -18,13 +18,12 @@ struct RecoverFlags {
 };
 
 void add_recover_flags(CLI::App& app, RecoverFlags& flags) {
-    add_required(app, "DATA_DIR", flags.data_dir, "Of a node that does not run");
-    add_optional(app, "--into", flags.into, "New data directory, the beginning of the new cluster");
+    add_required(app, "DATA_DIR", flags.data_dir, "The data directory of a stopped node");
+    add_optional(app, "--into", flags.into, "The data directory to create for the new cluster");
     add_switch(app, "--dry-run", flags.dry_run,
-               "Only say what is there and what may be lost, as without --into");
+               "Only report the log's state and possible data loss, as without --into");
     add_parsed(app, "--bump-revision", flags.bump, parse_decimal,
-               {"N", not_a_number, "Go on from so many revisions later, as snapshot restore does", false,
-                "1000000000"});
+               {"N", not_a_number, "Raise the revision by N, as snapshot restore does", false, "1000000000"});
 }
 
 // The node's own program reads its disk; it stands beside this one.
@@ -50,16 +49,14 @@ Finish recover(const Globals&, const RecoverFlags& flags) {
 }  // namespace
 
 void add_cluster_commands(CLI::App& app, Command& chosen) {
-    CLI::App& group = add_group(app, "cluster", "Helps when a quorum is lost for good",
+    CLI::App& group = add_group(app, "cluster", "Recovers from permanent quorum loss",
                                 "Example: kvctl cluster recover /var/lib/kvbus");
-    add_command(
-        group, chosen,
-        {"recover", "Makes a new cluster of what one node of a lost one has on its disk",
-         "For when most nodes are gone and do not come back: as long as they may, wait. Says what is\n"
-         "kept and what may be lost, and writes that to another directory, if one is given. The new\n"
-         "cluster has a new id, so that nodes of the old one cannot mix with it.\n\n"
-         "Example: kvctl cluster recover /var/lib/kvbus --into /var/lib/kvbus.new"},
-        add_recover_flags, recover);
+    add_command(group, chosen,
+                {"recover", "Creates a new cluster from one surviving data directory",
+                 "Use this only if a majority of the nodes is lost permanently. The command reports which "
+                 "writes may be lost. The new cluster has a new id, so old nodes cannot rejoin.\n\n"
+                 "Example: kvctl cluster recover /var/lib/kvbus --into /var/lib/kvbus.new"},
+                add_recover_flags, recover);
 }
 
 }  // namespace kvbus::kvctl

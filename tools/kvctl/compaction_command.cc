@@ -14,7 +14,7 @@ struct CompactionFlags {
 void add_flags(CLI::App& app, CompactionFlags& flags) {
     add_parsed(app, "REV", flags.revision, parse_revision,
                {"REV", not_a_number, "The first revision that can still be read afterwards", true});
-    add_switch(app, "--physical", flags.physical, "Taken as etcdctl does; memory is given back in any case");
+    add_switch(app, "--physical", flags.physical, "Accepted for compatibility: memory is always released");
 }
 
 Finish compact(const Globals& globals, const CompactionFlags& flags) {
@@ -30,8 +30,8 @@ Finish compact(const Globals& globals, const CompactionFlags& flags) {
 
 void add_compaction_command(CLI::App& app, Command& chosen) {
     add_command(app, chosen,
-                {"compaction", "Forgets what was overwritten or removed up to a revision",
-                 "What the revision itself shows stays; older ones can no longer be read.\n\n"
+                {"compaction", "Compacts the MVCC history before a revision",
+                 "REV stays readable; older revisions do not.\n\n"
                  "Example: kvctl compaction 1000",
                  "compact"},
                 add_flags, compact);

@@ -35,7 +35,7 @@ Finish completion(const Globals&, const CompletionFlags& flags) {
 
 void add_completion_command(CLI::App& app, Command& chosen) {
     add_command(app, chosen,
-                {"completion", "Writes the script with which a shell completes commands and flags",
+                {"completion", "Prints a shell completion script",
                  "Examples: kvctl completion bash > /etc/bash_completion.d/kvctl\n"
                  "          source <(kvctl completion zsh)\n"
                  "          kvctl completion fish > ~/.config/fish/completions/kvctl.fish"},

@@ -19,7 +19,7 @@ Finish del(const Globals& globals, const DelFlags& flags) {
 
 void add_del_command(CLI::App& app, Command& chosen) {
     add_command(app, chosen,
-                {"del", "Removes a key or a range of keys, and shows how many there were",
+                {"del", "Deletes a key or a range of keys, and shows the count",
                  "Examples: kvctl del greeting\n"
                  "          kvctl del --prefix planet/ --prev-kv"},
                 add_del_flags, del);

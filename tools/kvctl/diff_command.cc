@@ -17,7 +17,7 @@ struct DiffFlags {
 };
 
 void add_flags(CLI::App& app, DiffFlags& flags) {
-    add_required(app, "PREFIX", flags.first, "The keys that begin with it; \"\": all keys");
+    add_required(app, "PREFIX", flags.first, "The key prefix; \"\": all keys");
     add_optional(app, "PREFIX2", flags.second, "The prefix in the form diff --rev A B PREFIX");
     add_parsed(app, "--rev", flags.revisions, parse_revision_pair,
                {"A[,B]", "is neither a revision nor two with a comma or .. between them, as in 7 or 7..12",

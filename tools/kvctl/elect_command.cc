@@ -23,9 +23,8 @@ struct ElectFlags {
 
 void add_flags(CLI::App& app, ElectFlags& flags) {
     add_required(app, "NAME", flags.place.name, "The election");
-    add_optional(app, "VALUE", flags.value, "What the others shall know of this candidate, once it leads");
-    add_switch(app, "-l,--listen", flags.listen,
-               "Do not stand for election: show who leads, whenever that changes, until --timeout");
+    add_optional(app, "VALUE", flags.value, "The value to publish as the leader");
+    add_switch(app, "-l,--listen", flags.listen, "Only observe: show each new leader, until --timeout");
     add_place_flags(app, flags.place, "60");
 }
 
@@ -99,8 +98,8 @@ Finish elect(const Globals& globals, const ElectFlags& flags) {
 
 void add_elect_command(CLI::App& app, Command& chosen) {
     add_command(app, chosen,
-                {"elect", "Stands for election and leads until interrupted; or shows who leads",
-                 "It shows its key and VALUE once it leads. Who waits longest is next.\n\n"
+                {"elect", "Campaigns in a leader election, or observes one",
+                 "Once elected, kvctl shows its key and VALUE. Waiters are served in FIFO order.\n\n"
                  "Exit status: 7 when the leadership is lost.\n\n"
                  "Examples: kvctl elect scheduler host-1\n"
                  "          kvctl elect -l scheduler\n"

@@ -119,7 +119,7 @@ std::string difference_of_clusters(const std::vector<std::pair<std::string, Clus
 }
 
 void add_endpoint_commands(CLI::App& app, Command& chosen) {
-    CLI::App& group = add_group(app, "endpoint", "Asks the endpoints about themselves",
+    CLI::App& group = add_group(app, "endpoint", "Shows the status and health of endpoints",
                                 "Example: kvctl endpoint health --cluster");
     add(group, chosen,
         {"status", "Shows each node's role, log position, sizes and state hash",
@@ -130,8 +130,7 @@ void add_endpoint_commands(CLI::App& app, Command& chosen) {
          "Example: kvctl endpoint health --endpoints tcp://127.0.0.1:4370,tcp://127.0.0.1:4380"},
         health);
     add(group, chosen,
-        {"hashkv",
-         "Shows the hash of what each node holds; exit status 5 when nodes at the same log index differ",
+        {"hashkv", "Shows each node's state hash; exit status 5 when nodes at the same log index differ",
          "Example: kvctl endpoint hashkv --cluster -w table"},
         hashkv);
 }

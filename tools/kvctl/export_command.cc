@@ -20,11 +20,11 @@ struct ExportFlags {
 };
 
 void add_flags(CLI::App& app, ExportFlags& flags) {
-    add_required(app, "PREFIX", flags.prefix, "The keys that begin with it; \"\": all keys");
+    add_required(app, "PREFIX", flags.prefix, "The key prefix; \"\": all keys");
     add_parsed(app, "--rev", flags.revision, parse_revision,
                {"REV", not_a_number, "As of this revision; 0: now"});
     add_parsed(app, "--limit", flags.limit, parse_decimal,
-               {"N", not_a_number, "Read so many keys at a time; if not given: 1000"});
+               {"N", not_a_number, "Read N keys at a time; if not given: 1000"});
 }
 
 // The lease of a record decides how long it lives, so its own ttl is cleared. Adds the keys whose lease has
@@ -96,8 +96,8 @@ Finish export_keys(const Globals& globals, const ExportFlags& flags) {
 void add_export_command(CLI::App& app, Command& chosen) {
     add_command(app, chosen,
                 {"export", "Writes keys as JSON lines, for kvctl import",
-                 "All lines are of one revision, whatever is written meanwhile. They have the time that\n"
-                 "a key has left now, or its lease and the time that this was granted for.\n\n"
+                 "The export is a consistent view of one revision. Each line includes the key's remaining "
+                 "TTL, or its lease and the granted TTL.\n\n"
                  "Examples: kvctl export \"\" > all.jsonl\n"
                  "          kvctl export planet/ --text"},
                 add_flags, export_keys);

@@ -31,10 +31,9 @@ void add_flags(CLI::App& app, GetCommandFlags& flags) {
     add_switch(app, "--print-value-only", flags.values_only,
                "Leave out the keys, in the simple output format");
     add_optional(app, "--file", flags.file, "Write the value of KEY to this file, byte for byte; -: stdout");
-    add_parsed(
-        app, "--consistency", flags.serializable, parse_consistency,
-        {"l|s", "is neither l (linearizable) nor s (serializable)",
-         "l: linearizable. s: serializable, from the node that is asked, possibly behind", false, "l"});
+    add_parsed(app, "--consistency", flags.serializable, parse_consistency,
+               {"l|s", "is neither l (linearizable) nor s (serializable)",
+                "l: linearizable. s: serializable, from one node, possibly stale", false, "l"});
 }
 
 Finish get_into_file(const Globals& globals, const TxnGet& request, const std::string& path) {

@@ -44,17 +44,17 @@ void add_get_flags(CLI::App& app, GetFlags& flags) {
     add_range_flags(app, flags.keys);
     add_revision(app, "--rev", options.revision, "As of this revision; 0: now");
     add_parsed(app, "--limit", options.limit, parse_decimal,
-               {"N", not_a_number, "At most so many keys; 0: all"});
+               {"N", not_a_number, "The maximum number of keys; 0: all"});
     add_parsed(app, "--sort-by", flags.sort_by, parse_sort_target,
                {"FIELD", "is no field to sort by; use CREATE, KEY, MODIFY, VALUE or VERSION",
                 "CREATE, KEY, MODIFY, VALUE or VERSION"});
     add_parsed(
         app, "--order", flags.order, parse_sort_order,
         {"ORDER", "is no order; use ASCEND or DESCEND", "ASCEND or DESCEND; without --sort-by of the keys"});
-    add_revision(app, "--min-mod-rev", options.mod_revision_min, "Only keys last written at it or later");
-    add_revision(app, "--max-mod-rev", options.mod_revision_max, "Only keys last written at it or earlier");
-    add_revision(app, "--min-create-rev", options.create_revision_min, "Only keys created at it or later");
-    add_revision(app, "--max-create-rev", options.create_revision_max, "Only keys created at it or earlier");
+    add_revision(app, "--min-mod-rev", options.mod_revision_min, "Only keys last written at REV or later");
+    add_revision(app, "--max-mod-rev", options.mod_revision_max, "Only keys last written at REV or earlier");
+    add_revision(app, "--min-create-rev", options.create_revision_min, "Only keys created at REV or later");
+    add_revision(app, "--max-create-rev", options.create_revision_max, "Only keys created at REV or earlier");
     add_switch(app, "--keys-only", options.keys_only, "Leave out the values");
     add_switch(app, "--count-only", options.count_only, "Only the number of keys");
 }

@@ -73,7 +73,7 @@ void add_global_flags(CLI::App& app, GlobalFlags& flags) {
         ->envname("KVCTL_USER")
         ->take_last()
         ->group(global_group);
-    app.add_option("--password", flags.password, "Of --user (default: it is asked for)")
+    app.add_option("--password", flags.password, "The password of --user (default: prompt)")
         ->envname("KVCTL_PASSWORD")
         ->take_last()
         ->group(global_group);
@@ -89,7 +89,7 @@ void add_global_flags(CLI::App& app, GlobalFlags& flags) {
         ->take_last()
         ->group(global_group);
     app.add_option("-w,--write-out", flags.write_out,
-                   "Output format: simple, table, wide (a table that is never cut), json, fields or jsonl")
+                   "Output format: simple, table, wide (an untruncated table), json, fields or jsonl")
         ->envname("KVCTL_WRITE_OUT")
         ->capture_default_str()
         ->take_last()

@@ -32,7 +32,7 @@ Finish help(const Globals& globals, const Names& names) {
 
 void add_help_command(CLI::App& app, Command& chosen) {
     add_command(app, chosen,
-                {"help", "Shows what kvctl, or one of its commands, does",
+                {"help", "Shows help for kvctl or a command",
                  "Examples: kvctl help\n"
                  "          kvctl help lease grant"},
                 add_flags, help);

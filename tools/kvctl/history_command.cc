@@ -79,15 +79,14 @@ Finish history(const Globals& globals, const HistoryFlags& flags) {
 }  // namespace
 
 void add_history_command(CLI::App& app, Command& chosen) {
-    add_command(
-        app, chosen,
-        {"history", "Shows every change of a key that the cluster still holds, the oldest first",
-         "How much is held is bounded by the nodes' --history-bytes and by compaction; what was there\n"
-         "at the compacted revision comes first. The default format is table.\n\n"
-         "Examples: kvctl history planet/mars\n"
-         "          kvctl history --prefix planet/ --limit 20\n"
-         "          kvctl history --prefix \"\" --rev 100..200 -w jsonl --text"},
-        add_flags, history);
+    add_command(app, chosen,
+                {"history", "Shows the MVCC history of a key, oldest first",
+                 "The history is bounded by the nodes' --history-bytes and by compaction; the value at the "
+                 "compacted revision comes first. The default format is table.\n\n"
+                 "Examples: kvctl history planet/mars\n"
+                 "          kvctl history --prefix planet/ --limit 20\n"
+                 "          kvctl history --prefix \"\" --rev 100..200 -w jsonl --text"},
+                add_flags, history);
 }
 
 }  // namespace kvbus::kvctl

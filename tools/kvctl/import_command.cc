@@ -26,8 +26,8 @@ struct ImportFlags {
 void add_flags(CLI::App& app, ImportFlags& flags) {
     add_optional(app, "FILE", flags.file, "The lines; - or nothing: stdin");
     add_parsed(app, "--limit", flags.limit, parse_decimal,
-               {"N", not_a_number, "Put at most so many keys at a time, 1 to 8192; if not given: 1000"});
-    add_switch(app, "--no-ttl", flags.no_ttl, "Leave out times to live and leases: all keys stay for good");
+               {"N", not_a_number, "Put at most N keys at a time, 1 to 8192; if not given: 1000"});
+    add_switch(app, "--no-ttl", flags.no_ttl, "Drop TTLs and leases, so that no key expires");
 }
 
 // What travels together; the client takes 64 MiB at once.
@@ -177,12 +177,12 @@ Finish import_keys(const Globals& globals, const ImportFlags& flags) {
 void add_import_command(CLI::App& app, Command& chosen) {
     add_command(
         app, chosen,
-        {"import", "Puts the keys that kvctl export wrote, and shows how many",
-         "It reads JSON objects in any layout, arrays of them, and what get -w json of kvctl or etcdctl\n"
+        {"import", "Imports keys from JSON, and shows the count",
+         "kvctl reads JSON objects in any layout, arrays of them, and what get -w json of kvctl or etcdctl\n"
          "prints. \"key\" and \"value\" are base64, \"key_text\" and \"value_text\" always text. It also\n"
          "reads the output of consul kv export.\n\n"
          "Keys get new revisions, and the time to live that they had left. Their leases are granted again,\n"
-         "with the same ids. What is there already is overwritten, what is not in the lines stays.\n\n"
+         "with the same ids. Existing keys are overwritten, and other keys are kept.\n\n"
          "Examples: kvctl import all.jsonl\n"
          "          etcdctl get \"\" --prefix -w json | kvctl import\n"
          "          kvctl export \"\" | kvctl --endpoints tcp://10.0.0.9:4370 import"},

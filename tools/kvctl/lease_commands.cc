@@ -30,12 +30,11 @@ void add_lease(CLI::App& app, LeaseFlags& flags) {
 // --- grant, revoke, list -----------------------------------------------------------------------------------
 
 void add_grant_flags(CLI::App& app, GrantFlags& flags) {
-    add_parsed(
-        app, "TTL", flags.ttl, parse_ttl,
-        {"TTL", not_a_ttl, "How long it lasts without keep-alive: seconds, or a duration as in 1h30m", true});
+    add_parsed(app, "TTL", flags.ttl, parse_ttl,
+               {"TTL", not_a_ttl, "The time to live: seconds, or a duration as in 1h30m", true});
     add_parsed(
         app, "--id", flags.lease, parse_lease_id,
-        {"ID", "is not a number in hex of at most 16 digits", "Its id, in hex; if none, one is drawn"});
+        {"ID", "is not a number in hex of at most 16 digits", "The lease id, in hex (default: generated)"});
 }
 
 Finish grant(const Globals& globals, const GrantFlags& flags) {
@@ -64,7 +63,7 @@ Finish list_leases(const Globals& globals) {
 
 void add_time_to_live_flags(CLI::App& app, LeaseFlags& flags) {
     add_lease(app, flags);
-    add_switch(app, "--keys", flags.keys, "Also show the keys that it holds");
+    add_switch(app, "--keys", flags.keys, "Also show the attached keys");
 }
 
 Finish time_to_live(const Globals& globals, const LeaseFlags& flags) {
@@ -86,7 +85,7 @@ Finish time_to_live(const Globals& globals, const LeaseFlags& flags) {
 
 void add_keep_alive_flags(CLI::App& app, LeaseFlags& flags) {
     add_lease(app, flags);
-    add_switch(app, "--once", flags.once, "Renew it once, and end");
+    add_switch(app, "--once", flags.once, "Renew the lease once, and exit");
 }
 
 // The lease is not there, or not any more.
@@ -131,25 +130,24 @@ Finish keep_alive(const Globals& globals, const LeaseFlags& flags) {
 }  // namespace
 
 void add_lease_commands(CLI::App& app, Command& chosen) {
-    CLI::App& group = add_group(app, "lease", "Grants and ends leases, with which keys are removed",
-                                "Example: kvctl lease grant 60");
+    CLI::App& group = add_group(app, "lease", "Manages leases", "Example: kvctl lease grant 60");
     add_command(group, chosen,
-                {"grant", "Makes a lease of at least this time",
-                 "Keys are put under it with kvctl put --lease ID.\n\n"
+                {"grant", "Grants a lease",
+                 "Attach keys with kvctl put --lease ID.\n\n"
                  "Examples: kvctl lease grant 60\n"
                  "          kvctl lease grant 1h30m"},
                 add_grant_flags, grant);
     add_command(
         group, chosen,
-        {"revoke", "Ends a lease and removes its keys", "Example: kvctl lease revoke 32695410dcc0ca06"},
+        {"revoke", "Revokes a lease and deletes its keys", "Example: kvctl lease revoke 32695410dcc0ca06"},
         add_lease, revoke);
     add_command(group, chosen,
-                {"timetolive", "Shows how long a lease still lasts",
+                {"timetolive", "Shows the remaining TTL of a lease",
                  "Example: kvctl lease timetolive 32695410dcc0ca06 --keys"},
                 add_time_to_live_flags, time_to_live);
     add_command(group, chosen, {"list", "Lists the leases", "Example: kvctl lease list"}, list_leases);
     add_command(group, chosen,
-                {"keep-alive", "Renews a lease until it is gone, or this is interrupted",
+                {"keep-alive", "Renews a lease until interrupted or revoked",
                  "Examples: kvctl lease keep-alive 32695410dcc0ca06\n"
                  "          kvctl lease keep-alive --once 32695410dcc0ca06"},
                 add_keep_alive_flags, keep_alive);

@@ -7,7 +7,7 @@ namespace kvbus::kvctl {
 namespace {
 
 void add_flags(CLI::App& app, PlaceFlags& flags) {
-    add_required(app, "NAME", flags.name, "The lock; what stands behind it is the command to run");
+    add_required(app, "NAME", flags.name, "The lock's name; further arguments are the command to run");
     add_place_flags(app, flags, "10");
 }
 
@@ -21,13 +21,13 @@ Finish lock(const Globals& globals, const PlaceFlags& flags) {
 
 constexpr const char* lock_help =
     "kvctl lock [options] NAME [CMD args…]\n\n"
-    "Without a command it shows the key that stands for the lock. A command finds that key in\n"
-    "KVBUS_LOCK_KEY, and in KVBUS_LOCK_TOKEN a number that grows from holder to holder: what the lock\n"
-    "protects should refuse a number lower than one that it has seen. (Also as ETCD_LOCK_KEY and\n"
-    "ETCD_LOCK_REV.) Who waits longest is next.\n\n"
-    "Exit status: that of the command; 1 when it cannot be executed or the lock is not to be had in time;\n"
+    "Without a command, kvctl shows the lock's key. A command finds that key in\n"
+    "KVBUS_LOCK_KEY, and a fencing token in KVBUS_LOCK_TOKEN: the protected resource should reject a lower "
+    "token than it has seen. (Also as ETCD_LOCK_KEY and\n"
+    "ETCD_LOCK_REV.) Waiters are served in FIFO order.\n\n"
+    "Exit status: that of the command; 1 when it cannot be executed or the timeout passes;\n"
     "7 when the lock is lost: the command and the processes that it started get SIGTERM then, and\n"
-    "SIGKILL after 10 s. kvctl cannot end those of another user: say sudo kvctl lock NAME CMD, not\n"
+    "SIGKILL after 10 s. kvctl cannot signal another user's processes: use sudo kvctl lock NAME CMD, not\n"
     "kvctl lock NAME sudo CMD. If kvctl itself is killed, the command alone gets SIGTERM.\n\n"
     "Examples: kvctl lock backup\n"
     "          kvctl lock --ttl 30 --timeout 1m backup tar -cf /backup/today.tar /data\n"
@@ -38,7 +38,7 @@ constexpr const char* lock_help =
 void add_lock_command(CLI::App& app, Command& chosen) {
     add_command(app, chosen,
                 {.name = "lock",
-                 .what = "Takes a lock, and holds it until interrupted or while a command runs",
+                 .what = "Acquires a lock, and holds it until interrupted or while a command runs",
                  .footer = lock_help,
                  .trailing = TrailingCommand::after_argument},
                 add_flags, lock);

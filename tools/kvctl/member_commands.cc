@@ -15,7 +15,7 @@
 namespace kvbus::kvctl {
 namespace {
 
-constexpr const char* member_help = "Its name, or its id in hex, as \"member list\" shows them";
+constexpr const char* member_help = "The member's name or hex id, as \"member list\" shows them";
 
 Finish list_members(const Globals& globals) {
     Client& client = connect(globals);
@@ -69,9 +69,8 @@ struct AddFlags {
 
 void add_add_flags(CLI::App& app, AddFlags& flags) {
     add_required(app, "NAME", flags.name, "The new node's --name");
-    add_required(app, "--peer-urls", flags.peer_url, "Its --advertise-peer, tcp://HOST:PORT");
-    add_switch(app, "--learner", flags.learner,
-               "It gets everything, and votes only after \"member promote\"");
+    add_required(app, "--peer-urls", flags.peer_url, "The node's --advertise-peer, tcp://HOST:PORT");
+    add_switch(app, "--learner", flags.learner, "Keep the node a learner until \"member promote\"");
 }
 
 // Through a node that answered just now: the first endpoint may be the one that is to be replaced.
@@ -115,7 +114,7 @@ void add_member(CLI::App& app, MemberFlags& flags) {
 }
 
 void add_force(CLI::App& app, bool& force) {
-    add_switch(app, "--force", force, "Also when too few of the voting members that are left can be heard");
+    add_switch(app, "--force", force, "Proceed even if too few remaining voters are reachable");
 }
 
 void add_remove_flags(CLI::App& app, MemberFlags& flags) {
@@ -125,8 +124,7 @@ void add_remove_flags(CLI::App& app, MemberFlags& flags) {
 
 void add_update_flags(CLI::App& app, MemberFlags& flags) {
     add_member(app, flags);
-    add_required(app, "--peer-urls", flags.peer_url,
-                 "Where other nodes reach it from now on, tcp://HOST:PORT");
+    add_required(app, "--peer-urls", flags.peer_url, "The new peer URL, tcp://HOST:PORT");
 }
 
 Finish change_one(const Globals& globals, const MemberFlags& flags, MemberChangeKind kind, const char* what) {
@@ -170,7 +168,7 @@ void add_replace_flags(CLI::App& app, ReplaceFlags& flags) {
     add_required(app, "OLD", flags.old_member, member_help);
     add_required(app, "NEW", flags.new_member, "The --name of the node that takes its place");
     add_parsed(app, "--wait", flags.wait, parse_ttl,
-               {"TIME", not_a_ttl, "How long the new one may take to join and catch up", false, "10m"});
+               {"TIME", not_a_ttl, "How long the new node may take to join and catch up", false, "10m"});
     add_force(app, flags.force);
 }
 
@@ -249,47 +247,44 @@ Finish move_leader(const Globals& globals, const MemberFlags& flags) {
 }  // namespace
 
 void add_member_commands(CLI::App& app, Command& chosen) {
-    CLI::App& group = add_group(app, "member", "Tells and changes who belongs to the cluster",
-                                "Example: kvctl member list -w table");
+    CLI::App& group =
+        add_group(app, "member", "Manages cluster membership", "Example: kvctl member list -w table");
     add_command(group, chosen,
                 {"list", "Lists the members and where they listen", "Example: kvctl member list -w table"},
                 list_members);
     add_command(group, chosen,
-                {"add", "Announces a node that will join",
-                 "A node that is started with kvd --join announces itself; this is for who wants to decide\n"
-                 "beforehand. It votes as soon as it has caught up.\n\n"
+                {"add", "Adds a member before its node starts",
+                 "Optional: a node started with kvd --join adds itself. The node is promoted to a voter once "
+                 "it has caught up.\n\n"
                  "Example: kvctl member add n4 --peer-urls tcp://10.0.0.4:4371"},
                 add_add_flags, add);
     add_command(group, chosen,
-                {"remove", "Removes a member, for good",
-                 "Its process ends by itself. It can come back under a new id: with an empty data directory\n"
-                 "and kvd --join. A leader hands over at the end. Refused when too few of the others can be\n"
-                 "heard to go on without it.\n\n"
+                {"remove", "Removes a member permanently",
+                 "The removed node exits; a leader transfers leadership first. The host can return with an "
+                 "empty data directory and kvd --join. A removal that would lose the quorum is rejected.\n\n"
                  "Example: kvctl member remove n2"},
                 add_remove_flags, remove);
     add_command(group, chosen,
-                {"promote", "Gives a learner a vote, once it has caught up",
-                 "Needed for nodes only that were told to wait for it, with --learner or kvd\n"
+                {"promote", "Promotes a learner to a voter",
+                 "Needed only for nodes added with --learner or kvd\n"
                  "--no-auto-promote.\n\n"
                  "Example: kvctl member promote n4"},
                 add_member, promote);
-    add_command(
-        group, chosen,
-        {"update", "Has the others look for a member at another address",
-         "A node that is started at another address says so itself, and that counts. This is for one\n"
-         "that cannot, since it does not find the others.\n\n"
-         "Example: kvctl member update n2 --peer-urls tcp://10.0.0.12:4371"},
-        add_update_flags, update);
-    add_command(
-        group, chosen,
-        {"replace", "Has one node take the place of another, without a moment with fewer voters",
-         "Waits until the new one has joined and caught up, and shows how far it is; start it before\n"
-         "or meanwhile, with kvd --join. The old one's process then ends by itself.\n\n"
-         "Example: kvctl member replace n2 n4"},
-        add_replace_flags, replace);
+    add_command(group, chosen,
+                {"update", "Changes a member's peer URL",
+                 "A node restarted at another address announces that address itself, which takes precedence. "
+                 "Use this command when the node cannot reach its peers.\n\n"
+                 "Example: kvctl member update n2 --peer-urls tcp://10.0.0.12:4371"},
+                add_update_flags, update);
+    add_command(group, chosen,
+                {"replace", "Replaces a member without reducing the number of voters",
+                 "Waits until the new node has joined and caught up, and shows the progress. Start the new "
+                 "node with kvd --join, before or during the command. The old node then exits.\n\n"
+                 "Example: kvctl member replace n2 n4"},
+                add_replace_flags, replace);
     add_command(app, chosen,
-                {"move-leader", "Has another voting member lead",
-                 "Takes some milliseconds, in which writes wait.\n\n"
+                {"move-leader", "Transfers leadership to another voter",
+                 "Writes pause for some milliseconds.\n\n"
                  "Example: kvctl move-leader n2"},
                 add_member, move_leader);
 }

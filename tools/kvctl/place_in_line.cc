@@ -97,13 +97,11 @@ struct Candidate {
 
 void add_place_flags(CLI::App& app, PlaceFlags& flags, const char* standard) {
     flags.ttl = *parse_ttl(standard);
-    add_parsed(
-        app, "--ttl", flags.ttl, parse_ttl,
-        {"TTL", not_a_ttl, "How long it outlives a kvctl that dies: seconds, or a duration as in 1m30s",
-         false, standard});
+    add_parsed(app, "--ttl", flags.ttl, parse_ttl,
+               {"TTL", not_a_ttl, "The TTL of the session's lease: seconds, or a duration as in 1m30s", false,
+                standard});
     add_parsed(app, "--timeout", flags.timeout, parse_ttl,
-               {"DURATION", not_a_ttl,
-                "Give up when it is not to be had within this time; else exit status 1", false, "for ever"});
+               {"DURATION", not_a_ttl, "Give up after this time, with exit status 1", false, "for ever"});
 }
 
 Finish hold_first_place(const Globals& given, const PlaceFlags& flags, const std::string& value,

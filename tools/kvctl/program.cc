@@ -58,16 +58,16 @@ void parse(CLI::App& app, std::vector<std::string> words) {
 }  // namespace
 
 void add_everything(CLI::App& app, GlobalFlags& flags, Command& chosen) {
-    app.description("kvctl: asks and changes a kvbus cluster");
-    app.set_version_flag("--version", "kvctl " KVBUS_VERSION, "Show the version and end");
-    app.set_help_flag("-h,--help", "Show this help and end");
+    app.description("kvctl: the command-line client of kvbus");
+    app.set_version_flag("--version", "kvctl " KVBUS_VERSION, "Show the version and exit");
+    app.set_help_flag("-h,--help", "Show this help and exit");
     app.require_subcommand(0, 1);
     app.fallthrough();
     add_global_flags(app, flags);
     for (AddCommands* add : all_commands)
         add(app, chosen);
     app.footer(
-        "The global options may stand before or after the command. Without a command, on a terminal: "
+        "The global options may come before or after the command. Without a command, on a terminal: "
         "repl.\n\n"
         "Exit status: 0 ok, 1 error, 2 no connection, 3 bad input, 4 refused by the cluster, 5 unhealthy, "
         "or\n"

@@ -74,17 +74,18 @@ Finish put(const Globals& globals, const PutCommandFlags& flags) {
 }  // namespace
 
 void add_put_command(CLI::App& app, Command& chosen) {
-    add_command(app, chosen,
-                {"put", "Stores a value under a key",
-                 "The value is read from stdin when there is none, or when it is -. One that begins with a\n"
-                 "dash goes after --; KEY -- - puts a dash. get --file gives a value back byte for byte.\n\n"
-                 "Examples: kvctl put greeting hello\n"
-                 "          kvctl put offset -- -5\n"
-                 "          kvctl put -- \"$key\" \"$value\"\n"
-                 "          kvctl put picture --file picture.png\n"
-                 "          kvctl put --ttl 90s session/7 alive\n"
-                 "          kvctl put --if-absent leader n1"},
-                add_flags, put);
+    add_command(
+        app, chosen,
+        {"put", "Stores a value under a key",
+         "The value is read from stdin when there is none, or when it is -. A value that begins with a dash "
+         "goes after --; KEY -- - puts a dash. get --file gives a value back byte for byte.\n\n"
+         "Examples: kvctl put greeting hello\n"
+         "          kvctl put offset -- -5\n"
+         "          kvctl put -- \"$key\" \"$value\"\n"
+         "          kvctl put picture --file picture.png\n"
+         "          kvctl put --ttl 90s session/7 alive\n"
+         "          kvctl put --if-absent leader n1"},
+        add_flags, put);
 }
 
 }  // namespace kvbus::kvctl

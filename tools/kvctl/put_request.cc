@@ -8,11 +8,11 @@ void add_put_flags(CLI::App& app, PutFlags& flags) {
     add_required(app, "KEY", flags.key, "The key, 1 byte to 32 KiB");
     add_optional(app, "VALUE", flags.value,
                  "The value, at most 1.5 MiB unless the nodes' max-request-bytes is raised");
-    add_switch(app, "--prev-kv", flags.options.prev_kv, "Also show what was there before");
+    add_switch(app, "--prev-kv", flags.options.prev_kv, "Also show the previous value");
     add_switch(app, "--ignore-value", flags.options.ignore_value, "Keep the value; KEY must exist");
     add_switch(app, "--ignore-lease", flags.options.ignore_lease, "Keep the lease and ttl; KEY must exist");
     add_parsed(app, "--lease", flags.options.lease, parse_lease_id,
-               {"ID", not_a_lease, "The lease with which KEY is removed, in hex"});
+               {"ID", not_a_lease, "Attach KEY to this lease, in hex"});
     add_parsed(app, "--ttl", flags.options.ttl, parse_ttl,
                {"TTL", not_a_ttl, "Remove KEY after this time: seconds, or a duration as in 1h30m"});
 }

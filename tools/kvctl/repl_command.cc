@@ -160,12 +160,11 @@ Finish repl(const Globals& globals) {
 void add_repl_command(CLI::App& app, Command& chosen) {
     add_command(
         app, chosen,
-        {"repl", "Reads commands, one a line, and runs them over one connection",
-         "A line is what would follow kvctl, with a shell's quotes; its own global options count for it "
-         "alone.\n"
-         "help shows the commands, exit or Ctrl-D ends it. On a terminal, Tab completes commands, flags and\n"
-         "keys, and what was written is kept in ~/.local/state/kvctl/history (or under $XDG_STATE_HOME). A\n"
-         "script may come in through a pipe: errors name its line, and do not end it.\n\n"
+        {"repl", "Runs an interactive shell, or a script, over one connection",
+         "Each line is a kvctl command with shell quoting; global options apply to that line only. help "
+         "lists the commands, and exit or Ctrl-D quits. On a terminal, Tab completes commands, flags and\n"
+         "keys, and the history is kept in ~/.local/state/kvctl/history (or under $XDG_STATE_HOME). In a "
+         "piped script, an error reports its line number and execution continues.\n\n"
          "Exit status, of a script: 0, or that of the last command that failed.\n\n"
          "Examples: kvctl --endpoints tcp://127.0.0.1:4370 repl\n"
          "          printf 'put a 1\\nincr a\\n' | kvctl repl"},

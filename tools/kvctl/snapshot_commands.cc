@@ -28,8 +28,8 @@ struct FileFlags {
 };
 
 void add_save_flags(CLI::App& app, FileFlags& flags) {
-    add_required(app, "FILE", flags.file, "The backup; until it is whole it is called FILE.part");
-    add_switch(app, "--overwrite", flags.overwrite, "Replace FILE, once the new backup is whole");
+    add_required(app, "FILE", flags.file, "The backup, named FILE.part until complete");
+    add_switch(app, "--overwrite", flags.overwrite, "Replace FILE, once the new backup is complete");
 }
 
 Finish save(const Globals& globals, const FileFlags& flags) {
@@ -79,11 +79,10 @@ struct RestoreFlags {
 
 void add_restore_flags(CLI::App& app, RestoreFlags& flags) {
     add_required(app, "FILE", flags.file, "A backup, as snapshot save makes it");
-    add_required(app, "--data-dir", flags.data_dir, "A directory that is not there yet, or is empty");
-    add_parsed(
-        app, "--bump-revision", flags.bump, parse_decimal,
-        {"N", not_a_number,
-         "Go on from so many revisions later, and count all up to there as compacted; if not given: 0"});
+    add_required(app, "--data-dir", flags.data_dir, "A new or empty directory");
+    add_parsed(app, "--bump-revision", flags.bump, parse_decimal,
+               {"N", not_a_number,
+                "Raise the revision by N, and mark all earlier revisions compacted; if not given: 0"});
 }
 
 Finish restore(const Globals& globals, const RestoreFlags& flags) {
@@ -150,48 +149,43 @@ Finish convert(const Globals& globals, const ConvertFlags& flags) {
 }  // namespace
 
 void add_snapshot_commands(CLI::App& app, Command& chosen) {
-    CLI::App& group = add_group(app, "snapshot", "Makes, checks and restores backups",
+    CLI::App& group = add_group(app, "snapshot", "Saves, verifies and restores backups",
                                 "Example: kvctl snapshot save backup.kvb");
+    add_command(group, chosen,
+                {"save", "Saves an online backup to a file",
+                 "The backup includes every acknowledged write, whichever endpoint serves it. To resume an "
+                 "interrupted transfer, repeat the command soon.\n\n"
+                 "Example: kvctl snapshot save /backup/$(date +%F).kvb"},
+                add_save_flags, save);
+    add_command(group, chosen,
+                {"status", "Shows the metadata of a backup",
+                 "Shows hash, revision, keys, size, cluster and time. Only the header and the file's length "
+                 "are checked; snapshot verify checks the contents.\n\n"
+                 "Example: kvctl snapshot status backup.kvb -w table"},
+                add_file_flags, status);
+    add_command(group, chosen,
+                {"verify", "Checks every byte of a backup; exit status 3 if the file is damaged",
+                 "Loads the backup into memory as a node would, and reports the position of any damage.\n\n"
+                 "Example: kvctl snapshot verify backup.kvb"},
+                add_file_flags, verify);
     add_command(
         group, chosen,
-        {"save", "Writes a backup of the cluster to a file, while it goes on",
-         "It has everything that was acknowledged before, whichever endpoint is asked; the first one\n"
-         "that answers takes the snapshot. What is interrupted goes on when the same command is given\n"
-         "again soon.\n\n"
-         "Example: kvctl snapshot save /backup/$(date +%F).kvb"},
-        add_save_flags, save);
-    add_command(
-        group, chosen,
-        {"status", "Shows what a backup is of, from its first bytes",
-         "Its hash, revision, keys, size, cluster and time. Checks the length, but reads only the head;\n"
-         "snapshot verify reads all.\n\n"
-         "Example: kvctl snapshot status backup.kvb -w table"},
-        add_file_flags, status);
-    add_command(
-        group, chosen,
-        {"verify", "Checks every byte of a backup; exit status 3 when it is no good",
-         "Reads it all, builds in memory what a node would build of it, and says where the damage is.\n\n"
-         "Example: kvctl snapshot verify backup.kvb"},
-        add_file_flags, verify);
-    add_command(
-        group, chosen,
-        {"restore", "Makes the data directory of a new cluster's node from a backup",
-         "To be done for each node, with the same file and flags. Then each is started with kvd as for\n"
-         "a new cluster, whose id is a new one even if all names, addresses and tokens are those of\n"
-         "the old. Leases and keys with a time to live go on with the time that was left.\n\n"
-         "Without --bump-revision, revisions that were given after the backup are given again for other\n"
-         "changes: whoever saw the old ones would not notice. Give more than the cluster can have made\n"
-         "since, and they are told \"compacted\" and read anew.\n\n"
+        {"restore", "Restores a backup into a new data directory",
+         "Restore the same file with the same flags on every node, then start the nodes as a new cluster. "
+         "The cluster always gets a new id. Leases and keys keep their remaining TTLs.\n\n"
+         "Without --bump-revision, revisions after the backup are reused, and clients with cached data do "
+         "not notice. Choose a number above the count of writes since the backup; such clients then get "
+         "\"compacted\" and reload.\n\n"
          "Example: kvctl snapshot restore backup.kvb --data-dir /var/lib/kvbus --bump-revision 1000000000"},
         add_restore_flags, restore);
     add_archive_commands(group, chosen);
-    add_command(
-        group, chosen,
-        {"convert", "Makes a backup from a snapshot of etcd",
-         "It has the keys with their revisions, versions and past, and the leases, whose time begins anew.\n"
-         "Users and roles are left out. It takes memory of about three times the snapshot's size.\n\n"
-         "Example: kvctl snapshot convert etcd.db backup.kvb"},
-        add_convert_flags, convert);
+    add_command(group, chosen,
+                {"convert", "Converts an etcd snapshot into a backup",
+                 "The backup has the keys with their MVCC history, and the leases with their full TTLs.\n"
+                 "Users and roles are left out. The conversion needs memory of about three times the "
+                 "snapshot's size.\n\n"
+                 "Example: kvctl snapshot convert etcd.db backup.kvb"},
+                add_convert_flags, convert);
 }
 
 }  // namespace kvbus::kvctl

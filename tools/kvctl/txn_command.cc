@@ -16,7 +16,7 @@ struct TxnFlags {
 };
 
 void add_flags(CLI::App& app, TxnFlags& flags) {
-    add_switch(app, "-i,--interactive", flags.interactive, "Say what is read next");
+    add_switch(app, "-i,--interactive", flags.interactive, "Prompt for each section");
 }
 
 // Not where somebody waits for the answer before going on, nor where the next command follows.
@@ -45,16 +45,16 @@ Finish txn(const Globals& globals, const TxnFlags& flags) {
 }  // namespace
 
 void add_txn_command(CLI::App& app, Command& chosen) {
-    add_command(
-        app, chosen,
-        {"txn", "Reads comparisons and requests from stdin and makes them one transaction",
-         "The input is three sections, each ended by an empty line: comparisons, the requests for when all\n"
-         "of them hold (SUCCESS), and those for when not (FAILURE). Nothing may follow, but with -i.\n\n"
-         "A comparison: create, mod, version, value or lease of a key; = != < or >; what it is compared\n"
-         "with. A request: put, get, del, incr or append with its arguments and flags. A word with spaces\n"
-         "goes in quotes: \"…\", where \\n, \\\", \\x00 and so on stand for other bytes, or '…'.\n\n"
-         "Example: printf 'mod(\"name\") = \"0\"\\n\\nput name me\\n\\nget name\\n\\n' | kvctl txn"},
-        add_flags, txn);
+    add_command(app, chosen,
+                {"txn", "Runs a transaction that is read from stdin",
+                 "The input is three sections, each ended by an empty line: comparisons, the requests to run "
+                 "if all comparisons hold (SUCCESS), and the requests to run otherwise (FAILURE). Without "
+                 "-i, further input is an error.\n\n"
+                 "A comparison: create, mod, version, value or lease of a key; = != < or >; an operand. A "
+                 "request: put, get, del, incr or append with its arguments and flags. A word with spaces\n"
+                 "goes in quotes: \"…\", where \\n, \\\", \\x00 and so on stand for other bytes, or '…'.\n\n"
+                 "Example: printf 'mod(\"name\") = \"0\"\\n\\nput name me\\n\\nget name\\n\\n' | kvctl txn"},
+                add_flags, txn);
 }
 
 }  // namespace kvbus::kvctl

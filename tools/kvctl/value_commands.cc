@@ -32,7 +32,7 @@ struct CasFlags {
 
 void add_cas_flags(CLI::App& app, CasFlags& flags) {
     add_required(app, "KEY", flags.key, "The key");
-    add_required(app, "OLD", flags.old_value, "The value that must be there");
+    add_required(app, "OLD", flags.old_value, "The expected value");
     add_required(app, "NEW", flags.new_value, "The value to put instead");
 }
 
@@ -50,21 +50,20 @@ Finish cas(const Globals& globals, const CasFlags& flags) {
 
 void add_value_commands(CLI::App& app, Command& chosen) {
     add_command(app, chosen,
-                {"incr", "Adds to a number, and shows what it is then",
+                {"incr", "Atomically increments a number, and shows the result",
                  "The value is a decimal integer of 64 bits.\n\n"
                  "Examples: kvctl incr visits\n"
                  "          kvctl incr stock -3"},
                 add_incr_flags, incr);
-    add_command(
-        app, chosen,
-        {"append", "Adds bytes at the end of a value, and shows how long it is then",
-         "The bytes are read from stdin when there are none, or when they are - with no -- before it.\n\n"
-         "Examples: kvctl append log 'line 7'\n"
-         "          date | kvctl append log"},
-        add_append_flags, append);
     add_command(app, chosen,
-                {"cas", "Replaces a value when it is what is expected; else exit status 6",
-                 "For a key that must not be there, see kvctl put --if-absent.\n\n"
+                {"append", "Appends bytes to a value, and shows the new length",
+                 "The value is read from stdin if VALUE is missing, or is - without a preceding --.\n\n"
+                 "Examples: kvctl append log 'line 7'\n"
+                 "          date | kvctl append log"},
+                add_append_flags, append);
+    add_command(app, chosen,
+                {"cas", "Compare-and-swap; exit status 6 on a mismatch",
+                 "For a key that must not exist, see kvctl put --if-absent.\n\n"
                  "Example: kvctl cas state ready running"},
                 add_cas_flags, cas);
 }

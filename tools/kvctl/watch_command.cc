@@ -26,12 +26,12 @@ Finish watch(const Globals& globals, const WatchFlags& flags) {
 
 constexpr const char* watch_help =
     "kvctl watch [options] KEY [RANGE_END] [-- CMD args…]\n\n"
-    "It goes on through failures of nodes, without a gap, until it is interrupted. What follows -- is a\n"
-    "command that is run for each change, with KVBUS_WATCH_REVISION, KVBUS_WATCH_EVENT_TYPE (\"PUT\" or\n"
+    "The watch survives node failures without losing events, and runs until interrupted. A command after -- "
+    "runs for each change, with KVBUS_WATCH_REVISION, KVBUS_WATCH_EVENT_TYPE (\"PUT\" or\n"
     "\"DELETE\"), KVBUS_WATCH_KEY and KVBUS_WATCH_VALUE in its environment, all but the first in quotes\n"
-    "as etcdctl has them, and the same as ETCD_WATCH_…; when it fails, the watch ends.\n\n"
+    "as etcdctl has them, and the same as ETCD_WATCH_…; if the command fails, the watch ends.\n\n"
     "KVBUS_KEY_FILE and KVBUS_VALUE_FILE name files with the exact bytes, while the command\n"
-    "runs. A value or key that is too large for a variable (128 KiB) is only there.\n\n"
+    "runs. A value or key that is too large for a variable (128 KiB) is available only in its file.\n\n"
     "Exit status: 5 when the revision is compacted; the error names the first to watch from.\n\n"
     "Examples: kvctl watch greeting\n"
     "          kvctl watch --prefix planet/ --rev 7 --prev-kv\n"
@@ -42,13 +42,12 @@ constexpr const char* watch_help =
 }  // namespace
 
 void add_watch_command(CLI::App& app, Command& chosen) {
-    add_command(
-        app, chosen,
-        {.name = "watch",
-         .what = "Shows the changes of a key or a range of keys, as they are made or from a revision on",
-         .footer = watch_help,
-         .trailing = TrailingCommand::after_separator},
-        add_watch_flags, watch);
+    add_command(app, chosen,
+                {.name = "watch",
+                 .what = "Watches a key or a range of keys for changes",
+                 .footer = watch_help,
+                 .trailing = TrailingCommand::after_separator},
+                add_watch_flags, watch);
 }
 
 }  // namespace kvbus::kvctl

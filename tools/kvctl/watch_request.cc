@@ -24,21 +24,21 @@ void add_watch_flags(CLI::App& app, WatchFlags& flags) {
     add_optional(app, "KEY", flags.key,
                  "The key, or the first of a range, or a prefix; also KVCTL_WATCH_KEY");
     add_optional(app, "RANGE_END", flags.keys.range_end,
-                 "The end of the range, itself not in it; also KVCTL_WATCH_RANGE_END");
+                 "The exclusive end of the range; also KVCTL_WATCH_RANGE_END");
     add_switch(app, "--prefix", flags.keys.prefix, "All keys that begin with KEY; all keys if that is \"\"");
     add_switch(app, "--from-key", flags.keys.from_key, "All keys from KEY on");
     add_parsed(app, "--rev", options.revision, parse_revision,
-               {"REV", not_a_number, "From the changes of this revision on; 0: from now on", false, "0"});
-    add_switch(app, "--prev-kv", options.prev_kv, "Also show what was there before");
+               {"REV", not_a_number, "The start revision; 0: now", false, "0"});
+    add_switch(app, "--prev-kv", options.prev_kv, "Also show the previous value");
     add_switch(app, "--keys-only", options.keys_only, "Leave out the values");
     add_switch(app, "--no-put", options.no_put, "Leave out changes that put a key");
     add_switch(app, "--no-delete", options.no_delete, "Leave out changes that remove a key");
     add_switch(app, "--progress-notify", options.progress,
-               "Tell at the beginning, and every few seconds while nothing happens, how far the watch is");
+               "Show the current revision at the start, and every few seconds while idle");
     add_parsed(app, "--count", flags.count, parse_decimal,
-               {"N", not_a_number, "End after so many changes; 0: never", false, "0"});
+               {"N", not_a_number, "Exit after N changes; 0: never", false, "0"});
     add_switch(app, "--fragment", flags.fragment,
-               "Taken for the sake of other clients: large revisions are always split");
+               "Accepted for compatibility: large revisions are always split");
     add_switch(app, "-i,--interactive", flags.interactive,
                "Read \"watch …\" and \"progress\", one a line, from stdin");
 }

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "client/extensions.h"
 #include "etcd/etcd.pb.h"
+#include "etcd/services/services.h"
 #include "wire/auth.h"
 
 namespace kvbus::etcd {

@@ -112,9 +112,9 @@ void HealthMonitor::log_outage(Instant now, bool disk_is_empty, bool fetches_sna
         disk_is_empty
             ? "Its disk is empty: it votes for nobody who has a log until a leader has sent it one, or until "
               "it hears all members. If it was a member before, remove it and let it join anew "
-              "(deploy/README.md, A lost disk)"
+              "(RECOVERY.md, Replace a lost or damaged disk)"
             : "A majority of the members must run and hear each other. If several have new addresses, start "
-              "each with --new-addresses (deploy/README.md, Members come and go)";
+              "each with --new-addresses (MEMBERS.md)";
     const std::string others = strangers_.names();
     const std::string calls = others.empty() ? ""
                                              : "; it is greeted by " + others +

@@ -61,13 +61,11 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
     io("state_hash", status.state_hash);
     io("keys", status.keys, gauge("keys", "Live keys."));
     io("bytes", status.bytes, gauge("data_bytes", "Size of the live keys and their values."));
-    io("sessions", status.sessions, gauge("sessions", "Clients whose writes are remembered."));
+    io("sessions", status.sessions, gauge("sessions", "Client sessions."));
     io("disk_bytes", status.disk_bytes, gauge("disk_used_bytes", "Disk space of log and snapshots."));
-    io("disk_free_bytes", status.disk_free_bytes,
-       gauge("disk_free_bytes", "Disk space that is left for them."));
+    io("disk_free_bytes", status.disk_free_bytes, gauge("disk_free_bytes", "Free disk space."));
     io("cpu_us", status.cpu_us, counter("cpu_seconds_total", "User and system time of the process."));
-    io("rss_peak_bytes", status.rss_peak_bytes,
-       gauge("resident_memory_peak_bytes", "The most memory that the process had."));
+    io("rss_peak_bytes", status.rss_peak_bytes, gauge("resident_memory_peak_bytes", "Peak resident memory."));
     io("uptime_ms", status.uptime_ms, gauge("uptime_seconds", "Time since the start."));
     io("writes_applied", status.writes_applied,
        counter("writes_applied_total", "Commands that were applied."));
@@ -80,7 +78,7 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
     io("disk_syncs", status.disk_syncs, counter("disk_syncs_total", "Syncs of the log."));
     io("log_entries", status.log_entries,
        counter("raft_entries_written_total", "Entries that were written to the log."));
-    io("loop_turns", status.loop_turns, counter("loop_turns_total", "Turns of the loop thread."));
+    io("loop_turns", status.loop_turns, counter("loop_turns_total", "Event-loop iterations."));
     io("client_frames_in", status.client_frames_in,
        counter("bus_client_frames_received_total", "Frames from clients."));
     io("client_frames_out", status.client_frames_out,
@@ -96,10 +94,10 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
        counter("bus_frames_dropped_total", "Frames whose receiver was gone or slow."));
     io("wake_ups", status.wake_ups, counter("wake_ups_total", "Wake-ups of all threads."));
     io("loop_busy_permille", status.loop_busy_permille);
-    io("history_bytes", status.history_bytes, gauge("history_bytes", "Memory of the history."));
+    io("history_bytes", status.history_bytes, gauge("history_bytes", "Memory of the MVCC history."));
     io("compacted", status.compacted, gauge("compacted_revision", "The first revision that can be read."));
     io("leases", status.leases, gauge("leases", "Live leases."));
-    io("watches", status.watches, gauge("watches", "Requests that wait for a change."));
+    io("watches", status.watches, gauge("watches", "Idle watches."));
     io("campaigns", status.campaigns, gauge("campaigns", "Requests that wait for a lock."));
     io("log_start", status.log_start, gauge("raft_log_start_index", "The index after which the log begins."));
     io("snapshot_index", status.snapshot_index,
@@ -109,35 +107,35 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
        counter("snapshots_installed_total", "Snapshots from other nodes."));
     io("memory_bytes", status.memory_bytes, gauge("state_memory_bytes", "Memory of the state."));
     io("memory_limit_bytes", status.memory_limit_bytes,
-       gauge("state_memory_limit_bytes", "Above it writes are refused; 0: no limit."));
+       gauge("state_memory_limit_bytes", "The quota for the state; 0: no limit."));
     io("alarms", list(status.alarms, limits::alarms_max));
     io("level", status.level, gauge("cluster_level", "The level of the cluster."));
     io("reads_level", status.reads_level, gauge("readable_level", "The highest level that the node reads."));
-    io("is_learner", status.is_learner, gauge("is_learner", "1 when the node has no vote."));
-    io("has_keys", status.has_keys, gauge("has_keys", "1 when its ports are encrypted."));
+    io("is_learner", status.is_learner, gauge("is_learner", "1 when the node is a learner."));
+    io("has_keys", status.has_keys, gauge("has_keys", "1 when the node's ports are encrypted."));
     io("is_open_to_network", status.is_open_to_network,
-       gauge("is_open_to_network", "1 when a port without keys is beyond loopback."));
+       gauge("is_open_to_network", "1 when an unauthenticated port listens beyond loopback."));
     io("refused_connections", status.refused_connections,
-       counter("refused_connections_total", "Connections with an unknown key."));
+       counter("refused_connections_total", "Connections with an unknown credential."));
     io("refused_requests", status.refused_requests,
-       counter("refused_requests_total", "Requests without a key or a permission."));
+       counter("refused_requests_total", "Unauthenticated or denied requests."));
     io("plain_connections", status.plain_connections,
-       gauge("plain_connections", "Open at the port without keys."));
+       gauge("plain_connections", "Open connections at listen-plain."));
     io("plain_idle_ms", status.plain_idle_ms);
     io("plain_client", text(status.plain_client));
     io("leader_changes", status.leader_changes,
        counter("raft_leader_changes_total", "Changes of the leader that the node has seen."));
-    io("proposals", status.proposals,
-       counter("raft_proposals_total", "Writes that it took up as the leader."));
+    io("proposals", status.proposals, counter("raft_proposals_total", "Writes proposed as leader."));
     io("requests_failed", status.requests_failed,
-       counter("requests_failed_total", "Requests that lacked a leader, a quorum, time or room."));
+       counter("requests_failed_total",
+               "Requests that were unavailable, overloaded, timed out or out of space."));
     io("requests_slow", status.requests_slow,
        counter("requests_slow_total", "Requests that took more than 100 ms."));
     io("loop_busy_us", status.loop_busy_us,
        counter("loop_busy_seconds_total",
                "Time in which the loop thread worked; a rate of 1 is saturation."));
     io("archive_entries_lost", status.archive_entries_lost,
-       counter("archive_entries_lost_total", "Entries that the archive could not take."));
+       counter("archive_entries_lost_total", "Entries dropped by the archive."));
     io("syncs", status.syncs);
     io("requests", list(status.requests, 256));
     io("requests_under_way", status.requests_under_way,
@@ -146,9 +144,9 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
        gauge("client_connections", "Open connections of clients."));
     io("rss_bytes", status.rss_bytes, gauge("resident_memory_bytes", "Memory of the process."));
     io("disk_free_min_bytes", status.disk_free_min_bytes,
-       gauge("disk_free_min_bytes", "With less free disk space NOSPACE is raised."));
+       gauge("disk_free_min_bytes", "The threshold for the alarm NOSPACE."));
     io("sync_us", status.sync_us,
-       gauge("disk_sync_recent_seconds", "The average of the last syncs, or the one under way."));
+       gauge("disk_sync_recent_seconds", "Recent fsync latency, including a sync in progress."));
     io("time_of_day_ms", status.time_of_day_ms, gauge("time_seconds", "The clock of the node, since 1970."));
     io("peers", list(status.peers, limits::members_max, Excess::skipped));
     io("peer_frames_dropped", status.peer_frames_dropped,

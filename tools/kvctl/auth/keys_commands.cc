@@ -37,7 +37,7 @@ std::string path_in(const std::string& dir, const std::string& name, const char*
 void add_keys_create_flags(CLI::App& app, KeysFlags& flags) {
     add_optional(app, "NODE", flags.nodes, "NAME=HOST, or NAME=HOST:PORT; the node also takes the next port");
     add_switch(app, "--from-cluster", flags.from_cluster,
-               "For the members of a cluster that runs without keys");
+               "Take the members from a running cluster without authentication");
     add_keys_dir(app, flags);
 }
 
@@ -157,7 +157,7 @@ Finish add_node_key(const Globals& globals, const KeysFlags& flags) {
 }
 
 void add_keys_remove_flags(CLI::App& app, KeysFlags& flags) {
-    add_required(app, "NAME", flags.node, "Of a node that has not joined");
+    add_required(app, "NAME", flags.node, "The name of a node that has not joined");
 }
 
 Finish remove_node_key(const Globals& globals, const KeysFlags& flags) {
@@ -204,7 +204,8 @@ Finish renew_cluster_key(const Globals& globals, const AuthState& state, const w
 }
 
 void add_keys_renew_flags(CLI::App& app, KeysFlags& flags) {
-    add_required(app, "NAME", flags.node, "Of a node; or \"cluster\", which also renews those of all nodes");
+    add_required(app, "NAME", flags.node,
+                 "A node's name; or \"cluster\", which also rotates all node credentials");
     add_optional(app, "--dir", flags.dir,
                  "Where the files are written (default: a new directory, renewed-N)");
 }
@@ -285,28 +286,29 @@ Finish list_keys(const Globals& globals) {
 }  // namespace
 
 void add_keys_commands(CLI::App& app, Command& chosen) {
-    CLI::App& group = add_group(app, "keys", "Makes and renews the secret keys of nodes (for data, see get)",
+    CLI::App& group = add_group(app, "keys", "Creates and rotates node credentials (for data, see get)",
                                 "Example: kvctl keys create n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3");
     add_command(group, chosen,
-                {"create", "Writes all that a new cluster needs: each node's files, and root's key",
-                 "It overwrites nothing. Root's key goes to ~/.config/kvbus/kvctl.key if that is free.\n\n"
+                {"create", "Creates the configuration and key files of a new cluster",
+                 "No file is overwritten. Root's key file goes to ~/.config/kvbus/kvctl.key unless that file "
+                 "exists.\n\n"
                  "Example: kvctl keys create n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3"},
                 add_keys_create_flags, create_keys);
-    add_command(
-        group, chosen,
-        {"add", "Lets one more node join, and writes its files", "Example: kvctl keys add n4=10.0.0.4"},
-        add_keys_add_flags, add_node_key);
     add_command(group, chosen,
-                {"remove", "Takes back the key of a node that has not joined",
-                 "The key of a member goes with \"member remove\".\n\nExample: kvctl keys remove n4"},
+                {"add", "Creates the configuration and key file of an additional node",
+                 "Example: kvctl keys add n4=10.0.0.4"},
+                add_keys_add_flags, add_node_key);
+    add_command(group, chosen,
+                {"remove", "Revokes the credential of a node that has not joined",
+                 "To revoke a member's credential, use \"member remove\".\n\nExample: kvctl keys remove n4"},
                 add_keys_remove_flags, remove_node_key);
     add_command(group, chosen,
-                {"renew", "Writes a new key for a node, or for the cluster; the cluster goes on meanwhile",
-                 "Old and new key both count, until the node was restarted with the new one.\n\n"
+                {"renew", "Rotates the credential of a node or the cluster, online",
+                 "Both credentials are valid until the node restarts with the new one.\n\n"
                  "Example: kvctl keys renew n2"},
                 add_keys_renew_flags, renew_key);
     add_command(group, chosen,
-                {"list", "Lists the public keys, renewals under way, and the use of ports without keys",
+                {"list", "Lists the public keys, rotations in progress, and the use of unauthenticated ports",
                  "Example: kvctl keys list -w table"},
                 list_keys);
 }

@@ -24,7 +24,7 @@ void add_role_name(CLI::App& app, RoleFlags& flags) {
 
 void add_permitted_keys(CLI::App& app, RoleFlags& flags) {
     add_required(app, "KEY", flags.keys.key, "The key, or the first of a range");
-    add_optional(app, "END", flags.keys.range_end, "The first key behind the range");
+    add_optional(app, "END", flags.keys.range_end, "The exclusive end of the range");
     add_switch(app, "--prefix", flags.keys.prefix, "All keys that begin with KEY");
     add_switch(app, "--from-key", flags.keys.from_key, "All keys from KEY on");
 }
@@ -150,7 +150,7 @@ Finish auth_status(const Globals& globals) {
 }  // namespace
 
 void add_role_commands(CLI::App& app, Command& chosen) {
-    CLI::App& group = add_group(app, "role", "Tells and changes which keys users may read and write",
+    CLI::App& group = add_group(app, "role", "Manages RBAC roles and permissions",
                                 "Example: kvctl role grant-permission app readwrite app/ --prefix");
     add_command(group, chosen, {"add", "Adds a role without permissions", "Example: kvctl role add app"},
                 add_role_name, add_role);
@@ -168,25 +168,24 @@ void add_role_commands(CLI::App& app, Command& chosen) {
                  "Example: kvctl role grant-permission app readwrite app/ --prefix"},
                 add_grant_permission_flags, grant_permission);
     add_command(group, chosen,
-                {"revoke-permission", "Takes back a permission, named as it was granted",
-                 "Watches and locks that needed it end at once.\n\nExample: kvctl role revoke-permission app "
+                {"revoke-permission", "Revokes a permission; give the same range as in the grant",
+                 "Watches and lock waits that needed the permission end immediately.\n\nExample: kvctl role "
+                 "revoke-permission app "
                  "app/ --prefix"},
                 add_revoke_permission_flags, revoke_permission);
 }
 
 void add_auth_commands(CLI::App& app, Command& chosen) {
-    CLI::App& group = add_group(app, "auth", "Switches permissions on and off", "Example: kvctl auth status");
-    add_command(
-        group, chosen,
-        {"enable", "Each user may do what its roles allow, as from the start", "Example: kvctl auth enable"},
-        enable_auth);
+    CLI::App& group = add_group(app, "auth", "Enables and disables RBAC", "Example: kvctl auth status");
+    add_command(group, chosen, {"enable", "Enables RBAC, which is the default", "Example: kvctl auth enable"},
+                enable_auth);
     add_command(group, chosen,
-                {"disable", "Each user may do everything but change users; a key is still needed",
+                {"disable", "Disables RBAC except for user management; clients still authenticate",
                  "Example: kvctl auth disable"},
                 disable_auth);
     add_command(
         group, chosen,
-        {"status", "Shows whether permissions are on, and who is asking", "Example: kvctl auth status"},
+        {"status", "Shows whether RBAC is enabled, and the current user", "Example: kvctl auth status"},
         auth_status);
 }
 

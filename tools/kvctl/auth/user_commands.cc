@@ -51,7 +51,8 @@ Result<User> user_named(const AuthResult& auth, const std::string& name) {
 
 void add_key_flags(CLI::App& app, UserFlags& flags) {
     add_optional(app, "--dir", flags.dir, "Where the key file is written (default: here)");
-    add_optional(app, "--public-key", flags.public_key, "A key that its owner has made; no file is written");
+    add_optional(app, "--public-key", flags.public_key,
+                 "Register an existing CURVE public key; no file is written");
 }
 
 // alice.key, or alice-2.key when that is there.
@@ -101,11 +102,12 @@ void add_interactive(CLI::App& app, UserFlags& flags) {
 
 void add_user_add_flags(CLI::App& app, UserFlags& flags) {
     add_required(app, "USER", flags.name, "The user's name, or NAME:PASSWORD");
-    add_optional(app, "--new-user-password", flags.password, "Its password (default: none)");
+    add_optional(app, "--new-user-password", flags.password, "The password (default: none)");
     add_interactive(app, flags);
     app.get_option("--interactive")->each([&flags](const std::string&) { flags.asks_for_password = true; });
     add_switch(app, "--no-password", flags.no_password, "As by default; a colon is then part of the name");
-    add_switch(app, "--no-key", flags.no_key, "It only logs in, by a password or through a gateway");
+    add_switch(app, "--no-key", flags.no_key,
+               "Create no key file; the user logs in by password or through a gateway");
     add_key_flags(app, flags);
 }
 
@@ -130,7 +132,7 @@ Finish add_user(const Globals& globals, const UserFlags& given) {
 void add_passwd_flags(CLI::App& app, UserFlags& flags) {
     add_user_name(app, flags);
     add_interactive(app, flags);
-    add_switch(app, "--no-password", flags.no_password, "Takes the password away");
+    add_switch(app, "--no-password", flags.no_password, "Remove the password");
 }
 
 Finish set_password(const Globals& globals, const UserFlags& flags) {
@@ -154,7 +156,7 @@ Finish add_user_key(const Globals& globals, const UserFlags& flags) {
 void add_remove_key_flags(CLI::App& app, UserFlags& flags) {
     add_user_name(app, flags);
     add_required(app, "KEY", flags.other,
-                 "Its number or public key, as \"user get\" shows them, or its file");
+                 "The credential's number or public key, as \"user get\" shows them, or its file");
 }
 
 Finish remove_user_key(const Globals& globals, const UserFlags& flags) {
@@ -249,39 +251,41 @@ Finish list_users(const Globals& globals) {
 }  // namespace
 
 void add_user_commands(CLI::App& app, Command& chosen) {
-    CLI::App& group = add_group(app, "user", "Tells and changes who may talk to the cluster",
-                                "Example: kvctl user add alice");
+    CLI::App& group =
+        add_group(app, "user", "Manages users and their credentials", "Example: kvctl user add alice");
+    add_command(
+        group, chosen,
+        {"add", "Adds a user, and writes its key file",
+         "A new user has no access to data until a role is granted.\n\nExample: kvctl user add alice"},
+        add_user_add_flags, add_user);
     add_command(group, chosen,
-                {"add", "Adds a user, and writes its key file",
-                 "It may do nothing with keys until it is granted a role.\n\nExample: kvctl user add alice"},
-                add_user_add_flags, add_user);
-    add_command(group, chosen,
-                {"delete", "Deletes a user; it is out at once, on open connections too",
+                {"delete", "Deletes a user, with immediate effect on open connections",
                  "Example: kvctl user delete alice"},
                 add_user_name, delete_user);
     add_command(group, chosen,
-                {"get", "Shows a user's roles and keys", "Example: kvctl user get alice --detail"},
+                {"get", "Shows a user's roles and credentials", "Example: kvctl user get alice --detail"},
                 add_user_get_flags, get_user);
     add_command(
         group, chosen,
         {"list", "Lists the users; without the role root, only oneself", "Example: kvctl user list -w table"},
         list_users);
     add_command(group, chosen,
-                {"passwd", "Sets a user's password, and ends its logins", "Example: kvctl user passwd alice"},
+                {"passwd", "Sets a user's password, and invalidates the user's tokens",
+                 "Example: kvctl user passwd alice"},
                 add_passwd_flags, set_password);
     add_command(group, chosen,
-                {"grant-role", "Gives a user a role", "Example: kvctl user grant-role alice app"},
+                {"grant-role", "Grants a role to a user", "Example: kvctl user grant-role alice app"},
                 add_user_and_role, grant_role);
     add_command(group, chosen,
-                {"revoke-role", "Takes a role from a user", "Example: kvctl user revoke-role alice app"},
+                {"revoke-role", "Revokes a role from a user", "Example: kvctl user revoke-role alice app"},
                 add_user_and_role, revoke_role);
-    add_command(
-        group, chosen,
-        {"add-key", "Gives a user one more key, and writes its file",
-         "To renew a key: add one, hand it out, remove the old one.\n\nExample: kvctl user add-key alice"},
-        add_add_key_flags, add_user_key);
     add_command(group, chosen,
-                {"remove-key", "Takes a key from a user; at once, on open connections too",
+                {"add-key", "Adds a credential to a user, and writes the key file",
+                 "To rotate a credential, add a new one, distribute it, and remove the old one.\n\nExample: "
+                 "kvctl user add-key alice"},
+                add_add_key_flags, add_user_key);
+    add_command(group, chosen,
+                {"remove-key", "Revokes a user's credential, and closes its connections",
                  "Example: kvctl user remove-key alice alice.key"},
                 add_remove_key_flags, remove_user_key);
 }

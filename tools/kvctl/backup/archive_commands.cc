@@ -81,10 +81,10 @@ struct RotateFlags {
 };
 
 void add_rotate_flags(CLI::App& app, RotateFlags& flags) {
-    add_required(app, "DIR", flags.dir, "For the backups; made if missing");
+    add_required(app, "DIR", flags.dir, "The backup directory; created if missing");
     add_parsed(app, "--keep", flags.keep, parse_duration,
-               {"DURATION", "is no duration such as 168h",
-                "Remove those that are older, but for the last of them", false, "168h"});
+               {"DURATION", "is no duration such as 168h", "Delete older backups, except the newest of those",
+                false, "168h"});
     add_optional(app, "--archive", flags.archive, "A node's archive-dir, which is then verified too");
 }
 
@@ -209,12 +209,12 @@ struct ReplayFlags {
 void add_replay_flags(CLI::App& app, ReplayFlags& flags) {
     add_required(app, "FILE", flags.file, "The backup to write");
     add_required(app, "--from", flags.from,
-                 "A backup, or a directory of which the last one before that moment is taken");
+                 "A backup, or a directory from which the last backup before --until is chosen");
     add_required(app, "--archive", flags.archive, "A node's archive-dir, or a copy of it");
     add_parsed(app, "--until", flags.until, parse_time_of_day,
                {"TIME", "is no time such as 2026-12-26T14:03:00Z, or \"2026-12-26 15:03\" in local time",
-                "The moment; if not given: the end of the archive"});
-    add_switch(app, "--overwrite", flags.overwrite, "Replace FILE, once the new backup is whole");
+                "The target time; if not given: the end of the archive"});
+    add_switch(app, "--overwrite", flags.overwrite, "Replace FILE, once the new backup is complete");
 }
 
 std::vector<wire::SnapshotChunk> chunks_of(machine::Machine& machine, wire::SnapshotManifest& manifest) {
@@ -270,22 +270,22 @@ Finish replay(const Globals& globals, const ReplayFlags& flags) {
 }  // namespace
 
 void add_archive_commands(CLI::App& group, Command& chosen) {
-    add_command(
-        group, chosen,
-        {"rotate", "Saves a backup into a directory, verifies it, and removes old ones",
-         "Old ones go only when the new one is good, and only those that this command has named. With\n"
-         "--archive the backup before is replayed up to the new one, and must give the same state; else the\n"
-         "exit status is 3. The package's kvbus-backup.timer runs this every day.\n\n"
-         "Example: kvctl snapshot rotate /backup --keep 336h"},
-        add_rotate_flags, rotate);
-    add_command(
-        group, chosen,
-        {"replay", "Makes a backup of a past moment, from an earlier backup and an archive",
-         "It has the entries that the node had applied until then, by its own clock. No cluster is asked.\n"
-         "It takes memory of about twice the data.\n\n"
-         "Example: kvctl snapshot replay noon.kvb --from /backup --archive /archive --until "
-         "2026-12-26T12:00Z"},
-        add_replay_flags, replay);
+    add_command(group, chosen,
+                {"rotate", "Saves a backup into a directory, verifies it, and removes old ones",
+                 "Old backups are deleted only after the new one is verified, and only if this command "
+                 "created them. With\n"
+                 "--archive the previous backup is replayed up to the new one, and must give the same state; "
+                 "else the\n"
+                 "exit status is 3. The package's kvbus-backup.timer runs this every day.\n\n"
+                 "Example: kvctl snapshot rotate /backup --keep 336h"},
+                add_rotate_flags, rotate);
+    add_command(group, chosen,
+                {"replay", "Point-in-time recovery: replays an archive onto a backup",
+                 "The result has the entries that the archiving node had applied by that time, on that "
+                 "node's clock. The command works offline, and needs memory of about twice the data.\n\n"
+                 "Example: kvctl snapshot replay noon.kvb --from /backup --archive /archive --until "
+                 "2026-12-26T12:00Z"},
+                add_replay_flags, replay);
 }
 
 }  // namespace kvbus::kvctl

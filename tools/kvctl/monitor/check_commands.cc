@@ -110,8 +110,9 @@ void add_check_commands(CLI::App& app, Command& chosen) {
     add_command(
         group, chosen,
         {"perf", "Checks that the cluster keeps up with a steady load of writes; exit status 1 if not",
-         "It writes 256-byte values to 1000 keys of its own, and removes them. If kvctl is killed, they\n"
-         "expire after 30s. Like all writes, these take revisions and room in the history.\n"
+         "The check writes 256-byte values to 1000 keys of its own, and removes them. If kvctl is killed, "
+         "they\n"
+         "expire after 30s. Like all writes, these use revisions and MVCC history.\n"
          "kvbench has more workloads.\n\n"
          "Example: kvctl check perf --load l"},
         add_flags, check_perf);

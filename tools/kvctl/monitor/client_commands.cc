@@ -58,7 +58,7 @@ struct CloseFlags {
 void add_close_flags(CLI::App& app, CloseFlags& flags) {
     add_required(app, "NODE", flags.node, "The name of the node that has the connection");
     add_parsed(app, "ID", flags.id, parse_decimal,
-               {"N", not_a_number, "Of the connection, as client list shows it", true});
+               {"N", not_a_number, "The connection's id, from client list", true});
 }
 
 Finish close_client(const Globals& globals, const CloseFlags& flags) {
@@ -78,17 +78,18 @@ Finish close_client(const Globals& globals, const CloseFlags& flags) {
 
 void add_client_commands(CLI::App& app, Command& chosen) {
     CLI::App& group =
-        add_group(app, "client", "Tells who asks the nodes for what", "Example: kvctl client list");
+        add_group(app, "client", "Lists and closes client connections", "Example: kvctl client list");
     add_command(
         group, chosen,
         {"list", "Lists the connections of all members, the busiest of each first",
-         "CALLS and WATCHES are those under way. SENT counts since the connection began. UNREAD are large\n"
+         "CALLS and WATCHES count requests in flight. SENT counts since the connection began. UNREAD are "
+         "large\n"
          "replies that the client has not taken yet. All clients of a kvetcd share its connections.\n\n"
          "Example: kvctl client list -w json"},
         list_clients);
     add_command(group, chosen,
-                {"close", "Ends one connection",
-                 "Its writes under way may still be applied. Most clients connect again at once; kvctl user "
+                {"close", "Closes one connection",
+                 "Writes in flight may still be applied. Most clients connect again at once; kvctl user "
                  "remove-key\n"
                  "keeps one out.\n\n"
                  "Example: kvctl client close n1 17"},

@@ -14,8 +14,8 @@ struct ConfigFlags {
 };
 
 void add_config_flags(CLI::App& app, ConfigFlags& flags) {
-    add_optional(app, "SETTING", flags.setting, "Show this one alone");
-    add_switch(app, "--all", flags.all, "Also those that have their default");
+    add_optional(app, "SETTING", flags.setting, "Show only this setting");
+    add_switch(app, "--all", flags.all, "Include settings at their defaults");
 }
 
 Finish show_config(const Globals& globals, const ConfigFlags& flags) {
@@ -51,13 +51,12 @@ Finish show_config(const Globals& globals, const ConfigFlags& flags) {
 }  // namespace
 
 void add_config_command(CLI::App& app, Command& chosen) {
-    add_command(
-        app, chosen,
-        {"config", "Shows the settings in force on each member, and where they came from",
-         "PENDING is what a node found in its file at the last SIGHUP, and cannot change while it runs.\n\n"
-         "Examples: kvctl config\n"
-         "          kvctl config memory-limit"},
-        add_config_flags, show_config);
+    add_command(app, chosen,
+                {"config", "Shows each member's effective settings and their sources",
+                 "PENDING shows values from the last reload that need a restart.\n\n"
+                 "Examples: kvctl config\n"
+                 "          kvctl config memory-limit"},
+                add_config_flags, show_config);
 }
 
 }  // namespace kvbus::kvctl

@@ -93,8 +93,7 @@ class Diagnosis {
         const std::string count = std::to_string(up) + " of " + std::to_string(voters) + " voters run";
         if (leader_in(survey_) == nullptr) {
             add("no-leader", "no member says that it leads; " + count,
-                "More than half of them must run and hear each other. If they cannot: 'Most nodes are lost' "
-                "in README.md");
+                "More than half of them must run and hear each other. If they cannot, see RECOVERY.md");
         } else if (up <= voters / 2 + 1) {
             add("no-margin", count + ": one more failure stops the cluster",
                 up < voters ? "Bring the others back before you restart any node"

@@ -40,9 +40,10 @@ Finish doctor(const Globals& globals) {
 void add_doctor_command(CLI::App& app, Command& chosen) {
     add_command(
         app, chosen,
-        {"doctor", "Finds common trouble, and says what to do; exit status 5 when there is some",
-         "It looks for members that do not answer, a quorum without margin, links that work one way, copied\n"
-         "data directories, alarms, disks and memory that are nearly full, slow disks, clocks that are off,\n"
+        {"doctor", "Diagnoses common problems; exit status 5 if any are found",
+         "The command checks for unreachable members, a quorum without margin, links that work one way, "
+         "copied\n"
+         "data directories, alarms, disks and memory that are nearly full, slow disks, clock skew,\n"
          "mixed releases, unsuitable filesystems and an archive that is behind. For root it also finds\n"
          "settings that differ and an unfinished key rotation. It changes nothing.\n\n"
          "Example: kvctl doctor"},

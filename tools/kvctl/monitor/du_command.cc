@@ -20,10 +20,10 @@ struct DuFlags {
 };
 
 void add_du_flags(CLI::App& app, DuFlags& flags) {
-    add_optional(app, "PREFIX", flags.prefix, "Of the keys to count; if none, all");
-    add_optional(app, "--separator", flags.separator, "The byte that ends a part of a key; if not given: /");
+    add_optional(app, "PREFIX", flags.prefix, "The prefix to measure (default: all keys)");
+    add_optional(app, "--separator", flags.separator, "The path separator, one byte; if not given: /");
     add_parsed(app, "--limit", flags.limit, parse_decimal,
-               {"N", not_a_number, "Show so many prefixes; 0: all", false, "20"});
+               {"N", not_a_number, "Show N prefixes; 0: all", false, "20"});
 }
 
 void add_usage(PrefixUsage& sum, const PrefixUsage& more) {
@@ -88,15 +88,13 @@ Finish du(const Globals& globals, const DuFlags& flags) {
 }  // namespace
 
 void add_du_command(CLI::App& app, Command& chosen) {
-    add_command(
-        app, chosen,
-        {"du", "Shows keys and bytes by prefix, the largest first",
-         "SIZE is that of live keys and values. HISTORY is what was overwritten or removed, with the record\n"
-         "of each change; kvctl compaction gives it back. Writes go on meanwhile, and may or may not "
-         "count.\n\n"
-         "Examples: kvctl du\n"
-         "          kvctl du /registry/ --limit 5"},
-        add_du_flags, du);
+    add_command(app, chosen,
+                {"du", "Shows keys and bytes by prefix, the largest first",
+                 "SIZE counts live keys and values. HISTORY counts the MVCC history, which kvctl compaction "
+                 "frees. Concurrent writes may or may not be included.\n\n"
+                 "Examples: kvctl du\n"
+                 "          kvctl du /registry/ --limit 5"},
+                add_du_flags, du);
 }
 
 }  // namespace kvbus::kvctl

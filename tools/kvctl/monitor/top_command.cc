@@ -19,9 +19,9 @@ struct TopFlags {
 
 void add_top_flags(CLI::App& app, TopFlags& flags) {
     add_parsed(app, "--interval", flags.interval, parse_duration,
-               {"DURATION", "is no duration such as 2s", "Between two screens", false, "1s"});
+               {"DURATION", "is no duration such as 2s", "The refresh interval", false, "1s"});
     add_parsed(app, "--count", flags.count, parse_decimal,
-               {"N", not_a_number, "End after so many screens; 0: at Ctrl-C", false, "0"});
+               {"N", not_a_number, "Exit after N screens; 0: at Ctrl-C", false, "0"});
 }
 
 // Each line overwrites the one before it, since a screen that is cleared first flickers.
@@ -61,15 +61,13 @@ Finish top(const Globals& globals, const TopFlags& flags) {
 }  // namespace
 
 void add_top_command(CLI::App& app, Command& chosen) {
-    add_command(
-        app, chosen,
-        {"top", "Shows how the members are, anew every second",
-         "LAG counts the entries that a member has not acknowledged. REQ/S and P99 are of the requests of "
-         "its\n"
-         "own clients, without watches. SYNC is the time of a write to its disk, BUSY the share of time in\n"
-         "which its loop works, FREE the room on its disk. Below stands what kvctl doctor finds.\n\n"
-         "Example: kvctl top --interval 2s"},
-        add_top_flags, top);
+    add_command(app, chosen,
+                {"top", "Shows live statistics of all members",
+                 "LAG counts the entries that a member has not acknowledged. REQ/S and P99 cover the "
+                 "member's own clients, without watches. SYNC is the fsync latency, BUSY the event loop's "
+                 "utilization, and FREE the free disk space. The findings of kvctl doctor follow.\n\n"
+                 "Example: kvctl top --interval 2s"},
+                add_top_flags, top);
 }
 
 }  // namespace kvbus::kvctl
