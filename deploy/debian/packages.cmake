@@ -76,6 +76,9 @@ foreach(part NODE COMMANDS GATEWAY DEVELOPMENT)
   set(CPACK_DEBIAN_${part}_PACKAGE_CONFLICTS kvbus)
   set(CPACK_DEBIAN_${part}_PACKAGE_REPLACES kvbus)
 endforeach()
+# Those releases had ETCD.md in kvbus-etcd.
+set(CPACK_DEBIAN_NODE_PACKAGE_BREAKS "kvbus-etcd (<< 0.14.1)")
+string(APPEND CPACK_DEBIAN_NODE_PACKAGE_REPLACES ", ${CPACK_DEBIAN_NODE_PACKAGE_BREAKS}")
 debian_package(WHOLE kvbus "The node kvd and kvetcd with their systemd units, kvctl, kvbench, and the
 client for C++, all in one package." USERS kvbus.conf kvetcd.conf UNITS kvetcd.service ${node_units})
 include(CPack)

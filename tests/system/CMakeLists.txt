@@ -135,6 +135,9 @@ kvbus_python_test(previous_backups system-previous -m unittest releases.backups_
 kvbus_python_test(older_node system-upgrade -m unittest releases.older_node_test FIXTURES older_release)
 kvbus_python_test(security_upgrade system-upgrade -m unittest security.renewal_test.TakingUpKeys FIXTURES older_release)
 
+kvbus_python_test(manual_reference system -m unittest manual.reference_test)
+kvbus_python_test(manual_procedures system-manual -m unittest manual.procedures_test FIXTURES etcd previous_release)
+
 kvbus_python_test(kvbench_test system kvbench_test.py $<TARGET_FILE_DIR:kvbench>)
 kvbus_python_test(everyday_test system -m unittest everyday.data_test everyday.scripts_test everyday.terminal_test FIXTURES etcd)
 kvbus_python_test(security_renewal system -m unittest security.renewal_test.Renewal)
@@ -156,6 +159,7 @@ set_tests_properties(fetch_reference PROPERTIES LABELS system-differential FIXTU
 kvbus_python_test(differential_test system-differential -m unittest differential.differential_test FIXTURES reference)
 set_tests_properties(differential_test PROPERTIES TIMEOUT 3600)
 add_dependencies(tests_system-differential product)
+add_dependencies(tests_system-manual product)
 
 # The tests that the table of etcd's requests names are there, and the table of limits is true.
 add_test(NAME etcd_table

@@ -70,6 +70,14 @@ LIBDIR/pkgconfig/kvbus.pc
 /usr/share/doc/kvbus/README.md
 /usr/share/doc/kvbus/SECURITY.md
 /usr/share/doc/kvbus/KVCTL.md
+/usr/share/doc/kvbus/MEMBERS.md
+/usr/share/doc/kvbus/METRICS.md
+/usr/share/doc/kvbus/PERFORMANCE.md
+/usr/share/doc/kvbus/RECOVERY.md
+/usr/share/doc/kvbus/ROTATION.md
+/usr/share/doc/kvbus/SIZING.md
+/usr/share/doc/kvbus/TROUBLESHOOTING.md
+/usr/share/doc/kvbus/UPGRADE.md
 /usr/share/doc/kvbus/LIBRARY.md
 /usr/share/doc/kvbus/examples/backup.cc
 /usr/share/doc/kvbus/examples/election.cc
@@ -87,7 +95,7 @@ LIBDIR/pkgconfig/kvbus.pc
     expected=${expected//LIBDIR/$libdir}
     diff <(sort <<<"${expected#?}") <(cd "$stage" && find . -type f | sed 's/^\.//' | sort) >&2 ||
         fail 'the installed files (>) are not those expected (<)'
-    (cd "$stage/usr/share/doc/kvbus" && grep -ohP '\]\(\K[\w./-]+(?=[#)])' ./*.md | xargs ls >/dev/null) || fail 'an installed page has a dead link'
+    (cd "$(dirname "$0")" && KVBUS_TEST_PAGES=$stage python3 -B -m unittest manual.reference_test.Links) || fail 'an installed page has a dead link'
     local program
     for program in kvd kvetcd kvctl kvbench; do
         "$stage/usr/bin/$program" --version >/dev/null || fail "$program --version fails"

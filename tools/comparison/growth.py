@@ -358,8 +358,9 @@ def measure(kvd: str, balloon: Balloon, steps: Work, size: int, is_refused: bool
                 raise
         elapsed = time.monotonic() - began
         node.wait_until_idle(share=0.4)  # the probe's puts take less
-        return (elapsed * 1e3, (node.cpu_seconds() - cpu_before) * 1e3,
-                max(0, node.memory_mib("VmHWM") - memory_before), node.stop_probe() * 1e3)
+        figures = (elapsed * 1e3, (node.cpu_seconds() - cpu_before) * 1e3,
+                   max(0, node.memory_mib("VmHWM") - memory_before), node.stop_probe() * 1e3)
+    return figures
 
 
 def medians(runs: Iterable[Figures]) -> list[str]:

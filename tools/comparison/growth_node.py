@@ -42,6 +42,10 @@ class Client:
         while batch := list(itertools.islice(packed, 250)):
             yield b"".join(batch), len(batch)
 
+    def receive(self) -> memoryview:
+        frame: Any = self.socket.recv(copy=False)
+        return memoryview(frame)
+
     def replies(self) -> list[Any]:
         self.unpacker.feed(self.socket.recv())
         replies = list(self.unpacker)
@@ -52,7 +56,7 @@ class Client:
 
     def watch_replies(self) -> Iterator[tuple[int, tuple[int, int] | None, int]]:
         """Yields the id, next position and number of events of each reply in a frame. No position: overloaded."""
-        frame = memoryview(self.socket.recv(copy=False))
+        frame = self.receive()
         self.unpacker.feed(frame)
         while frame:
             reader = msgpack.Unpacker(read_size=1024)
@@ -89,7 +93,7 @@ class Client:
         for frame, left in self.frames(requests):
             self.socket.send(frame)
             while left > 0:
-                reply = self.socket.recv(copy=False)
+                reply = self.receive()
                 self.unpacker.feed(reply)
                 end = self.unpacker.tell() + len(reply)
                 while self.unpacker.tell() < end:

@@ -24,5 +24,5 @@ def report(flags: Namespace, cleanup: ExitStack) -> str:
         milliseconds_of_put(*command, "--dial-timeout=30s", "--command-timeout=30s")
         side.settle()
     runs = [[milliseconds_of_put(*command) for command in commands] for _ in range(RUNS)]
-    ours, theirs = map(statistics.median, zip(*runs))
+    ours, theirs = (statistics.median(run[side] for run in runs) for side in (0, 1))
     return f"kvctl put {ours:.1f} ms, etcdctl put {theirs:.1f} ms, ratio {ours / theirs:.2f}; medians of {RUNS}"

@@ -1,7 +1,7 @@
 # The tests of `tools/test --long`: hours of load, and all bounds on speed, one test at a time.
 # shellcheck shell=bash disable=SC2154 # lib.sh sets root and the package lists
 
-# tests/README.md tells what each of them proves.
+# tests/SYSTEM.md describes these tests.
 long_proofs=(
     'bin/endurance_test'
     'bin/powercut_test --cuts 2000'

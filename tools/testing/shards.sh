@@ -21,6 +21,7 @@ shard packaging full 'install system-packaging' 'Debian packages, tarball, image
 shard embedded full 'install-embedded' 'the client by FetchContent and add_subdirectory'
 shard previous full 'system-previous' 'a rolling upgrade from release 0.12.5, and backups by its kvctl'
 shard differential full 'system-differential' 'the same random requests to kvetcd and to etcd 3.5'
+shard manual full 'system-manual' 'the commands of the manual, on emulated hosts'
 shard memory full 'system-memory' 'log, disk and memory stay level under overwrites'
 shard upstream full '' "a part of etcd's own tests"
 shard swarm full '' '100 simulated hours on fresh seeds, which must reach every rare state'
@@ -59,6 +60,7 @@ shard_packaging() { release_tests packaging "${packages_to_bundle[@]}" git linti
 shard_upgrade() { release_tests upgrade "${packages_of_older_release[@]}" "${packages_of_system_tests[@]}"; }
 shard_previous() { release_tests previous git "${packages_of_system_tests[@]}"; }
 shard_differential() { release_tests differential "${packages_of_system_tests[@]}"; }
+shard_manual() { release_tests manual git systemd "${packages_to_bundle[@]}" "${packages_of_system_tests[@]}"; }
 shard_embedded() { release_tests embedded git; }
 shard_memory() { release_tests memory; }
 

@@ -64,7 +64,7 @@ class Page(OperatedCase):
         self.driver.get(self.url)
         tree = self.driver.execute_cdp_cmd("Accessibility.getFullAXTree", {})["nodes"]
         named = [(node["role"]["value"], node.get("name", {}).get("value")) for node in tree if not node["ignored"]]
-        for expected in (("table", "Members"), ("rowheader", "n3"), ("cell", "leader"), ("link", "load again"), ("status", "")):
+        for expected in (("table", "Members"), ("rowheader", "n3"), ("cell", "leader"), ("link", "reload"), ("status", "")):
             self.assertIn(expected, named)
         self.assertEqual(sum(role == "image" and "at most" in name for role, name in named), 3)
         self.assertNotIn("button", dict(named))

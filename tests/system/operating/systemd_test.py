@@ -10,7 +10,8 @@ from pathlib import Path
 from unittest import mock
 
 from harness.cluster import BUILD, wait_for
-from operating.fixture import SLOW_DISK, SOURCE
+from manual.pages import procedures
+from operating.fixture import SLOW_DISK
 from operating.machine import Machine
 from security.fixture import OLDER
 
@@ -168,8 +169,7 @@ class UnderSystemd(unittest.TestCase):
         begun = time.monotonic()
         machine.fetch_dependencies(self.dir / "kvbus.deb")
         machine.boot()
-        section = (SOURCE / "deploy/README.md").read_text().partition("Several nodes on one machine")[2]
-        commands = ["apt-get install -y ./kvbus.deb", *re.search(r"(?m)(^    .*\n)+", section)[0].strip().splitlines()]
+        commands = ["apt-get install -y ./kvbus.deb", *(command.text for command in procedures()["run-several-nodes-on-one-host"])]
         for command in commands:
             answer = machine.sh(command.replace("sudo ", ""))
         print(f"{len(commands)} commands, {time.monotonic() - begun:.0f} s")

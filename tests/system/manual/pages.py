@@ -1,0 +1,50 @@
+"""Reads the manual: its headings, and the commands of its `console` blocks."""
+import dataclasses
+import re
+import textwrap
+from pathlib import Path
+
+SOURCE = Path(__file__).resolve().parents[3]
+
+
+@dataclasses.dataclass
+class Command:
+    prompt: str
+    text: str
+    expected: list
+    is_check: bool  # its step begins with "Check" or "Wait", so the reader may have to repeat it
+
+    def accepts(self, status, output):
+        lines = iter(output.splitlines())
+        patterns = [".*".join(map(re.escape, line.split("…"))) for line in self.expected]
+        must_fail = any(line.startswith("Error") for line in self.expected)
+        return (status != 0) == must_fail and all(any(re.fullmatch(pattern, line) for line in lines) for pattern in patterns)
+
+
+def sections_of(page):
+    """Maps each heading's anchor to the text below the heading."""
+    parts = re.split(r"(?m)^#+ (.*)\n", page.read_text(encoding="utf-8"))
+    return {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-"): text for title, text in zip(parts[1::2], parts[2::2])}
+
+
+def commands_in(section):
+    commands = []
+    for prose, block in re.findall(r"(?s)(.*?)```console\n(.*?) *```", section):
+        verbs = re.findall(r"(?m)^\d+\. (\w+)", prose)
+        for line in textwrap.dedent(block).splitlines():
+            if typed := re.match(r"(\$|all#|each#|n\d#) (.*)", line):
+                commands.append(Command(*typed.groups(), [], verbs[-1:] in (["Check"], ["Wait"])))
+            else:
+                commands[-1].expected.append(line)
+    return commands
+
+
+def procedures():
+    """The commands of each section that has any, by anchor."""
+    found = {}
+    for page in [SOURCE / "README.md", *SOURCE.glob("deploy/*.md")]:
+        for anchor, section in sections_of(page).items():
+            if commands := commands_in(section):
+                assert anchor not in found, f"two procedures are named {anchor}"
+                found[anchor] = commands
+    return found
