@@ -44,13 +44,14 @@ Error unusable(const std::string& path, const std::string& why) {
 }
 
 // A group may read it: that is how systemd and Kubernetes hand a secret to a service.
-Result<std::string> read_secret(const std::string& path) {
-    const OpenFile file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
+Result<std::string> read_secret(const std::string& path, int open_flags = 0) {
+    const OpenFile file(open(path.c_str(), O_RDONLY | O_CLOEXEC | open_flags));
     struct stat status {};
     if (file.fd() < 0 && errno == EACCES)
         return unusable(
             path, system_reason() + "; let user " + std::to_string(geteuid()) + " or its group read it");
-    if (file.fd() < 0 || fstat(file.fd(), &status) != 0) return unusable(path, system_reason());
+    if (file.fd() < 0 || fstat(file.fd(), &status) != 0 || fcntl(file.fd(), F_SETFL, 0) != 0)
+        return unusable(path, system_reason());
     if (S_ISREG(status.st_mode) && (status.st_mode & (S_IRWXO | S_IWGRP)) != 0)
         return unusable(path, "others can read or change it; run: chmod 600 " + path);
     std::string bytes;
@@ -65,6 +66,7 @@ Result<std::string> read_secret(const std::string& path) {
 }
 
 // A pipe, as of --keys <(pass show kvbus), can be read only once, and a program may make several clients.
+// Later reads do not wait for a writer, and repeat the last key if there is none.
 Result<std::string> read_secret_or_pipe(const std::string& path) {
     struct stat status {};
     if (stat(path.c_str(), &status) != 0 || !S_ISFIFO(status.st_mode)) return read_secret(path);
@@ -72,10 +74,11 @@ Result<std::string> read_secret_or_pipe(const std::string& path) {
     static std::map<std::pair<dev_t, ino_t>, std::string> drained;
     const std::lock_guard lock(mutex);
     const std::pair pipe{status.st_dev, status.st_ino};
-    if (drained.contains(pipe)) return drained.at(pipe);
-    Result<std::string> bytes = read_secret(path);
-    if (bytes) drained.emplace(pipe, *bytes);
-    return bytes;
+    const bool was_read = drained.contains(pipe);
+    Result<std::string> bytes = read_secret(path, was_read ? O_NONBLOCK : 0);
+    if (!bytes) return bytes;
+    if (!was_read || !bytes->empty()) drained[pipe] = *bytes;
+    return drained.at(pipe);
 }
 
 }  // namespace
