@@ -26,9 +26,10 @@ class Run : public ::testing::Test {
 Plan short_plan(std::uint64_t seed) {
     Plan plan = draw_plan(seed);
     plan.duration_us = 8'000'000;
-    std::erase_if(plan.faults, [](const Fault& fault) {
-        return fault.at >= 8s || (fault.kind == FaultKind::pause_all && fault.lasts > 1s);
-    });
+    std::erase_if(plan.faults, [](const Fault& fault) { return fault.at >= 8s; });
+    for (const Fault& fault : plan.faults)  // the cluster still runs for 8 s
+        if (fault.kind == FaultKind::pause_all)
+            plan.duration_us += static_cast<std::uint64_t>(fault.lasts / 1us);
     return plan;
 }
 

@@ -1,8 +1,11 @@
 """Nobody with rights is locked out by a rotation, or by somebody else's mistake."""
 import json
+import select
+import signal
 from pathlib import Path
 
 from deployment.fixture import DeploymentCase, events_of
+from harness.cluster import PATIENCE
 
 
 class Lockout(DeploymentCase):
@@ -26,11 +29,20 @@ class Lockout(DeploymentCase):
         self.assertIsInstance(renewals.send(ID=7).next(), str)
 
     def test_a_login_overtakes_the_guesses_of_others(self):
-        root = self.serve_with_users()
-        for number in range(100):
-            self.connect().request("POST", "/v3/auth/authenticate", json.dumps({"name": "a", "password": f"guess {number}"}))
-        root.log_in("root").Snapshot()
-        self.assertLess(self.log("n1").count('"unauthenticated"'), 50)
+        """All requests wait before kvetcd reads the first, and epoll keeps the order of the replies."""
+        self.serve_with_users()
+        replies = self.enterContext(select.epoll())
+        self.nodes["n1.etcd"].send_signal(signal.SIGSTOP)
+        for name, password in [("a", f"guess {number}") for number in range(100)] + [("root", "pw")]:
+            last = self.connect()
+            last.request("POST", "/v3/auth/authenticate", json.dumps({"name": name, "password": password}))
+            replies.register(last.sock, select.EPOLLIN | select.EPOLLONESHOT)
+        self.nodes["n1.etcd"].send_signal(signal.SIGCONT)
+        order = []
+        while len(order) < 101:
+            order += [fd for fd, _ in replies.poll(PATIENCE) or self.fail("a login got no reply")]
+        self.assertLess(order.index(last.sock.fileno()), 50)
+        self.assertIn("token", json.load(last.getresponse()))
 
     def test_a_login_of_kvctl_outlives_auth_enable(self):
         self.serve_with_users().Put(key=b"k", value=b"before")

@@ -1,5 +1,6 @@
 """The same seeded requests go to etcd and to kvetcd, and must get the same replies and watch events.
 KVBUS_TEST_REQUESTS is the number of requests of each test, and KVBUS_TEST_SEED their seed."""
+import base64
 import collections
 import http.client
 import json
@@ -7,7 +8,7 @@ import os
 import time
 
 from deployment.fixture import DeploymentCase, revision_of
-from differential.known import explanation_of, is_left_out
+from differential.known import INVALID_TOKEN, State, explanation_of, is_left_out
 from differential.requests import Requests, UserRequests
 from etcd_api.grpc_client import PATHS, TYPES, as_dict
 from harness.cluster import BUILD, PATIENCE
@@ -69,9 +70,15 @@ class Differential(BesideEtcd):
         super().setUp()
         self.counts, self.unexplained, self.watches = collections.Counter(), {}, []
 
-    def judge(self, method, request, replies):
+    def state(self, token):
+        etcd = self.roots[0]
+        return State(token, self.requests.now, self.requests.compacted,
+                     {base64.b64decode(kv["key"]) for kv in etcd.Range(**ALL).get("kvs", [])},
+                     {int(lease["ID"]) for lease in etcd.LeaseLeases().get("leases", [])})
+
+    def judge(self, method, request, replies, token=None):
         etcd, kvetcd = map(comparable, replies)
-        verdict = "the same" if etcd == kvetcd else explanation_of(method, request, etcd, kvetcd, self.requests.now)
+        verdict = "the same" if etcd == kvetcd else explanation_of(method, request, etcd, kvetcd, self.state(token))
         self.counts[verdict] += 1
         if verdict is None:
             kind = (method, *(each if isinstance(each, str) else "OK" for each in (etcd, kvetcd)))
@@ -112,7 +119,7 @@ class Differential(BesideEtcd):
             self.end_watches()
         by_json = self.requests.chance(0.2) and method in ("Range", "Put", "DeleteRange", "Txn", "LeaseGrant", "LeaseTimeToLive")
         replies = [ask_by_json(client, method, request) if by_json else client.attempt(method, **request) for client in clients]
-        self.judge(method, request, replies)
+        self.judge(method, request, replies, clients[1].token)
         if method == "Range":
             return
         if isinstance(replies[0], str) != isinstance(replies[1], str):
@@ -147,7 +154,7 @@ class Differential(BesideEtcd):
         self.roots = [etcd.log_in("root"), root]
         self.requests = requests = UserRequests(SEED)
         users = [[root.add_user(name, name.encode()) for root in self.roots] for name in "ab"]
-        callers = users * 4 + [self.roots] * 2 + [[root.with_token(token) for root in self.roots] for token in (None, "abc.1")]
+        callers = users * 4 + [self.roots] * 2 + [[root.with_token(token) for root in self.roots] for token in (None, INVALID_TOKEN)]
         while self.counts.total() < REQUESTS:
             if requests.chance(0.15):
                 self.ask(self.roots if requests.chance(0.8) else requests.choice(callers), *requests.of_roles())

@@ -1,4 +1,8 @@
 """Where kvetcd differs from etcd 3.5.30 on purpose. deploy/ETCD.md gives the reasons."""
+import collections
+
+INVALID_TOKEN = "abc.1"
+State = collections.namedtuple("State", "token revision compacted keys leases")  # the caller, and etcd's store
 
 
 def is_left_out(method, request):
@@ -20,6 +24,28 @@ def is_denial(reply):
     return any(text in str(reply) for text in ("permission denied", "user name is empty", "invalid auth token"))
 
 
+def flaws_of(request, state):
+    """Fragments of the errors that a request deserves, whichever of them a server notices first."""
+    puts, deletes, ranges = ([*operations_of(request, "request_" + kind)] for kind in ("put", "delete_range", "range"))
+    puts += [request] * ("value" in request)
+    revisions = [each.get("revision", 0) for each in ranges]
+    flaws = {
+        "user name is empty": state.token is None,
+        "invalid auth token": state.token == INVALID_TOKEN,
+        "too large lease TTL": request.get("TTL", 0) > 9 * 10**9,
+        "watcher range is empty": "range_end" in request and not covers(request, request["key"]),
+        "key is not provided": "'key': b''" in str(request),
+        "value is provided": any("ignore_value" in put and put["value"] for put in puts),
+        "lease is provided": any("ignore_lease" in put and "lease" in put for put in puts),
+        "duplicate key": any(other is not put and covers(other, put["key"]) for put in puts for other in puts + deletes),
+        "key not found": any("ignore_" in str(put) and put["key"] not in state.keys for put in puts),
+        "lease not found": any("lease" in put and put["lease"] not in state.leases for put in puts),
+        "been compacted": any(0 < revision < state.compacted for revision in revisions),
+        "future revision": any(revision > state.revision for revision in revisions),
+    }
+    return [text for text, applies in flaws.items() if applies]
+
+
 def explanation_of_txn(txn, etcd, kvetcd):
     puts, deletes, ranges = ([*operations_of(txn, "request_" + kind)] for kind in ("put", "delete_range", "range"))
     if "duplicate key" in str(kvetcd) and any(covers(span, put["key"]) for span in deletes for put in puts):
@@ -31,14 +57,14 @@ def explanation_of_txn(txn, etcd, kvetcd):
     return None
 
 
-def explanation_of(method, request, etcd, kvetcd, revision):
-    """None when the difference is not known. A failure is a string. `revision` is the one before the request."""
+def explanation_of(method, request, etcd, kvetcd, state):
+    """None when the difference is not known. A failure is a string. `state.revision` is the one before the request."""
     if isinstance(etcd, str) and isinstance(kvetcd, str):
         if method == "HashKV" and is_denial(etcd) and is_denial(kvetcd):
             return "etcd refuses HashKV with the code UNKNOWN"
-        if method in ("Txn", "Put", "LeaseGrant", "Watch") and etcd.rpartition(": ")[2] != kvetcd.rpartition(": ")[2]:
-            return "both refuse, for different flaws of the request"
-    if method == "LeaseRevoke" and "permission denied" in str(kvetcd) and etcd == {"header": {"revision": str(revision)}}:
+        if etcd.rpartition(": ")[2] != kvetcd.rpartition(": ")[2] and any(flaw in kvetcd for flaw in flaws_of(request, state)):
+            return "both refuse, and kvetcd names another flaw that the request has"
+    if method == "LeaseRevoke" and "permission denied" in str(kvetcd) and etcd == {"header": {"revision": str(state.revision)}}:
         return "etcd lets any user revoke a lease without keys"
     if request.get("create_request", {}).get("range_end") == b"\0" and is_denial(kvetcd) and not is_denial(etcd):
         return "etcd checks only the first key of a watch without an end"
