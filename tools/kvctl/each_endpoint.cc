@@ -14,8 +14,28 @@ std::string about(const std::string& endpoint, const std::string& message) {
     return message.find(endpoint) == std::string::npos ? endpoint + ": " + message : message;
 }
 
-Result<Targets> members_known_to(Client& client) {
-    const auto list = client.members();
+bool lacks_an_endpoint(const MemberList& list) {
+    return std::ranges::any_of(list.members, [](const Member& member) { return member.client_url.empty(); });
+}
+
+}  // namespace
+
+// A node may serve before the others have told it their endpoints. It asks them twice a second.
+Result<MemberList> members_with_endpoints(const Globals& globals) {
+    const Duration patience = globals.dial_chosen ? globals.dial_timeout : std::chrono::seconds{1};
+    Client& client = connect(globals);
+    Result<MemberList> members = client.members();
+    const Instant until = monotonic_now() + std::min(patience, globals.timeout);
+    while (members.ok() && lacks_an_endpoint(*members) && monotonic_now() < until) {
+        std::this_thread::sleep_for(std::chrono::milliseconds{20});
+        members = client.members();
+    }
+    return members;
+}
+
+Result<Targets> targets(const Globals& globals, bool whole_cluster) {
+    if (!whole_cluster) return Targets{globals.endpoints, {}};
+    const auto list = members_with_endpoints(globals);
     if (!list.ok()) return list.error();
     Targets result;
     for (const Member& member : list->members) {
@@ -23,22 +43,6 @@ Result<Targets> members_known_to(Client& client) {
             .push_back(member.client_url.empty() ? member.name : member.client_url);
     }
     return result;
-}
-
-}  // namespace
-
-// A node may serve before the others have told it their endpoints. It asks them twice a second.
-Result<Targets> targets(const Globals& globals, bool whole_cluster) {
-    if (!whole_cluster) return Targets{globals.endpoints, {}};
-    const Duration patience = globals.dial_chosen ? globals.dial_timeout : std::chrono::seconds{1};
-    Client& client = connect(globals);
-    Result<Targets> members = members_known_to(client);
-    const Instant until = monotonic_now() + std::min(patience, globals.timeout);
-    while (members.ok() && !members->unknown.empty() && monotonic_now() < until) {
-        std::this_thread::sleep_for(std::chrono::milliseconds{20});
-        members = members_known_to(client);
-    }
-    return members;
 }
 
 Statuses ask_for_status(const Globals& globals, const Targets& targets) {

@@ -16,6 +16,9 @@ namespace kvbus::kvctl {
 
 constexpr std::string_view place_unknown = "it has not told the cluster its endpoint; does it run?";
 
+// The member list, after a short wait for endpoints that the answering node does not know yet.
+[[nodiscard]] Result<MemberList> members_with_endpoints(const Globals& globals);
+
 struct Targets {
     std::vector<std::string> endpoints;
     std::vector<std::string> unknown;  // members whose endpoint nobody could tell

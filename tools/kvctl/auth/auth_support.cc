@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "client/key_files.h"
+#include "kvctl/each_endpoint.h"
 #include "kvctl/exit_status.h"
 
 namespace kvbus::kvctl {
@@ -70,7 +71,7 @@ Finish change_auth(const Globals& globals, const AuthChange& change, const std::
 }
 
 Result<wire::KeyFile> cluster_part_of_key_files(const Globals& globals, const AuthState& state) {
-    const Result<MemberList> members = connect(globals).members();
+    const Result<MemberList> members = members_with_endpoints(globals);
     if (!members) return members.error();
     if (state.cluster_keys.empty())
         return Error{Code::permission_denied, "only a user with the role root makes keys; ask one"};

@@ -69,7 +69,7 @@ Finish write_cluster(const KeysFlags& flags, const std::vector<NodePlace>& nodes
 // Clients without a key keep their port, and those with one get another.
 Finish create_for_cluster(const Globals& globals, const KeysFlags& flags) {
     constexpr std::uint16_t port_distance = 3;  // beyond those for nodes and for HTTP
-    const Result<MemberList> members = connect(globals).members();
+    const Result<MemberList> members = members_with_endpoints(globals);
     if (!members) return fail(members.error());
     if (!globals.keys.empty())
         return fail(exit_arguments,

@@ -12,7 +12,7 @@ namespace {
 
 Finish list_clients(const Globals& globals) {
     Client& client = connect(globals);
-    const auto members = client.members();
+    const auto members = members_with_endpoints(globals);
     if (!members) return fail(members.error());
     const auto nodes = ask_members<ConnectionList>(
         members->members, [&](const std::string& endpoint) { return client.connections(endpoint); });
@@ -63,7 +63,7 @@ void add_close_flags(CLI::App& app, CloseFlags& flags) {
 
 Finish close_client(const Globals& globals, const CloseFlags& flags) {
     Client& client = connect(globals);
-    const auto list = client.members();
+    const auto list = members_with_endpoints(globals);
     if (!list) return fail(list.error());
     const auto member = std::ranges::find(list->members, flags.node, &Member::name);
     if (member == list->members.end())

@@ -20,7 +20,7 @@ void add_config_flags(CLI::App& app, ConfigFlags& flags) {
 
 Finish show_config(const Globals& globals, const ConfigFlags& flags) {
     Client& client = connect(globals);
-    const auto members = client.members();
+    const auto members = members_with_endpoints(globals);
     if (!members) return fail(members.error());
     const auto nodes = ask_members<SettingList>(
         members->members, [&](const std::string& endpoint) { return client.settings(endpoint); });

@@ -10,7 +10,7 @@ namespace {
 
 Finish doctor(const Globals& globals) {
     Client& client = connect(globals);
-    const auto members = client.members();
+    const auto members = members_with_endpoints(globals);
     if (!members) return fail(members.error());
     Survey nodes = survey(client, members->members);
     const auto auth = globals.keys.empty() ? Result<AuthResult>(AuthResult{})
