@@ -20,13 +20,23 @@ def covers(span, key):
     return span["key"] <= key and (end == b"\0" or key < end)
 
 
+def conflicts_of(txn, kind):
+    """The puts whose key an operation of that kind writes too. Opposite branches do not conflict."""
+    for branch in txn.get("success", []), txn.get("failure", []):
+        for at, operation in enumerate(branch):
+            others = [*operations_of({"success": branch[:at] + branch[at + 1:]}, kind)]
+            yield from (put for put in operations_of({"success": [operation]}, "request_put") if any(covers(span, put["key"]) for span in others))
+            if "request_txn" in operation:
+                yield from conflicts_of(operation["request_txn"], kind)
+
+
 def is_denial(reply):
     return any(text in str(reply) for text in ("permission denied", "user name is empty", "invalid auth token"))
 
 
 def flaws_of(request, state):
     """Fragments of the errors that a request deserves, whichever of them a server notices first."""
-    puts, deletes, ranges = ([*operations_of(request, "request_" + kind)] for kind in ("put", "delete_range", "range"))
+    puts, ranges = ([*operations_of(request, "request_" + kind)] for kind in ("put", "range"))
     puts += [request] * ("value" in request)
     revisions = [each.get("revision", 0) for each in ranges]
     flaws = {
@@ -37,7 +47,7 @@ def flaws_of(request, state):
         "key is not provided": "'key': b''" in str(request),
         "value is provided": any("ignore_value" in put and put["value"] for put in puts),
         "lease is provided": any("ignore_lease" in put and "lease" in put for put in puts),
-        "duplicate key": any(other is not put and covers(other, put["key"]) for put in puts for other in puts + deletes),
+        "duplicate key": any(conflicts_of(request, "request_put")) or any(conflicts_of(request, "request_delete_range")),
         "key not found": any("ignore_" in str(put) and put["key"] not in state.keys for put in puts),
         "lease not found": any("lease" in put and put["lease"] not in state.leases for put in puts),
         "been compacted": any(0 < revision < state.compacted for revision in revisions),
@@ -47,10 +57,9 @@ def flaws_of(request, state):
 
 
 def explanation_of_txn(txn, etcd, kvetcd):
-    puts, deletes, ranges = ([*operations_of(txn, "request_" + kind)] for kind in ("put", "delete_range", "range"))
-    if "duplicate key" in str(kvetcd) and any(covers(span, put["key"]) for span in deletes for put in puts):
+    if "duplicate key" in str(kvetcd) and any(conflicts_of(txn, "request_delete_range")):
         return "etcd overlooks that a transaction both puts and deletes a key"
-    if "been compacted" in str(etcd) and any(each.get("revision", 0) < 0 for each in ranges):
+    if "been compacted" in str(etcd) and any(each.get("revision", 0) < 0 for each in operations_of(txn, "request_range")):
         return "etcd refuses a negative revision within a transaction only"
     if "user name is empty" in str(kvetcd) and "'key'" not in str(txn):
         return "etcd lets anonymous callers run a transaction without keys"
