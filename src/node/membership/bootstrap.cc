@@ -14,6 +14,12 @@ bool is_founder_without_log(const raft::Boot& boot) {
     return !boot.membership.voters.empty() && boot.entries.empty() && boot.base == boot.log_start;
 }
 
+bool needs_higher_level(std::string_view encoded_request) {
+    const auto decoded = wire::RequestReader(encoded_request).next();
+    const auto* command = std::get_if<machine::Command>(&std::get<wire::Request>(decoded).body);
+    return command != nullptr && machine::level_of(command->operation) > machine::level_first;
+}
+
 }  // namespace
 
 Bootstrap::Bootstrap(const Config& config, const raft::Boot& boot, const Replica& replica,
@@ -35,7 +41,8 @@ bool Bootstrap::needs_cluster(const wire::Request& request) {
 
 void Bootstrap::hold(Instant now, Asker asker, Instant deadline, std::string_view encoded_request) {
     if (!answers_.admit_request(asker, encoded_request.size())) return;
-    held_.push_back({std::move(asker), now + (deadline - now) / 2, deadline, std::string(encoded_request)});
+    const Instant release_at = needs_higher_level(encoded_request) ? deadline : now + (deadline - now) / 2;
+    held_.push_back({std::move(asker), release_at, deadline, std::string(encoded_request)});
 }
 
 bool Bootstrap::has_final_level(Instant now) const {
@@ -67,7 +74,7 @@ void Bootstrap::turn(Instant now, const Serve& serve) {
             answers_.error(held.asker, Code::unavailable,
                            replica_.role.leader ? "the new cluster is still starting; nothing was applied"
                                                 : "there is no leader; nothing was applied");
-        } else if (is_complete_ || (misses_member && now >= held.halfway)) {
+        } else if (is_complete_ || (misses_member && now >= held.release_at)) {
             answers_.release(held.asker, held.request.size());
             auto decoded = wire::RequestReader(held.request).next();
             serve(std::move(held.asker), held.deadline, std::get<wire::Request>(decoded));
@@ -84,7 +91,7 @@ Instant Bootstrap::deadline() const {
     const bool misses_member = waits_for_absent_member(last_turn_);
     Instant next = give_up_at_;
     for (const Held& held : held_)
-        next = std::min(next, misses_member ? held.halfway : held.deadline);
+        next = std::min(next, misses_member ? held.release_at : held.deadline);
     return next;
 }
 

@@ -3,7 +3,7 @@
 //
 // Always: a held request counts as in flight, has had no effect, and is released or refused by its deadline.
 // A founding member that does not start delays service by at most Config::bootstrap_wait, and a request by
-// at most half of its timeout.
+// at most half of its timeout, unless the first level would refuse that request.
 #pragma once
 
 #include <functional>
@@ -37,7 +37,7 @@ class Bootstrap {
   private:
     struct Held {
         Asker asker;
-        Instant halfway;
+        Instant release_at;  // if a member is absent
         Instant deadline;
         std::string request;
     };

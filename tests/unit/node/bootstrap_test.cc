@@ -54,6 +54,16 @@ TEST_F(BootstrapTest, WaitsForAMemberThatStartsLate) {
     EXPECT_EQ(cluster.node(1).status(cluster.now()).requests_under_way, 0U);
 }
 
+TEST_F(BootstrapTest, ALargeValueWaitsBeyondHalfOfItsTimeout) {
+    Cluster cluster(3, waiting());
+    cluster.cut(3);
+    cluster.request(1, "writer", put(1, "k", large_));
+    cluster.advance(2600ms);
+    cluster.heal();
+    cluster.advance(1s);
+    EXPECT_EQ(code_at(cluster, 1, "writer"), Code::ok);
+}
+
 // The absent member may run an older release.
 TEST_F(BootstrapTest, AMajorityServesAtTheFirstLevelAfterTheWait) {
     Cluster cluster(3, waiting());
