@@ -5,8 +5,9 @@ import socket
 import subprocess
 import tempfile
 import unittest
+from unittest import mock
 
-from lab import BIN, LESSONS, Lab, LiveCluster, run, wait_for
+from lab import BIN, ENVIRONMENT, LESSONS, Cluster, Lab, LiveCluster, run, wait_for
 
 STORY = "slow-motion\nduration_us 1500000\n"
 
@@ -128,6 +129,14 @@ class CommandLine(unittest.TestCase):
 
 
 class Live(unittest.TestCase):
+    def test_a_cluster_with_authentication_is_read_with_kvctl_keys(self):
+        with Cluster() as cluster:
+            cluster.found(1)
+            keys = cluster.dir / ".config/kvbus/kvctl.key"
+            endpoint = re.search(r"tcp://127\.0\.0\.1:\d+", keys.read_text())[0]
+            with mock.patch.dict(ENVIRONMENT, KVCTL_KEYS=str(keys)), Lab("--live", endpoint) as lab:
+                wait_for("a leader", lambda: any(change.get("role") == "leader" for *_, change in lab.json("/live")["events"]))
+
     def test_a_change_of_leaders_is_shown_and_told(self):
         with LiveCluster() as cluster, Lab("--live", cluster.endpoints[0]) as lab:
             def nodes():
