@@ -57,12 +57,21 @@ groups:
           summary: "The disk of {{ $labels.instance }} is nearly full"
           description: "Make room there: a snapshot needs as much as the data, and writes stop at disk-free-min."
       - alert: KvbusMemoryNearlyFull
-        expr: kvbus_state_memory_bytes / (kvbus_state_memory_limit_bytes > 0) > 0.8
+        expr: (kvbus_state_memory_bytes - kvbus_history_bytes) / (kvbus_state_memory_limit_bytes > 0) > 0.8
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory-limit"
           description: "'kvctl du' shows what fills it."
+      - alert: KvbusMemoryPressure
+        expr: avg_over_time(kvbus_memory_pressure[5m]) > 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The RSS of {{ $labels.instance }} is close to its memory-budget"
+          description: >-
+            {{ range printf `{__name__=~"kvbus_(memory_budget|resident_memory|state_memory|history|saved_replies|fragmented|log_cache|watch_cache|snapshot_queue|network_buffer)_bytes",instance=%q}` $labels.instance | query }}
+            {{- .Labels.__name__ }}: {{ .Value | humanize1024 }}B. {{ end }}
       - alert: KvbusLeaderChangesOften
         expr: increase(kvbus_raft_leader_changes_total[15m]) > 5
         for: 1m

@@ -102,6 +102,10 @@ enum class Mutant : std::uint8_t {
     // Releases that run side by side.
     entry_above_the_level,
 
+    // Memory.
+    compaction_by_local_memory,
+    dropped_state_serves_reads,
+
     // One replica is not as the others.
     state_differs_on_one_node,
 };

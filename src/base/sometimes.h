@@ -165,6 +165,13 @@ enum class Sometimes : std::uint8_t {
     state_checked_too_late,
     state_check_waits_for_the_map,
 
+    // Memory.
+    value_moved,
+    history_yields_to_memory,
+    state_dropped_for_snapshot,
+    log_waits_for_snapshot_queue,
+    snapshot_yields_to_memory,
+
     end
 };
 

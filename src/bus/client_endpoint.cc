@@ -6,29 +6,27 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/log.h"
 #include "wire/limits.h"
 
 namespace kvbus::bus {
 namespace {
 
-// Answers that clients have not taken yet: of one client, and of all. One that has taken all before may
-// always have one more, however large.
-constexpr std::uint64_t unsent_bytes_of_one = 32 << 20;
-constexpr std::uint64_t unsent_bytes_of_all = 96 << 20;
-// The answer to a write that was applied cannot be refused any more. Above this, a client loses it.
-constexpr std::uint64_t unsent_bytes_lost_above = 128 << 20;
+// One client may take this fraction of a queue.
+constexpr std::uint64_t shares_of_a_queue = 3;
+// Of a client whose unread replies keep another one from being served.
+constexpr Duration slow_reader_patience = std::chrono::seconds{2};
 // With more, the node makes answers faster than the client takes them.
 constexpr std::uint64_t unsent_bytes_ahead_above = 2 << 20;
 // Who asks for little is answered, however much others leave waiting.
 constexpr std::size_t little_bytes = 64 << 10;
 
-constexpr Intake::Limits waiting_limits{.sender_bytes = 32 << 20, .bytes = 96 << 20};
-static_assert(wire::limits::client_frame_bytes_with(wire::limits::request_bytes_max) <
-              waiting_limits.sender_bytes);
-
 }  // namespace
 
-ClientEndpoint::ClientEndpoint(LoopStats& stats) : stats_(stats), intake_(waiting_limits) {}
+ClientEndpoint::ClientEndpoint(LoopStats& stats, std::uint64_t queue_bytes_max)
+    : stats_(stats),
+      queue_bytes_max_(queue_bytes_max),
+      intake_({.sender_bytes = queue_bytes_max / shares_of_a_queue, .bytes = queue_bytes_max}) {}
 
 Result<void> ClientEndpoint::listen(const zmq::Context& context, const TcpUrl& url,
                                     const std::string& secret_key, std::size_t frame_bytes_max,
@@ -68,8 +66,24 @@ void ClientEndpoint::turn(Instant now, const PollSet& polled, Handler& handler) 
                 break;
         }
     });
-    if (listener_->look_after(now, polled, handler))
-        std::erase_if(unsent_, [](const auto& each) { return each.second.unsent->bytes == 0; });
+    if (listener_->look_after(now, polled, handler)) look_after_readers(now);
+}
+
+void ClientEndpoint::look_after_readers(Instant now) {
+    std::erase_if(unsent_, [](const auto& each) { return each.second.unsent->bytes == 0; });
+    Unread* slowest = nullptr;
+    for (auto& [routing_id, reader] : unsent_) {
+        reader.since = std::min(reader.since, now);
+        const bool is_slow = now - reader.since >= slow_reader_patience;
+        if (is_slow && (slowest == nullptr || reader.unsent->bytes > slowest->unsent->bytes))
+            slowest = &reader;
+    }
+    if (!std::exchange(has_refused_a_prompt_reader_, false) || slowest == nullptr) return;
+    slowest->since = now;
+    const std::string warning = "disconnects the client at " + address_of(slowest->connection) + ": its " +
+                                std::to_string(slowest->unsent->bytes >> 10) +
+                                " KiB of unread replies hold memory that other clients wait for";
+    if (close(slowest->connection)) log_warn(warning);
 }
 
 void ClientEndpoint::take(Instant now, std::string_view body, Handler& handler) {
@@ -91,7 +105,7 @@ void ClientEndpoint::take(Instant now, std::string_view body, Handler& handler) 
 
 const std::shared_ptr<zmq::Unsent>& ClientEndpoint::unsent_of(const node::Route& route) {
     auto address = route.envelope();
-    auto& [unsent, connection] = unsent_[std::string(take_part(address))];
+    auto& [unsent, connection, since] = unsent_[std::string(take_part(address))];
     connection = route.connection;
     if (!unsent) unsent.reset(new zmq::Unsent{.total = all_unsent_});
     return unsent;
@@ -99,10 +113,15 @@ const std::shared_ptr<zmq::Unsent>& ClientEndpoint::unsent_of(const node::Route&
 
 bool ClientEndpoint::has_room(const node::Route& route, std::size_t bytes) const {
     if (unsent_.empty()) return true;
-    if (bytes > little_bytes && all_unsent_->bytes + bytes > unsent_bytes_of_all) return false;
     auto address = route.envelope();
     const auto unsent = unsent_.find(std::string(take_part(address)));
-    return unsent == unsent_.end() || unsent->second.unsent->bytes < unsent_bytes_of_one;
+    const std::uint64_t own = unsent == unsent_.end() ? 0 : unsent->second.unsent->bytes.load();
+    const std::uint64_t all = all_unsent_->bytes,
+                        all_max = conserves_ ? queue_bytes_max_ / 2 : queue_bytes_max_;
+    if (all <= little_bytes || all + bytes <= all_max) return own < queue_bytes_max_ / shares_of_a_queue;
+    if (own > little_bytes) return false;
+    if (bytes > little_bytes) has_refused_a_prompt_reader_ = true;
+    return bytes <= little_bytes;
 }
 
 std::vector<node::OpenConnection> ClientEndpoint::connections() const {
@@ -123,7 +142,8 @@ void ClientEndpoint::send(const node::Route& route, std::string body) {
     zmq::Socket& socket = listener_->socket();
     auto address = route.envelope();
     const auto unsent = zmq::Socket::is_copied(body.size()) ? nullptr : unsent_of(route);
-    const bool is_lost = unsent && unsent->bytes > unsent_bytes_lost_above;
+    // The answer to an applied write cannot be refused any more. A client that loses it asks again.
+    const bool is_lost = unsent && unsent->bytes > queue_bytes_max_ + queue_bytes_max_ / shares_of_a_queue;
     // The routing id decides whether the client is there and has room; the other parts follow it
     // unconditionally.
     if (is_lost || !socket.send_copy(take_part(address), /*more=*/true)) {

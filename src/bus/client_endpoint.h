@@ -20,7 +20,7 @@ namespace kvbus::bus {
 
 class ClientEndpoint final : public node::Replies {
   public:
-    explicit ClientEndpoint(LoopStats& stats);  // counts into `stats`
+    ClientEndpoint(LoopStats& stats, std::uint64_t queue_bytes_max);  // counts into `stats`
     // Before all else. With a secret key the port speaks CURVE. Errors: in_use, io.
     [[nodiscard]] Result<void> listen(const zmq::Context& context, const TcpUrl& url,
                                       const std::string& secret_key, std::size_t frame_bytes_max,
@@ -28,6 +28,10 @@ class ClientEndpoint final : public node::Replies {
 
     void send(const node::Route& route, std::string body) override;
     [[nodiscard]] bool has_room(const node::Route& route, std::size_t bytes) const override;
+    void conserve_memory(bool conserves) override { conserves_ = conserves; }
+    [[nodiscard]] std::uint64_t buffered_bytes() const override {
+        return all_unsent_->bytes + intake_.bytes();
+    }
 
     [[nodiscard]] std::vector<node::OpenConnection> connections() const override;
     [[nodiscard]] std::string address_of(std::uint32_t connection) const override {
@@ -44,21 +48,26 @@ class ClientEndpoint final : public node::Replies {
     [[nodiscard]] bool is_ahead_of_a_client() const { return is_ahead_; }
 
   private:
+    void look_after_readers(Instant now);
     void take(Instant now, std::string_view body, Handler& handler);
     [[nodiscard]] const std::shared_ptr<zmq::Unsent>& unsent_of(const node::Route& route);
 
     std::unique_ptr<Listener> listener_;
     LoopStats& stats_;
+    std::uint64_t queue_bytes_max_;
     Intake intake_;
     EnvelopeReader envelope_;
     // Large answers on their way, by the client's routing id; all of them together.
     struct Unread {
         std::shared_ptr<zmq::Unsent> unsent;
         std::uint32_t connection = 0;
+        Instant since = never;  // each look from then on has found unread replies
     };
     std::unordered_map<std::string, Unread> unsent_;
     std::shared_ptr<zmq::Unsent> all_unsent_ = std::make_shared<zmq::Unsent>();
     bool is_ahead_ = false;
+    bool conserves_ = false;
+    mutable bool has_refused_a_prompt_reader_ = false;  // since the last look
 };
 
 }  // namespace kvbus::bus

@@ -41,6 +41,7 @@ class Intake {
     [[nodiscard]] Verdict offer(const node::Route& route, std::string_view body);
 
     [[nodiscard]] bool empty() const { return senders_.empty(); }
+    [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
   private:
     struct Sender {

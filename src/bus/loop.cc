@@ -56,7 +56,7 @@ struct Source {
 
 struct Loop::State final : node::Replies {
     State(const zmq::Context& context, const BusOptions& options)
-        : clients(stats), peers(context, options, stats) {}
+        : clients(stats, options.queue_bytes_max), peers(context, options, stats) {}
 
     [[nodiscard]] Result<void> listen(const zmq::Context& context, const BusOptions& options);
     void send(const node::Route& route, std::string body) override {
@@ -75,6 +75,13 @@ struct Loop::State final : node::Replies {
     }
     [[nodiscard]] bool close(std::uint32_t connection) override {
         return clients.close(connection) || (plain && plain->close(connection));
+    }
+    void conserve_memory(bool conserves) override {
+        clients.conserve_memory(conserves);
+        if (plain) plain->conserve_memory(conserves);
+    }
+    [[nodiscard]] std::uint64_t buffered_bytes() const override {
+        return clients.buffered_bytes() + (plain ? plain->buffered_bytes() : 0);
     }
     [[nodiscard]] bool is_plain(const node::Route& route) const { return plain && route.key_bytes == 0; }
     [[nodiscard]] bool is_ahead_of_a_client() const {
@@ -109,7 +116,7 @@ Result<void> Loop::State::listen(const zmq::Context& context, const BusOptions& 
                                             options.client_frame_bytes_max, zap.has_value());
     if (listening) listening = peers.listen();
     if (!listening || !options.listen_plain) return listening;
-    plain = std::make_unique<ClientEndpoint>(stats);
+    plain = std::make_unique<ClientEndpoint>(stats, options.queue_bytes_max);
     return plain->listen(context, *options.listen_plain, "", options.client_frame_bytes_max, zap.has_value());
 }
 

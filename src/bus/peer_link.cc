@@ -12,9 +12,6 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Of one lane. Raft's window and the limit on requests in flight stop a sender earlier, so only a peer that
-// does not read loses frames.
-constexpr std::uint64_t unsent_bytes_max = 64 << 20;
 constexpr Duration reconnect_pause = 20ms;
 constexpr Duration failure_pause = 200ms;
 constexpr Duration change_over_pause = 500ms;  // for the peer to reach the level, too
@@ -49,7 +46,7 @@ PeerLink::PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane 
       own_server_key_(curve.server_key),
       probed_(lane == node::Lane::control ? socket_address(address) : std::nullopt) {}
 
-bool PeerLink::send(std::string frame, node::Lane lane) {
+bool PeerLink::send(std::string frame, node::Lane lane, std::uint64_t unsent_bytes_max) {
     auto& socket = connected_ ? connected_ : connecting_;  // which may have connected since the last turn
     const auto& unsent = lane == node::Lane::forwarded ? unsent_forwarded_ : unsent_;
     return socket && unsent->bytes < unsent_bytes_max && socket->send_counted(std::move(frame), unsent);

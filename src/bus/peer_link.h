@@ -40,7 +40,8 @@ class PeerLink {
     PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane lane, const TcpUrl& address,
              const zmq::Curve& curve);
 
-    [[nodiscard]] bool send(std::string frame, node::Lane lane);  // false: dropped
+    [[nodiscard]] bool send(std::string frame, node::Lane lane,
+                            std::uint64_t unsent_bytes_max);  // false: dropped
 
     void poll_for(PollSet& polled) const;
     [[nodiscard]] Instant deadline() const;

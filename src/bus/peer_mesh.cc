@@ -12,19 +12,20 @@ constexpr Duration look_up_interval = std::chrono::seconds{1};
 PeerMesh::PeerMesh(const zmq::Context& context, const BusOptions& options, LoopStats& stats)
     : context_(context),
       io_thread_(options.io_threads > 1 ? 1 : 0),
+      unsent_bytes_max_(options.peer_unsent_bytes_max),
       curve_(options.keys
                  ? zmq::Curve{options.keys->secret_key, options.keys->public_key, options.keys->server_key}
                  : zmq::Curve{}),
       stats_(stats),
       sockets_(options.peer_sockets),
       port_(context, options.listen_peer, io_thread_, options.keys ? options.keys->server_secret_key : "",
-            stats) {}
+            options.queue_bytes_max, stats) {}
 
 void PeerMesh::send(NodeId to, std::string frame, node::Lane lane) {
     const auto peer = std::ranges::find(peers_, to, [](const Peer& each) { return each.node.id; });
     PeerLink* link =
         peer == peers_.end() ? nullptr : (lane == node::Lane::bulk ? peer->bulk : peer->control).get();
-    const bool sent = link != nullptr && link->send(std::move(frame), lane);
+    const bool sent = link != nullptr && link->send(std::move(frame), lane, unsent_bytes_max_);
     ++(sent ? stats_.peer_frames_out : stats_.peer_frames_dropped);
     if (!sent && link != nullptr && link->is_connected()) ++stats_.connected_peer_frames_dropped;
 }

@@ -70,6 +70,7 @@ class PeerMesh final : public node::Transport {
 
     zmq::Context context_;
     int io_thread_;
+    std::uint64_t unsent_bytes_max_;
     zmq::Curve curve_;
     LoopStats& stats_;
     PeerSockets sockets_;

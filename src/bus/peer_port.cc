@@ -8,12 +8,14 @@
 
 namespace kvbus::bus {
 
-PeerPort::PeerPort(zmq::Context context, TcpUrl url, int io_thread, std::string secret_key, LoopStats& stats)
+PeerPort::PeerPort(zmq::Context context, TcpUrl url, int io_thread, std::string secret_key,
+                   std::size_t queue_bytes_max, LoopStats& stats)
     : context_(std::move(context)),
       url_(std::move(url)),
       io_thread_(io_thread),
       secret_key_(std::move(secret_key)),
-      stats_(stats) {}
+      stats_(stats),
+      intake_({.sender_bytes = queue_bytes_max, .bytes = queue_bytes_max}) {}
 
 Result<void> PeerPort::use(PeerSockets sockets) {
     const zmq::Type type = sockets == PeerSockets::push_pull ? zmq::Type::pull : zmq::Type::router;

@@ -19,7 +19,8 @@ namespace kvbus::bus {
 class PeerPort {
   public:
     // Counts into `stats`. Listens from the first use() on.
-    PeerPort(zmq::Context context, TcpUrl url, int io_thread, std::string secret_key, LoopStats& stats);
+    PeerPort(zmq::Context context, TcpUrl url, int io_thread, std::string secret_key,
+             std::size_t queue_bytes_max, LoopStats& stats);
 
     // Errors, after which nothing has changed: in_use, io.
     [[nodiscard]] Result<void> use(PeerSockets sockets);
@@ -44,7 +45,7 @@ class PeerPort {
     std::string secret_key_;  // empty: without keys
     LoopStats& stats_;
     std::vector<Receiver> receivers_;  // one of each type at most; the first accepts
-    Intake intake_{{.sender_bytes = 96 << 20, .bytes = 96 << 20}};
+    Intake intake_;
     bool is_changing_over_ = false;
 };
 

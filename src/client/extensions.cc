@@ -35,6 +35,12 @@ Result<wire::NodeStatus> full_status(Client& client, const std::string& endpoint
     return status;
 }
 
+Result<wire::NodeStatus> defragment(Client& client, const std::string& endpoint) {
+    if (const Result<void> valid = validate_endpoint_url(endpoint); !valid) return valid.error();
+    constexpr Duration timeout = std::chrono::minutes{1};  // the longest that a node holds a request
+    return Client::Impl::of(client).ask<wire::NodeStatus>(wire::DefragmentRequest{}, {endpoint, timeout});
+}
+
 Result<AuthResult> auth(Client& client, const wire::AuthRequest& request) {
     return Client::Impl::of(client).ask<AuthResult>(request);
 }

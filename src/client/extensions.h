@@ -27,6 +27,9 @@ void send_together(Client& client, const std::function<void()>& submit);
 
 // Client::status(), with the figures that the public struct lacks.
 [[nodiscard]] Result<wire::NodeStatus> full_status(Client& client, const std::string& endpoint);
+// Has one node return its free memory to the system. The status is that afterwards.
+[[nodiscard]] Result<wire::NodeStatus> defragment(Client& client, const std::string& endpoint);
+
 [[nodiscard]] Result<AuthResult> auth(Client& client, const wire::AuthRequest& request);
 void auth_async(Client& client, const wire::AuthRequest& request, Client::OnAuth done);
 void log_in_async(Client& client, const wire::LoginRequest& request,

@@ -21,6 +21,7 @@
 namespace kvbus::kvd {
 namespace {
 
+constexpr std::uint64_t memory_budget_min = 64 << 20;
 constexpr std::uint64_t history_bytes_min = 1 << 20;
 constexpr std::uint64_t snapshot_log_bytes_min = 1 << 20;
 constexpr Duration leader_timeout_default = std::chrono::milliseconds{350};
@@ -212,32 +213,63 @@ Result<Number> number_of(std::string_view flag, const std::string& text, Number 
     return number->first;
 }
 
-Result<void> check_history(const Flags& flags, machine::HistoryLimits& history) {
+Result<void> check_memory(const Flags& flags, Config& config) {
+    const auto host = machine_memory();
+    const auto given = parse_memory_limit(flags.memory_budget, host);
+    const bool is_default = flags.memory_budget == Flags{}.memory_budget;
+    if (!given.ok() || (!is_default && *given < memory_budget_min))
+        return bad("memory-budget", flags.memory_budget,
+                   "at least 64MiB, as a size such as 2GiB or a part of the memory such as 50%");
+    const std::uint64_t total = is_default ? host.value_or(0) : std::min(*given, host.value_or(*given));
+    const auto limit = flags.memory_limit == "auto" ? Result<std::uint64_t>(node::default_quota(total))
+                                                    : parse_memory_limit(flags.memory_limit, total);
+    if (!limit.ok() || (*limit > 0 && *limit <= history_bytes_min && !flags.memory_limit.ends_with('%')))
+        return bad(
+            "memory-limit", flags.memory_limit,
+            "auto, a size above 1MiB such as 2GiB, a part of the memory such as 75%, or 0 for no limit");
+    if (!is_default && (*limit == 0 || *limit >= total))
+        return bad(
+            "memory-limit", flags.memory_limit,
+            "a limit below --memory-budget (" + flags.memory_budget + "), of which it is a part; or auto");
+    config.memory_limit_bytes = *limit;
+    config.memory = node::divide_memory(total, *limit, config.request_bytes_max);
+    return {};
+}
+
+Result<std::uint64_t> check_history_bytes(const Flags& flags, std::uint64_t memory_limit) {
+    constexpr std::uint64_t usual = machine::HistoryLimits{}.bytes_max;
+    if (flags.history_bytes == "auto") return memory_limit == 0 ? usual : std::min(memory_limit / 3, usual);
     const auto bytes = parse_bytes(flags.history_bytes);
     if (!bytes.ok() || *bytes < history_bytes_min)
-        return bad("history-bytes", flags.history_bytes, "a size of at least 1MiB, such as 128MiB");
+        return bad("history-bytes", flags.history_bytes, "a size of at least 1MiB, such as 128MiB, or auto");
+    // A limit that follows the machine may be lower: the history then yields to it.
+    const bool is_fixed = flags.memory_limit != "auto" && !flags.memory_limit.ends_with('%');
+    if (is_fixed && memory_limit > 0 && memory_limit <= *bytes)
+        return bad("memory-limit", flags.memory_limit,
+                   "above --history-bytes (" + flags.history_bytes +
+                       "), which is part of it: give more, or keep less of the past");
+    return *bytes;
+}
+
+Result<void> check_history(const Flags& flags, Config& config) {
+    const auto bytes = check_history_bytes(flags, config.memory_limit_bytes);
+    if (!bytes.ok()) return bytes.error();
     const auto revisions =
         number_of<std::uint64_t>("history-revisions", flags.history_revisions, 0, std::uint64_t{1} << 40);
     if (!revisions.ok()) return revisions.error();
     const auto age = parse_duration(flags.history_age);
     if (!age.ok())
         return bad("history-age", flags.history_age, "a time such as 90s or 24h, or 0s for no bound");
-    history = {.bytes_max = *bytes, .revisions_max = *revisions, .age_max = *age};
-    return {};
-}
+    config.history = {.bytes_max = *bytes, .revisions_max = *revisions, .age_max = *age};
 
-// A part of a small machine's memory may be less than the history: the node says so, and works.
-Result<std::uint64_t> check_memory_limit(const Flags& flags, const machine::HistoryLimits& history) {
-    const auto limit = parse_memory_limit(flags.memory_limit, machine_memory());
-    if (!limit.ok())
-        return bad("memory-limit", flags.memory_limit,
-                   "a size such as 2GiB, a part of the memory such as 75%, or 0 for no limit");
-    const bool is_part = flags.memory_limit.ends_with('%');
-    if (!is_part && *limit > 0 && *limit <= history.bytes_max)
-        return bad("memory-limit", flags.memory_limit,
-                   "above --history-bytes (" + flags.history_bytes +
-                       "), which is part of it: give more, or keep less of the past");
-    return limit;
+    // Kubernetes compacts by itself, and relies on five minutes of history.
+    const std::string usual_age_min = flags.has_etcd_section ? "10m" : "0s";
+    const auto age_min =
+        parse_duration(flags.history_min_age == "auto" ? usual_age_min : flags.history_min_age);
+    if (!age_min.ok())
+        return bad("history-min-age", flags.history_min_age, "a time such as 10m, 0s for none, or auto");
+    if (flags.history_bytes == "auto") config.history_age_min = *age_min;
+    return {};
 }
 
 Result<void> check_snapshots(const Flags& flags, node::SnapshotPolicy& snapshots) {
@@ -399,15 +431,14 @@ Result<Config> check(const Flags& flags) {
     const auto floor = parse_bytes(flags.disk_free_min);
     if (!floor.ok()) return bad("disk-free-min", flags.disk_free_min, "a size such as 64MiB");
     config.disk_free_bytes_min = *floor;
-    if (auto history = check_history(flags, config.history); !history.ok()) return history.error();
-    const auto memory = check_memory_limit(flags, config.history);
-    if (!memory.ok()) return memory.error();
-    config.memory_limit_bytes = *memory;
+
     if (auto snapshots = check_snapshots(flags, config.snapshots); !snapshots.ok()) return snapshots.error();
     const auto request_bytes = parse_request_bytes(flags.max_request_bytes);
     if (!request_bytes)
         return bad("max-request-bytes", flags.max_request_bytes, request_bytes.error().message);
     config.request_bytes_max = *request_bytes;
+    if (auto memory = check_memory(flags, config); !memory.ok()) return memory.error();
+    if (auto history = check_history(flags, config); !history.ok()) return history.error();
     const auto operations =
         number_of<std::size_t>("max-txn-ops", flags.max_txn_ops, 1, wire::limits::txn_parts_max);
     if (!operations.ok()) return operations.error();

@@ -53,7 +53,9 @@ struct Config {
     Duration request_timeout{};
     std::uint64_t disk_free_bytes_min = 0;
     std::uint64_t memory_limit_bytes = 0;  // 0: none
+    node::MemoryBudget memory;
     machine::HistoryLimits history;
+    Duration history_age_min{};
     node::SnapshotPolicy snapshots;
     std::filesystem::path archive_dir;  // empty: none
     Duration archive_age{};             // zero: no bound
@@ -96,8 +98,10 @@ struct Flags {
     std::string leader_timeout;  // default: 350ms while the two above have their defaults, else none
     std::string request_timeout = duration_text(node::Config{}.request_timeout);
     std::string disk_free_min = bytes_text(node::Config{}.disk_free_bytes_min);
-    std::string memory_limit = "75%";
-    std::string history_bytes = bytes_text(machine::HistoryLimits{}.bytes_max);
+    std::string memory_budget = "100%";
+    std::string memory_limit = "auto";
+    std::string history_bytes = "auto";
+    std::string history_min_age = "auto";
     std::string history_revisions = "0";
     std::string history_age = "0s";
     std::string snapshot_log_bytes = bytes_text(node::SnapshotPolicy{}.log_bytes_min);
@@ -110,6 +114,7 @@ struct Flags {
     std::string io_threads = "1";
     std::string log_level = "info";
     std::string log_format = "text";
+    bool has_etcd_section = false;  // in the file; no flag
 };
 
 // Errors, with the flag, what it was given and what it takes: invalid_argument; io, when it listens on a

@@ -60,11 +60,17 @@ constexpr FlagText all_flags[] = {
     {"request-timeout", &Flags::request_timeout, "Timeout for requests that specify none"},
     {"disk-free-min", &Flags::disk_free_min,
      "Free disk space below which writes that grow the state are rejected"},
+    {"memory-budget", &Flags::memory_budget,
+     "Memory that the process may take: a size, or a percentage of the host's or cgroup's memory"},
     {"memory-limit", &Flags::memory_limit,
-     "Quota for the state, above which writes that grow it are rejected: a size, or a percentage of the "
-     "host's or cgroup's memory; 0: no limit"},
+     "Quota for the state, above which writes that grow it are rejected: a size, or a percentage of "
+     "--memory-budget; auto: 75%, and less below 384MiB; 0: no limit"},
     {"history-bytes", &Flags::history_bytes,
-     "Size limit of the MVCC history, for auto-compaction (the leader's value applies)"},
+     "Size limit of the MVCC history, for auto-compaction; auto: a third of --memory-limit, at most 128MiB "
+     "(the leader's value applies)"},
+    {"history-min-age", &Flags::history_min_age,
+     "Younger history is kept beyond an automatic --history-bytes, while memory lasts; auto: 10m with a "
+     "section [etcd], else 0s (the leader's value applies)"},
     {"history-revisions", &Flags::history_revisions,
      "Revisions of MVCC history to keep; 0: no limit (the leader's value applies)"},
     {"history-age", &Flags::history_age,
@@ -86,9 +92,11 @@ constexpr FlagText all_flags[] = {
 };
 
 constexpr std::string_view changing_flags[] = {
-    "http-public",       "request-timeout", "disk-free-min",      "memory-limit",         "history-bytes",
-    "history-revisions", "history-age",     "snapshot-log-bytes", "snapshot-log-percent", "snapshot-log-kept",
-    "max-txn-ops",       "log-level",       "log-format"};
+    "http-public",       "request-timeout",    "disk-free-min",
+    "memory-limit",      "history-bytes",      "history-revisions",
+    "history-age",       "snapshot-log-bytes", "snapshot-log-percent",
+    "snapshot-log-kept", "history-min-age",    "max-txn-ops",
+    "log-level",         "log-format"};
 
 const FlagText* find_flag(std::string_view name) {
     const FlagText* found = std::ranges::find(all_flags, name, &FlagText::name);
@@ -110,6 +118,7 @@ Result<void> add_file(GivenSettings& given, const std::string& path) {
         given.flags.*flag->value = *setting.text;
     }
     if (!file->etcd) return {};
+    given.flags.has_etcd_section = true;
     // A line that was added at the end of the file has come into the section.
     for (const auto& [key, setting] : *file->etcd) {
         if (find_flag(key) != nullptr)

@@ -50,6 +50,16 @@ Duration lone_wait(const Config& config) {
     return peer_url && wire::is_loopback(*peer_url) ? Duration{} : std::chrono::seconds{1};
 }
 
+void apply_budget(const node::MemoryBudget& budget, node::Config& node) {
+    constexpr std::uint64_t bytes_per_request = 512;  // of bookkeeping
+    node.memory = budget;
+    node.in_flight_bytes_max = node.watches_bytes_max = budget.requests;
+    node.in_flight_requests_max = std::min(node.in_flight_requests_max, budget.requests / bytes_per_request);
+    node.raft.log_window_bytes = budget.log_cache;
+    node.raft.uncommitted_bytes_max = budget.uncommitted;
+    node.raft.follower_window_bytes = std::min(node.raft.follower_window_bytes, budget.uncommitted);
+}
+
 // At the host that clients are told for the other port.
 std::string plain_url(const Config& config) {
     auto url = wire::tcp_url_of(config.advertise_client);
@@ -76,6 +86,8 @@ node::Config node_config(const Config& config, const wire::Identity& identity, c
     node.disk_free_bytes_min = config.disk_free_bytes_min;
     node.memory_limit_bytes = config.memory_limit_bytes;
     node.machine.history = config.history;
+    node.history_age_min = config.history_age_min;
+    apply_budget(config.memory, node);
     node.snapshots = config.snapshots;
     node.request_bytes_max = config.request_bytes_max;
     node.txn_operations_max = config.txn_operations_max;

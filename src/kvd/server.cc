@@ -6,8 +6,6 @@
 #include <string>
 #include <utility>
 
-#include <malloc.h>
-
 #include "admin/http_server.h"
 #include "admin/summary.h"
 #include "base/clock.h"
@@ -19,6 +17,7 @@
 #include "kvd/heap_prefault.h"
 #include "kvd/join.h"
 #include "kvd/keys.h"
+#include "kvd/memory/process_heap.h"
 #include "kvd/node_config.h"
 #include "kvd/reload.h"
 #include "kvd/supervision.h"
@@ -116,6 +115,10 @@ class Served final : public bus::Handler {
         end_after_standstill(now);  // what piled up may come only after this turn
         node_.turn(now);
         if (node_.is_removed()) end_as_removed();
+        if (node_.has_lost_state())
+            stop_at_once({Code::io, "node " + name_ +
+                                        " could not load the snapshot for which it dropped its state; the "
+                                        "next start loads that state from disk"});
         if (!key_file_.empty()) end_when_refused(now);
         if (!node_.foreign_keys().empty()) end_with_foreign_keys();
         if (node_.machine().level() >= machine::level_dealer_router) bus_.change_over();
@@ -191,11 +194,12 @@ class Served final : public bus::Handler {
 void tell_memory_limit(const Config& config) {
     if (config.memory_limit_bytes == 0) return;
     log_info("node " + config.name + " takes up to " + std::to_string(config.memory_limit_bytes >> 20) +
-             " MiB of state (--memory-limit)");
-    if (config.memory_limit_bytes > config.history.bytes_max) return;
-    log_warn(
-        "--memory-limit is not above --history-bytes: at the limit, removals make room only once they are "
-        "compacted; raise it, or lower --history-bytes");
+             " MiB of state (--memory-limit), within " + std::to_string(config.memory.total >> 20) +
+             " MiB for the process (--memory-budget)");
+    if (config.memory.total != 0 && config.memory_limit_bytes > config.memory.ceiling)
+        log_warn(
+            "--memory-limit leaves no memory for buffers, and the node may run out of memory before the "
+            "state reaches that limit; lower it, or set it to auto");
 }
 
 void warn_of_open_port(const Config& config) {
@@ -220,7 +224,8 @@ node::Boot boot_of(storage::Recovered recovered) {
     return boot;
 }
 
-Result<storage::LogStore::Opened> recover(const Config& config, storage::ArchiveWriter* archive) {
+Result<storage::LogStore::Opened> recover(const Config& config, storage::ArchiveWriter* archive,
+                                          ProcessHeap& heap) {
     storage::StoreOptions options{.dir = config.data_dir,
                                   .identity = {config.cluster, config.self, config.name},
                                   .provisional = !config.is_founder,
@@ -234,11 +239,14 @@ Result<storage::LogStore::Opened> recover(const Config& config, storage::Archive
         };
     }
     const bool is_restored = storage::is_restored(config.data_dir);
-    const std::jthread prefault = prefault_heap();
-    auto opened =
-        storage::LogStore::open(options, [archive](machine::Machine& machine, const raft::Entry& entry) {
+    // A small node cannot afford pages ahead of their use.
+    const std::jthread prefault =
+        config.memory.freed < node::MemoryBudget{}.freed ? std::jthread() : prefault_heap();
+    auto opened = storage::LogStore::open(
+        options, [archive, &heap](machine::Machine& machine, const raft::Entry& entry) {
             Result<void> applied = node::apply_entry(machine, entry);
             if (applied.ok() && archive != nullptr) archive->replayed(entry, machine.state_hash());
+            heap.replayed(machine, entry.data.size());
             return applied;
         });
     if (!opened.ok()) return opened.error();
@@ -296,8 +304,8 @@ std::uint64_t archive_floor(const Config& config) {
 // None when nobody asked for it.
 Result<std::unique_ptr<storage::ArchiveWriter>> open_archive(const Config& config) {
     if (config.archive_dir.empty()) return std::unique_ptr<storage::ArchiveWriter>();
-    auto archive =
-        storage::ArchiveWriter::open({config.archive_dir, config.archive_age, archive_floor(config)});
+    auto archive = storage::ArchiveWriter::open(
+        {config.archive_dir, config.archive_age, archive_floor(config), config.memory.archive_queue});
     if (!archive.ok()) return Error{archive.error().code, "--archive-dir: " + archive.error().message};
     return archive;
 }
@@ -312,6 +320,7 @@ struct Opened {
     admin::Published& published;
     const Signals& stop;
     const Signals& reload;
+    ProcessHeap& heap;
 };
 
 void run(const Config& config, const CommandLine& line, const Opened& opened) {
@@ -326,6 +335,7 @@ void run(const Config& config, const CommandLine& line, const Opened& opened) {
         node::Config node = node_config(given, opened.store.identity,
                                         {bus, disk, opened.audit, opened.archive, filesystem_warning});
         node.settings = reloader.settings();
+        node.process_memory = &opened.heap;
         return node;
     };
     node::Boot boot = boot_of(std::move(opened.store.recovered));
@@ -377,13 +387,14 @@ Result<void> serve(const Config& config, const CommandLine& line) {
     if (!gone.ok()) return gone.error();
     if (*gone) return removed(config.name, config.data_dir);
     const auto archive = open_archive(config);
-    auto recovered = recover(config, archive.ok() ? archive->get() : nullptr);
+    ProcessHeap heap(config.memory);
+    auto recovered = recover(config, archive.ok() ? archive->get() : nullptr, heap);
     if (!recovered.ok()) return recovered.error();
     if (!archive.ok()) return given_up(*recovered, archive.error());
     if (!http.ok()) return given_up(*recovered, http.error());
     if (recovered->is_new && !config.moved.empty()) return given_up(*recovered, nothing_moved(config));
-    malloc_trim(0);  // what reading the snapshot took, and nobody needs any more
-    keep_freed_memory();
+    heap.return_freed();  // what reading the snapshot took, and nobody needs any more
+    keep_freed_memory(static_cast<int>(config.memory.freed));
     auto corrupt = storage::read_mark(config.data_dir, storage::Mark::corrupt);
     if (!corrupt.ok()) return corrupt.error();
     tell_memory_limit(config);
@@ -395,7 +406,9 @@ Result<void> serve(const Config& config, const CommandLine& line) {
          .peer_sockets = first_peer_sockets(config, *recovered),
          .keys = config.keys,
          .listen_plain = config.listen_plain,
-         .client_frame_bytes_max = wire::limits::client_frame_bytes_with(config.request_bytes_max)});
+         .client_frame_bytes_max = wire::limits::client_frame_bytes_with(config.request_bytes_max),
+         .queue_bytes_max = config.memory.socket_queue,
+         .peer_unsent_bytes_max = config.memory.requests});
     if (!loop.ok()) return given_up(*recovered, loop.error());
     const auto joined = join_if_told(config, *recovered);
     if (!joined.ok() && joined.error().code == Code::member_exists)
@@ -403,7 +416,7 @@ Result<void> serve(const Config& config, const CommandLine& line) {
     if (!joined.ok()) return joined.error();
     run(config, line,
         {*recovered, std::move(*corrupt), **loop, **audit, archive->get(), published, stop_signal,
-         reload_signal});
+         reload_signal, heap});
     if (*archive && !(*archive)->close_within(std::chrono::seconds{5})) {
         loop->reset();
         stop_at_once({Code::io, "the disk of " + std::string(config.archive_dir) +

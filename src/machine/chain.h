@@ -1,5 +1,5 @@
-// A key and what each write left of it: a chain of values, the newest first, each in a block of its own whose
-// content is never written again. Plain memory, owned by Keys; History says what goes when.
+// A key and what each write left of it: a chain of values, the newest first, each in a block of the ValueHeap
+// whose content is never written again. Plain memory, owned by Keys; History says what goes when.
 //
 // Always true: revisions fall along a chain, or stay the same where one revision changed the key more than
 // once; a tombstone says that the key was removed, and has version 0 and no content; only the last value of a
@@ -22,7 +22,7 @@
 namespace kvbus::machine {
 
 struct Value {
-    // An allocator begins blocks 16 bytes into a cache line, so all that a read or an overwrite needs stands
+    // An allocator begins blocks 16 bytes into a cache line, so all that a read needs stands
     // in the first 48.
     std::uint32_t size = 0;
     Telling::Mark released = 0;  // 0: its own change is held; else the mark of when it was let go
@@ -32,6 +32,7 @@ struct Value {
     LeaseId lease;
     std::uint64_t hash = 0;  // of the whole record and its deadline: its part in content_hash()
     Value* older = nullptr;  // none: there was nothing, or it is forgotten
+    Value** link = nullptr;  // the chain's pointer to this value, so that the value can be moved
 
     [[nodiscard]] bool is_tombstone() const { return version == 0; }
     [[nodiscard]] std::string_view view() const { return {reinterpret_cast<const char*>(this + 1), size}; }
@@ -42,13 +43,9 @@ struct Value {
 
     [[gnu::always_inline]] void prefetch_head() const {
         __builtin_prefetch(this);
-        __builtin_prefetch(&older);
+        __builtin_prefetch(&link);
     }
-    // The allocator keeps the size of a block just before it, which may be another cache line.
-    [[gnu::always_inline]] void prefetch_for_release() const {
-        __builtin_prefetch(reinterpret_cast<const std::size_t*>(this) - 1);
-        __builtin_prefetch(this);
-    }
+
     // The head must be in the cache. What is large arrives while its beginning is copied.
     [[gnu::always_inline]] void prefetch_content() const {
         constexpr std::size_t line = 64;
@@ -59,8 +56,13 @@ struct Value {
         __builtin_prefetch(view().data() + end);
     }
 
-    static Value* make(std::string_view content);
-    static void destroy(Value* value) { std::free(value); }
+    // Makes this value the head of a chain.
+    void push_onto(Value*& head) {
+        older = head;
+        if (older != nullptr) older->link = &older;
+        link = &head;
+        head = this;
+    }
 };
 
 struct Key {
@@ -73,39 +75,33 @@ struct Key {
     [[nodiscard]] std::uint64_t bytes_held() const { return weights::key + size; }
 
     static Key* make(std::string_view name);
-    // With its chain.
-    static void destroy(Key* key);
+    static void destroy(Key* key) { std::free(key); }
 };
 
 [[nodiscard]] inline Record record_of(const Key& key, const Value& value) {
     return {key.view(), value.view(), value.create_revision, value.mod_revision, value.version, value.lease};
 }
 
-// A T and a copy of `bytes` behind it, in one allocation.
+// A T and a copy of `bytes` behind it.
 template <class T>
-T* make_with(std::string_view bytes) {
-    KV_CHECK(bytes.size() <= std::numeric_limits<std::uint32_t>::max(), "no limit was kept on the way here");
-    void* memory = std::malloc(sizeof(T) + bytes.size());
-    KV_CHECK(memory != nullptr, "out of memory");
+T* make_in(void* memory, std::string_view bytes) {
     T* made = new (memory) T;
     made->size = static_cast<std::uint32_t>(bytes.size());
     if (!bytes.empty()) std::memcpy(made + 1, bytes.data(), bytes.size());
     return made;
 }
 
-inline Value* Value::make(std::string_view content) {
-    return make_with<Value>(content);
+// The same in an allocation of its own.
+template <class T>
+T* make_with(std::string_view bytes) {
+    KV_CHECK(bytes.size() <= std::numeric_limits<std::uint32_t>::max(), "no limit was kept on the way here");
+    void* memory = std::malloc(sizeof(T) + bytes.size());
+    KV_CHECK(memory != nullptr, "out of memory");
+    return make_in<T>(memory, bytes);
 }
+
 inline Key* Key::make(std::string_view name) {
     return make_with<Key>(name);
-}
-inline void Key::destroy(Key* key) {
-    for (Value* value = key->newest; value != nullptr;) {
-        Value* older = value->older;
-        Value::destroy(value);
-        value = older;
-    }
-    std::free(key);
 }
 
 }  // namespace kvbus::machine

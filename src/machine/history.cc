@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/mutant.h"
+#include "base/sometimes.h"
 #include "machine/image.h"
 #include "machine/weights.h"
 
@@ -34,8 +35,7 @@ void History::add(Key& key, Value* value) {
     if (value->is_tombstone()) bytes_ += value->bytes_held() + key.bytes_held();
     if (key.newest != nullptr && !was_live) bytes_ -= key.bytes_held();
     bytes_ += weights::change;
-    value->older = key.newest;
-    key.newest = value;
+    value->push_onto(key.newest);
     newest_ = value->mod_revision;
     changes_.set(changes_.reserve(1), {newest_, &key, value});
 }
@@ -61,7 +61,7 @@ void History::add_released(Key& key, Value* value) {
     KV_CHECK(key.newest == nullptr);
     value->released = telling_.mark();
     if (value->is_tombstone()) bytes_ += value->bytes_held() + key.bytes_held();
-    key.newest = value;
+    value->push_onto(key.newest);
 }
 
 void History::compact(Revision revision) {
@@ -101,7 +101,7 @@ inline const History::Change* History::prefetch_after(Position change) const {
     if (change % prefetch_group == 0) {
         for (Position at = change + prefetch_group; at < change + 2 * prefetch_group; ++at) {
             changes_[at + prefetch_group].value->prefetch_head();
-            if (const Value* older = changes_[at].value->older) older->prefetch_for_release();
+            if (const Value* older = changes_[at].value->older) older->prefetch_head();
             if (telling_.running()) __builtin_prefetch(changes_[at].key);
         }
     }
@@ -110,7 +110,21 @@ inline const History::Change* History::prefetch_after(Position change) const {
 
 void History::release_value(Value* value) {
     bytes_ -= value->bytes_held();
-    Value::destroy(value);
+    heap_.destroy(value);
+}
+
+void History::defragment(std::uint64_t bytes) {
+    heap_.defragment(bytes, [this](const Value* from, Value* to) {
+        sometimes(Sometimes::value_moved);
+        if (to->released != 0) return;
+        Position at = first_from(to->mod_revision);
+        for (auto gap = gap_from(at);; ++at) {
+            while (gap != gaps_.end() && at >= gap->first)
+                at = (gap++)->end;
+            KV_CHECK(at < changes_.end(), "a value that is not released has a change");
+            if (changes_[at].value == from) return changes_.set(at, {to->mod_revision, changes_[at].key, to});
+        }
+    });
 }
 
 void History::visit(Revision first, const std::function<bool(const Event&)>& visit, std::uint64_t skipped,

@@ -13,6 +13,7 @@
 #include <functional>
 
 #include "machine/chain.h"
+#include "machine/memory/value_heap.h"
 #include "machine/retention/retained_events.h"
 #include "machine/sparse_queue.h"
 #include "machine/tally.h"
@@ -65,6 +66,16 @@ class History {
         return value.released != 0 && value.released != telling_.mark();
     }
 
+    [[nodiscard]] ValueHeap& heap() { return heap_; }
+    void defragment(std::uint64_t bytes);
+    [[nodiscard]] std::uint64_t hole_bytes() const { return heap_.hole_bytes(); }
+    // Unlike may_release(), this does not depend on the progress of a sweep.
+    [[nodiscard]] bool has_compacted_events() const {
+        if (changes_.empty()) return false;
+        return (changes_.first() < first_gap() ? changes_[changes_.first()].revision
+                                               : gaps_.front().revision) <= compacted_;
+    }
+
     [[nodiscard]] RetainedEvents& retained() { return retained_; }
     [[nodiscard]] Revision compacted() const { return compacted_; }
     [[nodiscard]] Revision oldest() const;  // of the changes that are not compacted; none: all are
@@ -102,6 +113,7 @@ class History {
     Telling telling_;
     std::size_t told_ = 0;
     std::size_t untold_ = 0;
+    ValueHeap heap_;
 };
 
 }  // namespace kvbus::machine

@@ -28,19 +28,23 @@ class HistoryBounds {
 
     // After each command: keeps to the limits of revisions and bytes. `now` is the machine's revision.
     void enforce(Keys& keys, Revision now) const;
+    void enforce_revisions(Keys& keys, Revision now) const;  // the first of the two
 
     // When cluster time is about to move from `before` to `now`: whatever was current within age_max
     // can still be read afterwards, and older revisions go, at most a thousandth of that time too late.
-    void age(Keys& keys, Revision revision, ClusterTime before, ClusterTime now);
+    void age(Keys& keys, Revision revision, ClusterTime before, ClusterTime now, Duration age_min);
+    // The changes up to this revision were older than `age_min` at the last call.
+    [[nodiscard]] Revision aged() const { return aged_; }
 
   private:
     struct Mark {
         ClusterTime time;
         Revision revision;  // the last one at that time
     };
-    void mark(Revision revision, ClusterTime time);
+    void mark(Revision revision, ClusterTime time, Duration age);
 
     HistoryLimits limits_;
+    Revision aged_;
     std::deque<Mark> marks_;  // a thousand or so: what is marked lies a thousandth of the age apart
 };
 

@@ -171,10 +171,10 @@ void Keys::add_early_tombstone(Key& key) {
 Value* Keys::add_tombstone(const Removal& removal, Key& key) {
     if (!removal.lease && on_swept_) on_swept_(record_of(key, *key.newest));
     set_live(&key, false);
-    Value* tombstone = Value::make({});
+    Value* tombstone = ValueHeap::make_tombstone();
     tombstone->mod_revision = removal.revision;
     before_change(key, *tombstone);
-    tombstone->older = std::exchange(key.newest, tombstone);
+    tombstone->push_onto(key.newest);
     return tombstone;
 }
 

@@ -24,10 +24,15 @@ std::uint64_t hash_of(std::uint64_t key_hash, std::string_view content, const Va
 }  // namespace
 
 Keys::~Keys() {
+    const auto destroy = [this](Key* key) {
+        while (key->newest != nullptr)
+            history_.heap().destroy(std::exchange(key->newest, key->newest->older));
+        Key::destroy(key);
+    };
     for (auto entry = ordered_.begin(); entry != ordered_.end(); ++entry)
-        Key::destroy((*entry).key);
+        destroy((*entry).key);
     for (const Ordered& entry : unordered_)
-        Key::destroy(entry.key);
+        destroy(entry.key);
 }
 
 std::uint64_t Keys::prefix_of(std::string_view key) {
@@ -101,7 +106,7 @@ void Keys::prefetch(std::span<const std::string_view> keys, Access access) const
         for (std::size_t i = 0; i < group.size(); ++i) {
             if (found[i] == nullptr) continue;
             __builtin_prefetch(found[i]->newest);
-            __builtin_prefetch(&found[i]->newest->hash);  // may be in the next cache line
+            __builtin_prefetch(&found[i]->newest->link);  // may be in the next cache line
             if (restoring_ || access == Access::read) continue;
             const Zone& zone = zones_.zone_of(*found[i]);
             __builtin_prefetch(&zone.bounds);
@@ -118,9 +123,8 @@ void Keys::prefetch(std::span<const std::string_view> keys, Access access) const
 
 const Key& Keys::put(std::string_view name, std::string_view content, LeaseId lease, Revision revision) {
     const Probe probe{name, hash_bytes(name)};
-    Value* value = Value::make(content);
+    Value* value = history_.heap().make(content);
     value->create_revision = value->mod_revision = revision;
-    value->version = 1;
     value->lease = lease;
     Key* key = find(probe);
     if (!removals_.empty() && key != nullptr && key->is_live()) [[unlikely]]
@@ -194,7 +198,7 @@ void Keys::cut_into_zones(KeySpan zone) {
 const Key* Keys::restore(const Record& record) {
     const Probe probe{record.key, hash_bytes(record.key)};
     if (find(probe) != nullptr) return nullptr;
-    Value* value = Value::make(record.value);
+    Value* value = record.version == 0 ? ValueHeap::make_tombstone() : history_.heap().make(record.value);
     value->create_revision = record.create_revision;
     value->mod_revision = record.mod_revision;
     value->version = record.version;
@@ -260,7 +264,7 @@ void Keys::remove_live(Key* key, Revision revision, const OnRemoved& on_removed)
     if (on_removed) on_removed(record_of(*key, *key->newest));
     live_ -= Tally::of(*key, *key->newest);
     set_live(key, false);
-    Value* tombstone = Value::make({});
+    Value* tombstone = ValueHeap::make_tombstone();
     tombstone->mod_revision = revision;
     add_change(*key, tombstone);
 }

@@ -113,6 +113,9 @@ class Keys {
     void release_some(std::size_t events_max) {
         if (history_.may_release()) release_compacted(events_max);
     }
+    [[nodiscard]] bool has_compacted_events() const { return history_.has_compacted_events(); }
+    void defragment(std::uint64_t bytes) { history_.defragment(bytes); }
+    [[nodiscard]] std::uint64_t hole_bytes() const { return history_.hole_bytes(); }
     [[nodiscard]] RetainedEvents& retained_events() { return history_.retained(); }
     [[nodiscard]] Revision compacted() const { return history_.compacted(); }
     // The lowest revision whose changes are not compacted; none if there is no such change.

@@ -20,15 +20,15 @@
 namespace kvbus::machine {
 namespace {
 
-// What was compacted gives its memory back bit by bit: more of it than a command or a batch usually adds.
+// Below level_memory_limits, what was compacted gives its memory back bit by bit: more of it than a command
+// or a batch usually adds.
 constexpr std::size_t events_released_per_command = 4;
 constexpr std::size_t events_released_per_batch = 256;
 
-// What bytes() and history_bytes() leave out: of each live key its records, its places in both indexes, which
-// are two thirds full, and what an allocator adds to two blocks; and what is not about keys.
-constexpr std::uint64_t overhead_per_key = sizeof(Key) + sizeof(Value) + 2 * 24 + 2 * 16;
-constexpr std::uint64_t overhead_per_lease = 256;
-constexpr std::uint64_t overhead_per_session = 512;
+// See Sessions::drop_large_answers().
+bool has_lost_answer(const Outcome& kept, const Change& change) {
+    return kept.code == Code::ok && kept.answer == nullptr && answers_records(change);
+}
 
 }  // namespace
 
@@ -167,10 +167,14 @@ Outcome Machine::State::write_once(Session& session, const Command& command) {
         return refuse(Code::overloaded);
     auto kept = session.find(command.sequence);
     if (kept) sometimes(Sometimes::retry_answered_from_kept_outcome);
+    if (kept && has_lost_answer(*kept, command.operation) && contents.level >= level_memory_limits)
+        return refuse(Code::outcome_unknown);
     if (mutated(Mutant::retry_without_its_answer) && kept) kept->answer.reset();
     if (mutated(Mutant::session_forgets_outcome)) kept.reset();
     if (kept) return *kept;
     if (session.answer_bytes() > limits.unanswered_bytes_max) return refuse(Code::overloaded);
+    if (has_excess_replies(memory_limits)) [[unlikely]]
+        return write_with_small_answer(session, command);
     return write_and_keep(session, command);
 }
 
@@ -191,12 +195,14 @@ void Machine::advance(ClusterTime time) {
     Contents& contents = state_->contents;
     const ClusterTime before = contents.time;
     contents.time = std::max(before, time);
-    state_->history_bounds.age(contents.keys, contents.revision, before, contents.time);
+    state_->history_bounds.age(contents.keys, contents.revision, before, contents.time,
+                               state_->memory_limits.history_age_min);
     const bool all_at_once = state_->contents.level < level_many_sessions;
     state_->sessions.forget_idle(contents.time,
                                  all_at_once ? state_->limits.sessions_max : sessions_per_advance);
     contents.keys.sweep(contents.keys_per_part / 8);  // nobody calls sweep() while a log is replayed
     expire(contents, expiries_per_advance);
+    if (contents.level >= level_memory_limits) return state_->release_for_entry(before);
     state_->history_bounds.enforce(contents.keys, contents.revision);
     state_->update_retention();
     contents.keys.release_some(events_released_per_batch);
@@ -224,9 +230,14 @@ ClusterTime Machine::next_session_end() const {
 
 Outcome Machine::apply(const Command& command) {
     Contents& contents = state_->contents;
+    const State::Sizes before = state_->sizes();
     Outcome outcome = command.client ? state_->write_in_session(command) : state_->write(command);
-    state_->history_bounds.enforce(contents.keys, contents.revision);
-    contents.keys.release_some(events_released_per_command);
+    if (contents.level >= level_memory_limits) {
+        state_->release_for_command(before);
+    } else {
+        state_->history_bounds.enforce(contents.keys, contents.revision);
+        contents.keys.release_some(events_released_per_command);
+    }
     return outcome;
 }
 
@@ -396,11 +407,6 @@ std::uint64_t Machine::replica_hash() const {
                              session_count(), state_->sessions.hash());
     if (level() > level_first) hash ^= level().value * 0x9e3779b97f4a7c15;
     return hash + tokens().hash();
-}
-
-std::uint64_t Machine::memory_bytes() const {
-    return bytes() + history_bytes() + key_count() * overhead_per_key + lease_count() * overhead_per_lease +
-           session_count() * overhead_per_session;
 }
 
 }  // namespace kvbus::machine

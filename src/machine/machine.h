@@ -37,6 +37,16 @@ struct HistoryLimits {
     friend bool operator==(const HistoryLimits&, const HistoryLimits&) = default;
 };
 
+// From level_memory_limits on. Each entry carries the leader's values, so images do not. Zero is no limit.
+struct MemoryLimits {
+    Duration history_age_min{};           // younger history is kept in spite of HistoryLimits::bytes_max
+    std::uint64_t state_bytes_max = 0;    // above this memory_bytes(), history of any age is compacted
+    std::uint64_t history_bytes_min = 0;  // that state_bytes_max leaves
+    std::uint64_t saved_replies_bytes_max = 0;  // of the large ones in all sessions: machine/sessions.h
+
+    friend bool operator==(const MemoryLimits&, const MemoryLimits&) = default;
+};
+
 struct Limits {
     std::uint64_t sessions_max = 100'000;
     std::uint64_t sessions_max_later = 1'000'000;          // from level_many_sessions on
@@ -144,6 +154,7 @@ class Machine {
     static constexpr std::uint64_t sessions_per_advance = 10'000;  // from level_many_sessions on
     // From now on. What was compacted shows in outcomes, so all nodes must change them at the same entry.
     void limit_history(const HistoryLimits& limits);
+    void limit_memory(const MemoryLimits& limits);
     // From now on; a lower one than before changes nothing.
     void raise_level(Level level);
 
@@ -152,6 +163,10 @@ class Machine {
     [[nodiscard]] ClusterTime next_expiry() const;
     // And when it has a session to forget, which nobody but memory waits for.
     [[nodiscard]] ClusterTime next_session_end() const;
+    // When an entry with these limits may next release memory; ClusterTime::max(): never.
+    [[nodiscard]] ClusterTime next_release(const HistoryLimits& history, const MemoryLimits& memory) const;
+    // Whether the last entry has left history for further entries to release.
+    [[nodiscard]] bool has_release_backlog() const;
 
     // With these names of members from now on: a node that has left loses its keys.
     void change_members(std::span<const std::string> names);
@@ -232,6 +247,15 @@ class Machine {
 
     // Of the process's memory, so much is the machine's, about: counted from contents and bookkeeping, O(1).
     [[nodiscard]] std::uint64_t memory_bytes() const;
+    [[nodiscard]] std::uint64_t saved_reply_bytes() const;  // a part of memory_bytes()
+
+    // Memory that is local to this node, and no part of memory_bytes().
+    [[nodiscard]] std::uint64_t hole_bytes() const;
+    void defragment(std::uint64_t bytes);  // of those holes; invalidates all records and scans
+    [[nodiscard]] std::uint64_t retained_event_bytes() const;
+    void limit_retained_events(std::uint64_t bytes);
+    // A stand-in that only authenticates, for the time in which a snapshot replaces this machine.
+    [[nodiscard]] Machine without_data() const;
 
     // Keys of ranges that were looked at so far, by reads and by commands: what a command costs that is small
     // and asks for much. Not replicated.

@@ -6,6 +6,7 @@
 #include "machine/machine.h"
 #include "machine/sessions.h"
 #include "machine/tokens/tokens_in_use.h"
+#include "machine/weights.h"
 #include "machine/writes.h"
 
 namespace kvbus::machine {
@@ -25,6 +26,29 @@ struct Machine::State {
     [[nodiscard]] Code check_removal(const Delete& remove) const;
 
     void update_retention();
+
+    struct Sizes {
+        std::uint64_t keys, history_bytes, memory_bytes;
+    };
+    [[nodiscard]] Sizes sizes() const {
+        const Keys& keys = contents.keys;
+        return {keys.count(), keys.history_bytes(),
+                keys.bytes() + keys.history_bytes() + keys.count() * weights::live_key +
+                    contents.leases.count() * weights::lease + sessions.count() * weights::session +
+                    sessions.totals().bytes};
+    }
+
+    // In memory/release.cc.
+    [[nodiscard]] Revision excess_revision(const HistoryLimits& history, const MemoryLimits& memory) const;
+    bool release_step();
+    void release_for_entry(ClusterTime before);
+    void release_for_command(const Sizes& before);
+    [[nodiscard]] bool has_excess_replies(const MemoryLimits& memory) const {
+        return memory.saved_replies_bytes_max > 0 &&
+               sessions.totals().large_bytes > memory.saved_replies_bytes_max;
+    }
+    Outcome write_with_small_answer(Session& session, const Command& command);
+
     Outcome write(const Command& command);
     Outcome write_and_keep(Session& session, const Command& command);
     Outcome write_once(Session& session, const Command& command);
@@ -37,6 +61,7 @@ struct Machine::State {
     TokensInUse tokens;
     Sessions sessions;
     HistoryBounds history_bounds;
+    MemoryLimits memory_limits;
     // Local to this node.
     EventPosition needed_by_watches = EventPosition::none();
     Revision compacted_on_request;

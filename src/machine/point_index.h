@@ -7,6 +7,7 @@
 // Always true: an item stands at or after the slot that its hash names, with no empty slot between.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <cstddef>
@@ -33,7 +34,8 @@ class PointIndex {
     // The item must not be there yet.
     void insert(std::uint64_t hash, Item* item) {
         Table& table = table_of(hash);
-        if ((table.count + 1) * 4 > table.slots.size() * 3) table.grow();
+        if ((table.count + 1) * 4 > table.slots.size() * 3)
+            table.resize(std::max(slots_min, table.slots.size() * 2));
         table.place(Slot(hash, item));
         ++table.count;
     }
@@ -54,6 +56,8 @@ class PointIndex {
         }
         table.slots[hole] = {};
         --table.count;
+        if (table.slots.size() > slots_min && table.count * 8 < table.slots.size())
+            table.resize(table.slots.size() / 2);
     }
 
     // Starts to bring the slot of this hash into the cache.
@@ -90,9 +94,9 @@ class PointIndex {
                 at = after(at);
             slots[at] = slot;
         }
-        void grow() {
+        void resize(std::size_t size) {
             const std::vector<Slot> old = std::move(slots);
-            slots = std::vector<Slot>(old.empty() ? 16 : old.size() * 2);
+            slots = std::vector<Slot>(size);
             for (const Slot& slot : old) {
                 if (!slot.is_empty()) place(slot);
             }
@@ -100,6 +104,7 @@ class PointIndex {
     };
 
     static constexpr int table_bits = 8;
+    static constexpr std::size_t slots_min = 16;
     [[nodiscard]] const Table& table_of(std::uint64_t hash) const {
         return tables_[hash >> (64 - table_bits)];
     }

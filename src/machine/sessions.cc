@@ -19,17 +19,18 @@ std::uint64_t hash_of(ClientId client, Sequence sequence, const Outcome& outcome
                outcome.deleted);
 }
 
+bool is_large(const Answer& answer, std::uint64_t bytes) {
+    return bytes > 1024 && !std::holds_alternative<CampaignAnswer>(answer.body);
+}
+
 }  // namespace
 
 void Session::forget_below(Sequence first) {
     if (first <= first_) return;  // the commands of one frame all name the same
     first_ = first;
     for (; forgotten_ < kept_.size() && kept_[forgotten_].sequence < first_; ++forgotten_) {
-        hash_ -= hash_of(client_, kept_[forgotten_].sequence, kept_[forgotten_].outcome);
-        auto& answer = kept_[forgotten_].outcome.answer;
-        if (answer == nullptr) continue;
-        answer_bytes_ -= memory_of(*answer);
-        answer.reset();
+        totals_.hash -= hash_of(client_, kept_[forgotten_].sequence, kept_[forgotten_].outcome);
+        if (kept_[forgotten_].outcome.answer) drop_answer(kept_[forgotten_].outcome);
     }
     if (2 * forgotten_ < kept_.size())
         return;  // to move what is left once in a while costs less than each time
@@ -62,8 +63,33 @@ void Session::keep(Sequence sequence, const Outcome& outcome) {
         sometimes(Sometimes::sequences_out_of_order);
         kept_.emplace(place, sequence, outcome);
     }
-    hash_ += hash_of(client_, sequence, outcome);
-    if (outcome.answer) answer_bytes_ += memory_of(*outcome.answer);
+    totals_.hash += hash_of(client_, sequence, outcome);
+    if (!outcome.answer) return;
+    const std::uint64_t bytes = memory_of(*outcome.answer);
+    answer_bytes_ += bytes;
+    totals_.bytes += bytes;
+    if (is_large(*outcome.answer, bytes)) totals_.large_bytes += bytes;
+}
+
+void Session::drop_answer(Outcome& outcome) {
+    const std::uint64_t bytes = memory_of(*outcome.answer);
+    answer_bytes_ -= bytes;
+    totals_.bytes -= bytes;
+    if (is_large(*outcome.answer, bytes)) totals_.large_bytes -= bytes;
+    outcome.answer.reset();
+}
+
+void Session::drop_large_answers() {
+    for (auto& [sequence, outcome] : kept_)
+        if (outcome.answer && is_large(*outcome.answer, memory_of(*outcome.answer))) drop_answer(outcome);
+}
+
+void Sessions::drop_large_answers(ClusterTime unused_since) {
+    for (auto session = by_use_.begin(); session != by_use_.end() && session->last_use() <= unused_since;
+         ++session) {
+        tell_once(session);  // each, so that the untold ones stay next to each other
+        if (session->answer_bytes() > 0) session->drop_large_answers();
+    }
 }
 
 Session* Sessions::use(ClientId client, ClusterTime now) {
@@ -80,7 +106,7 @@ Session* Sessions::use(ClientId client, ClusterTime now) {
 }
 
 Session& Sessions::add(ClientId client, ClusterTime now) {
-    by_use_.emplace_back(client, now, telling_.mark(), hash_);
+    by_use_.emplace_back(client, now, telling_.mark(), totals_);
     by_client_.of(client.value).emplace(client.value, std::prev(by_use_.end()));
     return by_use_.back();
 }

@@ -23,12 +23,19 @@
 
 namespace kvbus::machine {
 
+// Sums over the outcomes of all sessions.
+struct SessionTotals {
+    std::uint64_t hash = 0;
+    std::uint64_t bytes = 0;        // of answers
+    std::uint64_t large_bytes = 0;  // of answers with over 1 KiB of records
+};
+
 // The outcomes of one client's writes. Sequences may arrive in any order; a gap is a write not yet applied.
 class Session {
   public:
-    // `hash` is that of all sessions, and outlives it.
-    Session(ClientId client, ClusterTime now, Telling::Mark mark, std::uint64_t& hash)
-        : client_(client), last_use_(now), mark_(mark), hash_(hash) {}
+    // `totals` outlives it.
+    Session(ClientId client, ClusterTime now, Telling::Mark mark, SessionTotals& totals)
+        : client_(client), last_use_(now), mark_(mark), totals_(totals) {}
 
     [[nodiscard]] ClientId client() const { return client_; }
     [[nodiscard]] ClusterTime last_use() const { return last_use_; }
@@ -37,6 +44,7 @@ class Session {
     void touch(ClusterTime now) { last_use_ = now; }
     void forget_below(Sequence first);  // never moves back
     void forget_all();
+    void drop_large_answers();
 
     // For sequences from first() on.
     [[nodiscard]] std::optional<Outcome> find(Sequence sequence) const;
@@ -56,6 +64,7 @@ class Session {
         Outcome outcome;
     };
     [[nodiscard]] std::vector<Kept>::const_iterator place_of(Sequence sequence) const;
+    void drop_answer(Outcome& outcome);
 
     ClientId client_;
     ClusterTime last_use_;
@@ -64,7 +73,7 @@ class Session {
     std::size_t forgotten_ = 0;  // this many at the front of kept_ are below first(), without answers
     std::uint64_t answer_bytes_ = 0;
     Telling::Mark mark_;  // of images
-    std::uint64_t& hash_;
+    SessionTotals& totals_;
 };
 
 class Sessions {
@@ -79,6 +88,8 @@ class Sessions {
     void allow(std::uint64_t sessions) { sessions_max_ = sessions; }
     [[nodiscard]] std::uint64_t allowed() const { return sessions_max_; }
     void forget_idle(ClusterTime now, std::uint64_t at_most);
+    // The outcomes stay, so a late retry is not applied again; it gets outcome_unknown.
+    void drop_large_answers(ClusterTime unused_since);
     [[nodiscard]] ClusterTime next_end()
         const;  // if it is not used before; ClusterTime::max(): there is none
 
@@ -96,7 +107,8 @@ class Sessions {
 
     [[nodiscard]] std::uint64_t count() const { return by_use_.size(); }
     // Of the outcomes that a retry can still get, without what they answered: their sum.
-    [[nodiscard]] std::uint64_t hash() const { return hash_; }
+    [[nodiscard]] std::uint64_t hash() const { return totals_.hash; }
+    [[nodiscard]] const SessionTotals& totals() const { return totals_; }
 
   private:
     using ByUse = std::list<Session>;  // the longest unused first
@@ -106,7 +118,7 @@ class Sessions {
 
     std::uint64_t sessions_max_;
     Duration idle_max_;
-    std::uint64_t hash_ = 0;
+    SessionTotals totals_;
     ByUse by_use_;
     Sharded<tsl::robin_map<std::uint64_t, ByUse::iterator>> by_client_;
 

@@ -13,4 +13,9 @@ constexpr std::uint64_t change = 24;  // in the history
 constexpr std::uint64_t answer = 48;  // that is kept for its client
 constexpr std::uint64_t record = 96;  // of an answer, beside its key and value
 
+// What Machine::memory_bytes() adds to the contents. A live key has two records and a place in two indexes.
+constexpr std::uint64_t live_key = 152;
+constexpr std::uint64_t lease = 256;
+constexpr std::uint64_t session = 512;
+
 }  // namespace kvbus::machine::weights

@@ -24,7 +24,11 @@ std::string_view explain(Code code) {
         case Code::stale_request:
             return "sequence: already answered, and the answer forgotten; never applied again";
         case Code::overloaded:
-            return "session: too many writes of this client are not confirmed as answered; try again later";
+            return "session: too many writes of this client, or large replies to all clients, are not "
+                   "confirmed as answered; try again later";
+        case Code::outcome_unknown:
+            return "the write was applied, but its large reply was dropped for lack of memory; read the keys "
+                   "again";
         case Code::key_not_found:
             return "key: there is none of this name, so it has no value or lease to keep";
         case Code::lease_not_found:
@@ -91,10 +95,7 @@ std::string explain_write(Code code, const machine::Machine& machine, const mach
 }
 
 std::string explain_range(Code code, const machine::Machine& machine, const machine::RangeQuery& query) {
-    if (code != Code::too_large) return explain_revision(code, machine, query.revision);
-    return "range: the answer would take more than " +
-           std::to_string(machine::Limits{}.range_bytes_max >> 20) +
-           " MiB; narrow the range, or give a limit and go on from the last key";
+    return explain_revision(code, machine, query.revision);
 }
 
 bool Answers::admit_request(const Asker& asker, std::size_t bytes) {

@@ -33,6 +33,7 @@ class Answers {
     Answers(Replies& replies, std::uint64_t in_flight_requests_max, std::uint64_t in_flight_bytes_max)
         : port_(replies),
           requests_left_(in_flight_requests_max),
+          request_bytes_max_(in_flight_bytes_max),
           request_bytes_left_(in_flight_bytes_max),
           shares_(in_flight_requests_max, in_flight_bytes_max) {}
 
@@ -80,6 +81,12 @@ class Answers {
     // False: the client leaves too much unread for a reply of this size, and the request was refused.
     [[nodiscard]] bool admit_reply(const Asker& asker, std::size_t bytes = 0);
 
+    // Under memory pressure only a few bytes may be in flight, or one large request.
+    void throttle(bool is_throttled) { is_throttled_ = is_throttled; }
+    [[nodiscard]] bool is_throttling() const {
+        return is_throttled_ && bytes_in_flight() > request_bytes_max_ / 16;
+    }
+    [[nodiscard]] std::uint64_t bytes_in_flight() const { return request_bytes_max_ - request_bytes_left_; }
     [[nodiscard]] std::uint64_t requests_left() const { return requests_left_; }
     [[nodiscard]] std::uint64_t failures() const { return failures_; }  // as EndpointStatus::requests_failed
 
@@ -103,7 +110,9 @@ class Answers {
 
     Replies& port_;
     std::uint64_t requests_left_;  // that may still be admitted
+    std::uint64_t request_bytes_max_;
     std::uint64_t request_bytes_left_;
+    bool is_throttled_ = false;
     std::uint64_t failures_ = 0;
     Shares shares_;
     OnDenial on_denial_;

@@ -47,6 +47,7 @@ Result<void> apply_entry(machine::Machine& machine, const raft::Entry& entry, co
     if (batch.ok()) {
         machine.raise_level(batch.raised_to());
         machine.limit_history(batch.history_limits());
+        machine.limit_memory(batch.memory_limits());
         machine.advance(batch.time());
     }
     // In groups, so that the look-ups of a group wait for memory together.

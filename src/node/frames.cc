@@ -16,6 +16,13 @@ bool is_about_the_node(const wire::Request& request) {
            std::holds_alternative<wire::MembersRequest>(request.body);
 }
 
+// Keeps a message from advancing the commit index. False: it has to be dropped, as the bus may do.
+bool strip_commit(raft::Message& message) {
+    if (auto* heartbeat = std::get_if<raft::Heartbeat>(&message.body)) heartbeat->commit = {};
+    return !std::holds_alternative<raft::Append>(message.body) &&
+           !std::holds_alternative<raft::InstallSnapshot>(message.body);
+}
+
 // Empty when the frame is for this node.
 std::string_view flaw_of(const wire::PeerHeader& header, const Config& config) {
     if (header.cluster != config.cluster) return "it is from another cluster";
@@ -99,7 +106,7 @@ void Node::State::serve(Instant now, Asker asker, Instant deadline, wire::Reques
     if (const Result<void> allowed = check_at_intake(asker, request); !allowed)
         return answers.error(asker, allowed.error());
     if (!alarms.is_trusted() && !is_about_the_node(request))
-        return answers.error(asker, Code::unavailable, alarms.message(AlarmType::corrupt));
+        return answers.error(asker, Code::unavailable, alarms.why_untrusted());
     if (const auto refusal = health.refusal_alone(now); refusal && asker.type != wire::RequestType::status)
         return answers.error(asker, *refusal);
     if (replica.core.membership().voters.empty() && !is_about_the_node(request))
@@ -131,6 +138,7 @@ void Node::State::serve(Instant now, Asker asker, Instant deadline, wire::Reques
         [&](wire::SettingsRequest&) {
             answers.reply(asker, wire::append_settings_reply, SettingList{.settings = config.settings});
         },
+        [&](wire::DefragmentRequest&) { memory.serve_defragment(std::move(asker), deadline); },
         [&](wire::UsageRequest& usage) { reads.serve_read(std::move(asker), deadline, usage); },
         [&](wire::Bearer&) {
             refuse(now, asker, {Code::malformed, "no request follows the bearer"});
@@ -185,6 +193,7 @@ void Node::State::deliver(Instant now, NodeId from, wire::PeerBody& body) {
     if (membership.dismiss(now, from, body)) return;
     const Overloaded to_its_part{
         [&](raft::Message& message) {
+            if (snapshots.has_dropped_state() && !strip_commit(message)) return;
             if (!newcomer.passes_over(now, from, message, replica.core.membership()))
                 replica.core.step(now, from, message);
         },

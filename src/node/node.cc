@@ -63,6 +63,7 @@ void Node::State::turn(Instant now) {
     right_of_way.turn_began(now, writes.any_pending(), counters.writes_applied);
     audit.set_time(now);
     clients.settle(now);
+    if (withheld && !snapshots.throttles_log()) keep_promises(now, *std::exchange(withheld, std::nullopt));
     replica.core.tick(now);
     membership.turn(now);
     full_disk.turn(now);
@@ -89,12 +90,13 @@ void Node::State::turn(Instant now) {
     member_changes.answer(now);
     health.log_outage(now, newcomer.has_nothing(), snapshots.is_fetching());
     if (health.verify(now)) on_standing_changed(now);
+    if (snapshots.needs_state_dropped()) drop_state(now);
     // Replies to writes do not wait for this turn's part of a sweep, a large read or the watches.
     if (replica.machine.unswept_through() || reads.deadline() <= now) send_replies();
     if (right_of_way.holds()) {
         reads.answer_granted(now);
     } else {
-        replica.machine.sweep();
+        if (memory.should_sweep()) replica.machine.sweep();
         reads.answer(now);
     }
     if (const auto refusal = full_disk.refusal_of_waiting_reads()) reads.refuse_waiting_for_entries(*refusal);
@@ -102,8 +104,31 @@ void Node::State::turn(Instant now) {
     send_replies();
 
     // No reply waits for a step of a snapshot, but those to requests for a backup.
+    manage_memory(now);
     if (!right_of_way.holds()) snapshots.turn(now, alarms.is_trusted());
     counters.client_frames_out += answers.flush();
+}
+
+void Node::State::manage_memory(Instant now) {
+    memory.turn(now);
+    for (const Asker& asker : memory.take_defragmented(now))
+        answers.reply(asker, wire::append_status_reply, status(now));
+    membership.set_state_bytes_max(memory.state_bytes_max(snapshots.is_fetching()));
+    // At a follower too: its first entry as a leader must carry the limits.
+    if (replica.machine.level() >= machine::level_memory_limits)
+        writes.limit_memory(now, memory_limits_for(config, membership.members().lowest_state_bytes_max()));
+    // A running snapshot would have to write out all that is released, while writers wait for that memory.
+    if (alarms.is_raised(AlarmType::memory) && replica.machine.has_release_backlog())
+        snapshots.yield_to_memory();
+}
+
+// Until on_installed() the node only votes. Its commit index stands still: see deliver().
+void Node::State::drop_state(Instant now) {
+    alarms.set_state_dropped(!mutated(Mutant::dropped_state_serves_reads));
+    replica.core.abstain(now, true);
+    on_standing_changed(now);
+    reads.on_values_moved();
+    snapshots.drop_state_and_load();
 }
 
 void Node::State::send_replies() {
@@ -150,6 +175,7 @@ void Node::State::keep_promises(Instant now, raft::WriteId through) {
 
 void Node::State::apply(Instant now, const raft::Entry& entry) {
     const machine::Machine& machine = replica.machine;
+    KV_CHECK(!snapshots.has_dropped_state(), "nothing commits at a node without its state");
     const std::uint64_t visited_before = machine.keys_visited();
     const machine::Level level_before = machine.level();
     const std::size_t cluster_keys_before = machine.auth().state().cluster_keys.size();
@@ -157,6 +183,7 @@ void Node::State::apply(Instant now, const raft::Entry& entry) {
     if (mutated(Mutant::state_differs_on_one_node)) differ_on_purpose(config.self, replica);
     health.verifier().applied(entry.id.index, machine.replica_hash());
     if (config.archive) config.archive(entry, machine.state_hash());
+    memory.applied(entry);
     snapshots.applied(entry, machine.keys_visited() - visited_before);
     if (entry.type == raft::EntryType::membership) membership.on_members_applied();
     if (machine.auth().state().cluster_keys.size() != cluster_keys_before)
@@ -182,7 +209,9 @@ void Node::State::on_role(Instant now, const raft::Role& role) {
     writes.began_leading(now);
 }
 
-void Node::State::on_installed() {
+void Node::State::on_installed(Instant now) {
+    alarms.set_state_dropped(false);
+    replica.core.abstain(now, !alarms.is_trusted());
     ++counters.snapshots_installed;
     health.verifier().installed(replica.applied.index, replica.machine.replica_hash());
     reads.on_map_replaced();
@@ -193,7 +222,7 @@ void Node::State::on_installed() {
 
 void Node::State::on_standing_changed(Instant now) {
     if (!alarms.is_trusted()) {
-        const Error why{Code::unavailable, alarms.message(AlarmType::corrupt)};
+        const Error why{Code::unavailable, alarms.why_untrusted()};
         reads.refuse_waiting_for_changes(why);
         snapshots.abandon(why);
     }
@@ -238,6 +267,8 @@ void Node::change_settings(Instant now, const Config& config) {
     own.request_timeout = config.request_timeout;
     own.disk_free_bytes_min = config.disk_free_bytes_min;
     own.memory_limit_bytes = config.memory_limit_bytes;
+    own.memory = config.memory;
+    own.history_age_min = config.history_age_min;
     own.machine.history = config.machine.history;
     own.snapshots = config.snapshots;
     own.txn_operations_max = config.txn_operations_max;
@@ -254,8 +285,17 @@ bool Node::may_stop(Instant now) const {
     return state_->resignation.may_stop(now);
 }
 
+// To Raft a withheld completion is a slow disk, so its flow control slows the writers, at a leader or a
+// follower.
 void Node::persisted(Instant now, raft::WriteId through) {
+    state_->withheld = through;
+    if (state_->snapshots.throttles_log()) return sometimes(Sometimes::log_waits_for_snapshot_queue);
+    state_->withheld.reset();
     state_->keep_promises(now, through);
+}
+
+bool Node::has_lost_state() const {
+    return state_->snapshots.has_lost_state();
 }
 void Node::fetched(Instant now, const raft::LogFetch& fetch, std::vector<raft::Entry> entries) {
     state_->replica.core.fetched(now, fetch, std::move(entries));
@@ -271,7 +311,7 @@ void Node::unpublished(std::uint64_t snapshot) {
     state_->snapshots.unpublished(snapshot);
 }
 void Node::loaded(Instant now, const wire::SnapshotManifest& manifest, Result<machine::Machine> machine) {
-    if (state_->snapshots.install(now, manifest, std::move(machine))) state_->on_installed();
+    if (state_->snapshots.install(now, manifest, std::move(machine))) state_->on_installed(now);
 }
 void Node::chunk_read(Instant, const wire::SnapshotChunk& chunk) {
     state_->snapshots.chunk_read(chunk);
@@ -280,13 +320,15 @@ void Node::chunk_read(Instant, const wire::SnapshotChunk& chunk) {
 Instant Node::deadline() const {
     const State& node = *state_;
     // Only a turn that is not paused can tell that there is no long work, such as a snapshot that is due.
-    const bool is_due = node.replica.machine.unswept_through() || node.right_of_way.holds();
+    const bool is_due = node.memory.should_sweep() || node.right_of_way.holds();
     const Instant long_work = is_due ? at_once : std::min(node.reads.deadline(), node.snapshots.deadline());
     return std::min({node.replica.core.deadline(), node.membership.members().deadline(),
                      node.member_changes.deadline(), node.health.deadline(), node.bootstrap.deadline(),
                      std::max(long_work, node.right_of_way.pause_end(node.writes.any_pending())),
                      node.writes.deadline(), node.logins.deadline(), node.resignation.deadline(),
-                     node.next_expiry, node.last_turn + standstill_max(node.config) / 2});
+                     node.next_expiry, node.memory.deadline(),
+                     node.withheld ? node.last_turn + disk_pause : never,
+                     node.last_turn + standstill_max(node.config) / 2});
 }
 
 bool Node::stood_still(Instant now) const {

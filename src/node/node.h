@@ -6,8 +6,8 @@
 // proposes the open batch, takes the core's Ready once, and hands out what came of it. Batching falls out of
 // that; there are no timers for it.
 //
-// The work is done by seven parts, a folder each: auth, clients, membership, snapshots, health, reads and
-// writes (state.h).
+// The work is done by eight parts, a folder each: auth, clients, membership, snapshots, health, reads, memory
+// and writes (state.h).
 #pragma once
 
 #include <algorithm>
@@ -24,6 +24,7 @@
 
 #include "machine/machine.h"
 #include "node/health.h"
+#include "node/memory/budget.h"
 #include "node/ports.h"
 #include "node/snapshot_policy.h"
 #include "raft/core.h"
@@ -81,6 +82,9 @@ struct Config {
     SnapshotPolicy snapshots;
     std::uint64_t disk_free_bytes_min = 64 << 20;  // below it writes are refused that may grow
     std::uint64_t memory_limit_bytes = 0;          // above it the same; 0: none
+    MemoryBudget memory;
+    Duration history_age_min{};               // machine::MemoryLimits
+    ProcessMemory* process_memory = nullptr;  // optional; outlives the node
     // Fills in the figures of the status that only the process around the node knows; optional.
     std::function<void(wire::NodeStatus&)> add_process_figures;
     // Gets each entry once it is applied; optional.
@@ -135,8 +139,8 @@ class Node {
     // next turn, and no turn counts as slow (right_of_way.h).
     void turn_ended(Instant now);
 
-    // Takes request_timeout, disk_free_bytes_min, memory_limit_bytes, machine.history, snapshots,
-    // txn_operations_max and settings from there.
+    // Takes request_timeout, disk_free_bytes_min, memory_limit_bytes, memory, history_age_min,
+    // machine.history, snapshots, txn_operations_max and settings from there.
     void change_settings(Instant now, const Config& config);
 
     // A leader first hands over, for an election timeout at most. A second call ends that wait.
@@ -154,6 +158,9 @@ class Node {
     // Whether this node was a member of the cluster, and is none any more: its process must end, and what it
     // holds is of no use to anybody.
     [[nodiscard]] bool is_removed() const;
+    // Whether the node dropped its state for a snapshot that then failed to load. The process must end; its
+    // disk has the former state.
+    [[nodiscard]] bool has_lost_state() const;
 
     [[nodiscard]] Admission admission(Port port, std::string_view key) const;
     // The fingerprint of other keys that this node found in the state as a leader; it serves nobody then.

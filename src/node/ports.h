@@ -1,4 +1,4 @@
-// What a node needs from the outside: three interfaces with two implementations each, the real one and the
+// What a node needs from the outside: interfaces with two implementations each, the real one and the
 // simulated one. All calls come from the loop thread; none blocks; results come back through node/node.h.
 #pragma once
 
@@ -82,6 +82,10 @@ class Disk {
     // Makes received chunks durable, checks them all and builds the machine: for Node::loaded(). A write may
     // then install the snapshot. An error when the disk had no room for it.
     virtual void load(wire::SnapshotManifest manifest) = 0;
+    // The same, but the reported machine may be empty, so that the check takes no memory.
+    virtual void verify(wire::SnapshotManifest manifest) { load(std::move(manifest)); }
+    // The log waits for the queued chunks, so they may have the disk to themselves.
+    virtual void hurry_chunks() {}
     virtual void discard(std::uint64_t snapshot) = 0;  // the chunks of one that is not current
     virtual void read(wire::ChunkName chunk) = 0;      // of the current one; for Node::chunk_read()
 
@@ -122,11 +126,23 @@ class Replies {
     // large one when all clients together leave too much.
     [[nodiscard]] virtual bool has_room(const Route& /*route*/, std::size_t /*bytes*/) const { return true; }
 
+    virtual void conserve_memory(bool /*conserves*/) {}  // has_room() allows less meanwhile
+    [[nodiscard]] virtual std::uint64_t buffered_bytes() const { return 0; }
     [[nodiscard]] virtual std::vector<OpenConnection> connections() const { return {}; }
     [[nodiscard]] virtual std::string address_of(std::uint32_t /*connection*/) const {
         return {};
     }                                                                                 // empty: it is gone
     [[nodiscard]] virtual bool close(std::uint32_t /*connection*/) { return false; }  // false: it is gone
+};
+
+// The memory of the process around a node.
+class ProcessMemory {
+  public:
+    virtual ~ProcessMemory() = default;
+    // The resident anonymous bytes. Freed memory goes back to the system first, if that seems worthwhile;
+    // `in_use` is what the node can account for.
+    [[nodiscard]] virtual std::uint64_t measure(std::uint64_t in_use, bool is_under_pressure) = 0;
+    virtual void return_freed() = 0;
 };
 
 }  // namespace kvbus::node

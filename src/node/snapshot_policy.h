@@ -23,9 +23,7 @@ struct SnapshotPolicy {
     std::size_t chunk_bytes = wire::limits::snapshot_chunk_bytes;
 };
 
-// While more bytes of chunks than this wait for the disk, none are added; it is looked at again after a
-// pause.
-inline constexpr std::uint64_t chunk_bytes_waiting_max = 8 << 20;
+// A long queue of chunks (MemoryBudget::SnapshotQueue) is looked at again after this pause.
 inline constexpr Duration disk_pause = std::chrono::milliseconds{1};
 // Of the free disk space, for the log meanwhile.
 inline constexpr std::uint64_t bytes_left_to_log = 16 << 20;

@@ -11,6 +11,7 @@
 #include "node/membership/bootstrap.h"
 #include "node/membership/member_changes.h"
 #include "node/membership/newcomer.h"
+#include "node/memory/governor.h"
 #include "node/node.h"
 #include "node/promises.h"
 #include "node/refusal_log.h"
@@ -52,7 +53,9 @@ struct Node::State {
     void keep_promises(Instant now, raft::WriteId through);
     void apply(Instant now, const raft::Entry& entry);
     void on_role(Instant now, const raft::Role& role);
-    void on_installed();
+    void manage_memory(Instant now);
+    void drop_state(Instant now);
+    void on_installed(Instant now);
     void on_standing_changed(Instant now);
     void expire(Instant now);
     void update_reply_header();
@@ -88,12 +91,15 @@ struct Node::State {
 
     Snapshots snapshots;
     Reads reads{config, replica, alarms, snapshots, logins, answers, counters};
+    MemoryGovernor memory{config, replica, ports, alarms, reads, answers};
     Writes writes{config, replica, membership.members(), alarms, full_disk, reads, gate, audit,
                   peers,  answers};
 
     RefusalLog client_refusals{"node " + config.name + " refuses a client's request"};
     RefusalLog peer_refusals{"node " + config.name + " drops a frame at its peer port"};
     RightOfWay right_of_way;
+    std::optional<raft::WriteId>
+        withheld;  // durable, but not told to the core while the snapshot queue is long
     Instant next_expiry = never;
     Instant started;
     Instant last_turn = started;

@@ -52,6 +52,8 @@ wire::NodeStatus Node::State::status(Instant now) const {
     status.leases = machine.lease_count();
     status.memory_bytes = machine.memory_bytes();
     status.level = machine.level().value;
+    memory.add_figures(status);
+    if (snapshots.has_dropped_state()) status.applied = status.state_hash = 0;
 
     const Disk::Usage disk = ports.disk.usage();
     status.disk_bytes = disk.bytes;

@@ -264,6 +264,14 @@ void Core::set_room(Room room) {
     state_->room = room;
 }
 
+void Core::set_log_window(std::uint64_t bytes) {
+    state_->log_window_bytes = bytes;
+}
+
+std::uint64_t Core::log_bytes() const {
+    return state_->log.bytes_after(state_->log.base().index);
+}
+
 bool Core::most_have_room() const {
     return state_->leadership && raft::most_have_room(*state_);
 }
@@ -293,7 +301,7 @@ Ready Core::take() {
     ready.offer = take_offer(state);
     ready.role = take_role(state);
     ready.has_new_members = std::exchange(state.has_new_members, false);
-    state.log.shrink(state.applied, state.config.log_window_bytes);
+    state.log.shrink(state.applied, state.log_window_bytes);
     return ready;
 }
 

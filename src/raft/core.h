@@ -135,6 +135,8 @@ class Core {
     // new to it, as if they had been lost on the way; it hears its leader, votes and acknowledges what it
     // has. When it leads, propose() refuses.
     void set_room(Room room);
+    void set_log_window(std::uint64_t bytes);       // in place of Config::log_window_bytes
+    [[nodiscard]] std::uint64_t log_bytes() const;  // of the entries in memory
 
     // Whether a majority has enough room for writes that grow, as far as this leader heard; who says nothing
     // of it counts as having it. False when this node does not lead.

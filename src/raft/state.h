@@ -91,6 +91,7 @@ struct Core::State {
     Term term;
     NodeId vote;
     Log log;
+    std::uint64_t log_window_bytes = config.log_window_bytes;
     EntryId log_start;  // the entry before the first on disk; memory may still hold some of what is gone
     Index commit;
     Index applied;  // handed out

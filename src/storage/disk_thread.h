@@ -49,6 +49,8 @@ class DiskThread final : public node::Disk {
     void store(wire::SnapshotChunk chunk) override;
     void publish(wire::SnapshotManifest manifest, Index drop_through) override;
     void load(wire::SnapshotManifest manifest) override;
+    void verify(wire::SnapshotManifest manifest) override { snapshots_->verify(std::move(manifest)); }
+    void hurry_chunks() override { snapshots_->hurry(); }
     void discard(std::uint64_t snapshot) override;
     void read(wire::ChunkName chunk) override;
     void mark_corrupt(std::optional<std::string> why) override;

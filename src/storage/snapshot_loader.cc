@@ -60,4 +60,15 @@ Result<machine::Machine> open_machine(SnapshotStore& files, const wire::Snapshot
     return load_machine(files, manifest, limits, when_read);
 }
 
+Result<void> verify_chunks(const SnapshotStore& files, const wire::SnapshotManifest& manifest) {
+    std::uint64_t hash = 0;
+    for (std::uint64_t place = 0; const auto name = wire::chunk_at(manifest, place); ++place) {
+        const auto bytes = read_present(files, *name);
+        if (!bytes.ok()) return bytes.error();
+        hash += wire::hash_of(*name, *bytes);
+    }
+    if (hash == manifest.hash) return {};
+    return Error{Code::damaged, "the chunks of the snapshot do not have the hash of its manifest"};
+}
+
 }  // namespace kvbus::storage

@@ -25,4 +25,7 @@ namespace kvbus::storage {
                                                     const machine::Limits& limits,
                                                     const std::function<void()>& when_read = {});
 
+// Reads all chunks, and compares their hash with the manifest's. Errors: as above.
+[[nodiscard]] Result<void> verify_chunks(const SnapshotStore& files, const wire::SnapshotManifest& manifest);
+
 }  // namespace kvbus::storage

@@ -52,7 +52,11 @@ void SnapshotThread::sync(std::uint64_t snapshot) {
 }
 
 void SnapshotThread::load(wire::SnapshotManifest manifest) {
-    add([this, manifest = std::move(manifest)] { return load_now(manifest); });
+    add([this, manifest = std::move(manifest)] { return load_now(manifest, true); });
+}
+
+void SnapshotThread::verify(wire::SnapshotManifest manifest) {
+    add([this, manifest = std::move(manifest)] { return load_now(manifest, false); });
 }
 
 void SnapshotThread::remove(std::uint64_t snapshot) {
@@ -105,8 +109,9 @@ Result<void> SnapshotThread::store_now(const wire::SnapshotChunk& chunk) {
     const Instant begun = monotonic_now();
     const std::uint64_t snapshot = chunk.name.snapshot;
     auto stored = lost_.contains(snapshot) ? Result<void>{} : give_up_when_full(snapshot, write(chunk));
-    rest(monotonic_now() - begun);
-    bytes_waiting_.fetch_sub(chunk.bytes.size(), std::memory_order_relaxed);
+    if (!hurries_.load(std::memory_order_relaxed)) rest(monotonic_now() - begun);
+    if (bytes_waiting_.fetch_sub(chunk.bytes.size(), std::memory_order_relaxed) == chunk.bytes.size())
+        hurries_.store(false, std::memory_order_relaxed);
     return stored;
 }
 
@@ -130,12 +135,16 @@ Result<void> SnapshotThread::give_up_when_full(std::uint64_t snapshot, const Res
 }
 
 // A snapshot that cannot be used is no failure: it came from outside.
-Result<void> SnapshotThread::load_now(const wire::SnapshotManifest& manifest) {
+Result<void> SnapshotThread::load_now(const wire::SnapshotManifest& manifest, bool builds) {
     const std::uint64_t snapshot = manifest.meta.id;
     if (auto synced = sync_now(snapshot); !synced.ok()) return synced;
-    const auto lost = lost_.find(snapshot);
-    reports_.loaded(manifest, lost == lost_.end() ? load_machine(files_, manifest, limits_)
-                                                  : Result<machine::Machine>(lost->second));
+    const auto load = [&]() -> Result<machine::Machine> {
+        if (const auto lost = lost_.find(snapshot); lost != lost_.end()) return lost->second;
+        if (builds) return load_machine(files_, manifest, limits_);
+        if (const auto verified = verify_chunks(files_, manifest); !verified.ok()) return verified.error();
+        return machine::Machine();
+    };
+    reports_.loaded(manifest, load());
     return {};
 }
 

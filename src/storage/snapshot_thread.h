@@ -40,8 +40,10 @@ class SnapshotThread {
     SnapshotThread& operator=(const SnapshotThread&) = delete;
 
     void store(wire::SnapshotChunk chunk);
-    void sync(std::uint64_t snapshot);           // makes durable what was stored of it
-    void load(wire::SnapshotManifest manifest);  // the same, and builds the machine
+    void sync(std::uint64_t snapshot);             // makes durable what was stored of it
+    void load(wire::SnapshotManifest manifest);    // the same, and builds the machine
+    void verify(wire::SnapshotManifest manifest);  // as load(), but reports an empty machine
+    void hurry() { hurries_.store(true, std::memory_order_relaxed); }  // no rest until the queue is empty
     void remove(std::uint64_t snapshot);
     void read(wire::ChunkName chunk);  // reported without bytes when there is none
 
@@ -62,7 +64,7 @@ class SnapshotThread {
     Result<void> write(const wire::SnapshotChunk& chunk);
     Result<void> sync_now(std::uint64_t snapshot);
     Result<void> give_up_when_full(std::uint64_t snapshot, const Result<void>& done);
-    Result<void> load_now(const wire::SnapshotManifest& manifest);
+    Result<void> load_now(const wire::SnapshotManifest& manifest, bool builds);
     Result<void> read_now(const wire::ChunkName& chunk);
 
     SnapshotStore files_;  // these four are the thread's
@@ -71,6 +73,7 @@ class SnapshotThread {
     Reports reports_;
 
     std::atomic<std::uint64_t> bytes_waiting_ = 0;
+    std::atomic<bool> hurries_ = false;
     std::mutex mutex_;
     std::condition_variable work_arrived_;
     std::deque<Work> queue_;

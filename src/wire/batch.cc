@@ -45,8 +45,9 @@ std::size_t command_bytes_max(const machine::Command& command) {
     return head_bytes_max + array_bytes_max([&](auto& io) { fields(io, command); });
 }
 
-BatchBuilder::BatchBuilder(const machine::HistoryLimits& limits, machine::Level raised_to)
-    : limits_(limits), raised_to_(raised_to) {
+BatchBuilder::BatchBuilder(const machine::HistoryLimits& limits, machine::Level raised_to,
+                           const machine::MemoryLimits& memory)
+    : limits_(limits), raised_to_(raised_to), memory_(memory) {
     clear();
 }
 
@@ -62,7 +63,7 @@ std::string_view BatchBuilder::finish(machine::ClusterTime time) {
 
 void BatchBuilder::clear() {
     bytes_.clear();
-    const BatchHead head{.history = limits_, .raised_to = raised_to_};
+    const BatchHead head{.history = limits_, .raised_to = raised_to_, .memory = memory_};
     append_array(bytes_, [&](auto& io) { fields(io, head); });
     commands_ = 0;
 }
@@ -74,6 +75,7 @@ BatchReader::BatchReader(std::string_view bytes) {
     time_ = head.time.value;
     history_limits_ = head.history;
     raised_to_ = head.raised_to;
+    memory_ = head.memory;
     ok_ = reader.ok();
     if (ok_) rest_ = reader.rest();
 }

@@ -58,6 +58,7 @@ enum class RequestType : std::uint8_t {
     settings = 26,
     usage = 27,
     use_token = 28,
+    defragment = 29,
 };
 constexpr RequestType unknown_type{};  // in a reply to a request whose type could not be read
 
@@ -142,6 +143,7 @@ struct ConnectionsRequest {
     std::uint64_t to_close = 0;  // the id of one; the reply then lists none
 };
 struct SettingsRequest {};
+struct DefragmentRequest {};  // answered with the status, once the node has returned its free memory
 struct UsageRequest {
     std::string prefix;
     std::uint8_t separator = '/';
@@ -151,7 +153,8 @@ struct UsageRequest {
 using RequestBody =
     std::variant<machine::Command, RangeRequest, StatusRequest, MembersRequest, LeaseStatusRequest,
                  LeasesRequest, WatchRequest, SnapshotRequest, SnapshotChunkRequest, MemberChange, Addressee,
-                 AuthRequest, LoginRequest, Bearer, ConnectionsRequest, SettingsRequest, UsageRequest>;
+                 AuthRequest, LoginRequest, Bearer, ConnectionsRequest, SettingsRequest, UsageRequest,
+                 DefragmentRequest>;
 
 struct Request {
     std::uint64_t id = 0;          // chosen by the client, echoed in the reply

@@ -15,7 +15,16 @@ struct NodeStatus : EndpointStatus {
     std::uint64_t peer_frames_dropped = 0;  // although the peer was connected
     std::uint64_t archive_lag_ms = 0;       // the age of the oldest entry that the archive has not synced
     std::string filesystem_warning{};       // why the data directory's filesystem is unsuitable
-    std::vector<Member> members{};          // for the status page; not on the wire
+    // See wire/schema/status.h.
+    std::uint64_t memory_budget_bytes = 0;
+    std::uint64_t memory_pressure = 0;
+    std::uint64_t saved_replies_bytes = 0;
+    std::uint64_t fragmented_bytes = 0;
+    std::uint64_t log_cache_bytes = 0;
+    std::uint64_t watch_cache_bytes = 0;
+    std::uint64_t snapshot_queue_bytes = 0;
+    std::uint64_t network_buffer_bytes = 0;
+    std::vector<Member> members{};  // for the status page; not on the wire
 };
 
 }  // namespace kvbus::wire

@@ -42,6 +42,7 @@ struct Greeting {
     std::string plain_url{};  // for clients without a key
 
     std::string etcd_urls{};
+    std::uint64_t state_bytes_max = 0;  // above which the sender needs history to be compacted; 0: no limit
 };
 
 // Writes that arrived at a node that does not lead.

@@ -121,6 +121,13 @@ void draw_history_bounds(Random dice, Plan& plan) {
     if (kind == 2) plan.history_age_us_max = magnitude(dice, 10'000, 10'000'000);
 }
 
+void draw_memory(Random dice, Plan& plan) {
+    if (dice.chance(0.25)) plan.scarce_memory = 1;
+    if (!has_bounded_history(plan)) return;
+    if (dice.chance(0.5)) plan.scarce_memory = 2;
+    if (dice.chance(0.5)) plan.history_age_us_min = magnitude(dice, 100'000, 10'000'000);
+}
+
 void draw_load(Random dice, Plan& plan) {
     plan.clients = dice.between(1, 6);
     if (dice.chance(0.5)) plan.raw_clients = dice.between(1, 3);
@@ -137,6 +144,7 @@ void draw_load(Random dice, Plan& plan) {
     if (calm == 0) plan.clients = plan.raw_clients = 0;  // idle
     draw_mix(Random{dice.next()}, plan);
     draw_history_bounds(Random{dice.next()}, plan);
+    draw_memory(Random{dice.next()}, plan);
 }
 
 // Log and chunks are small, so that there are many snapshots, of many chunks each, and it is easy to fall

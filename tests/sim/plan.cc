@@ -90,6 +90,8 @@ void visit_fields(P& plan, Visitor&& visit) {
     visit("history_bytes_max", plan.history_bytes_max);
     visit("history_revisions_max", plan.history_revisions_max);
     visit("history_age_us_max", plan.history_age_us_max);
+    visit("history_age_us_min", plan.history_age_us_min);
+    visit("scarce_memory", plan.scarce_memory);
     visit("precautions", plan.precautions);
 }
 
@@ -111,7 +113,7 @@ bool changes_members(const Plan& plan) {
 
 bool has_bounded_history(const Plan& plan) {
     return plan.history_bytes_max != Plan{}.history_bytes_max || plan.history_revisions_max > 0 ||
-           plan.history_age_us_max > 0;
+           plan.history_age_us_max > 0 || plan.scarce_memory == 2;
 }
 
 std::uint64_t vote_lag_bytes_max(const Plan& plan) {

@@ -133,6 +133,10 @@ struct Plan {
     std::uint64_t history_bytes_max = 1 << 30;
     std::uint64_t history_revisions_max = 0;
     std::uint64_t history_age_us_max = 0;
+    std::uint64_t history_age_us_min = 0;
+    // 1: no snapshot fits beside the state. 2: each process is under changing memory pressure. With either,
+    // values are defragmented at once, and a slow disk fills the snapshot queue.
+    std::uint64_t scarce_memory = 0;
 
     // 0: the checker lets a broken rule pass, and stops at the damage that follows (scenario/checker.h).
     std::uint64_t precautions = 1;

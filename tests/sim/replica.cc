@@ -151,8 +151,8 @@ void Replica::start() {
     connected_.clear();
     node::Boot boot = this->boot();
     const Index base = boot.raft.base.index;
-    node_ =
-        std::make_unique<node::Node>(config(), std::move(boot), node::Ports{*this, disk_, *this}, clock());
+    node_ = std::make_unique<node::Node>(memory_.applied_to(config()), std::move(boot),
+                                         node::Ports{*this, disk_, *this}, clock());
     environment_.checker.booted(id_, *node_, base);
     plan_turn(environment_.agenda.now());
 }
@@ -307,6 +307,7 @@ void Replica::turn() {
     if (node_->machine().level() > reads_)
         throw Violation(std::to_string(id_.value) +
                         " runs a release that cannot read what the cluster writes");
+    if (node_->has_lost_state()) return environment_.process_died(id_, Duration{});
     if (node_->is_removed()) {
         removed_ = true;
         return environment_.process_died(id_, Duration{});

@@ -14,6 +14,7 @@
 #include "sim/agenda.h"
 #include "sim/disk.h"
 #include "sim/plan.h"
+#include "sim/scarce_memory.h"
 #include "sim/step_checker.h"
 
 namespace kvbus::sim {
@@ -79,6 +80,7 @@ class Replica final : private node::Transport, private node::Replies {
 
     NodeId id_;
     Environment environment_;
+    ScarceMemory memory_{environment_.plan, environment_.agenda, id_};
     SimulatedDisk disk_;
     std::int64_t drift_ppm_ = 0;
     Duration clock_offset_{};

@@ -222,6 +222,12 @@ constexpr std::array mutants_in_order = std::to_array<MutantInfo>({
      "A write that older releases cannot read comes into the log before the cluster's level allows it.",
      "Nothing new is written until all members can read it."},
 
+    {Mutant::compaction_by_local_memory, "compaction-by-local-memory",
+     "A node counts its own fragmentation when it compacts history.",
+     "Only the log decides what is compacted."},
+    {Mutant::dropped_state_serves_reads, "dropped-state-serves-reads",
+     "A node serves reads after it has dropped its state for a snapshot.",
+     "A node without its state sends clients elsewhere."},
     {Mutant::state_differs_on_one_node, "state-differs-on-one-node",
      "One node grants a lease, now and then, that no entry of the log asks for.",
      "The state of a node follows from the log alone. §2"},

@@ -153,6 +153,11 @@ constexpr std::array states_in_order = std::to_array<SometimesInfo>({
     {Sometimes::received_snapshot_refused, "received-snapshot-refused"},
     {Sometimes::state_checked_too_late, "state-checked-too-late"},
     {Sometimes::state_check_waits_for_the_map, "state-check-waits-for-the-map"},
+    {Sometimes::value_moved, "value-moved"},
+    {Sometimes::history_yields_to_memory, "history-yields-to-memory"},
+    {Sometimes::state_dropped_for_snapshot, "state-dropped-for-snapshot"},
+    {Sometimes::log_waits_for_snapshot_queue, "log-waits-for-snapshot-queue"},
+    {Sometimes::snapshot_yields_to_memory, "snapshot-yields-to-memory"},
 });
 
 constexpr bool lists_all_states() {

@@ -136,6 +136,8 @@ kvbus_python_test(older_node system-upgrade -m unittest releases.older_node_test
 kvbus_python_test(security_upgrade system-upgrade -m unittest security.renewal_test.TakingUpKeys FIXTURES older_release)
 
 kvbus_python_test(manual_reference system -m unittest manual.reference_test)
+kvbus_python_test(memory_quick system -m unittest memory.node_test.Quick)
+kvbus_python_test(memory_large system-memory -m unittest memory.node_test.Large)
 kvbus_python_test(manual_procedures system-manual -m unittest manual.procedures_test FIXTURES etcd previous_release)
 
 kvbus_python_test(kvbench_test system kvbench_test.py $<TARGET_FILE_DIR:kvbench>)

@@ -16,6 +16,10 @@ long_proofs=(
     'bin/failover_test --trials 20 --median-at-most-ms 20 --at-most-ms 200'
     'bin/restart_bench --at-most-ms 1500 --rss-max 450 --disk-max 500'
     'bin/overwrite_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m memory.enforced_limit 128'
+    'env -C ../tests/system /usr/bin/python3 -B -m memory.enforced_limit 512'
+    'env -C ../tests/system /usr/bin/python3 -B -m memory.enforced_limit 2048'
+    'env -C ../tests/system /usr/bin/python3 -B -m memory.large_state'
     'bin/watch_test --rounds 10'
     '../tests/system/releases/test.sh .. . --rounds 10'
     'bin/bus_tests --gtest_filter=Loop.DoesNotSpin'
@@ -58,7 +62,7 @@ long_tests() {
     plan $((2 + ${#chosen[@]}))
     step 'packages'
     install_packages "${packages_to_test[@]}" "${packages_of_system_tests[@]}"
-    [[ ${chosen[*]} != *--kernel* ]] || install_packages user-mode-linux
+    [[ ! ${chosen[*]} =~ --kernel|enforced_limit ]] || install_packages user-mode-linux e2fsprogs
     [[ ${chosen[*]} != *arm64* ]] || install_packages lintian
     [[ ! ${chosen[*]} =~ browser|page_test ]] || install_packages chromium chromium-driver python3-selenium
     [[ ${chosen[*]} != *systemd* ]] || install_packages debootstrap systemd-container

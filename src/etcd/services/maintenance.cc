@@ -1,6 +1,7 @@
 // The services Maintenance and Health. They tell of the node beside this kvetcd.
 #include <algorithm>
 
+#include "client/extensions.h"
 #include "etcd/pages.h"
 #include "etcd/services/services.h"
 #include "etcd/services/translation.h"
@@ -106,12 +107,10 @@ void alarm(Call& call, pb::AlarmRequest& request) {
     call.answer(reply);
 }
 
-// There is nothing to do, but as with etcd it is root's to ask.
 OrStatus<pb::Done> defragment(const Caller& caller, const pb::Empty& /*request*/) {
-    if (caller.gateway.options.gateway_key.empty()) return pb::Done{};
-    const Result<AuthResult> auth = caller.client.auth();
-    if (!auth) return status_of(auth.error());
-    if (auth->state.is_enabled && !is_of_root(*auth)) return errors::denied;
+    const auto done = client::defragment(caller.client, caller.gateway.cluster.own_endpoint());
+    // A node of an older release has nothing to defragment.
+    if (!done && done.error().code != Code::unsupported) return status_of(done.error());
     return pb::Done{};
 }
 

@@ -26,7 +26,12 @@ void RetainedEvents::add(EventPosition position, const Event& event) {
     Copy& copy = copies_.emplace_back(Copy{position, owned(event.record), std::nullopt});
     if (event.previous) copy.previous = owned(*event.previous);
     bytes_ += copy.bytes();
-    while (bytes_ > bytes_max)
+    limit(limit_);
+}
+
+void RetainedEvents::limit(std::size_t bytes) {
+    limit_ = bytes;
+    while (bytes_ > limit_)
         drop_oldest();
 }
 

@@ -26,6 +26,8 @@ class RetainedEvents {
 
     // Events before `position` are no longer needed.
     void retain_from(EventPosition position);
+    void limit(std::size_t bytes);  // in place of bytes_max
+    [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
     // The History releases its oldest event. `event` is called only when a copy is needed.
     void on_release(Revision revision, const auto& event) {
@@ -53,6 +55,7 @@ class RetainedEvents {
 
     std::deque<Copy> copies_;
     std::size_t bytes_ = 0;
+    std::size_t limit_ = bytes_max;
     EventPosition first_;
     EventPosition end_;
     EventPosition needed_ = EventPosition::none();

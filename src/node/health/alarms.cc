@@ -38,7 +38,7 @@ void Alarms::measure(Instant now, const Disk::Usage& disk, std::uint64_t memory)
     } else if (disk_free >= limits_.disk_free_min / last_reserve) {
         takes_entries_ = true;
     }
-    if (limits_.memory_max > 0 && memory > limits_.memory_max) {
+    if (exhausted_at_ > 0 || (limits_.memory_max > 0 && memory > limits_.memory_max)) {
         if (!is_raised(AlarmType::memory)) raise(now, AlarmType::memory, lack_of_memory());
     } else if (limits_.memory_max == 0 || memory <= limits_.memory_max - limits_.memory_max / slack) {
         clear(AlarmType::memory);
@@ -78,7 +78,17 @@ std::string Alarms::lack_of_space() const {
            " free (--disk-free-min); make room on it: until then only removals and compactions are taken";
 }
 
+std::string Alarms::why_untrusted() const {
+    if (is_raised(AlarmType::corrupt)) return message(AlarmType::corrupt);
+    return "node " + name_ + " is loading a snapshot; ask another node, or try again shortly";
+}
+
 std::string Alarms::lack_of_memory() const {
+    if (exhausted_at_ > 0)
+        return "node " + name_ + " has used up its --memory-budget, with " + mebibytes(exhausted_at_) +
+               " of heap for a state of " + mebibytes(memory_) +
+               "; remove keys, close connections, or give it more memory: until then only removals and "
+               "compactions are taken";
     return "node " + name_ + " holds " + mebibytes(memory_) + " and may hold " +
            mebibytes(limits_.memory_max) +
            " (--memory-limit); remove keys and compact, or give it more: until then only removals and "

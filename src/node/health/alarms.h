@@ -39,6 +39,10 @@ class Alarms {
     void measure(Instant now, const Disk::Usage& disk, std::uint64_t memory);
     void raise(Instant now, AlarmType type, std::string message);
     void clear(AlarmType type);
+    // The process is at the end of its budget with so much, which counts as a state at its limit; 0: it is
+    // not.
+    void set_exhausted(std::uint64_t resident) { exhausted_at_ = resident; }
+    void set_state_dropped(bool is_dropped) { is_state_dropped_ = is_dropped; }  // for a snapshot
 
     // Why a change must not be proposed, if so: the first is for a leader, the second for any node.
     [[nodiscard]] std::optional<Error> refusal_by_disk(const machine::Change& change) const;
@@ -48,7 +52,10 @@ class Alarms {
     [[nodiscard]] Error refusal_of_entries() const { return {Code::no_space, lack_of_space()}; }  // at none
 
     [[nodiscard]] bool is_raised(AlarmType type) const { return at(type).has_value(); }
-    [[nodiscard]] bool is_trusted() const { return !is_raised(AlarmType::corrupt); }  // the node's state
+    [[nodiscard]] bool is_trusted() const {
+        return !is_raised(AlarmType::corrupt) && !is_state_dropped_;
+    }  // the node's state
+    [[nodiscard]] std::string why_untrusted() const;
     [[nodiscard]] const std::string& message(AlarmType type) const { return at(type)->message; }
     [[nodiscard]] std::vector<Alarm> list(Instant now) const;
 
@@ -72,6 +79,8 @@ class Alarms {
     std::uint64_t disk_free_ = 0;  // when last measured, as the next two
     std::uint64_t free_files_ = 0;
     std::uint64_t memory_ = 0;
+    std::uint64_t exhausted_at_ = 0;
+    bool is_state_dropped_ = false;
     bool takes_entries_ = true;
     std::array<std::optional<Raised>, 4> raised_;
 };

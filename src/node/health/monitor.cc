@@ -64,7 +64,7 @@ bool HealthMonitor::verify(Instant now) {
     if (verifier_.is_good()) {
         disk_.mark_corrupt(std::nullopt);
         alarms_.clear(AlarmType::corrupt);
-    } else if (standing_ == Verifier::Standing::differs || alarms_.is_trusted()) {
+    } else if (standing_ == Verifier::Standing::differs || !alarms_.is_raised(AlarmType::corrupt)) {
         // Also when a snapshot replaced the state in the very turn in which it was found to differ.
         const std::string why = describe(config_.name, *verifier_.difference());
         alarms_.raise(now, AlarmType::corrupt, why);
@@ -73,7 +73,7 @@ bool HealthMonitor::verify(Instant now) {
         log_info("node " + config_.name +
                  " has a new state, and serves once that was compared with the others'");
     }
-    replica_.core.abstain(now, !verifier_.is_good());
+    replica_.core.abstain(now, !alarms_.is_trusted());
     return true;
 }
 

@@ -84,7 +84,7 @@ void Members::greeted(Instant now, NodeId from, const wire::Greeting& greeting) 
     if (member != members_.end()) {
         member->client_url = greeting.client_url;
         member->etcd_urls = greeting.etcd_urls;
-        readers_[from] = {greeting.reads, now};
+        readers_[from] = {greeting.reads, now, greeting.state_bytes_max};
         if (member->peer_url == greeting.peer_url || !is_reachable(greeting.peer_url)) return;
         member->peer_url = greeting.peer_url;
         links_changed_ = true;
@@ -121,6 +121,14 @@ machine::Level Members::read_by_all(Instant now) const {
     for (const Member& member : members_)
         common = std::min(common, read_by(now, member));
     return common;
+}
+
+std::uint64_t Members::lowest_state_bytes_max() const {
+    std::uint64_t lowest = own_state_bytes_max_;
+    for (const auto& [node, reader] : readers_)
+        if (reader.state_bytes_max != 0 && (lowest == 0 || reader.state_bytes_max < lowest))
+            lowest = reader.state_bytes_max;
+    return lowest;
 }
 
 std::string Members::names_below(Instant now, machine::Level level) const {

@@ -44,6 +44,11 @@ class Members {
     // has to say first what it reads; a voter has done so, since the level was raised.
     [[nodiscard]] bool may_read(NodeId node, machine::Level level) const;
 
+    // Of wire::Greeting::state_bytes_max, so that the history fits the smallest member.
+    void set_own_state_bytes_max(std::uint64_t bytes) { own_state_bytes_max_ = bytes; }
+    [[nodiscard]] std::uint64_t own_state_bytes_max() const { return own_state_bytes_max_; }
+    [[nodiscard]] std::uint64_t lowest_state_bytes_max() const;
+
     // The members that by their own word, which counts, are reached elsewhere than the log says.
     [[nodiscard]] std::vector<Member> moved() const;
 
@@ -73,10 +78,12 @@ class Members {
     struct Reader {
         machine::Level reads;
         Instant greeted;
+        std::uint64_t state_bytes_max = 0;
     };
 
     Member self_;
     machine::Level self_reads_;
+    std::uint64_t own_state_bytes_max_ = 0;
     std::map<NodeId, Reader> readers_;  // the other members that have greeted
     Duration greeting_interval_;
     std::vector<Member> members_;

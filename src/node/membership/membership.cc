@@ -60,6 +60,7 @@ void Membership::greet(NodeId to, bool reply_wanted) {
                             reply_wanted,          config_.peer_url,    config_.reads,
                             config_.session.value, config_.machine_name};
     greeting.etcd_urls = config_.etcd_urls;
+    greeting.state_bytes_max = members_.own_state_bytes_max();
     gate_.add_to(greeting);
     peers_.send(to, std::move(greeting));
 }

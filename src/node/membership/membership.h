@@ -30,8 +30,9 @@ class Membership {
     void on_greeting(Instant now, NodeId from, const wire::Greeting& greeting);
     void on_dismissal();
     void on_peer_lost(NodeId peer) { members_.lost(peer); }
-    void on_new_members(Instant now);               // in the log; perhaps not committed
-    void on_members_applied();                      // by the last entry or snapshot
+    void on_new_members(Instant now);  // in the log; perhaps not committed
+    void on_members_applied();         // by the last entry or snapshot
+    void set_state_bytes_max(std::uint64_t bytes) { members_.set_own_state_bytes_max(bytes); }
     void on_cluster_keys_changed() { announce(); }  // clients learn them with the members
     void check_own_removal();
     void turn(Instant now);

@@ -24,8 +24,12 @@ class RangeReads {
     static constexpr std::uint64_t bytes_per_key = 256;  // of a reply, that cost as much as visiting a key
 
     RangeReads(const machine::Machine& machine, const TimeLeft& time_left, Answers& answers,
-               std::uint64_t keys_per_part)
-        : machine_(machine), time_left_(time_left), answers_(answers), keys_per_part_(keys_per_part) {}
+               std::uint64_t keys_per_part, std::uint64_t reply_bytes_max)
+        : machine_(machine),
+          time_left_(time_left),
+          answers_(answers),
+          keys_per_part_(keys_per_part),
+          reply_bytes_max_(reply_bytes_max) {}
 
     // Answers, or does the first part. Returns the bytes of a range's records that were sent.
     std::size_t serve(const Asker& asker, Instant deadline, const wire::RangeRequest& request);
@@ -48,19 +52,21 @@ class RangeReads {
         wire::ReplyHead head;  // names the map's revision at the start, from which the client may watch
         machine::OwnedSpan span;
         wire::RangeRequest request;                  // views `span`
-        std::unique_ptr<machine::RangeScan> scan{};  // none: the map was replaced
+        std::unique_ptr<machine::RangeScan> scan{};  // none: the map was replaced, or its values have moved
         std::string reply{};
         std::size_t encoded = 0;  // records in `reply`
     };
     // Both are true when the read is answered.
     bool do_part(Read& read, Instant now);
     bool encode_part(Read& read);
+    [[nodiscard]] bool refuse_if_too_large(const Asker& asker, const machine::RangeResult& result);
     void answer(const Asker& asker, const wire::RangeRequest& request, const machine::RangeResult& result);
 
     const machine::Machine& machine_;
     const TimeLeft& time_left_;
     Answers& answers_;
     std::uint64_t keys_per_part_;
+    std::uint64_t reply_bytes_max_;
     std::list<Read> reads_;
 };
 

@@ -51,8 +51,10 @@ Reads::Reads(const Config& config, Replica& replica, const Alarms& alarms, Snaps
       answers_(answers),
       counters_(counters),
       time_left_(replica.machine),
-      ranges_(replica.machine, time_left_, answers, reads_per_removal * config.machine.keys_per_part),
-      watches_({config.watches_max, config.watches_bytes_max}),
+      ranges_(replica.machine, time_left_, answers, reads_per_removal * config.machine.keys_per_part,
+              config.memory.range_reply),
+      watches_(
+          {config.watches_max, config.watches_bytes_max, {.held_bytes_max = config.memory.watch_cache / 2}}),
       lock_queues_(config.campaigns_max) {}
 
 void Reads::serve_read(Asker asker, Instant deadline, const Query& query) {
@@ -267,7 +269,7 @@ void Reads::answer_pending(const Pending& read) {
     if (alarms_.is_trusted()) {
         answer_read(read.asker, read.deadline, read.query);
     } else {
-        answers_.error(read.asker, Code::unavailable, alarms_.message(AlarmType::corrupt));
+        answers_.error(read.asker, Code::unavailable, alarms_.why_untrusted());
     }
     answers_.release(read.asker, read.bytes);
 }
@@ -421,7 +423,7 @@ void Reads::lose_changes(Revision first) {
 void Reads::refuse_waiting_for_changes(const Error& why) {
     ranges_.refuse_all(why);
     watches_.refuse_all(why, answers_);
-    lock_queues_.refuse_all(why, answers_);
+    lock_queues_.refuse_all({Code::outcome_unknown, why.message}, answers_);  // their keys stay in the queue
 }
 
 }  // namespace kvbus::node

@@ -53,6 +53,8 @@ class Reads {
     // Passes the map's new changes to watches and lock queues. After each command: the next may compact them.
     void notify();
     void on_map_replaced();
+    void on_values_moved() { ranges_.on_map_replaced(); }
+    [[nodiscard]] bool holds_records() const { return !ranges_.empty(); }  // of the machine, between turns
 
     void refuse_waiting_for_changes(const Error& why);  // watches, lock requests and reads in parts
     void refuse_waiting_for_entries(const Error& why);  // those, and reads granted beyond the end of the log

@@ -44,6 +44,7 @@ class SnapshotHolder {
         return guards_[0] == chunk || guards_[1] == chunk;
     }
 
+    [[nodiscard]] bool is_backed_up(Instant now) const { return now < backed_up_until_; }
     [[nodiscard]] bool is_fetched(Instant now) const {
         return now < fetched_until_ || now < backed_up_until_;
     }

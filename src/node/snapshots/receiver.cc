@@ -52,7 +52,8 @@ void SnapshotReceiver::reached(Index commit, Disk& disk) {
     if (target_ && !target_->is_loading && target_->meta.last.index <= commit) give_up(disk);
 }
 
-SnapshotReceiver::Requests SnapshotReceiver::due(Instant now, const Disk& disk) {
+SnapshotReceiver::Requests SnapshotReceiver::due(Instant now, const Disk& disk,
+                                                 std::uint64_t queue_bytes_max) {
     disk_tried_again_ = never;
     if (!target_ || target_->is_loading) return {};
     Requests requests{target_->meta.holder, {}};
@@ -63,7 +64,7 @@ SnapshotReceiver::Requests SnapshotReceiver::due(Instant now, const Disk& disk) 
         asked = now;
     }
     while (target_->next < target_->chunks() && target_->asked.size() < chunks_under_way_max) {
-        if (disk.usage().chunk_bytes_waiting > chunk_bytes_waiting_max) {
+        if (disk.usage().chunk_bytes_waiting > queue_bytes_max) {
             disk_tried_again_ = now + disk_pause;
             break;
         }
@@ -73,8 +74,14 @@ SnapshotReceiver::Requests SnapshotReceiver::due(Instant now, const Disk& disk) 
     return requests;
 }
 
-void SnapshotReceiver::replied(Instant now, const wire::ChunkReply& reply, Disk& disk) {
-    if (!target_ || target_->is_loading || reply.chunk.snapshot != target_->meta.id) return;
+const wire::SnapshotManifest* SnapshotReceiver::replied(Instant now, const wire::ChunkReply& reply,
+                                                        Disk& disk) {
+    if (!target_ || target_->is_loading || reply.chunk.snapshot != target_->meta.id) return nullptr;
+    take(now, reply, disk);
+    return target_ && target_->is_loading ? &*target_->manifest : nullptr;
+}
+
+void SnapshotReceiver::take(Instant now, const wire::ChunkReply& reply, Disk& disk) {
     if (!reply.found) return give_up(disk);  // the leader will offer another
     if (!target_->manifest && !learn(reply, disk)) return;
     const auto place = target_->place_of(reply.chunk);
@@ -86,9 +93,7 @@ void SnapshotReceiver::replied(Instant now, const wire::ChunkReply& reply, Disk&
         ++target_->stored;
         disk.store({reply.chunk, std::string(reply.bytes)});
     }
-    if (target_->stored < target_->chunks()) return;
-    target_->is_loading = true;
-    disk.load(*target_->manifest);
+    target_->is_loading = target_->stored >= target_->chunks();
 }
 
 // What all replies say: of how many chunks the snapshot is.

@@ -25,14 +25,16 @@ class SnapshotReceiver {
     explicit SnapshotReceiver(const Patience& patience) : patience_(patience) {}
 
     void offered(Instant now, const raft::SnapshotMeta& offer, Disk& disk);
-    void replied(Instant now, const wire::ChunkReply& reply, Disk& disk);
+    // Returns the manifest once the last chunk is with the disk. The caller has the snapshot loaded.
+    [[nodiscard]] const wire::SnapshotManifest* replied(Instant now, const wire::ChunkReply& reply,
+                                                        Disk& disk);
 
     // Whom to ask now, and for what.
     struct Requests {
         NodeId holder;
         std::vector<wire::ChunkName> chunks;
     };
-    [[nodiscard]] Requests due(Instant now, const Disk& disk);
+    [[nodiscard]] Requests due(Instant now, const Disk& disk, std::uint64_t queue_bytes_max);
 
     // The disk has built its machine, or could not; another may be fetched.
     void loaded() { target_.reset(); }
@@ -56,6 +58,7 @@ class SnapshotReceiver {
         [[nodiscard]] wire::ChunkName name_of(std::uint32_t place) const;
         [[nodiscard]] std::optional<std::uint32_t> place_of(const wire::ChunkName& name) const;
     };
+    void take(Instant now, const wire::ChunkReply& reply, Disk& disk);
     void give_up(Disk& disk);
     [[nodiscard]] bool learn(const wire::ChunkReply& reply, const Disk& disk);
 

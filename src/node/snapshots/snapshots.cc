@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/overloaded.h"
 #include "base/sometimes.h"
+#include "machine/weights.h"
 
 namespace kvbus::node {
 namespace {
@@ -41,7 +42,8 @@ Snapshots::Snapshots(const Config& config, Replica& replica, Disk& disk, Peers& 
 void Snapshots::turn(Instant now, bool is_trusted) {
     if (is_trusted) take(now);
     receiver_.reached(replica_.applied.index, disk_);
-    for (const auto requests = receiver_.due(now, disk_); const auto& chunk : requests.chunks)
+    for (const auto requests = receiver_.due(now, disk_, config_.memory.snapshot_queue.pause);
+         const auto& chunk : requests.chunks)
         peers_.send(requests.holder, wire::ChunkRequest{chunk});
 }
 
@@ -57,7 +59,8 @@ void Snapshots::take(Instant now) {
     Index wanted;
     for (const Backup& backup : backups_)
         wanted = std::max(wanted, backup.at_least);
-    taker_.turn(now, replica_.applied, replica_.core.applied_membership(), {wanted, holder_.is_fetched(now)},
+    taker_.turn(now, replica_.applied, replica_.core.applied_membership(),
+                {wanted, holder_.is_fetched(now), holder_.is_backed_up(now), config_.memory.snapshot_queue},
                 replica_.machine, disk_);
     if (taker_.lacked_bytes() == 0 || !wanted) return;
     refuse_backups({Code::no_space, "node " + config_.name + " has no room for a snapshot: that would take " +
@@ -87,7 +90,8 @@ void Snapshots::serve_manifest(const Asker& asker, Instant deadline, const wire:
 void Snapshots::answer_backups(Instant now) {
     std::erase_if(backups_, [&](Backup& backup) {
         backup.is_new = false;
-        const bool is_there = taker_.last_index() && backup.at_least <= taker_.last_index();
+        const bool is_there =
+            taker_.last_index() && backup.at_least <= taker_.last_index() && !taker_.is_publishing();
         if (!is_there && now < backup.deadline) return false;
         answers_.reply(backup.asker, wire::append_snapshot_reply, backup.at_least,
                        is_there ? holder_.manifest_for(backup.client_reads) : std::string_view{});
@@ -129,8 +133,59 @@ void Snapshots::chunk_read(const wire::SnapshotChunk& chunk) {
         std::visit(Overloaded{to_node, to_client}, fetcher);
 }
 
+bool Snapshots::throttles_log() {
+    const bool throttles =
+        taker_.is_walking() && disk_.usage().chunk_bytes_waiting > config_.memory.snapshot_queue.throttle;
+    if (throttles) disk_.hurry_chunks();
+    return throttles;
+}
+
+void Snapshots::on_chunk_reply(Instant now, const wire::ChunkReply& reply) {
+    const wire::SnapshotManifest* complete = receiver_.replied(now, reply, disk_);
+    if (complete == nullptr) return;
+    if (fits_beside_state(*complete)) return disk_.load(*complete);
+    replacement_ = Replacement::verifying;
+    disk_.verify(*complete);
+}
+
+// The manifest does not count the changes of the history, and the smallest take four times their encoded
+// size.
+bool Snapshots::fits_beside_state(const wire::SnapshotManifest& manifest) const {
+    const std::uint64_t changes =
+        std::min(manifest.bytes, manifest.chunks[1] * config_.snapshots.chunk_bytes);
+    const std::uint64_t needed =
+        manifest.bytes + 3 * changes + manifest.header.key_count * machine::weights::live_key;
+    const std::uint64_t limit =
+        config_.memory_limit_bytes != 0 ? config_.memory_limit_bytes : default_quota(config_.memory.total);
+    const std::uint64_t held = replica_.machine.memory_bytes();
+    return limit == 0 || held == 0 || held + needed <= limit;
+}
+
+bool Snapshots::needs_state_dropped() {
+    if (replacement_ != Replacement::verified) return false;
+    if (!replica_.leads() && verified_.meta.last.index > replica_.applied.index) return true;
+    replacement_ = Replacement::none;
+    receiver_.loaded();
+    disk_.discard(verified_.meta.id);
+    return false;
+}
+
+void Snapshots::drop_state_and_load() {
+    sometimes(Sometimes::state_dropped_for_snapshot);
+    log_info("node " + config_.name + " drops its state to make room for a " + size_of(verified_));
+    replacement_ = Replacement::loading;
+    taker_.abandon(replica_.machine, disk_);
+    disk_.dispose(std::exchange(replica_.machine, replica_.machine.without_data()));
+    disk_.load(verified_);
+}
+
 bool Snapshots::install(Instant now, const wire::SnapshotManifest& manifest,
                         Result<machine::Machine> machine) {
+    if (replacement_ == Replacement::verifying && machine.ok()) {
+        replacement_ = Replacement::verified;
+        verified_ = manifest;
+        return false;
+    }
     receiver_.loaded();
     if (!machine.ok()) {
         sometimes(Sometimes::received_snapshot_refused);
@@ -138,9 +193,11 @@ bool Snapshots::install(Instant now, const wire::SnapshotManifest& manifest,
                  machine.error().message);
     }
     if (!machine.ok() || !replica_.core.install(now, manifest.meta)) {
+        replacement_ = has_dropped_state() ? Replacement::failed : Replacement::none;
         disk_.discard(manifest.meta.id);
         return false;
     }
+    replacement_ = Replacement::none;
     taker_.superseded(manifest, replica_.machine, disk_);
     disk_.dispose(std::exchange(replica_.machine, std::move(*machine)));
     replica_.applied = manifest.meta.last;

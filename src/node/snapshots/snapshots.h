@@ -28,7 +28,7 @@ class Snapshots {
     // From other nodes. A node whose state is not trusted takes and hands out no snapshot.
     void on_offer(Instant now, const raft::SnapshotMeta& offer) { receiver_.offered(now, offer, disk_); }
     void on_chunk_request(Instant now, NodeId from, const wire::ChunkRequest& request, bool is_trusted);
-    void on_chunk_reply(Instant now, const wire::ChunkReply& reply) { receiver_.replied(now, reply, disk_); }
+    void on_chunk_reply(Instant now, const wire::ChunkReply& reply);
 
     // From the disk. install() is true when the received snapshot has replaced the replica's machine.
     void published(Instant now, const wire::SnapshotManifest& manifest, raft::EntryId log_start);
@@ -36,6 +36,18 @@ class Snapshots {
     void chunk_read(const wire::SnapshotChunk& chunk);
     [[nodiscard]] bool install(Instant now, const wire::SnapshotManifest& manifest,
                                Result<machine::Machine> machine);
+
+    // A snapshot that does not fit beside the state is verified on disk, and loaded once the state is
+    // dropped. The disk keeps the former snapshot and log until the install, so a crash loses nothing. The
+    // first call needs all committed entries applied.
+    [[nodiscard]] bool needs_state_dropped();
+    void drop_state_and_load();
+    [[nodiscard]] bool has_dropped_state() const { return replacement_ >= Replacement::loading; }
+    [[nodiscard]] bool has_lost_state() const { return replacement_ == Replacement::failed; }
+
+    // Whether writes force chunks out faster than the disk takes them.
+    [[nodiscard]] bool throttles_log();
+    void yield_to_memory() { taker_.yield_to_memory(replica_.machine, disk_); }
 
     void applied(const raft::Entry& entry, std::uint64_t visited) { taker_.applied(entry, visited); }
     void on_new_settings() { taker_.change_policy(config_.snapshots); }
@@ -54,6 +66,9 @@ class Snapshots {
         machine::Level client_reads;
         bool is_new = true;  // no turn has looked at it yet
     };
+    enum class Replacement : std::uint8_t { none, verifying, verified, loading, failed };
+
+    [[nodiscard]] bool fits_beside_state(const wire::SnapshotManifest& manifest) const;
     void take(Instant now);
     void answer_backups(Instant now);
     void refuse_backups(const Error& why);
@@ -68,6 +83,8 @@ class Snapshots {
     SnapshotHolder holder_;
     SnapshotReceiver receiver_;
     std::vector<Backup> backups_;
+    Replacement replacement_ = Replacement::none;
+    wire::SnapshotManifest verified_;
 };
 
 }  // namespace kvbus::node

@@ -1,6 +1,7 @@
 #include "node/snapshots/taker.h"
 
 #include <algorithm>
+#include <limits>
 #include <string>
 #include <utility>
 
@@ -17,6 +18,10 @@ constexpr std::uint64_t bytes_per_key_visited = 16;
 constexpr std::uint64_t samples_max = 16;  // in what is kept of the log
 // While somebody fetches the last snapshot, the log may grow to so many times what it is cut at.
 constexpr std::uint64_t growth_while_fetched = 4;
+// A state that has shrunk by half and this much gets a new snapshot, which frees the disk and shortens a
+// restart.
+constexpr std::uint64_t shrinkage_min = 64 << 20;
+constexpr Duration backup_pause = std::chrono::milliseconds{100};
 
 }  // namespace
 
@@ -57,11 +62,15 @@ std::uint64_t SnapshotTaker::head_start(const raft::Membership& membership, std:
     return interval / voters.size() * ((voters.size() + rank(self_) - rank(*in_step_with_)) % voters.size());
 }
 
-bool SnapshotTaker::is_due(const Wishes& wishes, Index applied, const raft::Membership& membership) const {
+bool SnapshotTaker::is_due(const Wishes& wishes, Index applied, const raft::Membership& membership,
+                           const machine::Machine& machine) const {
     if (publishing_ != 0 || applied <= last_index_) return false;
     const bool is_wanted = wishes.wanted > last_index_ && wishes.wanted <= applied;
     if (is_wanted && !wishes.last_is_fetched) return true;
     if (policy_.log_bytes_min == 0) return false;
+    const bool has_shrunk =
+        last_bytes_ > shrinkage_min && last_bytes_ - shrinkage_min > 2 * machine.memory_bytes();
+    if (has_shrunk && !wishes.last_is_fetched && !machine.has_release_backlog()) return true;
     const std::uint64_t limit = std::max(policy_.log_bytes_min, last_bytes_ / 100 * policy_.log_percent);
     const std::uint64_t grown = cost_ - cost_at_last_;
     if (grown + head_start(membership, limit) < limit) return false;
@@ -85,29 +94,44 @@ void SnapshotTaker::begin(raft::EntryId applied, const raft::Membership& members
                           machine::Machine& machine, Disk& disk) {
     if (mutated(Mutant::snapshot_at_later_index_than_said) && applied.index.value > 1) --applied.index.value;
     const raft::SnapshotMeta meta{applied, membership, self_, draw_id()};
-    walk_ = std::make_unique<Walk>(Walk{
-        {.meta = meta}, wire::ImageWriter(meta.id, policy_.chunk_bytes, [&disk](wire::SnapshotChunk chunk) {
-            disk.store(std::move(chunk));
-        })});
+    const auto store = [this, &disk](wire::SnapshotChunk chunk) {
+        has_overflowed_ = has_overflowed_ || disk.usage().chunk_bytes_waiting > queue_bytes_max_;
+        if (!has_overflowed_) disk.store(std::move(chunk));
+    };
+    walk_ =
+        std::make_unique<Walk>(Walk{{.meta = meta}, wire::ImageWriter(meta.id, policy_.chunk_bytes, store)});
     walk_->manifest.header = machine.begin_image(walk_->writer);
     cost_at_walk_ = cost_;
 }
 
 void SnapshotTaker::turn(Instant now, raft::EntryId applied, const raft::Membership& membership,
                          const Wishes& wishes, machine::Machine& machine, Disk& disk) {
+    if (has_overflowed_) yield_to_memory(machine, disk);
     due_ = never;
+    queue_bytes_max_ = wishes.queue.abandon;
     if (walk_ == nullptr) {
+        has_yielded_ = has_yielded_ && machine.has_release_backlog();
+        if (has_yielded_) return;
         if (machine.unswept_through()) return;  // an image would first sweep it all, in this turn
         const bool knows_members = !membership.voters.empty();  // a node that joins learns them from the log
-        if (!knows_members || !is_due(wishes, applied.index, membership) || !has_room(machine, disk)) return;
-        begin(applied, membership, machine, disk);
+        if (!knows_members || !is_due(wishes, applied.index, membership, machine) || !has_room(machine, disk))
+            return;
     }
-    if (disk.usage().chunk_bytes_waiting > chunk_bytes_waiting_max) {
+    const Disk::Usage usage = disk.usage();
+    if (usage.chunk_bytes_waiting > wishes.queue.pause) {
         due_ = now + disk_pause;
         return;
     }
+    // Only what writes force out can overflow the queue.
+    queue_bytes_max_ = std::numeric_limits<std::uint64_t>::max();
+    if (walk_ == nullptr) begin(applied, membership, machine, disk);
     if (!machine.continue_image(policy_.parts_per_turn)) {
+        queue_bytes_max_ = wishes.queue.abandon;
         due_ = now;
+        return;
+    }
+    if (wishes.last_is_backed_up && usage.free_bytes > usage.bytes + 4 * bytes_left_to_log) {
+        due_ = now + backup_pause;
         return;
     }
     walk_->writer.finish(walk_->manifest);
@@ -140,10 +164,19 @@ void SnapshotTaker::unpublished(std::uint64_t snapshot) {
 
 void SnapshotTaker::abandon(machine::Machine& machine, Disk& disk) {
     if (walk_ == nullptr) return;
+    has_overflowed_ = false;
     machine.abandon_image();
     disk.discard(walk_->manifest.meta.id);
     walk_.reset();
     due_ = never;
+}
+
+void SnapshotTaker::yield_to_memory(machine::Machine& machine, Disk& disk) {
+    if (walk_ == nullptr) return;
+    sometimes(Sometimes::snapshot_yields_to_memory);
+    log_info("a snapshot is abandoned, since it would hold on to released memory; another one follows");
+    has_yielded_ = true;
+    abandon(machine, disk);
 }
 
 void SnapshotTaker::superseded(const wire::SnapshotManifest& manifest, machine::Machine& machine,

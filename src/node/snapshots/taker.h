@@ -12,6 +12,7 @@
 
 #include "base/random.h"
 #include "machine/machine.h"
+#include "node/memory/budget.h"
 #include "node/ports.h"
 #include "node/snapshot_policy.h"
 #include "wire/snapshot.h"
@@ -30,8 +31,10 @@ class SnapshotTaker {
     void applied(const raft::Entry& entry, std::uint64_t keys_visited);
 
     struct Wishes {
-        Index wanted;                  // a client waits for a snapshot that reaches it; zero: none does
-        bool last_is_fetched = false;  // then the next one is put off, within limits
+        Index wanted;                    // a client waits for a snapshot that reaches it; zero: none does
+        bool last_is_fetched = false;    // then the next one is put off, within limits
+        bool last_is_backed_up = false;  // then it stays current while the disk has space for the log
+        MemoryBudget::SnapshotQueue queue{};
     };
     // Once per turn, between entries: begins a snapshot when it is time, or goes on with the one under way.
     // `machine` is that after the entry `applied`, and `membership` as of it.
@@ -48,9 +51,13 @@ class SnapshotTaker {
     void unpublished(std::uint64_t snapshot);
     // Gives up the snapshot that is under way.
     void abandon(machine::Machine& machine, Disk& disk);
+    // The same; the next one waits until the machine has released its backlog.
+    void yield_to_memory(machine::Machine& machine, Disk& disk);
     // One that was received is about to take the place of machine and log.
     void superseded(const wire::SnapshotManifest& manifest, machine::Machine& machine, Disk& disk);
 
+    [[nodiscard]] bool is_walking() const { return walk_ != nullptr; }
+    [[nodiscard]] bool is_publishing() const { return publishing_ != 0; }
     [[nodiscard]] Instant deadline() const { return due_; }
     // Of the current snapshot; zero while there is none.
     [[nodiscard]] Index last_index() const { return last_index_; }
@@ -68,7 +75,8 @@ class SnapshotTaker {
     void begin(raft::EntryId applied, const raft::Membership& membership, machine::Machine& machine,
                Disk& disk);
     [[nodiscard]] std::uint64_t head_start(const raft::Membership& membership, std::uint64_t interval) const;
-    [[nodiscard]] bool is_due(const Wishes& wishes, Index applied, const raft::Membership& membership) const;
+    [[nodiscard]] bool is_due(const Wishes& wishes, Index applied, const raft::Membership& membership,
+                              const machine::Machine& machine) const;
     [[nodiscard]] bool has_room(const machine::Machine& machine, const Disk& disk);
     [[nodiscard]] std::uint64_t draw_id();
     [[nodiscard]] Index drop_through(Index last) const;
@@ -77,6 +85,9 @@ class SnapshotTaker {
     NodeId self_;
     Random random_;
     std::unique_ptr<Walk> walk_;
+    bool has_overflowed_ = false;  // chunks of the walk were dropped
+    bool has_yielded_ = false;
+    std::uint64_t queue_bytes_max_ = 0;
     std::uint64_t publishing_ = 0;    // the id of the snapshot that the disk has whole
     std::uint64_t lacked_bytes_ = 0;  // and said so
     Index last_index_;                // of the current snapshot

@@ -33,6 +33,7 @@ void Proposals::add(const machine::Command& command, PendingWrite write, machine
 void Proposals::seal(machine::ClusterTime time) {
     time_ = std::max(time, time_);
     sealed_.push_back({{}, Blob::copy_of(builder_.finish(time_)), std::exchange(gathered_, {})});
+    if (!sealed_.back().writes.empty()) backlog_bytes_ += sealed_.back().bytes.size();
     gathered_.reserve(sealed_.back().writes.size());  // the next batch is likely to be as large
     builder_.clear();
 }
@@ -43,13 +44,19 @@ void Proposals::add_time(machine::ClusterTime time) {
 
 void Proposals::limit_history(const machine::HistoryLimits& limits, machine::ClusterTime time) {
     if (!builder_.empty()) seal(time);
-    builder_ = wire::BatchBuilder(limits);
+    builder_ = wire::BatchBuilder(limits, {}, memory_limits());
+}
+
+void Proposals::limit_memory(const machine::MemoryLimits& limits, machine::ClusterTime time) {
+    if (limits == memory_limits()) return;
+    if (!builder_.empty()) seal(time);
+    builder_ = wire::BatchBuilder(builder_.history_limits(), {}, limits);
 }
 
 void Proposals::raise_level(machine::Level level, machine::ClusterTime time) {
     if (!builder_.empty()) seal(time);
     time_ = std::max(time, time_);
-    wire::BatchBuilder raise(builder_.history_limits(), level);
+    wire::BatchBuilder raise(builder_.history_limits(), level, memory_limits());
     sealed_.push_back({{}, Blob::copy_of(raise.finish(time_)), {}});
 }
 
@@ -61,6 +68,7 @@ void Proposals::propose(Instant now, raft::Core& core, machine::ClusterTime time
         if (!id.ok()) return;
         KV_CHECK(proposed_.empty() || proposed_.back().id.index < id->index);
         batch.id = *id;
+        if (!batch.writes.empty()) backlog_bytes_ -= batch.bytes.size();
         batch.bytes = {};
         proposed_.push_back(std::move(batch));
         sealed_.pop_front();
@@ -86,6 +94,7 @@ std::vector<PendingWrite> Proposals::take_unproposed() {
         }
     }
     sealed_ = std::move(others);
+    backlog_bytes_ = 0;
     move_to(writes, gathered_);
     builder_.clear();
     std::erase_if(writes, &PendingWrite::answered);

@@ -32,6 +32,10 @@ class Proposals {
     // An entry that raises the cluster's level.
     void raise_level(machine::Level level, machine::ClusterTime time);
     void limit_history(const machine::HistoryLimits& limits, machine::ClusterTime time);  // in later entries
+    void limit_memory(const machine::MemoryLimits& limits, machine::ClusterTime time);
+    [[nodiscard]] const machine::MemoryLimits& memory_limits() const { return builder_.memory_limits(); }
+    // Of the batches that the core has not taken yet, with the writes in them that have timed out.
+    [[nodiscard]] std::uint64_t backlog_bytes() const { return backlog_bytes_; }
 
     // Proposes everything that was gathered; what the core refuses stays for the next call.
     void propose(Instant now, raft::Core& core, machine::ClusterTime time);
@@ -66,6 +70,7 @@ class Proposals {
     std::vector<PendingWrite> gathered_;  // of the commands in builder_
     std::deque<Batch> sealed_;            // full, not proposed
     std::deque<Batch> proposed_;
+    std::uint64_t backlog_bytes_ = 0;
     machine::ClusterTime time_{};  // of the last batch that was sealed in this leadership
 };
 

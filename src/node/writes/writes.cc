@@ -43,6 +43,10 @@ void Writes::serve(Instant now, Asker asker, Instant deadline, machine::Command&
             asker, "the node has too many candidates waiting; try again later, or another node");
     if (const auto refusal = refusal_by_level(now, asker, change)) return answers_.error(asker, *refusal);
     if (const auto refusal = full_disk_.refusal_of_write(now, change)) return answers_.error(asker, *refusal);
+    if ((answers_.is_throttling() || proposals_.backlog_bytes() > config_.in_flight_bytes_max) &&
+        machine::may_grow(change))
+        return answers_.overloaded(asker,
+                                   "the node has no memory for more writes in flight; try again later");
     const auto bytes = wire::command_bytes_max(command);
     if (!answers_.admit_request(asker, bytes)) return;
     PendingWrite write{std::move(asker), deadline, static_cast<std::uint32_t>(bytes)};
@@ -189,11 +193,23 @@ void Writes::extend_clock(Instant now) {
     clock_.run_until(now, times_expiries() ? std::min(uncommitted_since_, now) + allowance : never);
 }
 
+Instant Writes::time_deadline() const {
+    if (!is_settled() || !proposals_.empty()) return never;
+    return std::min(expiry_deadline(), release_deadline());
+}
+
+// Only entries release memory, so an idle leader commits empty ones, unless its disk is too full for that.
+Instant Writes::release_deadline() const {
+    const machine::ClusterTime next =
+        replica_.machine.next_release(config_.machine.history, proposals_.memory_limits());
+    if (next == machine::ClusterTime::max() || alarms_.refusal_by_disk(machine::Compact{})) return never;
+    return clock_.when(std::max(next, replica_.machine.time() + release_interval));
+}
+
 // Leases and keys expire when an entry records their time. An idle leader also commits the time now and then
 // before: time that no entry records is lost at a change of leader, and many changes would keep a lease alive
 // for ever.
-Instant Writes::time_deadline() const {
-    if (!is_settled() || !proposals_.empty()) return never;
+Instant Writes::expiry_deadline() const {
     const machine::Machine& machine = replica_.machine;
     machine::ClusterTime end = machine.next_expiry();
     if (config_.keys) end = std::min(end, machine.time() + Logins::token_life);
@@ -278,7 +294,7 @@ std::size_t Writes::apply(Instant now, const raft::Entry& entry) {
 void Writes::answer_applied(const PendingWrite& write, const machine::Outcome& outcome,
                             std::string_view explanation) {
     if (!alarms_.is_trusted())
-        return answers_.error(write.asker, Code::outcome_unknown, alarms_.message(AlarmType::corrupt));
+        return answers_.error(write.asker, Code::outcome_unknown, alarms_.why_untrusted());
     if (machine::is_evaluated(outcome.code) || !write.may_be_applied)
         return answer_or_wait(write, outcome, explanation);
     answers_.error(write.asker, Code::outcome_unknown,
@@ -293,7 +309,7 @@ void Writes::answer_or_wait(const PendingWrite& write, const machine::Outcome& o
                            std::holds_alternative<machine::CampaignAnswer>(outcome.answer->body);
     if (!is_queued) return answers_.outcome(write.asker, outcome, explanation);
     if (!alarms_.is_trusted())
-        return answers_.error(write.asker, Code::outcome_unknown, alarms_.message(AlarmType::corrupt));
+        return answers_.error(write.asker, Code::outcome_unknown, alarms_.why_untrusted());
     reads_.lock_queues().add(write.asker, write.deadline, outcome);
 }
 

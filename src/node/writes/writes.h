@@ -47,6 +47,9 @@ class Writes {
     void extend_clock(Instant now);  // once in each turn, after its entries were applied
 
     void on_new_settings(Instant now) { proposals_.limit_history(config_.machine.history, clock_.at(now)); }
+    void limit_memory(Instant now, const machine::MemoryLimits& limits) {
+        proposals_.limit_memory(limits, clock_.at(now));
+    }
     void stopped_leading();
     void leader_changed() { forwarding_.leader_changed(); }
     void began_leading(Instant now);
@@ -65,6 +68,8 @@ class Writes {
     [[nodiscard]] bool is_settled() const;
     [[nodiscard]] bool times_expiries() const;
     [[nodiscard]] Instant time_deadline() const;
+    [[nodiscard]] Instant expiry_deadline() const;
+    [[nodiscard]] Instant release_deadline() const;
     void answer_applied(const PendingWrite& write, const machine::Outcome& outcome,
                         std::string_view explanation);
     void answer_or_wait(const PendingWrite& write, const machine::Outcome& outcome,

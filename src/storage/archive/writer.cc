@@ -102,7 +102,7 @@ void ArchiveWriter::add(const raft::Entry& entry, std::uint64_t state_hash) {
             before.value + 1, last_.value - 1));
     }
     const std::lock_guard lock(mutex_);
-    if (waiting_bytes_ >= archive_waiting_bytes_max) {
+    if (waiting_bytes_ >= options_.waiting_bytes_max) {
         ++lost_;
         return;
     }
@@ -159,7 +159,7 @@ void ArchiveWriter::warn_of_lag(Instant now) {
     log_warn(fmt::format(
         "the archive is {} s behind: the disk of {} is slow or hangs. Entries are lost to it once {} MiB "
         "wait",
-        to_milliseconds(lag(now)) / 1000, options_.dir.native(), archive_waiting_bytes_max >> 20));
+        to_milliseconds(lag(now)) / 1000, options_.dir.native(), options_.waiting_bytes_max >> 20));
 }
 
 // Entries are only lost while the queue is full, so those of one queue follow each other, but for a snapshot.

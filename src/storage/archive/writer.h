@@ -27,6 +27,7 @@ struct ArchiveOptions {
     std::filesystem::path dir;  // made when missing
     Duration age_max{};         // of a segment, since its last entry; 0: they stay
     std::uint64_t disk_free_min = 0;
+    std::size_t waiting_bytes_max = archive_waiting_bytes_max;
 };
 
 class ArchiveWriter {

@@ -59,7 +59,7 @@ inline constexpr AccessRule access_rules[] = {
     {Need::root, {}, "Cluster/MemberPromote", "change the members"},
     {Need::root, {}, "Maintenance/MoveLeader", "transfer leadership"},
     {Need::root, {}, "Maintenance/Alarm:change", "change alarms"},
-    {Need::root, {}, "Maintenance/Defragment", "defragment"},
+    {Need::root, RequestType::defragment, "Maintenance/Defragment", "defragment"},
     {Need::root, {}, "Maintenance/Hash", "hash the data"},
     {Need::root, {}, "Maintenance/HashKV", "hash the data"},
     {Need::root, RequestType::snapshot, "Maintenance/Snapshot", "take a backup"},

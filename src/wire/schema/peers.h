@@ -201,13 +201,13 @@ void fields(auto& io, Of<Greeting> auto& greeting) {
     io("reads_level", greeting.reads);
     io("process", greeting.process);
     io("machine", text(greeting.machine), name_size);
-    if (!io.rare(greeting.auth_revision != 0 || !greeting.plain_url.empty() || !greeting.etcd_urls.empty()))
-        return;
+    const bool has_tail = !greeting.etcd_urls.empty() || greeting.state_bytes_max != 0;
+    if (!io.rare(greeting.auth_revision != 0 || !greeting.plain_url.empty() || has_tail)) return;
     io("auth_revision", greeting.auth_revision);
     io("node_keys", list(greeting.node_keys, 2 * machine::node_keys_max));
     io("plain_url", text(greeting.plain_url), url_size);
-    if (io.rare(!greeting.etcd_urls.empty()))
-        io("etcd_urls", text(greeting.etcd_urls), Size{limits::etcd_urls_bytes_max});
+    if (io.rare(has_tail)) io("etcd_urls", text(greeting.etcd_urls), Size{limits::etcd_urls_bytes_max});
+    if (io.rare(greeting.state_bytes_max != 0)) io("state_bytes_max", greeting.state_bytes_max);
 }
 
 template <>

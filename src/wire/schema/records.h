@@ -23,6 +23,7 @@ struct BatchHead {
     FixedWidth time{};
     machine::HistoryLimits history;
     machine::Level raised_to;
+    machine::MemoryLimits memory{};
 };
 void fields(auto& io, Of<BatchHead> auto& head) {
     io.exactly();  // so a release without levels refuses an entry that raises one, as it must
@@ -30,11 +31,18 @@ void fields(auto& io, Of<BatchHead> auto& head) {
     io("version", version);
     io.require(version == 1, "version: unknown");
     io("time_ns", head.time);
-    if (!io.rare(head.history != machine::HistoryLimits{} || head.raised_to)) return;
+    const bool limits_memory = head.memory != machine::MemoryLimits{};
+    if (!io.rare(head.history != machine::HistoryLimits{} || head.raised_to || limits_memory)) return;
     fields(io, head.history);
     io.require(head.history.age_max >= Duration::zero(), "history_age_max_ns: negative");
-    if (io.rare(head.raised_to.value != 0)) io("level", head.raised_to);
+    if (io.rare(head.raised_to.value != 0 || limits_memory)) io("level", head.raised_to);
     io.require(head.raised_to <= machine::level_newest, "level: unknown");
+    if (!io.rare(limits_memory)) return;
+    io("history_age_min_ns", head.memory.history_age_min);
+    io.require(head.memory.history_age_min >= Duration::zero(), "history_age_min_ns: negative");
+    io("state_bytes_max", head.memory.state_bytes_max);
+    io("history_bytes_min", head.memory.history_bytes_min);
+    io("saved_replies_bytes_max", head.memory.saved_replies_bytes_max);
 }
 
 void log_record_fields(auto& io, Of<raft::Entry> auto& entry, auto& chain) {

@@ -374,4 +374,8 @@ void fields(auto& io, Of<UsageRequest> auto& request) {
     io("from", request.from, range_end_size);
 }
 
+template <>
+inline constexpr AnsweredBy<NodeStatus> kind_of<DefragmentRequest>{RequestType::defragment, "defragment"};
+void fields(auto& /*io*/, Of<DefragmentRequest> auto& /*request*/) {}
+
 }  // namespace kvbus::wire

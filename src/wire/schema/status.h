@@ -154,6 +154,23 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
     io("archive_lag_ms", status.archive_lag_ms,
        gauge("archive_lag_seconds", "Age of the oldest entry that the archive has not synced."));
     io("filesystem_warning", text(status.filesystem_warning));
+    io("memory_budget_bytes", status.memory_budget_bytes,
+       gauge("memory_budget_bytes", "The memory that the process may take."));
+    io("memory_pressure", status.memory_pressure,
+       gauge("memory_pressure",
+             "0: none; 1: caches shrink; 2: history is dropped; 3: writers are slowed; 4: writes are "
+             "rejected."));
+    io("saved_replies_bytes", status.saved_replies_bytes,
+       gauge("saved_replies_bytes", "Replies saved for retries; a part of the state."));
+    io("fragmented_bytes", status.fragmented_bytes,
+       gauge("fragmented_bytes", "Holes between values, which defragmentation frees."));
+    io("log_cache_bytes", status.log_cache_bytes, gauge("log_cache_bytes", "Raft entries in memory."));
+    io("watch_cache_bytes", status.watch_cache_bytes,
+       gauge("watch_cache_bytes", "Compacted events retained for watches."));
+    io("snapshot_queue_bytes", status.snapshot_queue_bytes,
+       gauge("snapshot_queue_bytes", "Snapshot chunks that wait for the disk."));
+    io("network_buffer_bytes", status.network_buffer_bytes,
+       gauge("network_buffer_bytes", "Requests in flight, and replies that clients have not read."));
 }
 
 }  // namespace kvbus::wire

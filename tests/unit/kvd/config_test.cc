@@ -230,12 +230,29 @@ TEST(Config, TheMemoryLimitIsASizeOrAPartOfWhatThereIs) {
 TEST(Config, TheMemoryLimitLeavesRoomBesideTheHistory) {
     Flags flags;
     flags.memory_limit = "4MiB";
+    EXPECT_EQ(check(flags)->history.bytes_max, (4U << 20) / 3);
+    flags.history_bytes = "128MiB";
     EXPECT_FALSE(check(flags).ok());
     flags.history_bytes = "1MiB";
     EXPECT_TRUE(check(flags).ok()) << check(flags).error().message;
     flags.history_bytes = "1024GiB";
     flags.memory_limit = "1%";
     EXPECT_TRUE(check(flags).ok()) << "a small machine is no mistake";
+}
+
+TEST(Config, TheMemoryLimitIsAPartOfTheBudget) {
+    EXPECT_EQ(check(Flags{.memory_budget = "128MiB"})->memory_limit_bytes, 32U << 20);
+    EXPECT_EQ(check(Flags{.memory_budget = "200MiB", .memory_limit = "50%"})->memory_limit_bytes, 100U << 20);
+    EXPECT_FALSE(check(Flags{.memory_budget = "128MiB", .memory_limit = "1GiB"}).ok());
+    EXPECT_FALSE(check(Flags{.memory_budget = "128"}).ok());
+}
+
+TEST(Config, ANodeForEtcdKeepsTenMinutesUnlessHistoryBytesIsSet) {
+    EXPECT_EQ(check(Flags{})->history_age_min, Duration::zero());
+    EXPECT_EQ(check(Flags{.history_min_age = "1h"})->history_age_min, std::chrono::hours{1});
+    EXPECT_EQ(check(Flags{.has_etcd_section = true})->history_age_min, std::chrono::minutes{10});
+    EXPECT_EQ(check(Flags{.history_bytes = "128MiB", .has_etcd_section = true})->history_age_min,
+              Duration::zero());
 }
 
 TEST(Config, ReadsTimesAndSizes) {

@@ -88,6 +88,7 @@ class AccessMatrix : public NodeWithUsers {
                 {"r", command_of({.kind = add_role, .role = "new"})},
                 {"r", wire::ConnectionsRequest{}},
                 {"r", wire::SettingsRequest{}},
+                {"r", wire::DefragmentRequest{}},
                 {"", without_session(UseToken{{1, 2}, CredentialId{1}, CredentialId{1}})}};
     }
 };

@@ -158,9 +158,8 @@ TEST_F(Room, OfMemoryThatIsFullTakesOnlyWhatDoesNotGrow) {
     EXPECT_EQ(code_of(1, get(1, "k0")), Code::ok);
     EXPECT_EQ(code_of(1, command(machine::Txn{.success = {part(machine::Delete{.key = "k0"})}})), Code::ok);
     EXPECT_EQ(code_of(1, command(machine::Delete{.key = "k", .range_end = "l"})), Code::ok);
-    EXPECT_EQ(code_of(1, put(1, "one", "more")), Code::no_space) << "what was removed is history";
-    EXPECT_EQ(code_of(1, command(machine::Compact{cluster.node(1).machine().revision()})), Code::ok);
     cluster.advance(seconds{1});
+    EXPECT_EQ(cluster.node(1).machine().history_bytes(), 0U) << "what was removed yields to the limit";
     EXPECT_TRUE(alarms(1).empty()) << "by itself, though nobody writes";
     EXPECT_TRUE(alarms(2).empty());
     EXPECT_EQ(code_of(1, put(1, "one", "more")), Code::ok);

@@ -122,6 +122,19 @@ TEST_F(ClientSnapshots, TheirChunksBuildTheSameMachine) {
     EXPECT_LT(machine->revision(), revision(1));
 }
 
+TEST_F(ClientSnapshots, OutlastHeavyWrites) {
+    write_much();
+    ask(1, "c");
+    cluster.advance(milliseconds{100});
+    const auto taken = manifest(1, "c").value();
+    for (int round = 0; round < 10; ++round)
+        write_much();
+    for (std::uint64_t place = 0; const auto name = wire::chunk_at(taken, place); ++place)
+        ASSERT_TRUE(fetch(1, *name).value().found);
+    cluster.advance(seconds{2});
+    EXPECT_GT(status(1).snapshot_index, taken.meta.last.index.value);
+}
+
 TEST_F(ClientSnapshots, AreKeptWhileTheyAreFetched) {
     write_much();
     ask(1, "c");

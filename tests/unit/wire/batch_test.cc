@@ -175,5 +175,13 @@ TEST(Batch, RefusesCommandsThatNoNodeWouldHaveAccepted) {
     }
 }
 
+TEST(BatchHeads, CarryTheLimitsOfMemory) {
+    const machine::MemoryLimits limits{Duration{1}, 2, 3, 4};
+    BatchBuilder builder({.bytes_max = 5}, {}, limits);
+    const std::string_view bytes = builder.finish({});
+    EXPECT_EQ(bytes.substr(11), std::string_view("\5\0\0\0\1\2\3\4", 8));
+    EXPECT_EQ(BatchReader(bytes).memory_limits(), limits);
+}
+
 }  // namespace
 }  // namespace kvbus::wire

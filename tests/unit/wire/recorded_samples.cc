@@ -97,6 +97,7 @@ void add_other_requests(RecordedSamples& all) {
     request("addressee", Addressee{ClusterId{5}, Index{6}});
     request("connections", ConnectionsRequest{5});
     request("settings", SettingsRequest{});
+    request("defragment", DefragmentRequest{});
     request("usage", UsageRequest{"a", ':', "ab"});
     append_archived(add(all, "archive.entry"), ClusterId{5},
                     {{{Term{6}, Index{7}}, raft::EntryType::commands, Blob::copy_of("data")}, 9s, 8});

@@ -5,6 +5,7 @@
 
 #include "config/setting_values.h"
 #include "kvctl/go_duration.h"
+#include "kvctl/memory/breakdown.h"
 #include "kvctl/text_forms.h"
 #include "wire/archive.h"
 
@@ -145,12 +146,22 @@ class Diagnosis {
             add("disk-nearly-full",
                 "the disk of " + node.name + " has only " + size_text(node.disk_free_bytes) + " free",
                 "Make room there: a snapshot needs as much as the data, and writes stop at disk-free-min");
+        const std::string process = "RSS " + size_text(node.rss_bytes) + ": " + memory_breakdown(node);
+        // The history yields to the limit, so it does not bring the node closer to the alarm.
+        const std::uint64_t yielding =
+            node.level >= machine::level_memory_limits.value ? node.history_bytes : 0;
         if (!has("MEMORY") && node.memory_limit_bytes != 0 &&
-            node.memory_bytes > node.memory_limit_bytes / 5 * 4)
+            node.memory_bytes > node.memory_limit_bytes / 5 * 4 + yielding)
             add("memory-nearly-full",
                 node.name + " uses " + size_text(node.memory_bytes) + " of its " +
-                    size_text(node.memory_limit_bytes),
+                    size_text(node.memory_limit_bytes) + " (" + process + ")",
                 "'kvctl du' shows what fills it. Remove keys and compact, or raise memory-limit and reload");
+        if (node.memory_budget_bytes != 0 && (has("MEMORY") || node.memory_pressure > 1))
+            add("memory-pressure",
+                node.name + " is short of memory, with a budget of " + size_text(node.memory_budget_bytes) +
+                    " (" + process + ")",
+                "'kvctl du' shows the data, and 'kvctl client list' the clients with unread replies. Remove "
+                "keys, or give the node more memory");
         if (node.archive_entries_lost > 0)
             add("archive-gap",
                 "the archive of " + node.name + " has lost " + std::to_string(node.archive_entries_lost) +

@@ -18,8 +18,7 @@ struct WordAdvice {
 };
 
 constexpr WordAdvice etcdctl_words[] = {
-    {" defrag --auto-defrag ",
-     "kvbus has nothing to defragment: compaction frees memory, and snapshots free the disk"},
+    {" --auto-defrag ", "nodes defragment their memory continuously; kvctl defrag returns the rest at once"},
     {" disarm ", "alarms go by themselves when their cause is gone; kvctl alarm list names it"},
     {" --cacert --cert --key --insecure-transport --insecure-skip-tls-verify ",
      "kvbus has no TLS, but keys of its own: leave it out, and name a key file with --keys"},

@@ -1,0 +1,39 @@
+// Measures the process, and returns freed memory to the system. Owned by the loop thread.
+//
+// By itself malloc only shortens the top of its heap. malloc_trim() also frees the pages in between, but
+// stops all allocation meanwhile, and pages that are needed again cost faults. So a trim waits until the
+// memory that the node cannot account for has grown.
+#pragma once
+
+#include <cstdint>
+
+#include "base/time.h"
+#include "node/memory/budget.h"
+#include "node/ports.h"
+
+namespace kvbus::kvd {
+
+class ProcessHeap final : public node::ProcessMemory {
+  public:
+    explicit ProcessHeap(const node::MemoryBudget& budget);
+    ~ProcessHeap() override;
+    ProcessHeap(const ProcessHeap&) = delete;
+    ProcessHeap& operator=(const ProcessHeap&) = delete;
+
+    [[nodiscard]] std::uint64_t measure(std::uint64_t in_use, bool is_under_pressure) override;
+    void return_freed() override;
+    // Does the governor's work while the log is replayed.
+    void replayed(machine::Machine& machine, std::uint64_t entry_bytes);
+
+  private:
+    [[nodiscard]] std::uint64_t anonymous_bytes() const;  // 0 without /proc
+
+    node::MemoryBudget budget_;
+    int statm_;
+    std::uint64_t least_overhead_ = 0;    // since the last trim
+    std::uint64_t unmeasured_bytes_ = 0;  // of replayed entries
+    Instant trimmed_at_;
+    Duration trim_took_{};
+};
+
+}  // namespace kvbus::kvd

@@ -1,0 +1,42 @@
+// The memory that a machine takes, and what a node may do about it without an entry.
+
+#include "machine/machine_state.h"
+
+namespace kvbus::machine {
+
+std::uint64_t Machine::memory_bytes() const {
+    return state_->sizes().memory_bytes;
+}
+
+std::uint64_t Machine::saved_reply_bytes() const {
+    return state_->sessions.totals().bytes;
+}
+
+std::uint64_t Machine::hole_bytes() const {
+    return state_->contents.keys.hole_bytes();
+}
+
+void Machine::defragment(std::uint64_t bytes) {
+    state_->contents.keys.defragment(bytes);
+}
+
+std::uint64_t Machine::retained_event_bytes() const {
+    return state_->contents.keys.retained_events().bytes();
+}
+
+void Machine::limit_retained_events(std::uint64_t bytes) {
+    state_->contents.keys.retained_events().limit(bytes);
+}
+
+Machine Machine::without_data() const {
+    Machine empty(state_->limits);
+    empty.raise_level(level());
+    empty.state_->contents.revision = revision();
+    empty.state_->contents.time = time();
+    empty.state_->auth = Auth(auth().state());
+    for (const TokenUse& use : tokens().all())
+        empty.state_->tokens.record(use);
+    return empty;
+}
+
+}  // namespace kvbus::machine

@@ -1,0 +1,58 @@
+// The memory of values, which can be defragmented. Owned by the History.
+//
+// A general allocator cannot move blocks, so a change in value sizes leaves holes that nothing fills. Here
+// each size class is one array of blocks, spread over slabs from malloc. Defragmentation moves the last value
+// of an array into a hole, and frees a slab once it is empty. Tombstones, which are short-lived, and large
+// values, whose holes are whole pages, come from malloc directly.
+//
+// Invariant: a hole has version 0, and is in its class's chain of holes.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string_view>
+#include <vector>
+
+#include "machine/chain.h"
+
+namespace kvbus::machine {
+
+class ValueHeap {
+  public:
+    ValueHeap() = default;
+    ValueHeap(const ValueHeap&) = delete;
+    ValueHeap& operator=(const ValueHeap&) = delete;
+
+    [[nodiscard]] Value* make(std::string_view content);  // with version 1
+    [[nodiscard]] static Value* make_tombstone() { return make_with<Value>({}); }
+    void destroy(Value* value);
+
+    // Closes about `bytes` of holes. The chain of a moved value is updated; other pointers are for
+    // `on_moved`.
+    using OnMoved = std::function<void(const Value* from, Value* to)>;
+    void defragment(std::uint64_t bytes, const OnMoved& on_moved);
+    [[nodiscard]] std::uint64_t hole_bytes() const { return hole_bytes_; }
+
+  private:
+    struct Slab {
+        std::unique_ptr<char[]> memory;
+        std::size_t capacity = 0;  // in bytes, as `used`
+        std::size_t used = 0;
+    };
+    struct SizeClass {
+        Value* holes = nullptr;
+        std::vector<Slab> slabs;  // all but the last are full
+        std::size_t bytes = 0;    // of all slabs
+    };
+
+    [[nodiscard]] void* take_block(std::size_t size_class);
+    void drop_last_block(std::size_t size_class, const OnMoved& on_moved);
+    void remove_hole(Value* hole, std::size_t bytes);
+
+    std::array<SizeClass, 256> classes_;
+    std::uint64_t hole_bytes_ = 0;
+};
+
+}  // namespace kvbus::machine

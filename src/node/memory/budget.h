@@ -1,0 +1,41 @@
+// How a node divides its memory. The state has a quota, memory-limit; each queue and cache gets a share of
+// the headroom beside it. Plain data. The defaults are those of a large machine.
+#pragma once
+
+#include <cstdint>
+
+namespace kvbus::node {
+
+struct MemoryBudget {
+    std::uint64_t total = 0;     // of the process; 0: not known
+    std::uint64_t ceiling = 0;   // of anonymous memory; 0: none
+    std::uint64_t headroom = 0;  // between the quota and the ceiling
+
+    // Limits at which requests are rejected, or something is dropped.
+    std::uint64_t requests = 64 << 20;      // in flight; also the unsent frames for one peer
+    std::uint64_t socket_queue = 96 << 20;  // unread replies, and received messages of one port
+    std::uint64_t range_reply = 16 << 20;
+    std::uint64_t watch_cache = 32 << 20;
+    std::uint64_t archive_queue = 64 << 20;
+    std::uint64_t saved_replies = 0;  // within the quota; 0: no limit
+
+    // Limits that only cost speed.
+    std::uint64_t log_cache = 32 << 20;
+    std::uint64_t uncommitted = 16 << 20;
+    std::uint64_t freed = 64 << 20;  // kept by malloc for reuse
+    std::uint64_t holes = 16 << 20;  // between values
+    struct SnapshotQueue {
+        std::uint64_t pause = 8 << 20;       // above it, the snapshot waits for the disk
+        std::uint64_t throttle = 256 << 20;  // the log waits too
+        std::uint64_t abandon = 512 << 20;
+    } snapshot_queue;
+};
+
+// The default memory-limit for a process that may take `total`.
+[[nodiscard]] std::uint64_t default_quota(std::uint64_t total);
+
+// `total` and `quota` may be 0 for no limit. The longest request always fits.
+[[nodiscard]] MemoryBudget divide_memory(std::uint64_t total, std::uint64_t quota,
+                                         std::uint64_t request_bytes_max);
+
+}  // namespace kvbus::node

@@ -1,0 +1,143 @@
+#include "node/memory/governor.h"
+
+#include <algorithm>
+#include <utility>
+
+namespace kvbus::node {
+namespace {
+
+constexpr std::uint64_t defragmented_per_turn = 256 << 10;
+constexpr Duration measurement_interval_min = std::chrono::milliseconds{5};
+constexpr Duration measurement_interval_max = std::chrono::milliseconds{100};
+constexpr Duration idle_measurement_interval = std::chrono::seconds{1};
+constexpr Duration exhaustion_patience = std::chrono::seconds{1};  // for the earlier stages to work
+
+}  // namespace
+
+machine::MemoryLimits memory_limits_for(const Config& config, std::uint64_t state_bytes_max) {
+    // A little history stays under any pressure, for reads in pages and for watches that change their node.
+    return {.history_age_min = config.history_age_min,
+            .state_bytes_max = state_bytes_max,
+            .history_bytes_min = state_bytes_max / 32,
+            .saved_replies_bytes_max = config.memory.saved_replies};
+}
+
+void MemoryGovernor::turn(Instant now) {
+    // Holes close faster than writes allocate, even when the holes are of another size.
+    const std::uint64_t bytes = defragmented_per_turn + 2 * std::exchange(applied_bytes_, 0);
+    if (should_defragment()) {
+        reads_.on_values_moved();
+        replica_.machine.defragment(bytes);
+    }
+    if (now >= next_measurement_) measure(now);
+}
+
+// A range that is read in parts would have to start again, so it gets some grace.
+bool MemoryGovernor::should_defragment() const {
+    if (!waiting_.empty()) return replica_.machine.hole_bytes() > 0;
+    return replica_.machine.hole_bytes() > config_.memory.holes * (reads_.holds_records() ? 2 : 1);
+}
+
+void MemoryGovernor::measure(Instant now) {
+    const MemoryBudget& budget = config_.memory;
+    const std::uint64_t state = replica_.machine.memory_bytes();
+    const std::uint64_t resident =
+        config_.process_memory
+            ? config_.process_memory->measure(state + replica_.core.log_bytes(), pressure_ != Pressure::none)
+            : 0;
+    pressure_ = pressure_at(now, resident);
+    const std::uint64_t target = budget.ceiling - budget.headroom / 4;
+    state_that_fits_ = state - std::min(state, resident - std::min(resident, target));
+
+    const bool shrinks = pressure_ >= Pressure::shrinks_caches;
+    const std::uint64_t unused_quota =
+        config_.memory_limit_bytes - std::min(config_.memory_limit_bytes, state);
+    replica_.core.set_log_window(config_.raft.log_window_bytes / (shrinks ? 4 : 1));
+    replica_.machine.limit_retained_events(
+        shrinks ? budget.watch_cache / 2
+                : std::min(budget.watch_cache + unused_quota, MemoryBudget{}.watch_cache));
+    ports_.replies.conserve_memory(shrinks);
+    answers_.throttle(pressure_ >= Pressure::slows_writers);
+    alarms_.set_exhausted(pressure_ == Pressure::rejects_writes ? resident : 0);
+
+    // A process grows by less than a byte in a nanosecond.
+    const Duration until_full(static_cast<Duration::rep>(target - std::min(target, resident)));
+    next_measurement_ = now + (budget.ceiling == 0 ? measurement_interval_max
+                                                   : std::clamp(until_full / 4, measurement_interval_min,
+                                                                measurement_interval_max));
+}
+
+Pressure MemoryGovernor::pressure_at(Instant now, std::uint64_t resident) {
+    const MemoryBudget& budget = config_.memory;
+    if (budget.ceiling == 0) return Pressure::none;
+    const std::uint64_t left = budget.ceiling - std::min(budget.ceiling, resident);
+    const bool is_exhausted = left <= (pressure_ == Pressure::rejects_writes ? budget.headroom / 16 : 0);
+    exhausted_since_ = is_exhausted ? std::min(exhausted_since_, now) : never;
+    if (is_exhausted && now - exhausted_since_ >= exhaustion_patience) return Pressure::rejects_writes;
+    if (left > budget.headroom * 3 / 8) return Pressure::none;
+    if (left > budget.headroom / 4 || pressure_ == Pressure::none) return Pressure::shrinks_caches;
+    return left > budget.headroom / 8 ? Pressure::drops_history : Pressure::slows_writers;
+}
+
+// A tenth below the quota, so that history alone neither raises the alarm nor keeps it raised.
+std::uint64_t MemoryGovernor::state_bytes_max(bool is_catching_up) const {
+    const std::uint64_t by_quota = config_.memory_limit_bytes - config_.memory_limit_bytes / 10;
+    if (pressure_ < Pressure::drops_history || is_catching_up) return by_quota;
+    return std::min(by_quota, state_that_fits_ + 1);
+}
+
+bool MemoryGovernor::should_sweep() const {
+    const machine::Machine& machine = replica_.machine;
+    if (!machine.unswept_through()) return false;
+    const bool is_near_quota =
+        config_.memory_limit_bytes > 0 && machine.memory_bytes() > config_.memory_limit_bytes / 2;
+    return !is_near_quota || !machine.has_release_backlog();
+}
+
+void MemoryGovernor::serve_defragment(Asker asker, Instant deadline) {
+    if (answers_.admit_request(asker, 0)) waiting_.push_back({std::move(asker), deadline});
+}
+
+std::vector<Asker> MemoryGovernor::take_defragmented(Instant now) {
+    std::vector<Asker> done;
+    if (waiting_.empty()) return done;
+    const bool awaits_entries = replica_.role.leader && replica_.machine.has_release_backlog();
+    const bool is_done = !awaits_entries && replica_.machine.hole_bytes() == 0;
+    if (is_done && config_.process_memory) config_.process_memory->return_freed();
+    std::erase_if(waiting_, [&](const Waiting& request) {
+        if (is_done) {
+            answers_.release(request.asker, request.bytes);
+            done.push_back(request.asker);
+        } else if (now >= request.deadline) {
+            answers_.fail(request, Code::timeout,
+                          "the node is still releasing memory, and continues; ask again to wait for the end");
+        }
+        return is_done || now >= request.deadline;
+    });
+    return done;
+}
+
+Instant MemoryGovernor::deadline() const {
+    if (should_defragment()) return at_once;
+    Instant next = never;
+    if (config_.process_memory)
+        next = next_measurement_ +
+               (pressure_ == Pressure::none ? idle_measurement_interval : measurement_interval_max);
+    for (const Waiting& request : waiting_)
+        next = std::min(next, request.deadline);
+    return next;
+}
+
+void MemoryGovernor::add_figures(wire::NodeStatus& status) const {
+    const machine::Machine& machine = replica_.machine;
+    status.memory_budget_bytes = config_.memory.total;
+    status.memory_pressure = static_cast<std::uint64_t>(pressure_);
+    status.saved_replies_bytes = machine.saved_reply_bytes();
+    status.fragmented_bytes = machine.hole_bytes();
+    status.log_cache_bytes = replica_.core.log_bytes();
+    status.watch_cache_bytes = machine.retained_event_bytes();
+    status.snapshot_queue_bytes = ports_.disk.usage().chunk_bytes_waiting;
+    status.network_buffer_bytes = answers_.bytes_in_flight() + ports_.replies.buffered_bytes();
+}
+
+}  // namespace kvbus::node

@@ -1,0 +1,75 @@
+// Keeps a node within its MemoryBudget. It measures the process, defragments values, and responds to
+// pressure. It changes no replicated state itself: the leader puts state_bytes_max() into the log. Owned by
+// the loop thread.
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "node/answers.h"
+#include "node/health/alarms.h"
+#include "node/node.h"
+#include "node/reads/reads.h"
+#include "node/replica.h"
+
+namespace kvbus::node {
+
+// Each stage includes those before it.
+enum class Pressure : std::uint8_t { none, shrinks_caches, drops_history, slows_writers, rejects_writes };
+
+class MemoryGovernor {
+  public:
+    MemoryGovernor(const Config& config, Replica& replica, const Ports& ports, Alarms& alarms, Reads& reads,
+                   Answers& answers)
+        : config_(config),
+          replica_(replica),
+          ports_(ports),
+          alarms_(alarms),
+          reads_(reads),
+          answers_(answers) {}
+
+    void applied(const raft::Entry& entry) { applied_bytes_ += entry.data.size(); }
+    void turn(Instant now);
+    [[nodiscard]] Instant deadline() const;
+
+    void serve_defragment(Asker asker, Instant deadline);
+    // Those whose request is complete, for the caller to answer.
+    [[nodiscard]] std::vector<Asker> take_defragmented(Instant now);
+
+    [[nodiscard]] Pressure pressure() const { return pressure_; }
+    // The size of the state above which this node needs history to be compacted; 0: no limit.
+    [[nodiscard]] std::uint64_t state_bytes_max(bool is_catching_up) const;
+    // A sweep allocates a tombstone for each deleted key. Near the quota it only keeps pace with the release
+    // of those keys.
+    [[nodiscard]] bool should_sweep() const;
+    void add_figures(wire::NodeStatus& status) const;
+
+  private:
+    struct Waiting {
+        Asker asker;
+        Instant deadline;
+        std::size_t bytes = 0;
+    };
+
+    void measure(Instant now);
+    [[nodiscard]] Pressure pressure_at(Instant now, std::uint64_t resident);
+    [[nodiscard]] bool should_defragment() const;
+
+    const Config& config_;
+    Replica& replica_;
+    const Ports& ports_;
+    Alarms& alarms_;
+    Reads& reads_;
+    Answers& answers_;
+    Pressure pressure_ = Pressure::none;
+    std::uint64_t state_that_fits_ = 0;  // from drops_history on
+    std::uint64_t applied_bytes_ = 0;    // in this turn
+    Instant next_measurement_{};
+    Instant exhausted_since_ = never;
+    std::vector<Waiting> waiting_;
+};
+
+// What a leader puts into its entries. `state_bytes_max` is the lowest of all members.
+[[nodiscard]] machine::MemoryLimits memory_limits_for(const Config& config, std::uint64_t state_bytes_max);
+
+}  // namespace kvbus::node

@@ -1,0 +1,68 @@
+"""A cluster whose node n1 runs in user-mode Linux with little memory. Needs root, and a network namespace of its own."""
+import os
+import re
+import signal
+import time
+
+from memory.fixture import MeasuredCluster
+
+HOST, GUEST = "10.47.0.1", "10.47.0.2"
+PLACES = {"n1": (GUEST, 4370), "n2": (HOST, 4380), "n3": (HOST, 4390)}
+INIT = """#!/bin/sh
+export PATH=/usr/sbin:/usr/bin:/sbin:/bin
+mount -t proc proc /proc
+mount -t ext4 /dev/ubda /mnt
+ip link set lo up
+ip address add {guest}/24 dev vec0
+ip link set vec0 up
+grep MemTotal /proc/meminfo
+{kvd} --config {dir}/n1/kvd.toml --data-dir /mnt/data
+echo "kvd has ended with $?"
+exec sleep infinity
+"""
+
+
+class GuestCluster(MeasuredCluster):
+    def begin_with_guest(self, mebibytes):
+        """n1 has default settings. Its peers run on the host, and are told that they have the same memory."""
+        self.guest_mebibytes = mebibytes
+        self.sh(f"ip link set lo up; ip tuntap add tap0 mode tap; ip address add {HOST}/24 dev tap0; ip link set tap0 up")
+        self.sh(f"truncate -s {2048 + 8 * mebibytes}M disk; mkfs.ext4 -q -F disk")
+        self.urls = {name: f"tcp://{host}:{port}" for name, (host, port) in PLACES.items()}
+        self.pages = {name: f"{host}:{port + 2}" for name, (host, port) in PLACES.items()}
+        peers = {name: f"tcp://{host}:{port + 1}" for name, (host, port) in PLACES.items()}
+        for name in PLACES:
+            (self.dir / name).mkdir()
+            (self.dir / name / "kvd.toml").write_text(
+                f'name = "{name}"\nlisten-client = "{self.urls[name]}"\nlisten-peer = "{peers[name]}"\nhttp-public = true\n'
+                f'listen-http = "{self.pages[name]}"\ninitial-cluster = "{",".join(map("=".join, peers.items()))}"\n')
+        self.env["KVCTL_ENDPOINTS"] = ",".join(self.urls.values())
+        (self.dir / "init").write_text(INIT.format(guest=GUEST, kvd=self.kvd, dir=self.dir))
+        (self.dir / "init").chmod(0o755)
+        self.boot(" listens")
+        kibibytes = int(re.search(r"MemTotal:\s+(\d+)", self.log("n1"))[1])
+        if "--memory-budget" in self.sh(f"{self.kvd} --help"):
+            self.env["KVD_MEMORY_BUDGET"] = f"{kibibytes}KiB"
+        self.start_all(["n2", "n3"])
+
+    def boot(self, ready=""):
+        self.spawn("n1", ["setsid", "linux.uml", f"mem={self.guest_mebibytes}M", "ubda=disk", "root=/dev/root", "rootfstype=hostfs", "rootflags=/",
+                          f"init={self.dir}/init", "con=null", "con0=null,fd:1", "vec0:transport=tap,ifname=tap0,depth=16,gro=1"], ready)
+
+    def kill(self, name):
+        if name == "n1" and self.nodes[name].poll() is None:
+            os.killpg(self.nodes[name].pid, signal.SIGKILL)
+        super().kill(name)
+
+    def assert_alive(self):
+        death = re.search(r".*(Out of memory|kvd has ended|Kernel panic).*", self.log("n1"))
+        assert not death, death[0]
+
+    def wait_for_guest(self):
+        """Until it has applied all that is committed now."""
+        mark, deadline = time.monotonic(), time.monotonic() + 600
+        self.eventually(f"kvctl put mark {mark}")
+        while self.attempt(f"kvctl --endpoints {self.urls['n1']} get mark --consistency s | grep {mark}").returncode != 0:
+            self.assert_alive()
+            assert time.monotonic() < deadline, "n1 does not catch up"
+            time.sleep(0.2)

@@ -1,0 +1,35 @@
+"""python3 -m memory.large_state: one node with 1.2 GB and with 12 GB. Needs 16 GB of memory and 60 GB of disk."""
+import time
+
+import harness.cluster
+from memory.fixture import MIB, MeasuredCluster
+
+VALUE_BYTES = 6000
+
+
+def run(gigabytes):
+    keys = int(gigabytes * 1e9 / VALUE_BYTES)
+    with MeasuredCluster() as cluster:
+        def timed(name, action):
+            began = time.monotonic()
+            action()
+            print(f"{gigabytes} GB: {name} {time.monotonic() - began:.1f} s", flush=True)
+
+        cluster.begin(1)
+        timed("load", lambda: cluster.load(keys, VALUE_BYTES))
+        timed("overwrite", lambda: cluster.load(keys, VALUE_BYTES))
+        timed("backup", lambda: cluster.sh("kvctl snapshot save backup.kvb"))
+        state, peak = cluster.metric("state_memory_bytes") / MIB, cluster.mebibytes("VmHWM")
+        before = cluster.sh("kvctl endpoint hashkv")
+        cluster.kill("n1")
+        timed("restart", lambda: cluster.start("n1"))
+        assert cluster.sh("kvctl endpoint hashkv") == before
+        peak = max(peak, cluster.mebibytes("VmHWM"))
+        print(f"{gigabytes} GB: peak RSS {peak} MiB for a state of {state:.0f} MiB: {peak / state:.2f}", flush=True)
+        return peak / state
+
+
+if __name__ == "__main__":
+    harness.cluster.PATIENCE = 600
+    run(1.2)
+    assert run(12) <= 1.25

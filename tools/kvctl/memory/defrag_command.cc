@@ -1,0 +1,49 @@
+#include <memory>
+
+#include "client/extensions.h"
+#include "kvctl/add_command.h"
+#include "kvctl/commands.h"
+#include "kvctl/each_endpoint.h"
+#include "kvctl/exit_status.h"
+#include "kvctl/flags.h"
+#include "kvctl/memory/breakdown.h"
+#include "kvctl/text_forms.h"
+
+namespace kvbus::kvctl {
+namespace {
+
+Finish defragment_nodes(const Globals& globals, bool whole_cluster) {
+    const Result<Targets> asked = targets(globals, whole_cluster);
+    if (!asked.ok()) return fail(asked.error());
+    auto [nodes, finish] = ask_for_status(globals, *asked);
+    for (const wire::NodeStatus& before : nodes) {
+        auto after = client::defragment(connect(globals), before.endpoint);
+        if (!after) {
+            finish.status = exit_status_of(after.error().code);
+            finish.errors.push_back("cannot defragment " + before.endpoint + ": " + after.error().message);
+            continue;
+        }
+        finish.out += "Finished defragmenting " + before.name + " [" + before.endpoint + "]: RSS from " +
+                      size_text(before.rss_bytes) + " to " + size_text(after->rss_bytes) + " (" +
+                      memory_breakdown(*after) + ")\n";
+    }
+    return std::move(finish);
+}
+
+}  // namespace
+
+void add_defrag_command(CLI::App& app, Command& chosen) {
+    const auto whole_cluster = std::make_shared<bool>(false);
+    add_command(
+        app, chosen,
+        {"defrag", "Returns the free memory of nodes to the system, while they keep serving",
+         "Waits up to a minute for each node. Run compaction first to free the history too.\nExample: kvctl "
+         "defrag --cluster"},
+        [&](CLI::App& command) {
+            add_switch(command, "--cluster", *whole_cluster,
+                       "All members of the cluster, not only --endpoints");
+        },
+        [whole_cluster](const Globals& globals) { return defragment_nodes(globals, *whole_cluster); });
+}
+
+}  // namespace kvbus::kvctl
