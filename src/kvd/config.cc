@@ -13,7 +13,7 @@
 #include "bus/url.h"
 #include "config/etcd_urls.h"
 #include "kvd/keys.h"
-#include "kvd/machine_memory.h"
+#include "process/machine_memory.h"
 #include "wire/limits.h"
 #include "wire/members.h"
 #include "wire/tcp_url.h"

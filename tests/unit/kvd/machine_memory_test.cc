@@ -1,4 +1,4 @@
-#include "kvd/machine_memory.h"
+#include "process/machine_memory.h"
 
 #include <fstream>
 #include <string_view>
@@ -44,6 +44,15 @@ TEST_F(MachineMemory, IsWhatTheGroupOrOneAroundItAllows) {
     write("sys/fs/cgroup/system.slice/kvd.service/memory.max", "2147483648\n");
     EXPECT_EQ(memory(), 2048 * mib);
     write("sys/fs/cgroup/system.slice/memory.max", "1073741824\n");
+    EXPECT_EQ(memory(), 1024 * mib);
+}
+
+TEST_F(MachineMemory, EndsWhereTheGroupIsThrottled) {
+    write("proc/self/cgroup", "0::/system.slice/kvd.service\n");
+    write("sys/fs/cgroup/system.slice/kvd.service/memory.max", "2147483648\n");
+    write("sys/fs/cgroup/system.slice/kvd.service/memory.high", "max\n");
+    EXPECT_EQ(memory(), 2048 * mib);
+    write("sys/fs/cgroup/system.slice/memory.high", "1073741824\n");
     EXPECT_EQ(memory(), 1024 * mib);
 }
 

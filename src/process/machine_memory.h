@@ -6,9 +6,9 @@
 #include <filesystem>
 #include <optional>
 
-namespace kvbus::kvd {
+namespace kvbus {
 
 // None: the system does not say. `root` is where /proc and /sys are.
 [[nodiscard]] std::optional<std::uint64_t> machine_memory(const std::filesystem::path& root = "/");
 
-}  // namespace kvbus::kvd
+}  // namespace kvbus

@@ -1,4 +1,4 @@
-#include "kvd/machine_memory.h"
+#include "process/machine_memory.h"
 
 #include <algorithm>
 #include <fstream>
@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-namespace kvbus::kvd {
+namespace kvbus {
 namespace {
 
 namespace fs = std::filesystem;
@@ -60,7 +60,11 @@ Bytes allowed(const fs::path& root) {
         const std::string controllers = "," + line.substr(first + 1, second - first - 1) + ",";
         const std::string group = line.substr(second + 1);
         const fs::path groups = root / "sys/fs/cgroup";
-        if (controllers == ",,") limit = least(limit, limit_of_groups(groups, group, "memory.max"));
+        if (controllers == ",,") {
+            // Above memory.high the kernel throttles a process until it is of no use.
+            for (const char* name : {"memory.max", "memory.high"})
+                limit = least(limit, limit_of_groups(groups, group, name));
+        }
         if (controllers.find(",memory,") != std::string::npos)
             limit = least(limit, limit_of_groups(groups / "memory", group, "memory.limit_in_bytes"));
     }
@@ -73,4 +77,4 @@ Bytes machine_memory(const fs::path& root) {
     return least(built_in(root), allowed(root));
 }
 
-}  // namespace kvbus::kvd
+}  // namespace kvbus
