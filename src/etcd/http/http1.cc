@@ -65,6 +65,7 @@ class Http1 final : public Protocol, Responder {
     struct Request {
         std::string unparsed_head;
         std::size_t head_bytes = 0;
+        std::size_t body_bytes = 0;  // that are parsed, with the chunks' headers
         bool is_version_1_0 = false;
         bool is_last = false;
         bool is_head_only = false;
@@ -142,6 +143,14 @@ class Http1 final : public Protocol, Responder {
         request_.receiver = host_.route(std::move(head), *this);
     }
 
+    // When Beast resumes within the last chunk, it asserts that it has five bytes. It has them after another
+    // chunk, whose CRLF it counts, but not always in a body without data.
+    [[nodiscard]] bool is_within_empty_chunked_body() const {
+        constexpr std::string_view shortest = "0\r\n\r\n";
+        return parser_->chunked() && request_.body_bytes == 0 && input_.view().starts_with('0') &&
+               input_.size() < shortest.size();
+    }
+
     bool pass_body() {
         if (parser_->is_done()) {
             end_body();
@@ -149,11 +158,14 @@ class Http1 final : public Protocol, Responder {
         }
         const bool is_heard = request_.receiver && !request_.is_answered;
         if (input_.empty() || (is_heard && !request_.receiver->wants_more())) return false;
+        if (is_within_empty_chunked_body()) return false;
         std::array<char, head_bytes_max> piece;  // also bounds a chunk's header, and the trailers
         const std::string_view input = input_.view().substr(0, piece.size());
         auto& room = parser_->get().body() = {piece.data(), piece.size()};
         boost::beast::error_code error;
-        input_.drop(parser_->put(boost::asio::buffer(input.data(), input.size()), error));
+        const std::size_t parsed = parser_->put(boost::asio::buffer(input.data(), input.size()), error);
+        input_.drop(parsed);
+        request_.body_bytes += parsed;
         if (is_heard && room.size < piece.size())
             request_.receiver->receive({piece.data(), piece.size() - room.size});
         if (error == beast::error::need_more && input.size() == piece.size())

@@ -78,6 +78,15 @@ TEST(Http1, AnswersRequestsInOrderHoweverTheyAreCut) {
     }
 }
 
+// Beast's assertions are active in builds without NDEBUG.
+TEST(Http1, TakesTheLastChunkByteByByte) {
+    const std::string head = "POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n";
+    for (const char* last : {"0\r\n\r\n", "00\r\n\r\n", "0;x\r\n\r\n", "0\r\nTrailer: 1\r\n\r\n"}) {
+        EXPECT_THAT(Peer(make_http1).send(head + last, 1), testing::EndsWith("<>")) << last;
+        EXPECT_THAT(Peer(make_http1).send(head + "01\r\n0\r\n" + last, 1), testing::EndsWith("<0>")) << last;
+    }
+}
+
 TEST(Http1, ClosesWhereTheNextRequestCannotBeFound) {
     const std::string post = "POST / HTTP/1.1\r\n", chunked = post + "Transfer-Encoding: chunked\r\n";
     for (const std::string& request :
