@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "client/extensions.h"
+#include "etcd/replies/heap.h"
 #include "etcd/rpc/call.h"
 #include "etcd/rpc/errors.h"
 
@@ -89,6 +90,7 @@ void Gateway::tick(Instant now) {
     cluster.tick(now);
     for (Call* call : timed_calls)
         call->check_deadline(now);
+    if (reply_budget.has_come_to_rest()) (void)workers.add(return_free_heap);
     admission.forget_gone();
     json_calls.forget_gone();
     std::erase_if(lasting_calls, [](const std::weak_ptr<Call>& call) { return call.expired(); });
@@ -106,7 +108,7 @@ void Gateway::admit_waiting(Instant now) {
 void Gateway::end_lasting_calls() {
     is_stopping = true;
     for (const std::weak_ptr<Call>& lasting : lasting_calls)
-        if (const auto call = lasting.lock()) call->finish(errors::stopped);
+        if (const auto call = lasting.lock()) call->stop();
 }
 
 }  // namespace kvbus::etcd

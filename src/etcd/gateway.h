@@ -14,6 +14,7 @@
 #include "etcd/certificates/certificate_users.h"
 #include "etcd/cluster_view.h"
 #include "etcd/options.h"
+#include "etcd/replies/reply_budget.h"
 #include "etcd/rpc/admission.h"
 #include "etcd/rpc/gathering.h"
 #include "etcd/rpc/workers.h"
@@ -51,6 +52,7 @@ struct Gateway {
     std::size_t watches = 0;
     std::atomic<int> snapshots = 0;  // that are made or sent; any thread
     Admission<Call> admission{admitted_calls_max, admitted_bytes_max};
+    ReplyBudget reply_budget{options.reply_memory_max};  // any thread
     Gathering gathering;
     Admission<Call> json_calls{options.streams_max.value_or(UINT32_MAX), SIZE_MAX};
     LogGate quota_gate{std::chrono::minutes{1}};
@@ -64,6 +66,7 @@ struct Gateway {
     ClusterView cluster;
     Workers workers;
     Workers password_workers;
+    Workers reply_workers;  // may wait for the reply budget
     CertificateUsers certificate_users;
 };
 

@@ -11,6 +11,7 @@
 #include "base/version.h"
 #include "base/write_within.h"
 #include "client/extensions.h"
+#include "etcd/replies/heap.h"
 #include "etcd/server.h"
 #include "process/open_files.h"
 #include "process/signals.h"
@@ -57,6 +58,7 @@ int run(const Options& options, const TlsContext& tls, FileWatch tls_files) {
     for (const int signal : {SIGTERM, SIGINT, SIGHUP})
         sigaddset(&handled, signal);
     pthread_sigmask(SIG_BLOCK, &handled, nullptr);
+    bound_idle_heap();
     raise_open_files_limit();
     reserve_descriptor_table();
     write_log_aside();

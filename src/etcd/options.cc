@@ -12,9 +12,13 @@
 #include "base/nearest_name.h"
 #include "config/credential.h"
 #include "config/setting_values.h"
+#include "process/machine_memory.h"
 
 namespace kvbus::etcd {
 namespace {
+
+constexpr std::uint64_t reply_memory_min = 16 << 20;  // holds the largest record, also as JSON
+constexpr std::uint64_t assumed_machine_memory = 1 << 30;
 
 struct Setting {
     std::string_view name;
@@ -48,6 +52,8 @@ constexpr Setting settings[] = {
     {"max-learners", "N", "The maximum number of learners (default: 1)"},
     {"quota-backend-bytes", "SIZE",
      "Refuse a put with which the state would take more memory (default: none; see kvd's memory-limit)"},
+    {"max-reply-memory", "SIZE",
+     "Memory for all replies above 1 MiB together (default: 25% of the machine's or cgroup's memory)"},
     {"kvbus-endpoints", "URL,…", "The node beside this kvetcd, then any others (default: that of the file)"},
     {"gateway-key", "FILE",
      "Key file of a user with the role gateway (default: the credential kvetcd.key, or that file beside "
@@ -219,6 +225,14 @@ Result<void> read_bounds(Flags& flags, Options& options) {
         const Result<std::uint64_t> bytes = parse_bytes(text);
         if (!bytes) return wrong("quota-backend-bytes: " + bytes.error().message);
         options.quota_bytes = *bytes;
+    }
+    options.reply_memory_max =
+        std::max(machine_memory().value_or(assumed_machine_memory) / 4, reply_memory_min);
+    if (const std::string& text = flags["max-reply-memory"]; !text.empty()) {
+        const Result<std::uint64_t> bytes = parse_bytes(text);
+        if (!bytes) return wrong("max-reply-memory: " + bytes.error().message);
+        if (*bytes < reply_memory_min) return wrong("max-reply-memory: is at least 16MiB, not " + text);
+        options.reply_memory_max = *bytes;
     }
     return {};
 }

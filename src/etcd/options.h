@@ -30,7 +30,8 @@ struct Options {
     std::optional<std::uint32_t> streams_max;  // of one connection, and of all calls by JSON together
     std::uint32_t learners_max = 0;
     std::size_t request_bytes_max = wire::limits::usual_request_bytes;
-    std::uint64_t quota_bytes = 0;  // 0: none
+    std::uint64_t quota_bytes = 0;     // 0: none
+    std::size_t reply_memory_max = 0;  // of all large replies
     LogLevel log_level = LogLevel::info;
 
     [[nodiscard]] bool has_tls() const;

@@ -126,9 +126,20 @@ void Call::check_root_again() {
 void Call::tick(Instant now) {
     if (is_open() && is_root_ && !checks_root_) check_root_again();
     if (!is_open()) return;
-    if (!head_.needs_leader || gateway_.cluster.time_without_leader(now) <= leaderless_max)
+    const bool ends_without_leader = head_.needs_leader && method_.open != nullptr;
+    if (!ends_without_leader || gateway_.cluster.time_without_leader(now) <= leaderless_max)
         return handler_->tick(now);
     send_away(errors::no_leader);
+}
+
+void Call::stop() {
+    if (is_open() && !handler_->delay_stop()) finish(errors::stopped);
+}
+
+Handler& Call::continue_with(std::unique_ptr<Handler> handler) {
+    gateway_.lasting_calls.push_back(weak_from_this());
+    handler_ = std::move(handler);
+    return *handler_;
 }
 
 // --- requests ----------------------------------------------------------------------------------------------
@@ -251,10 +262,20 @@ void Call::begin_response() {
 void Call::send_message(const Message& message) {
     if (!is_open()) return;
     const std::string bytes = head_.is_grpc ? grpc_frame_of(message) : json_of(message);
-    if (reads_) reads_->replied(bytes.size());
+    note_reply_size(bytes.size());
     if (!head_.is_grpc && !method_.has_reply_stream) return responder_->respond(200, Content::json, bytes);
     begin_response();
     head_.is_grpc ? responder_->write(bytes) : responder_->write(R"({"result":)" + bytes + "}\n");
+}
+
+void Call::send_encoded(std::string_view bytes) {
+    if (!is_open()) return;
+    begin_response();
+    responder_->write(bytes);
+}
+
+void Call::note_reply_size(std::size_t bytes) {
+    if (reads_) reads_->replied(bytes);
 }
 
 void Call::fail(const Error& error) {
@@ -281,7 +302,7 @@ void Call::send_status(const Status& status) {
     if (!head_.is_grpc && !has_begun_response_ && has_failed)
         return responder_->respond(http_status_of(status.code), Content::json,
                                    method_.has_reply_stream ? json_in_stream_of(status) : json_of(status));
-    if (!head_.is_grpc && !method_.has_reply_stream) return;  // the message was all
+    if (!head_.is_grpc && !method_.has_reply_stream && !has_begun_response_) return;  // the message was all
     if (!head_.is_grpc) begin_response();
     if (!head_.is_grpc && has_failed) responder_->write(json_in_stream_of(status));
     responder_->end(status);

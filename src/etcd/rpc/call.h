@@ -32,7 +32,7 @@ class Header;
 // Who makes a call, for a method that runs on a worker.
 struct Caller {
     Client& client;
-    Gateway& gateway;  // only its clients and options
+    Gateway& gateway;  // only its clients, options and reply budget
     bool is_anonymous;
     const std::atomic<bool>& is_gone;
     const std::string& host;
@@ -48,6 +48,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void admit_among_json_calls();
     void tick(Instant now);
     void check_deadline(Instant now);
+    void stop();  // the server does
 
     // --- for the method ---
 
@@ -62,6 +63,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void authorize(std::string_view rule, std::function<void()> then);
     void authorize(std::function<void()> then) { authorize(method_.name(), std::move(then)); }
     [[nodiscard]] bool is_open() const { return !is_finished_ && responder_ != nullptr; }
+    [[nodiscard]] bool is_grpc() const { return head_.is_grpc; }
     [[nodiscard]] bool needs_leader() const { return head_.needs_leader; }
     [[nodiscard]] bool is_congested() const { return !is_open() || responder_->is_congested(); }
     [[nodiscard]] std::size_t unsent_on_connection() const { return responder_->unsent_on_connection(); }
@@ -69,6 +71,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     [[nodiscard]] bool has_too_much_unread() const;  // for a further read, whose answer may be large
 
     // Fills in the header, but for a revision that is there.
+    void complete(pb::Header& header) const;
     template <class Reply>
     void send(Reply&& reply) {
         if constexpr (requires { reply.mutable_header(); }) complete(*reply.mutable_header());
@@ -79,6 +82,10 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
         send(reply);
         finish({});
     }
+    void send_encoded(std::string_view bytes);  // a piece of the only reply
+    void note_reply_size(std::size_t bytes);
+    // For a method with one request whose reply takes time to send. The handler gets no request.
+    Handler& continue_with(std::unique_ptr<Handler> handler);
     void finish(const Status& status);
     void fail(const Error& error);
     Status note_refusal(const Status& status);  // of a node; returns it as etcd words it for this caller
@@ -120,10 +127,8 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
         if (!workers.add(std::move(work), host_, subject)) finish(errors::too_many_requests);
     }
     template <class Job>
-    void answer_on_worker(Job job, bool is_read = false) {
-        on_worker(std::move(job), [this, is_read](auto& reply) {
-            is_read&& has_too_much_unread() ? finish(errors::too_many_requests) : answer(reply);
-        });
+    void answer_on_worker(Job job) {
+        on_worker(std::move(job), [this](auto& reply) { answer(reply); });
     }
 
   private:
@@ -150,7 +155,6 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void note_end_of_requests();
     void account();
 
-    void complete(pb::Header& header) const;
     void send_message(const Message& message);
     void begin_response();
     void send_status(const Status& status);

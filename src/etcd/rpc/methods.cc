@@ -37,6 +37,13 @@ constexpr Method reading(Method method) {
     return method;
 }
 
+// To the nodes, its requests are those of the method `rule`.
+constexpr Method streamed_form_of(std::string_view rule, Method method) {
+    method.has_reply_stream = true;
+    method.need = wire::access_rule_of(rule).need;
+    return method;
+}
+
 enum class Streams : std::uint8_t { none, replies, both };
 
 template <class Request>
@@ -53,6 +60,7 @@ constexpr Method lasting(std::string_view grpc_path, std::string_view json_path,
 
 constexpr Method methods[] = {
     reading(unary<range>("/etcdserverpb.KV/Range", "/kv/range")),
+    streamed_form_of("KV/Range", unary<range_stream>("/etcdserverpb.KV/RangeStream", "")),
     unary<put>("/etcdserverpb.KV/Put", "/kv/put"),
     unary<delete_range>("/etcdserverpb.KV/DeleteRange", "/kv/deleterange"),
     reading(unary<txn>("/etcdserverpb.KV/Txn", "/kv/txn")),

@@ -12,7 +12,7 @@ namespace kvbus::etcd {
 
 class Call;
 
-// Serves one call that may last: a stream, or a wait for a lock. It ends when the server stops.
+// Serves one call that may last: a stream, a large reply, or a wait for a lock.
 class Handler {
   public:
     virtual ~Handler() = default;
@@ -24,6 +24,8 @@ class Handler {
     virtual void drained() {}              // after Call::is_congested() has said so
     virtual void tick(Instant /*now*/) {}  // four times a second
     virtual void abandoned() {}            // the client is gone, or is sent away
+    // The server stops. True: the handler has more to send, and ends the call itself.
+    [[nodiscard]] virtual bool delay_stop() { return false; }
 };
 
 // Has either `run` or `open`.

@@ -3,13 +3,14 @@
 #include <utility>
 
 #include "client/extensions.h"
+#include "etcd/ranges/paged_calls.h"
+#include "etcd/replies/sending.h"
 #include "etcd/services/services.h"
 #include "etcd/services/translation.h"
 
 namespace kvbus::etcd {
 namespace {
 
-constexpr std::size_t range_bytes_max = 512 << 20;
 constexpr Duration leader_patience = std::chrono::milliseconds{500};  // of a serializable read
 
 constexpr auto as_reply = [](auto& result) { return reply_of(result); };
@@ -27,41 +28,15 @@ std::size_t bytes_put_by(const pb::Txn& txn) {
     return std::max(sum_of(txn.success()), sum_of(txn.failure()));
 }
 
-// For a range that is more than one answer of a node holds. All parts are of the revision of the count.
-OrStatus<pb::RangeReply> range_in_parts(Client& client, const std::string& key, const GetOptions& asked) {
-    Result<GetResult> whole =
-        client.get(key, {.range_end = asked.range_end, .count_only = true, .revision = asked.revision});
-    if (!whole) return status_of(whole.error());
-    const bool is_by_key = asked.sort_target == SortTarget::key && asked.sort_order != SortOrder::descend;
-    GetOptions parts = asked;
-    parts.revision = asked.revision ? asked.revision : whole->header.revision;
-    parts.serializable = false;
-    parts.sort_order = SortOrder::none;
-    parts.sort_target = SortTarget::key;
-    parts.limit = is_by_key && asked.limit != 0 ? asked.limit + 1 : 0;
-    parts.keys_only = asked.keys_only && asked.sort_target != SortTarget::value;
-    std::size_t bytes = 0;
-    const Result<Header> scanned = client.scan(key, parts, [&](std::vector<KeyValue>& part) {
-        for (KeyValue& kv : part) {
-            bytes += sizeof kv + kv.key.size() + kv.value.size();
-            whole->kvs.push_back(std::move(kv));
-        }
-        return bytes <= range_bytes_max;
-    });
-    if (!scanned) return status_of(scanned.error());
-    if (bytes > range_bytes_max)
-        return Status{GrpcCode::resource_exhausted,
-                      "the range has more than 512 MiB; ask for it in parts, with a limit"};
-    client::arrange(*whole, key, asked);
-    return reply_of(*whole);
+// The write is applied, so its reply is sent even if the budget lacks room.
+void answer_write(Call& call, auto reply) {
+    if (!answer_within_budget(call, reply)) call.answer(reply);
 }
 
 void answer_range(Call& call, const std::string& key, const GetOptions& options, Result<GetResult>& result) {
     if (call.has_too_much_unread()) return call.finish(errors::too_many_requests);
-    if (result) return call.answer(reply_of(*result));
-    if (result.error().code != Code::too_large) return call.fail(result.error());
-    call.answer_on_worker(
-        [key, options](const Caller& caller) { return range_in_parts(caller.client, key, options); }, true);
+    if (!result && result.error().code != Code::too_large) return call.fail(result.error());
+    if (!result || !answer_within_budget(call, reply_of(*result))) range_in_pages(call, key, options);
 }
 
 // Asks the node that the client library chooses. While this machine is cut off from that node, the node
@@ -116,17 +91,20 @@ void read_serializable(Call& call, const std::string& key, const GetOptions& opt
         .start();
 }
 
-void answer_txn(Call& call, bool writes_nothing, Result<TxnResult>& result) {
+void answer_txn(Call& call, const std::shared_ptr<const Txn>& txn, bool writes_nothing,
+                Result<TxnResult>& result) {
     if (writes_nothing && call.has_too_much_unread()) return call.finish(errors::too_many_requests);
-    if (result) return call.answer(reply_of(*result));
+    if (result && !writes_nothing) return answer_write(call, reply_of(*result));
+    if (result && answer_within_budget(call, reply_of(*result))) return;
+    if (result || result.error().code == Code::too_large) return txn_in_pages(call, txn);
     // How many operations are too many is the node's setting, and all that it can still find invalid.
     call.finish(result.error().code == Code::invalid_argument ? errors::too_many_operations
                                                               : status_of(result.error()));
 }
 
-void run_txn(Call& call, const Txn& txn, bool writes_nothing) {
-    call.client().txn_async(txn, call.on_result([&call, writes_nothing](Result<TxnResult>& result) {
-        answer_txn(call, writes_nothing, result);
+void run_txn(Call& call, const std::shared_ptr<const Txn>& txn, bool writes_nothing) {
+    call.client().txn_async(*txn, call.on_result([&call, txn, writes_nothing](Result<TxnResult>& result) {
+        answer_txn(call, txn, writes_nothing, result);
     }));
 }
 
@@ -134,9 +112,9 @@ void run_serializable(Call& call, const std::shared_ptr<const Txn>& txn) {
     const auto send = [&call, txn](const client::ReadTarget& target, Client::OnTxn done) {
         client::read_serializable(call.client(), *txn, target, std::move(done));
     };
-    SerializableRead<TxnResult>{call, send,
-                                [&call](Result<TxnResult>& result) { answer_txn(call, true, result); },
-                                [&call, txn] { run_txn(call, *txn, true); }}
+    SerializableRead<TxnResult>{
+        call, send, [&call, txn](Result<TxnResult>& result) { answer_txn(call, txn, true, result); },
+        [&call, txn] { run_txn(call, txn, true); }}
         .start();
 }
 
@@ -158,7 +136,14 @@ void put(Call& call, pb::Put& request) {
 
 void delete_range(Call& call, pb::Delete& request) {
     if (const auto flaw = flaw_of(request)) return call.finish(*flaw);
-    call.client().remove_async(request.key(), options_of(request), call.answer_with(as_reply));
+    const RemoveOptions options = options_of(request);
+    auto answer = [&call, key = request.key(), options](Result<RemoveResult>& result) {
+        if (result) return answer_write(call, reply_of(*result));
+        if (options.prev_kv && result.error().code == Code::too_large)
+            return delete_in_pages(call, key, options);
+        call.fail(result.error());
+    };
+    call.client().remove_async(request.key(), options, call.on_result(std::move(answer)));
 }
 
 void txn(Call& call, pb::Txn& request) {
@@ -172,8 +157,8 @@ void txn(Call& call, pb::Txn& request) {
     const bool is_serializable =
         request.success_size() + request.failure_size() > 0 &&
         all_operations([](const pb::Operation& each) { return each.request_range().serializable(); });
-    is_serializable ? run_serializable(call, std::make_shared<const Txn>(txn_of(request)))
-                    : run_txn(call, txn_of(request), writes_nothing);
+    const auto native = std::make_shared<const Txn>(txn_of(request));
+    is_serializable ? run_serializable(call, native) : run_txn(call, native, writes_nothing);
 }
 
 void compact(Call& call, pb::AtRevision& request) {

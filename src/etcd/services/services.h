@@ -16,6 +16,9 @@ void delete_range(Call& call, pb::Delete& request);
 void txn(Call& call, pb::Txn& request);
 void compact(Call& call, pb::AtRevision& request);
 
+// range_stream.cc
+void range_stream(Call& call, pb::Range& request);
+
 // watch_stream.cc
 std::unique_ptr<Handler> open_watch(Call& call);
 

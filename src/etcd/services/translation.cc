@@ -213,9 +213,12 @@ pb::DeleteReply reply_of(RemoveResult& result) {
     return reply;
 }
 
+Revision revision_before(const TxnResult& result) {
+    return Revision{result.revision.value - (std::ranges::any_of(result.results, has_written) ? 1 : 0)};
+}
+
 pb::TxnReply reply_of(TxnResult& result) {
-    const Revision before{result.revision.value - (std::ranges::any_of(result.results, has_written) ? 1 : 0)};
-    return txn_reply_of(result, before, result.revision);
+    return txn_reply_of(result, revision_before(result), result.revision);
 }
 
 }  // namespace kvbus::etcd

@@ -32,6 +32,9 @@ template <class Tag>
 [[nodiscard]] RemoveOptions options_of(const pb::Delete& request);
 [[nodiscard]] Txn txn_of(pb::Txn& request);
 
+// Of the store, when the transaction began.
+[[nodiscard]] Revision revision_before(const TxnResult& result);
+
 // Their headers have the revision alone.
 [[nodiscard]] pb::KeyValue message_of(KeyValue& kv);
 [[nodiscard]] pb::RangeReply reply_of(GetResult& result);

@@ -21,6 +21,7 @@ namespace {
 using WatchId = std::int64_t;
 constexpr WatchId no_watch = -1;  // of a refusal, and of progress for all
 constexpr int resumed_at_once = 4;
+constexpr Duration last_notices_wait_max = std::chrono::seconds{1};
 constexpr std::size_t unsent_events_max = 16 << 20;  // above it even a batch that has come is left for later
 
 WatchOptions watch_options(const pb::WatchCreate& request, Revision from) {
@@ -54,6 +55,7 @@ class WatchStream final : public Handler {
 
     void tick(Instant now) override {
         resume(resumed_at_once);
+        if (stop_by_ != never && (now >= stop_by_ || !owes_notices())) return call_.finish(errors::stopped);
         if (now < next_notices_) return;
         next_notices_ = now + notice_interval();
         for (auto& [id, watch] : watches_) {
@@ -62,6 +64,18 @@ class WatchStream final : public Handler {
             watch.owes_notice = true;
             ask_how_far(watch);
         }
+    }
+
+    // A client resumes a watch from the last revision that it was told, which may be compacted by now. One
+    // that has not asked for progress may expect events in every reply, and gets none.
+    [[nodiscard]] bool delay_stop() override {
+        stop_by_ = monotonic_now() + last_notices_wait_max;
+        for (auto& [id, watch] : watches_) {
+            if (!watch.request.progress_notify() || !watch.cursor) continue;
+            watch.owes_notice = true;
+            ask_how_far(watch);
+        }
+        return owes_notices();
     }
 
   private:
@@ -280,6 +294,10 @@ class WatchStream final : public Handler {
         tell(watch.id, reply_at<pb::WatchReply>(reached));
     }
 
+    [[nodiscard]] bool owes_notices() const {
+        return std::ranges::any_of(watches_, [](const auto& each) { return each.second.owes_notice; });
+    }
+
     [[nodiscard]] bool is_behind(const Entry& watch) const {
         return progress_ && watch.cursor->next() <= progress_;
     }
@@ -325,6 +343,7 @@ class WatchStream final : public Handler {
     WatchId next_id_ = 0;
     bool is_creating_ = false;
     Instant next_notices_;
+    Instant stop_by_ = never;
     Revision told_max_;
     bool owes_progress_ = false;
     Revision progress_;       // that is to be named; none: not known yet

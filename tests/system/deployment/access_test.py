@@ -18,7 +18,7 @@ LEADER = dict(leader=dict(ELECTION, key=b"app/election/9", rev=1, lease=7))
 
 # Who may make each request. Lease 7 holds app/k.
 MATRIX = [
-    (READERS, KEY, "Range"), (WRITERS, KEY, "Put DeleteRange Unlock"), (READERS, dict(create_request=KEY), "Watch"),
+    (READERS, KEY, "Range RangeStream"), (WRITERS, KEY, "Put DeleteRange Unlock"), (READERS, dict(create_request=KEY), "Watch"),
     (WRITERS, dict(failure=[dict(request_txn=dict(success=[dict(request_put=KEY)]))]), "Txn"),
     (READERS, dict(compare=[KEY]), "Txn"), (READERS, dict(success=[dict(request_range=dict(KEY, serializable=True))]), "Txn"),
     (USERS, {}, "Txn LeaseRevoke LeaseTimeToLive LeaseKeepAlive"), (ROOT, dict(revision=1), "Compact"),

@@ -22,6 +22,7 @@ PATHS = {("Health" if "Health" in path else "") + path.rpartition("/")[2]: (path
          for path, json_path in re.findall(r'"(/[\w.]+/\w+)",\s*"([^"]*)"', (SOURCE / "rpc/methods.cc").read_text())}
 TYPES = {method: (MESSAGES[request], MESSAGES[reply]) for request, reply, *methods in map(str.split, """\
     Range RangeReply Range
+    Range RangeStreamReply RangeStream
     Put PutReply Put
     Delete DeleteReply DeleteRange Unlock
     Txn TxnReply Txn
@@ -120,7 +121,7 @@ class Client:
 
     def attempt(self, method, timeout=PATIENCE, **fields):
         """Of a method that streams, the first reply."""
-        if method in ("Watch", "LeaseKeepAlive", "Snapshot", "Observe", "HealthWatch"):
+        if method in ("RangeStream", "Watch", "LeaseKeepAlive", "Snapshot", "Observe", "HealthWatch"):
             stream = self.stream(method).send(**fields)
             reply = stream.next(timeout)
             stream.close()

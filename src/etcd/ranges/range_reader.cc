@@ -1,0 +1,152 @@
+#include "etcd/ranges/range_reader.h"
+
+#include <algorithm>
+#include <deque>
+#include <set>
+#include <utility>
+
+namespace kvbus::etcd {
+namespace {
+
+constexpr std::size_t range_page_bytes = 2 << 20;
+
+// A part of a range whose keys are all read at one revision.
+struct Stretch {
+    std::string key;
+    std::string range_end;
+    Revision revision;
+};
+
+std::vector<Stretch> stretches_of(const StoreView& view, const std::string& key, const GetOptions& options) {
+    if (options.revision) return {{key, options.range_end, options.revision}};
+    const machine::KeySpan whole{key, options.range_end};
+    std::set<std::string> starts{key};
+    for (const machine::KeySpan span : view.written) {
+        const std::string first(span.key);
+        for (const std::string& edge :
+             {first, span.is_point() ? key_after(first) : std::string(span.range_end)})
+            if (whole.contains(edge)) starts.insert(edge);
+    }
+    std::vector<Stretch> stretches;
+    for (const std::string& start : starts) {
+        if (!stretches.empty()) stretches.back().range_end = start;
+        const bool is_written =
+            std::ranges::any_of(view.written, [&](machine::KeySpan span) { return span.contains(start); });
+        stretches.push_back({start, options.range_end, is_written ? view.after : view.before});
+    }
+    return stretches;
+}
+
+// One record beyond the limit shows that there are more, whichever stretch has it.
+OrStatus<RangeSummary> read_by_key(const RangeReader& reader, const std::string& key, GetOptions options,
+                                   const RangeReader::Sink& sink) {
+    const bool has_limit = options.limit != 0;
+    std::uint64_t left = has_limit ? options.limit : UINT64_MAX;
+    RangeSummary summary;
+    for (const Stretch& stretch : stretches_of(reader.view, key, options)) {
+        options.range_end = stretch.range_end;
+        options.revision = stretch.revision;
+        options.limit = has_limit ? left + 1 : 0;
+        for (Pager pager(stretch.key, options, range_page_bytes, reader.view.told); !pager.is_done();) {
+            if (reader.caller.is_gone) return errors::timed_out;
+            Result<GetResult> page = reader.caller.client.get(pager.key(), pager.options());
+            const Pager::Verdict verdict = pager.judge(page);
+            if (verdict == Pager::Verdict::fail) return status_of(page.error());
+            if (verdict == Pager::Verdict::ask_again) continue;
+            summary = pager.summary();
+            summary.more = page->kvs.size() > left;
+            if (summary.more) page->kvs.pop_back();
+            left -= page->kvs.size();
+            if (auto refusal = sink(page->kvs)) return *refusal;
+            if (summary.more) return summary;
+        }
+    }
+    return summary;
+}
+
+bool is_less_by(SortTarget target, const KeyValue& a, const KeyValue& b) {
+    switch (target) {
+        case SortTarget::version:
+            return a.version < b.version;
+        case SortTarget::create_revision:
+            return a.create_revision < b.create_revision;
+        case SortTarget::mod_revision:
+            return a.mod_revision < b.mod_revision;
+        case SortTarget::value:
+            return a.value < b.value;
+        default:
+            return a.key < b.key;
+    }
+}
+
+// Keeps the first records in the requested order, with ties by key, as a node does (machine/arrange.h).
+class RecordSorter {
+  public:
+    RecordSorter(const GetOptions& options, LargeReply& reply) : options_(options), reply_(reply) {}
+
+    [[nodiscard]] std::optional<Status> add(std::span<KeyValue> page) {
+        for (KeyValue& record : page) {
+            if (auto refusal = reply_.reserve(memory_of(record))) return refusal;
+            records_.push_back(std::move(record));
+        }
+        if (options_.limit != 0 && records_.size() / 2 > options_.limit) sort_and_cut();
+        return std::nullopt;
+    }
+
+    // The reply stays charged for these records until it is sent, since malloc keeps their memory.
+    [[nodiscard]] std::optional<Status> empty_into(const RangeReader::Sink& sink) {
+        sort_and_cut();
+        while (!records_.empty()) {
+            std::vector<KeyValue> part;
+            for (std::size_t bytes = 0; !records_.empty() && bytes < range_page_bytes; records_.pop_front()) {
+                if (options_.keys_only) records_.front().value.clear();
+                bytes += memory_of(part.emplace_back(std::move(records_.front())));
+            }
+            if (auto refusal = sink(part)) return refusal;
+        }
+        return std::nullopt;
+    }
+
+    [[nodiscard]] bool has_cut() const { return has_cut_; }
+
+  private:
+    void sort_and_cut() {
+        std::ranges::sort(records_, [this](const KeyValue& a, const KeyValue& b) {
+            const bool descends = options_.sort_order == SortOrder::descend;
+            if (is_less_by(options_.sort_target, a, b)) return !descends;
+            return is_less_by(options_.sort_target, b, a) ? descends : a.key < b.key;
+        });
+        for (; options_.limit != 0 && records_.size() > options_.limit; records_.pop_back()) {
+            reply_.claim().resize(reply_.claim().bytes() - memory_of(records_.back()));
+            has_cut_ = true;
+        }
+    }
+
+    const GetOptions& options_;
+    LargeReply& reply_;
+    std::deque<KeyValue> records_;
+    bool has_cut_ = false;
+};
+
+}  // namespace
+
+OrStatus<RangeSummary> RangeReader::read(const std::string& key, const GetOptions& options,
+                                         const Sink& sink) const {
+    if (is_in_key_order(options)) return read_by_key(*this, key, options, sink);
+    // With a target but no order, etcd sorts only the records that the limit has fetched.
+    const bool takes_first =
+        options.sort_order == SortOrder::none && !has_filters(options) && options.limit != 0;
+    GetOptions unsorted = options;
+    unsorted.limit = takes_first ? options.limit + 1 : 0;
+    unsorted.keys_only = options.keys_only && options.sort_target != SortTarget::value;
+    RecordSorter sorter(options, reply);
+    auto outcome =
+        read_by_key(*this, key, unsorted, [&](std::span<KeyValue> page) { return sorter.add(page); });
+    if (auto* summary = std::get_if<RangeSummary>(&outcome)) {
+        if (auto refusal = sorter.empty_into(sink)) return *refusal;
+        summary->more = sorter.has_cut();
+    }
+    return outcome;
+}
+
+}  // namespace kvbus::etcd

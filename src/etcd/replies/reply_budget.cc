@@ -1,0 +1,37 @@
+#include "etcd/replies/reply_budget.h"
+
+#include <utility>
+
+namespace kvbus::etcd {
+
+bool ReplyBudget::Claim::grow(std::size_t bytes) {
+    std::unique_lock lock(budget_.mutex_);
+    const auto is_free = [this](std::size_t wanted) {
+        return budget_.claimed_ + wanted <= budget_.capacity_;
+    };
+    if (right_to_wait_) {
+        budget_.awaited_ = bytes;
+        budget_.freed_.wait_for(lock, budget_wait_max, [&] { return is_free(bytes); });
+        budget_.awaited_ = 0;
+    }
+    if (!is_free(bytes + budget_.awaited_)) return false;
+    budget_.claimed_ += bytes;
+    budget_.is_busy_ = true;
+    bytes_ += bytes;
+    return true;
+}
+
+void ReplyBudget::Claim::resize(std::size_t bytes) {
+    const std::lock_guard lock(budget_.mutex_);
+    budget_.claimed_ = budget_.claimed_ - std::exchange(bytes_, bytes) + bytes;
+    budget_.is_busy_ = true;
+    budget_.freed_.notify_one();
+}
+
+bool ReplyBudget::has_come_to_rest() {
+    const std::lock_guard lock(mutex_);
+    const bool is_busy = std::exchange(is_busy_, false);
+    return std::exchange(was_busy_, is_busy) && !is_busy;
+}
+
+}  // namespace kvbus::etcd

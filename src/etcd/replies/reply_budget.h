@@ -1,0 +1,64 @@
+// The memory that all large replies of a kvetcd share. Any thread; a Claim belongs to one at a time.
+//
+// Always: at most one claim waits for memory, so replies that are half built never wait for each other.
+#pragma once
+
+#include <condition_variable>
+#include <cstddef>
+#include <mutex>
+
+#include "base/time.h"
+#include "etcd/rpc/errors.h"
+
+namespace kvbus::etcd {
+
+constexpr Duration budget_wait_max = std::chrono::seconds{3};
+constexpr KnownError budget_is_taken{
+    GrpcCode::resource_exhausted,
+    "kvbus: other large replies fill kvetcd's max-reply-memory; try again, or raise that setting"};
+
+class ReplyBudget {
+  public:
+    explicit ReplyBudget(std::size_t capacity) : capacity_(capacity) {}
+
+    // A share of the budget, which it gives back when it is destroyed.
+    class Claim {
+      public:
+        explicit Claim(ReplyBudget& budget) : budget_(budget) {}
+        ~Claim() { resize(0); }
+        Claim(const Claim&) = delete;
+        Claim& operator=(const Claim&) = delete;
+
+        // False: the bytes are not free, or another claim waits for them.
+        [[nodiscard]] bool grow(std::size_t bytes);
+        // Between these two, grow() waits up to budget_wait_max. The first blocks while another claim has
+        // that right, so this claim must be empty.
+        void take_right_to_wait() { right_to_wait_ = std::unique_lock(budget_.right_to_wait_); }
+        void yield_right_to_wait() { right_to_wait_ = {}; }
+        // May overdraw the budget, for memory that is in use already.
+        void resize(std::size_t bytes);
+
+        [[nodiscard]] std::size_t bytes() const { return bytes_; }
+        [[nodiscard]] std::size_t bytes_max() const { return budget_.capacity_; }
+
+      private:
+        ReplyBudget& budget_;
+        std::size_t bytes_ = 0;
+        std::unique_lock<std::mutex> right_to_wait_;
+    };
+
+    // True once after each period of use: when no claim has changed since the previous call.
+    [[nodiscard]] bool has_come_to_rest();
+
+  private:
+    const std::size_t capacity_;
+    std::mutex right_to_wait_;
+    std::mutex mutex_;  // guards all below
+    std::condition_variable freed_;
+    std::size_t claimed_ = 0;
+    std::size_t awaited_ = 0;
+    bool is_busy_ = false;
+    bool was_busy_ = false;
+};
+
+}  // namespace kvbus::etcd
