@@ -7,7 +7,6 @@
 #include "client/key_files.h"
 #include "client/operations.h"
 #include "client/watch_impl.h"
-#include "machine/arrange.h"
 
 namespace kvbus::client {
 
@@ -64,23 +63,6 @@ void read_serializable(Client& client, const Txn& reads, const ReadTarget& targe
     txn.serializable = true;
     Client::Impl::of(client).submit(machine::without_session(std::move(txn)), std::move(done),
                                     {target.url, target.timeout});
-}
-
-void arrange(GetResult& result, std::string_view key, const GetOptions& options) {
-    const machine::RangeQuery query = query_of(key, options);
-    machine::Arrangement arrangement(query, {});
-    for (const KeyValue& kv : result.kvs)
-        if (!arrangement.add({kv.key, kv.value, kv.create_revision, kv.mod_revision, kv.version, kv.lease}))
-            break;
-    machine::RangeResult arranged;
-    arrangement.finish(arranged);
-    std::vector<KeyValue> kvs;
-    for (machine::Record& record : arranged.records) {
-        if (query.keys_only) record.value = {};
-        kvs.push_back(machine::owned(record));
-    }
-    result.kvs = std::move(kvs);
-    result.more = arranged.more;
 }
 
 Watch start_watch(Client& client, std::string_view key, const WatchOptions& options, const WatchMode& mode,

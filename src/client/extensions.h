@@ -42,8 +42,6 @@ struct ReadTarget {
 void read_serializable(Client& client, std::string_view key, const GetOptions& options,
                        const ReadTarget& target, Client::OnGet done);
 void read_serializable(Client& client, const Txn& reads, const ReadTarget& target, Client::OnTxn done);
-// Filters, sorts and limits a range that was read in pages, as a node does with a whole one.
-void arrange(GetResult& result, std::string_view key, const GetOptions& options);
 
 struct WatchMode {
     bool resumes = true;  // may read compacted events that the node still holds

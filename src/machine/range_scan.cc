@@ -128,4 +128,26 @@ void RangeScan::add_records(const ZoneMap::Piece& piece, bool is_as_indexed) {
     });
 }
 
+std::uint64_t RangeScan::content_bytes_min(const RangeQuery& query) const {
+    const KeySpan span{query.key, query.range_end};
+    const bool is_filtered = query.mod_revision_min || query.mod_revision_max || query.create_revision_min ||
+                             query.create_revision_max;
+    const bool is_sorted = query.sort_target != SortTarget::key || query.sort_order == SortOrder::descend;
+    if (is_filtered || query.keys_only || (is_sorted && query.limit != 0)) return 0;
+    if (revision_ < keys_.history_.newest() || keys_.touches_removal(span)) return 0;
+    std::uint64_t bytes = 0, left = query.limit == 0 ? UINT64_MAX : query.limit;
+    keys_.zones_.visit_pieces(span, [&](const ZoneMap::Piece& piece) {
+        if (piece.is_whole && piece.zone->live.keys < left) {
+            left -= piece.zone->live.keys;
+            bytes += piece.zone->live.bytes;
+            return true;
+        }
+        return keys_.visit_live(keys_.find_range(piece.span), [&](const Record& record) {
+            bytes += record.key.size() + record.value.size();
+            return --left > 0;
+        });
+    });
+    return bytes;
+}
+
 }  // namespace kvbus::machine

@@ -29,6 +29,10 @@ class RangeScan {
     [[nodiscard]] Revision revision() const { return revision_; }
     [[nodiscard]] RangeResult& result() { return result_; }
 
+    // A lower bound on the keys and values that the query asks for, however many they are. It is exact for
+    // the present in key order; 0 where that would take long.
+    [[nodiscard]] std::uint64_t content_bytes_min(const RangeQuery& query) const;
+
   private:
     void read_in_order(OwnedSpan span);
     void read_best_first(const OwnedSpan& span);

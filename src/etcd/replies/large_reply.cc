@@ -32,16 +32,21 @@ Status reply_exceeds(std::size_t bytes, const std::string& limit) {
 
 }  // namespace
 
-std::optional<Status> LargeReply::reserve(std::size_t bytes) {
+std::optional<Status> LargeReply::refusal_of(std::size_t bytes) const {
+    if (size_ + bytes > large_reply_bytes_max)
+        return reply_exceeds(large_reply_bytes_max, "the limit of a gRPC message");
     if (claim_.bytes() + bytes > claim_.bytes_max())
         return reply_exceeds(claim_.bytes_max(), "kvetcd's max-reply-memory");
+    return std::nullopt;
+}
+
+std::optional<Status> LargeReply::reserve(std::size_t bytes) {
+    if (auto refusal = refusal_of(bytes)) return refusal;
     if (!claim_.grow(bytes)) return budget_is_taken;
     return std::nullopt;
 }
 
 std::optional<Status> LargeReply::add_piece(std::size_t bytes) {
-    if (size_ + bytes > large_reply_bytes_max)
-        return reply_exceeds(large_reply_bytes_max, "the limit of a gRPC message");
     if (auto refusal = reserve(bytes)) return refusal;
     pieces_.emplace_back(bytes);
     size_ += bytes;

@@ -33,6 +33,8 @@ class LargeReply {
     [[nodiscard]] Mark mark() const { return {pieces_.size(), size_}; }
     [[nodiscard]] std::size_t size() const { return size_; }
 
+    // Why the reply can never take so many more bytes, if so.
+    [[nodiscard]] std::optional<Status> refusal_of(std::size_t bytes) const;
     // These three fail with budget_is_taken, or because the reply alone is too large.
     [[nodiscard]] std::optional<Status> reserve(std::size_t bytes);  // that the caller holds beside the reply
     [[nodiscard]] std::optional<Status> add_message(const Message& message);

@@ -32,7 +32,7 @@ class Header;
 // Who makes a call, for a method that runs on a worker.
 struct Caller {
     Client& client;
-    Gateway& gateway;  // only its clients, options and reply budget
+    Gateway& gateway;  // only its clients, options, reply budget and own endpoint
     bool is_anonymous;
     const std::atomic<bool>& is_gone;
     const std::string& host;

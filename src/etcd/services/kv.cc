@@ -7,6 +7,7 @@
 #include "etcd/replies/sending.h"
 #include "etcd/services/services.h"
 #include "etcd/services/translation.h"
+#include "wire/ranges/size_note.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -36,7 +37,11 @@ void answer_write(Call& call, auto reply) {
 void answer_range(Call& call, const std::string& key, const GetOptions& options, Result<GetResult>& result) {
     if (call.has_too_much_unread()) return call.finish(errors::too_many_requests);
     if (!result && result.error().code != Code::too_large) return call.fail(result.error());
-    if (!result || !answer_within_budget(call, reply_of(*result))) range_in_pages(call, key, options);
+    if (result && answer_within_budget(call, reply_of(*result))) return;
+    const std::size_t bytes = result ? 0 : wire::noted_size(result.error().message);
+    if (const auto refusal = LargeReply(call.gateway().reply_budget, call.is_grpc()).refusal_of(bytes))
+        return call.finish(*refusal);
+    range_in_pages(call, key, options);
 }
 
 // Asks the node that the client library chooses. While this machine is cut off from that node, the node

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "base/sometimes.h"
+#include "wire/ranges/size_note.h"
 
 namespace kvbus::node {
 namespace {
@@ -86,7 +87,9 @@ bool RangeReads::encode_part(Read& read) {
     const machine::RangeResult& result = read.scan->result();
     if (read.reply.empty()) {
         const std::size_t bytes = content_bytes(result);
-        if (refuse_if_too_large(read.asker, result) || !answers_.admit_reply(read.asker, bytes)) return true;
+        if (refuse_if_too_large(read.asker, read.request.query, result) ||
+            !answers_.admit_reply(read.asker, bytes))
+            return true;
         wire::begin_range_reply(read.reply, read.head, result);
         read.reply.reserve(read.reply.size() + bytes +
                            result.records.size() * machine::Limits{}.answer_record_overhead);
@@ -106,19 +109,22 @@ bool RangeReads::encode_part(Read& read) {
 }
 
 // A small node has a lower limit than the machine's. One record always passes.
-bool RangeReads::refuse_if_too_large(const Asker& asker, const machine::RangeResult& result) {
+bool RangeReads::refuse_if_too_large(const Asker& asker, const machine::RangeQuery& query,
+                                     const machine::RangeResult& result) {
     if (result.code != Code::too_large &&
         (result.records.size() < 2 || content_bytes(result) <= reply_bytes_max_))
         return false;
-    answers_.error(asker, Code::too_large,
-                   "range: the answer would take more than " + std::to_string(reply_bytes_max_ >> 20) +
-                       " MiB; narrow the range, or give a limit and go on from the last key");
+    answers_.error(
+        asker, Code::too_large,
+        "range: the answer would take more than " + std::to_string(reply_bytes_max_ >> 20) +
+            " MiB; narrow the range, or give a limit and go on from the last key" +
+            wire::size_note(query.range_end.empty() ? 0 : machine_.scan(query)->content_bytes_min(query)));
     return true;
 }
 
 void RangeReads::answer(const Asker& asker, const wire::RangeRequest& request,
                         const machine::RangeResult& result) {
-    if (refuse_if_too_large(asker, result)) return;
+    if (refuse_if_too_large(asker, request.query, result)) return;
     if (result.code != Code::ok)
         return answers_.error(asker, result.code, explain_range(result.code, machine_, request.query),
                               result.code == Code::compacted ? machine_.compacted() : Revision{});

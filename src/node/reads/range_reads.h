@@ -59,7 +59,8 @@ class RangeReads {
     // Both are true when the read is answered.
     bool do_part(Read& read, Instant now);
     bool encode_part(Read& read);
-    [[nodiscard]] bool refuse_if_too_large(const Asker& asker, const machine::RangeResult& result);
+    [[nodiscard]] bool refuse_if_too_large(const Asker& asker, const machine::RangeQuery& query,
+                                           const machine::RangeResult& result);
     void answer(const Asker& asker, const wire::RangeRequest& request, const machine::RangeResult& result);
 
     const machine::Machine& machine_;
