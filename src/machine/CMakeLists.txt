@@ -16,5 +16,6 @@ kvbus_library(machine SIMULATED
           answers.cc arrange.cc auth.cc auth_change.cc expiry.cc growth.cc image.cc image_builder.cc key_cover.cc
           key_reads.cc key_removals.cc leases.cc line.cc permissions.cc range_scan.cc skip_revisions.cc transaction.cc
           transaction_flaw.cc memory/footprint.cc retention/retained_events.cc tokens/tokens_in_use.cc
+          verification/digests.cc
   DEPENDS kvbus_base
   PRIVATE_DEPENDS ${iterator_checks})

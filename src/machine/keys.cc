@@ -10,15 +10,14 @@
 #include "base/hash.h"
 #include "base/sometimes.h"
 #include "machine/image.h"
-#include "machine/mix.h"
+#include "machine/record_hash.h"
 
 namespace kvbus::machine {
 namespace {
 
 // The content is taken from where it came: its copy in the value is not in the cache yet.
 std::uint64_t hash_of(std::uint64_t key_hash, std::string_view content, const Value& value) {
-    return mix(0, key_hash, hash_bytes(content), value.create_revision.value, value.mod_revision.value,
-               value.version, value.lease.value);
+    return hash_of_record(key_hash, hash_bytes(content), value);
 }
 
 }  // namespace

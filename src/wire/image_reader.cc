@@ -4,7 +4,9 @@
 #include <utility>
 #include <vector>
 
+#include "machine/verification/digests.h"
 #include "wire/image_parts.h"
+#include "wire/image_verifier.h"
 #include "wire/limits.h"
 #include "wire/snapshot.h"
 
@@ -19,9 +21,15 @@ constexpr std::size_t waiting_max = 32;
 
 }  // namespace
 
-struct ImageReader::State {
-    State(const machine::Limits& limits, const SnapshotManifest& given)
-        : manifest(given), builder(limits, given.header) {}
+// What ImageReader and ImageVerifier share: the way from chunks to a builder.
+struct ImageDecoder {
+    enum class Keeps : std::uint8_t { values, digests };
+
+    ImageDecoder(const machine::Limits& limits, const SnapshotManifest& given, Keeps kept)
+        : manifest(given), builder(limits, given.header), keeps(kept) {}
+
+    [[nodiscard]] Result<void> add_chunk(const ChunkName& name, std::string_view chunk);
+    [[nodiscard]] Result<void> check_complete() const;
 
     // The chunk to be added next; none: all have been.
     [[nodiscard]] std::optional<ChunkName> next() const { return chunk_at(manifest, added); }
@@ -41,56 +49,91 @@ struct ImageReader::State {
     Result<void> add(const ImageDeadline& part) { return builder.deadline(part.key, part.deadline); }
     Result<void> add(const machine::ImageSession& part) { return builder.session(part); }
     Result<void> add(const ImageOutcome& part) {
-        return builder.outcome(Sequence{part.kept.id}, part.kept.outcome);
+        const machine::Outcome& outcome = part.kept.outcome;
+        return builder.outcome(Sequence{part.kept.id},
+                               keeps == Keeps::values ? outcome : machine::digested(outcome));
     }
 
     SnapshotManifest manifest;
     machine::ImageBuilder builder;
+    Keeps keeps;
     std::uint64_t added = 0;  // chunks
     std::uint64_t bytes = 0;
     std::uint64_t hash = 0;
     std::vector<machine::Record> waiting;  // bases or changes: as many as are looked up at once
 };
 
-ImageReader::ImageReader(const machine::Limits& limits, const SnapshotManifest& manifest)
-    : state_(std::make_unique<State>(limits, manifest)) {}
-ImageReader::~ImageReader() = default;
-
-Result<void> ImageReader::add(const ChunkName& name, std::string_view bytes) {
-    if (state_->next() != name) return damaged(described(name), "it is not the next one of the snapshot");
-    if (bytes.size() > limits::snapshot_chunk_bytes_max) return damaged(described(name), "it is too large");
-    const auto read = state_->read(name.section, bytes);
-    if (!read.ok()) return damaged(described(name), read.error().message);
-    ++state_->added;
-    state_->bytes += bytes.size();
-    state_->hash += hash_of(name, bytes);
+Result<void> ImageDecoder::add_chunk(const ChunkName& name, std::string_view chunk) {
+    if (next() != name) return damaged(described(name), "it is not the next one of the snapshot");
+    if (chunk.size() > limits::snapshot_chunk_bytes_max) return damaged(described(name), "it is too large");
+    const auto decoded = read(name.section, chunk);
+    if (!decoded.ok()) return damaged(described(name), decoded.error().message);
+    ++added;
+    bytes += chunk.size();
+    hash += hash_of(name, chunk);
     return {};
 }
 
-Result<void> ImageReader::State::read(SnapshotSection section, std::string_view chunk) {
+Result<void> ImageDecoder::read(SnapshotSection section, std::string_view chunk) {
     const auto added = for_each_image_part(section, chunk, [this](const auto& part) { return add(part); });
     return added.ok() ? add_waiting(section) : added;
 }
 
-Result<void> ImageReader::State::add_waiting(SnapshotSection section) {
+Result<void> ImageDecoder::add_waiting(SnapshotSection section) {
     std::array<std::string_view, waiting_max> keys;
     std::ranges::transform(waiting, keys.begin(), &machine::Record::key);
     builder.prefetch(std::span(keys).first(waiting.size()));
+    const auto build = [&](const machine::Record& record) {
+        return section == SnapshotSection::state ? builder.base(record) : builder.change(record);
+    };
     for (const machine::Record& record : waiting) {
-        auto added = section == SnapshotSection::state ? builder.base(record) : builder.change(record);
+        auto added = keeps == Keeps::values ? build(record) : build(machine::DigestedRecord(record).view());
         if (!added.ok()) return added;
     }
     waiting.clear();
     return {};
 }
 
+Result<void> ImageDecoder::check_complete() const {
+    const std::string name = "snapshot " + std::to_string(manifest.meta.id);
+    if (const auto missing = next()) return damaged(described(*missing), "it is missing");
+    if (bytes != manifest.bytes) return damaged(name, "its size is not what it should be");
+    if (hash != manifest.hash) return damaged(name, "its hash is not what it should be");
+    return {};
+}
+
+struct ImageReader::State : ImageDecoder {
+    using ImageDecoder::ImageDecoder;
+};
+
+ImageReader::ImageReader(const machine::Limits& limits, const SnapshotManifest& manifest)
+    : state_(std::make_unique<State>(limits, manifest, State::Keeps::values)) {}
+ImageReader::~ImageReader() = default;
+
+Result<void> ImageReader::add(const ChunkName& name, std::string_view bytes) {
+    return state_->add_chunk(name, bytes);
+}
+
 Result<machine::Machine> ImageReader::finish() {
-    const State& state = *state_;
-    const std::string name = "snapshot " + std::to_string(state.manifest.meta.id);
-    if (const auto missing = state.next()) return damaged(described(*missing), "it is missing");
-    if (state.bytes != state.manifest.bytes) return damaged(name, "its size is not what it should be");
-    if (state.hash != state.manifest.hash) return damaged(name, "its hash is not what it should be");
+    if (const auto complete = state_->check_complete(); !complete.ok()) return complete.error();
     return state_->builder.finish();
+}
+
+struct ImageVerifier::State : ImageDecoder {
+    using ImageDecoder::ImageDecoder;
+};
+
+ImageVerifier::ImageVerifier(const machine::Limits& limits, const SnapshotManifest& manifest)
+    : state_(std::make_unique<State>(limits, manifest, State::Keeps::digests)) {}
+ImageVerifier::~ImageVerifier() = default;
+
+Result<void> ImageVerifier::add(const ChunkName& name, std::string_view bytes) {
+    return state_->add_chunk(name, bytes);
+}
+
+Result<void> ImageVerifier::finish() {
+    if (const auto complete = state_->check_complete(); !complete.ok()) return complete.error();
+    return machine::verify_digested(state_->builder, state_->manifest.header);
 }
 
 }  // namespace kvbus::wire

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <string>
+#include <string_view>
 
 #include "base/time.h"
 
@@ -13,6 +14,8 @@ class Progress {
     // What is counted ("keys exported"), and how many there are; 0: not known.
     Progress(std::string what, std::uint64_t total);
     void at(std::uint64_t count);
+    // Counts something else from now on, at the same pace.
+    void set_stage(std::string_view what, std::uint64_t total);
 
   private:
     std::string what_;

@@ -4,6 +4,7 @@
 #include "kvctl/add_command.h"
 #include "kvctl/backup/backup_files.h"
 #include "kvctl/backup/etcd_snapshot.h"
+#include "kvctl/backup/mapped_file.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
 #include "kvctl/input.h"
@@ -64,9 +65,9 @@ Finish status(const Globals& globals, const FileFlags& flags) {
 Finish verify(const Globals& globals, const FileFlags& flags) {
     auto in = open_input(flags.file);
     if (!in.ok()) return unreadable(in.error());
-    const auto verified = load_backup(*in);
+    const auto verified = verify_backup(*in);
     if (!verified.ok()) return fail_on(flags.file, verified.error());
-    return {exit_ok, make_printer(globals.print)->backup(wire::info_of(verified->head)), {}};
+    return {exit_ok, make_printer(globals.print)->backup(wire::info_of(*verified)), {}};
 }
 
 // --- restore ---
@@ -120,10 +121,19 @@ void add_convert_flags(CLI::App& app, ConvertFlags& flags) {
 Finish convert(const Globals& globals, const ConvertFlags& flags) {
     auto in = open_input(flags.from);
     if (!in.ok()) return fail(exit_arguments, "ETCD_FILE: " + in.error().message);
-    const Result<std::string> bytes = read_to_end(*in, flags.from);
-    if (!bytes.ok()) return fail(bytes.error());
-    Progress progress("records converted", 0);
-    auto converted = convert_etcd_snapshot(*bytes, [&](std::uint64_t records) { progress.at(records); });
+    const MappedFile mapped(flags.from);
+    std::error_code ignored;
+    const bool is_overwritten = std::filesystem::equivalent(flags.from, flags.to.file + ".part", ignored);
+    const bool needs_copy = mapped.bytes().empty() || is_overwritten;
+    const Result<std::string> copy = needs_copy ? read_to_end(*in, flags.from) : std::string();
+    if (!copy.ok()) return fail(copy.error());
+    Progress progress("", 0);
+    const auto report = [&](std::string_view what, std::uint64_t count, std::uint64_t total) {
+        progress.set_stage(what, total);
+        progress.at(count);
+    };
+    const auto converted =
+        convert_etcd_snapshot(needs_copy ? std::string_view(*copy) : mapped.bytes(), {.progress = report});
     if (!converted.ok()) return fail_on(flags.from, converted.error());
     if (!converted->had_hash && !flags.skips_hash_check)
         write_warning(
@@ -131,7 +141,7 @@ Finish convert(const Globals& globals, const ConvertFlags& flags) {
             " has no integrity hash. A copy of member/snap/db lacks the last acknowledged writes unless etcd "
             "was stopped cleanly; use 'etcdctl snapshot save', or confirm with --skip-hash-check");
     if (const Result<void> written =
-            write_backup(flags.to.file, flags.to.overwrite, converted->head, std::move(converted->chunks));
+            write_backup(flags.to.file, flags.to.overwrite, converted->head, converted->image);
         !written)
         return fail_to_write(flags.to.file, flags.to.overwrite, written.error());
     if (converted->users > 0)
@@ -165,7 +175,8 @@ void add_snapshot_commands(CLI::App& app, Command& chosen) {
                 add_file_flags, status);
     add_command(group, chosen,
                 {"verify", "Checks every byte of a backup; exit status 3 if the file is damaged",
-                 "Loads the backup into memory as a node would, and reports the position of any damage.\n\n"
+                 "Checks the backup as a node would, and reports the position of any damage. Each key and "
+                 "each change in the history needs about 250 bytes of memory; values need none.\n\n"
                  "Example: kvctl snapshot verify backup.kvb"},
                 add_file_flags, verify);
     add_command(
@@ -182,8 +193,8 @@ void add_snapshot_commands(CLI::App& app, Command& chosen) {
     add_command(group, chosen,
                 {"convert", "Converts an etcd snapshot into a backup",
                  "The backup has the keys with their MVCC history, and the leases with their full TTLs.\n"
-                 "Users and roles are left out. The conversion needs memory of about three times the "
-                 "snapshot's size.\n\n"
+                 "Users and roles are left out. The conversion usually needs less than 300 MiB of memory, "
+                 "whatever the file's size; a pipe is also read into memory whole.\n\n"
                  "Example: kvctl snapshot convert etcd.db backup.kvb"},
                 add_convert_flags, convert);
 }

@@ -83,6 +83,8 @@ class Budget(LargeCase):
         self.serve_megabytes(20, section='max-reply-memory = "16MiB"\n')
         refusal = "^RESOURCE_EXHAUSTED: .* more than 16 MiB .*max-reply-memory"
         self.assertRegex(self.etcd.attempt("Range", **LARGE), refusal)
+        if not IS_SANITIZED:
+            self.assertLess(self.mib("VmHWM"), self.idle + 8, "the range was read before its refusal")
         self.assertRegex(self.etcd.attempt("Txn", success=[dict(request_range=LARGE)]), refusal)
         self.assertRegex(self.etcd.attempt("DeleteRange", **LARGE, prev_kv=True), refusal)
         self.assertEqual(sum(len(each.range_response.kvs) for each in self.ask("RangeStream", **LARGE)), self.count)

@@ -4,6 +4,8 @@
 #include <string>
 #include <vector>
 
+#include "base/check.h"
+#include "wire/image_verifier.h"
 #include "wire/limits.h"
 #include "wire/snapshot.h"
 
@@ -29,8 +31,7 @@ inline Snapshot snapshot_of(machine::Machine& machine,
 }
 
 // Chunks of one section follow each other, whatever stands between them.
-inline Result<machine::Machine> built_from(const Snapshot& snapshot, const machine::Limits& limits = {}) {
-    ImageReader reader(limits, snapshot.manifest);
+auto read_with(auto&& reader, const Snapshot& snapshot) -> decltype(reader.finish()) {
     for (const SnapshotSection section : {SnapshotSection::state, SnapshotSection::changes}) {
         for (const SnapshotChunk& chunk : snapshot.chunks) {
             if (chunk.name.section != section) continue;
@@ -38,6 +39,15 @@ inline Result<machine::Machine> built_from(const Snapshot& snapshot, const machi
         }
     }
     return reader.finish();
+}
+
+// Each snapshot that a test builds, damaged or not, must get the same verdict from ImageVerifier.
+inline Result<machine::Machine> built_from(const Snapshot& snapshot, const machine::Limits& limits = {}) {
+    auto built = read_with(ImageReader(limits, snapshot.manifest), snapshot);
+    const auto verified = read_with(ImageVerifier(limits, snapshot.manifest), snapshot);
+    KV_CHECK(verified.ok() == built.ok());
+    KV_CHECK(built.ok() || verified.error().message == built.error().message);
+    return built;
 }
 
 }  // namespace kvbus::wire

@@ -18,7 +18,6 @@
 #include "kvctl/text/time_of_day.h"
 #include "kvctl/text_forms.h"
 #include "storage/archive/replay.h"
-#include "wire/limits.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -89,9 +88,9 @@ void add_rotate_flags(CLI::App& app, RotateFlags& flags) {
 }
 
 Result<wire::BackupHead> verified_head(const fs::path& path) {
-    const auto backup = load_backup_at(path);
-    if (!backup) return backup.error();
-    return backup->head;
+    auto in = open_input(path);
+    if (!in) return in.error();
+    return verify_backup(*in);
 }
 
 // Without colons, which scp and tar take for the end of a host.
@@ -217,18 +216,6 @@ void add_replay_flags(CLI::App& app, ReplayFlags& flags) {
     add_switch(app, "--overwrite", flags.overwrite, "Replace FILE, once the new backup is complete");
 }
 
-std::vector<wire::SnapshotChunk> chunks_of(machine::Machine& machine, wire::SnapshotManifest& manifest) {
-    constexpr std::size_t parts_at_once = 1024;
-    std::vector<wire::SnapshotChunk> chunks;
-    wire::ImageWriter writer(manifest.meta.id, wire::limits::snapshot_chunk_bytes,
-                             [&](wire::SnapshotChunk chunk) { chunks.push_back(std::move(chunk)); });
-    manifest.header = machine.begin_image(writer);
-    while (!machine.continue_image(parts_at_once)) {
-    }
-    writer.finish(manifest);
-    return chunks;
-}
-
 Finish replay(const Globals& globals, const ReplayFlags& flags) {
     auto backups = backups_at(flags.from);
     if (!backups) return fail(exit_input, "--from: " + backups.error().message);
@@ -249,10 +236,12 @@ Finish replay(const Globals& globals, const ReplayFlags& flags) {
 
     wire::BackupHead& head = backup->head;
     head.taken = replayed->written.value_or(head.taken);
-    head.manifest = {.meta = head.manifest.meta};
     head.manifest.meta.last = replayed->last;
-    auto chunks = chunks_of(backup->machine, head.manifest);
-    if (const auto written = write_backup(flags.file, flags.overwrite, head, std::move(chunks)); !written)
+    const ImageSource image = image_source_of(backup->machine);
+    auto manifest = measure_image(head.manifest.meta, image);
+    if (!manifest) return fail(manifest.error());
+    head.manifest = std::move(*manifest);
+    if (const auto written = write_backup(flags.file, flags.overwrite, head, image); !written)
         return fail_to_write(flags.file, flags.overwrite, written.error());
     if (flags.until && replayed->is_at_end)
         write_warning("the archive has nothing after " + utc_text(head.taken));
@@ -277,12 +266,14 @@ void add_archive_commands(CLI::App& group, Command& chosen) {
                  "--archive the previous backup is replayed up to the new one, and must give the same state; "
                  "else the\n"
                  "exit status is 3. The package's kvbus-backup.timer runs this every day.\n\n"
+                 "The command needs the memory of snapshot verify; with --archive, memory for one copy of "
+                 "the state.\n\n"
                  "Example: kvctl snapshot rotate /backup --keep 336h"},
                 add_rotate_flags, rotate);
     add_command(group, chosen,
                 {"replay", "Point-in-time recovery: replays an archive onto a backup",
                  "The result has the entries that the archiving node had applied by that time, on that "
-                 "node's clock. The command works offline, and needs memory of about twice the data.\n\n"
+                 "node's clock. The command works offline, and needs memory for one copy of the state.\n\n"
                  "Example: kvctl snapshot replay noon.kvb --from /backup --archive /archive --until "
                  "2026-12-26T12:00Z"},
                 add_replay_flags, replay);

@@ -1,6 +1,5 @@
 #include "kvctl/backup/backup_files.h"
 
-#include <algorithm>
 #include <cstdio>
 #include <filesystem>
 
@@ -9,7 +8,7 @@
 #include "kvctl/interruption.h"
 #include "kvctl/output.h"
 #include "kvctl/progress.h"
-#include "wire/stored_chunk.h"
+#include "wire/image_verifier.h"
 
 namespace kvbus::kvctl {
 
@@ -19,6 +18,22 @@ Error no_standard_output() {
     return {Code::invalid_argument,
             "a backup is verified as a file, and cannot go to standard output; save it to a file and pipe "
             "that, or write ./- for a file of this name"};
+}
+
+// `Image` is wire::ImageReader or wire::ImageVerifier.
+template <class Image>
+auto read_image(wire::BackupReader& reader, const wire::SnapshotManifest& manifest)
+    -> decltype(std::declval<Image>().finish()) {
+    if (const Result<void> known = wire::check_level(manifest); !known) write_warning(known.error().message);
+    Progress progress("MiB verified", wire::backup_bytes(reader.encoded_head(), manifest) >> 20);
+    Image image(machine::Limits{}, manifest);
+    for (;;) {
+        const auto chunk = reader.next();
+        if (!chunk.ok()) return chunk.error();
+        if (!*chunk) return image.finish();
+        if (auto added = image.add((*chunk)->name, (*chunk)->bytes); !added.ok()) return added.error();
+        progress.at(reader.offset() >> 20);
+    }
 }
 
 }  // namespace
@@ -43,35 +58,33 @@ Result<LoadedBackup> load_backup(std::istream& in) {
     wire::BackupReader reader(in);
     auto head = reader.head();
     if (!head.ok()) return head.error();
-    if (const Result<void> known = wire::check_level(head->manifest); !known)
-        write_warning(known.error().message);
-    Progress progress("MiB verified", wire::backup_bytes(reader.encoded_head(), head->manifest) >> 20);
-    wire::ImageReader image(machine::Limits{}, head->manifest);
-    for (;;) {
-        const auto chunk = reader.next();
-        if (!chunk.ok()) return chunk.error();
-        if (!*chunk) break;
-        if (auto added = image.add((*chunk)->name, (*chunk)->bytes); !added.ok()) return added.error();
-        progress.at(reader.offset() >> 20);
-    }
-    auto machine = image.finish();
+    auto machine = read_image<wire::ImageReader>(reader, head->manifest);
     if (!machine.ok()) return machine.error();
     return LoadedBackup{std::move(*head), std::move(*machine)};
 }
 
+Result<wire::BackupHead> verify_backup(std::istream& in) {
+    wire::BackupReader reader(in);
+    auto head = reader.head();
+    if (!head.ok()) return head;
+    const Result<void> verified = read_image<wire::ImageVerifier>(reader, head->manifest);
+    if (!verified.ok()) return verified.error();
+    return head;
+}
+
 Result<void> write_backup(const std::string& path, bool overwrite, const wire::BackupHead& head,
-                          std::vector<wire::SnapshotChunk> chunks) {
+                          const ImageSource& image) {
     if (path == "-") return no_standard_output();
-    std::ranges::sort(chunks, {}, &wire::SnapshotChunk::name);
     auto file = client::PartFile::open(path, overwrite);
     if (!file) return file.error();
-    Result<void> written = file->truncate(0);
-    if (written) written = file->append(wire::encode_backup_head(head));
-    for (const wire::SnapshotChunk& chunk : chunks) {
-        const wire::ChunkHeaderBytes header = wire::encode_chunk_header(wire::header_of(chunk));
-        if (written) written = file->append({header.data(), header.size()});
-        if (written) written = file->append(chunk.bytes);
-    }
+    if (Result<void> emptied = file->truncate(0); !emptied) return emptied;
+    Progress progress("MiB written", wire::info_of(head).bytes >> 20);
+    std::uint64_t size = 0;
+    const Result<void> written = stream_backup(head, image, [&](std::string_view bytes) {
+        size += bytes.size();
+        progress.at(size >> 20);
+        return file->append(bytes);
+    });
     return written ? file->finish() : written;
 }
 

@@ -3,8 +3,8 @@
 
 #include <istream>
 #include <string>
-#include <vector>
 
+#include "kvctl/backup/backup_stream.h"
 #include "kvctl/command.h"
 #include "wire/backup.h"
 
@@ -19,10 +19,12 @@ struct LoadedBackup {
 };
 // Checks every byte, and builds what a node would build.
 [[nodiscard]] Result<LoadedBackup> load_backup(std::istream& in);
+// The same checks, without memory for the values.
+[[nodiscard]] Result<wire::BackupHead> verify_backup(std::istream& in);
 
-// The chunks may be in any order.
+// The head has the manifest from measure_image().
 [[nodiscard]] Result<void> write_backup(const std::string& path, bool overwrite, const wire::BackupHead& head,
-                                        std::vector<wire::SnapshotChunk> chunks);
+                                        const ImageSource& image);
 
 // Of a file that is bad input when it is no good.
 [[nodiscard]] Finish fail_on(const std::string& file, const Error& error);

@@ -1,207 +1,228 @@
 // The bucket "key" has each change under its revision, "lease" the leases, and "meta" the compacted revision.
+//
+// The file is read several times instead of being kept. Work that needs memory for each key is done for one
+// partition of the keys at a time.
 #include "kvctl/backup/etcd_snapshot.h"
 
 #include <algorithm>
-#include <array>
-#include <chrono>
-#include <map>
-#include <optional>
-#include <string>
+#include <memory>
+#include <unordered_map>
+#include <utility>
+#include <vector>
 
 #include "base/clock.h"
 #include "base/hash.h"
-#include "base/secrets.h"
+#include "base/long_sha256.h"
 #include "base/version.h"
 #include "bolt/reader.h"
-#include "wire/big_endian.h"
-#include "wire/limits.h"
+#include "kvctl/backup/etcd_records.h"
+#include "machine/verification/digests.h"
 
 namespace kvbus::kvctl {
 namespace {
 
-constexpr std::size_t revision_key_bytes = 17;  // the revision, '_', the place in it; then 't' for a removal
+constexpr std::uint64_t bytes_per_checked_record = 256;  // beside its key
+constexpr std::uint64_t partitions_max = 64;             // each costs up to two passes over the file
+constexpr std::uint64_t partition_seed = 1;  // not that of the key index, whose slots would fill unevenly
+constexpr std::uint64_t records_per_report = 256;
 
-Error damaged_record() {
-    return {Code::damaged, "a record of the snapshot makes no sense; save it again"};
-}
-
-// The first fields of a protobuf message that has numbers and bytes only, as etcd's records do.
-struct ProtobufFields {
-    std::array<std::uint64_t, 7> numbers{};
-    std::array<std::string_view, 7> bytes{};
-};
-
-std::optional<std::uint64_t> take_varint(std::string_view& rest) {
-    std::uint64_t number = 0;
-    for (int shift = 0; shift < 64 && !rest.empty(); shift += 7) {
-        const auto byte = static_cast<unsigned char>(rest.front());
-        rest.remove_prefix(1);
-        number |= std::uint64_t{byte & 0x7fU} << shift;
-        if (byte < 0x80) return number;
-    }
-    return std::nullopt;
-}
-
-Result<ProtobufFields> fields_in(std::string_view rest) {
-    ProtobufFields fields;
-    while (!rest.empty()) {
-        const auto tag = take_varint(rest), number = take_varint(rest);
-        if (!tag || !number || (*tag % 8 != 0 && (*tag % 8 != 2 || *number > rest.size())))
-            return damaged_record();
-        const std::string_view bytes = rest.substr(0, *tag % 8 == 2 ? *number : 0);
-        rest.remove_prefix(bytes.size());
-        if (*tag / 8 >= fields.numbers.size()) continue;
-        fields.numbers[*tag / 8] = *number;
-        fields.bytes[*tag / 8] = bytes;
-    }
-    return fields;
-}
-
-Result<machine::Record> record_of_change(std::string_view place, std::string_view message) {
-    const Result<ProtobufFields> fields = fields_in(message);
-    if (!fields || place.size() < revision_key_bytes) return damaged_record();
-    machine::Record record{.key = fields->bytes[1],
-                           .mod_revision = Revision{wire::load_big_endian<std::uint64_t>(place.data())}};
-    if (record.key.size() > wire::limits::key_bytes_max ||
-        fields->bytes[5].size() > wire::limits::value_bytes_max)
-        return Error{Code::unsupported,
-                     "revision " + std::to_string(record.mod_revision.value) +
-                         " has a key of over 32 KiB or a value of about 10 MiB or more; delete that key "
-                         "in etcd, compact, and save again"};
-    if (place.size() > revision_key_bytes) return record;
-    record.create_revision = Revision{fields->numbers[2]};
-    record.version = fields->numbers[4];
-    record.value = fields->bytes[5];
-    record.lease = LeaseId{fields->numbers[6]};
-    return record;
+Error changed_meanwhile() {
+    return {Code::damaged, "it changed while it was read; convert a file that nothing writes"};
 }
 
 // etcdctl puts the SHA-256 of the pages behind them.
-Result<std::string_view> checked_pages(std::string_view bytes) {
+Result<std::string_view> checked_pages(std::string_view bytes, const ConversionOptions& options) {
     constexpr std::size_t hash_bytes = 32;
     if (bytes.size() % 512 != hash_bytes) return bytes;
     const std::string_view pages = bytes.substr(0, bytes.size() - hash_bytes);
-    if (sha256(pages) == bytes.substr(pages.size())) return pages;
+    const auto report = [&](std::uint64_t done) {
+        options.progress("MiB hashed", done >> 20, pages.size() >> 20);
+    };
+    if (long_sha256(pages, report) == bytes.substr(pages.size())) return pages;
     return Error{Code::damaged, "its SHA-256 is not the one at its end; copy or save it again"};
 }
 
-// Tells each part to the machine that checks it, and to the chunks that keep it.
-class Conversion {
+class EtcdImage {
   public:
-    Conversion(const bolt::Reader& file, std::uint64_t id)
-        : file_(file), writer_(id, wire::limits::snapshot_chunk_bytes, [this](wire::SnapshotChunk chunk) {
-              result_.chunks.push_back(std::move(chunk));
-          }) {
-        result_.head = {.manifest = {.meta = {.last = {.term = Term{1}, .index = Index{1}}, .id = id}},
-                        .cluster = ClusterId{id},
-                        .version = KVBUS_VERSION,
-                        .taken = time_of_day()};
-        header().level = machine::level_large_commands;
-        header().revision = Revision{1};
+    explicit EtcdImage(const bolt::Reader& file) : file_(file) {
+        header_.level = machine::level_large_commands;
+        header_.revision = Revision{1};
     }
 
-    Result<ConvertedSnapshot> run(const std::function<void(std::uint64_t)>& progress) && {
+    // Checks all records as a node would, and completes the header. To be called first.
+    Result<void> analyze(const ConversionOptions& options) {
         Result<void> done = find_compaction();
-        if (done) done = read_changes(progress);
-        if (!done) return done.error();
-        machine::ImageBuilder builder({}, header());
-        done = tell_keys(builder);
-        if (done) done = tell_leases(builder);
-        if (done)
-            done = file_.for_each_in("authUsers", [&](auto...) { return ++result_.users, Result<void>{}; });
-        if (!done) return done.error();
-        const auto machine = builder.finish_foreign();
-        if (!machine) return machine.error();
-        header().key_count = machine->key_count();
-        header().state_hash = machine->state_hash();
-        writer_.finish(result_.head.manifest);
-        return std::move(result_);
+        if (done) done = read_leases();
+        if (done) done = survey(options);
+        if (done) done = check_partitions(options);
+        return done;
     }
+
+    Result<machine::ImageHeader> tell(machine::ImageSink& sink) const {
+        const Result<void> told = for_each_record([&](std::uint64_t number, const machine::Record& record) {
+            if (is_kept(number, record)) is_compacted(record) ? sink.base(record) : sink.change(record);
+            return Result<void>{};
+        });
+        if (!told) return told.error();
+        for (const EtcdLease& lease : leases_)
+            sink.lease(lease.id, lease.ttl, lease.deadline, {});
+        return header_;
+    }
+
+    [[nodiscard]] std::uint64_t lease_count() const { return leases_.size(); }
 
   private:
-    machine::ImageHeader& header() { return result_.head.manifest.header; }
+    using VisitRecord = std::function<Result<void>(std::uint64_t number, const machine::Record&)>;
+
+    Result<void> for_each_record(const VisitRecord& visit) const {
+        std::uint64_t number = 0;
+        return file_.for_each_in(
+            "key", [&](std::string_view place, std::string_view message) -> Result<void> {
+                const Result<machine::Record> record = decode_etcd_change(place, message);
+                if (!record) return record.error();
+                return visit(number++, *record);
+            });
+    }
+
+    [[nodiscard]] bool is_compacted(const machine::Record& record) const {
+        return record.mod_revision <= header_.compacted;
+    }
+
+    [[nodiscard]] bool is_kept(std::uint64_t number, const machine::Record& record) const {
+        if (record.key.empty()) return false;  // etcdutl --bump-revision leaves such a record
+        return !is_compacted(record) || (number < is_base_.size() && is_base_[number]);
+    }
+
+    [[nodiscard]] std::uint64_t partition_of(const machine::Record& record) const {
+        return hash_bytes(record.key, partition_seed) % partitions_;
+    }
 
     // A compaction that was only begun has removed a part already.
     Result<void> find_compaction() {
         return file_.for_each_in("meta", [&](std::string_view name, std::string_view value) -> Result<void> {
             if (name != "scheduledCompactRev" && name != "finishedCompactRev") return {};
-            if (value.size() < revision_key_bytes) return damaged_record();
-            header().compacted =
-                std::max(header().compacted, Revision{wire::load_big_endian<std::uint64_t>(value.data())});
-            header().revision = std::max(header().revision, header().compacted);
+            const Result<Revision> revision = decode_etcd_revision(value);
+            if (!revision) return revision.error();
+            header_.compacted = std::max(header_.compacted, *revision);
+            header_.revision = std::max(header_.revision, *revision);
             return {};
         });
     }
 
-    Result<void> read_changes(const std::function<void(std::uint64_t)>& progress) {
-        std::uint64_t count = 0;
-        return file_.for_each_in(
-            "key", [&](std::string_view place, std::string_view message) -> Result<void> {
-                const Result<machine::Record> record = record_of_change(place, message);
-                if (!record) return record.error();
-                progress(++count);
-                header().level =
-                    std::max(header().level, machine::level_of(machine::Put{record->key, record->value}));
-                header().revision = std::max(header().revision, record->mod_revision);
-                if (record->key.empty()) return {};  // etcdutl --bump-revision leaves such a record
-                if (record->mod_revision > header().compacted) {
-                    changes_.push_back(*record);
-                } else if (record->version == 0) {
-                    bases_.erase(record->key);
-                } else {
-                    bases_.insert_or_assign(record->key, *record);
-                }
-                return {};
-            });
+    Result<void> read_leases() {
+        return file_.for_each_in("lease", [&](std::string_view, std::string_view message) -> Result<void> {
+            const Result<EtcdLease> lease = decode_etcd_lease(message);
+            if (!lease) return lease.error();
+            leases_.push_back(*lease);
+            return {};
+        });
     }
 
-    Result<void> tell_keys(machine::ImageBuilder& builder) {
-        for (const auto& [key, record] : bases_) {
-            if (Result<void> told = builder.base(record); !told) return told;
-            writer_.base(record);
-        }
-        for (const machine::Record& record : changes_) {
-            if (Result<void> told = builder.change(record); !told) return told;
-            writer_.change(record);
+    // The order of revisions is checked here, since it is the one rule that spans partitions.
+    Result<void> survey(const ConversionOptions& options) {
+        std::uint64_t memory = 0;
+        Revision last;
+        Result<void> read =
+            for_each_record([&](std::uint64_t number, const machine::Record& record) -> Result<void> {
+                if (record.mod_revision < std::exchange(last, record.mod_revision))
+                    return Error{Code::damaged, "its revisions are out of order; save it again"};
+                if (number % records_per_report == 0) options.progress("records read", number, 0);
+                header_.level =
+                    std::max(header_.level, machine::level_of(machine::Put{record.key, record.value}));
+                // A lease has a copy of each of its keys.
+                memory += (bytes_per_checked_record + record.key.size()) * (record.lease ? 2 : 1);
+                if (is_compacted(record)) is_base_.push_back(false);
+                ++records_;
+                return {};
+            });
+        header_.revision = std::max(header_.revision, last);
+        partitions_ = std::min(partitions_max, 1 + memory / options.partition_bytes);
+        return read;
+    }
+
+    // A key's base is its last compacted record, unless that is a removal.
+    Result<void> find_bases(std::uint64_t partition) {
+        if (is_base_.empty()) return {};
+        std::unordered_map<std::string_view, std::uint64_t> latest;
+        return for_each_record([&](std::uint64_t number, const machine::Record& record) -> Result<void> {
+            if (number >= is_base_.size() || partition_of(record) != partition) return {};
+            const auto entry = latest.try_emplace(record.key, number).first;
+            is_base_[std::exchange(entry->second, number)] = false;
+            is_base_[number] = record.version != 0;
+            return {};
+        });
+    }
+
+    Result<machine::StateSummary> summarize_with_leases(machine::ImageBuilder builder) const {
+        for (const EtcdLease& lease : leases_)
+            if (const auto added = builder.lease(lease.id, lease.ttl, lease.deadline); !added)
+                return added.error();
+        return machine::summarize_digested(builder);
+    }
+
+    Result<machine::StateSummary> check_partition(std::uint64_t partition,
+                                                  const ConversionOptions& options) const {
+        machine::ImageBuilder builder({}, header_);
+        const Result<void> built =
+            for_each_record([&](std::uint64_t number, const machine::Record& record) -> Result<void> {
+                if (number % records_per_report == 0)
+                    options.progress("records converted", (partition * records_ + number) / partitions_,
+                                     records_);
+                if (!is_kept(number, record) || partition_of(record) != partition) return {};
+                const machine::DigestedRecord digested(record);
+                return is_compacted(record) ? builder.base(digested.view()) : builder.change(digested.view());
+            });
+        if (!built) return built.error();
+        return summarize_with_leases(std::move(builder));
+    }
+
+    // The state hash is that of the state without keys, plus a term for each key.
+    Result<void> check_partitions(const ConversionOptions& options) {
+        const auto without_keys = summarize_with_leases(machine::ImageBuilder({}, header_));
+        if (!without_keys) return without_keys.error();
+        header_.state_hash = without_keys->state_hash;
+        for (std::uint64_t partition = 0; partition < partitions_; ++partition) {
+            if (Result<void> found = find_bases(partition); !found) return found;
+            const auto summary = check_partition(partition, options);
+            if (!summary) return summary.error();
+            header_.key_count += summary->key_count;
+            header_.state_hash += summary->state_hash - without_keys->state_hash;
         }
         return {};
     }
 
-    // As at a start of etcd, a lease has its whole time again, unless etcd has noted what was left.
-    Result<void> tell_leases(machine::ImageBuilder& builder) {
-        const auto time_of = [](std::uint64_t seconds) {
-            return std::chrono::seconds{std::min<std::uint64_t>(seconds, wire::limits::ttl_ms_max / 1000)};
-        };
-        return file_.for_each_in("lease", [&](std::string_view, std::string_view message) -> Result<void> {
-            const Result<ProtobufFields> fields = fields_in(message);
-            if (!fields) return fields.error();
-            const LeaseId lease{fields->numbers[1]};
-            const std::chrono::milliseconds ttl = time_of(fields->numbers[2]);
-            const machine::ClusterTime deadline = fields->numbers[3] != 0 ? time_of(fields->numbers[3]) : ttl;
-            ++result_.leases;
-            writer_.lease(lease, ttl, deadline, {});
-            return builder.lease(lease, ttl, deadline);
-        });
-    }
-
-    const bolt::Reader& file_;
-    ConvertedSnapshot result_;
-    wire::ImageWriter writer_;
-    std::map<std::string_view, machine::Record> bases_;
-    std::vector<machine::Record> changes_;
+    bolt::Reader file_;
+    machine::ImageHeader header_;
+    std::vector<EtcdLease> leases_;
+    std::vector<bool> is_base_;  // of each compacted record; these come first
+    std::uint64_t records_ = 0;
+    std::uint64_t partitions_ = 1;
 };
 
 }  // namespace
 
-Result<ConvertedSnapshot> convert_etcd_snapshot(std::string_view bytes,
-                                                const std::function<void(std::uint64_t)>& progress) {
-    const Result<std::string_view> pages = checked_pages(bytes);
+Result<ConvertedSnapshot> convert_etcd_snapshot(std::string_view bytes, const ConversionOptions& options) {
+    const Result<std::string_view> pages = checked_pages(bytes, options);
     if (!pages) return pages.error();
     const Result<bolt::Reader> file = bolt::Reader::open(*pages);
     if (!file) return file.error();
-    Result<ConvertedSnapshot> converted = Conversion(*file, hash_bytes(*pages) | 1).run(progress);
-    if (converted) converted->had_hash = pages->size() < bytes.size();
-    return converted;
+    const std::uint64_t hash = hash_bytes(*pages), id = hash | 1;
+    const auto image = std::make_shared<EtcdImage>(*file);
+    if (const Result<void> analyzed = image->analyze(options); !analyzed) return analyzed.error();
+
+    ConvertedSnapshot result{
+        .head = {.cluster = ClusterId{id}, .version = KVBUS_VERSION, .taken = time_of_day()},
+        .image = [image](machine::ImageSink& sink) { return image->tell(sink); },
+        .had_hash = pages->size() < bytes.size(),
+        .leases = image->lease_count()};
+    const auto counted =
+        file->for_each_in("authUsers", [&](auto...) { return ++result.users, Result<void>{}; });
+    if (!counted) return counted.error();
+    auto manifest = measure_image({.last = {.term = Term{1}, .index = Index{1}}, .id = id}, result.image);
+    if (!manifest) return manifest.error();
+    if (hash_bytes(*pages) != hash) return changed_meanwhile();
+    result.head.manifest = std::move(*manifest);
+    return result;
 }
 
 }  // namespace kvbus::kvctl

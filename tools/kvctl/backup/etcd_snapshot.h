@@ -4,25 +4,33 @@
 #include <cstdint>
 #include <functional>
 #include <string_view>
-#include <vector>
 
 #include <kvbus/error.h>
 
+#include "kvctl/backup/backup_stream.h"
 #include "wire/backup.h"
 
 namespace kvbus::kvctl {
 
 struct ConvertedSnapshot {
     wire::BackupHead head;
-    std::vector<wire::SnapshotChunk> chunks;
+    ImageSource image;      // reads the snapshot's bytes, which outlive it
     bool had_hash = false;  // false: a copy of member/snap/db
     std::uint64_t leases = 0;
     std::uint64_t users = 0;  // that are left out: their passwords are hashed in another way
 };
 
-// Also takes the file member/snap/db of an etcd that is stopped. `progress` gets the number of records so
-// far. Errors: damaged; unsupported (a key or a value is longer than kvbus takes).
-[[nodiscard]] Result<ConvertedSnapshot> convert_etcd_snapshot(
-    std::string_view bytes, const std::function<void(std::uint64_t)>& progress);
+struct ConversionOptions {
+    // `total` is 0 while it is not known.
+    std::function<void(std::string_view what, std::uint64_t count, std::uint64_t total)> progress =
+        [](auto...) {};
+    // About the memory for the keys that are checked together. Above 0; the result does not depend on it.
+    std::uint64_t partition_bytes = 256 << 20;
+};
+
+// Also takes the file member/snap/db of an etcd that is stopped.
+// Errors: damaged; unsupported (a key or a value is longer than kvbus takes).
+[[nodiscard]] Result<ConvertedSnapshot> convert_etcd_snapshot(std::string_view bytes,
+                                                              const ConversionOptions& options = {});
 
 }  // namespace kvbus::kvctl

@@ -1,0 +1,27 @@
+// Decodes the items in the buckets of an etcd snapshot. Pure; the bytes are not trusted. Errors: damaged.
+#pragma once
+
+#include <chrono>
+#include <string_view>
+
+#include <kvbus/error.h>
+
+#include "wire/snapshot.h"
+
+namespace kvbus::kvctl {
+
+// A key of the bucket "key", or a compacted revision in "meta".
+[[nodiscard]] Result<Revision> decode_etcd_revision(std::string_view place);
+
+// An item of the bucket "key", with views into it. Errors: also unsupported (it is too long for kvbus).
+[[nodiscard]] Result<machine::Record> decode_etcd_change(std::string_view place, std::string_view message);
+
+struct EtcdLease {
+    LeaseId id;
+    std::chrono::milliseconds ttl{};
+    machine::ClusterTime deadline{};
+};
+// A value of the bucket "lease".
+[[nodiscard]] Result<EtcdLease> decode_etcd_lease(std::string_view message);
+
+}  // namespace kvbus::kvctl
