@@ -40,7 +40,7 @@ shard_asan_system() {
     local left_out=(
         'HugePagesTest.*' # tests glibc's allocator, which AddressSanitizer replaces
         bundled_loader kvbench_test # start the kvd of their own build, or its loader
-        endurance_test # bounds the growth of memory
+        endurance_test memory_quick # bound the growth of memory
         LogTest.HasTheLastWordsOfALibrary # aborts the node on purpose
     )
     # Tests preload libraries of their own. UBSan ignores log_path, so it aborts, and AddressSanitizer reports that.

@@ -54,7 +54,7 @@ class Mix:
 
     def verify(self, prefix):
         keys = [key for key in self.acknowledged if key.startswith(prefix)]
-        for (_, key, *_), code, reply in self.client.pipeline(((RANGE, key, b"", 0, 0) for key in keys), calls=32):
+        for (_, key, *_), code, reply in self.client.pipeline(((RANGE, key, b"", 0, 0) for key in keys), calls=16 if len(keys) < self.limit // 100_000 else 256):
             assert code == OK and [(record[3], zlib.crc32(record[1])) for record in reply[2]] == [self.acknowledged[key]], f"lost {key}"
         self.verified += len(keys)
 
@@ -104,7 +104,7 @@ class Mix:
         self.cluster.boot()
 
     def fill_to_the_limit(self):
-        """Then deletes a third of the data, so that the other phases run on a node that is two thirds full."""
+        """Then deletes a part of the data, so that the other phases run on a node that is half to two thirds full."""
         size = self.dice.choice([size for size in SIZES if self.limit // size < 300_000])
         self.write((PUT, b"fill/%d/%d" % (number % 3, next(self.names)), self.value(size)) for number in itertools.count())
         self.cluster.wait_for_guest()

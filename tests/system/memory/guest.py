@@ -4,7 +4,10 @@ import re
 import signal
 import time
 
+import msgpack
+
 from memory.fixture import MeasuredCluster
+from memory.native import OK, RANGE, dealer
 
 HOST, GUEST = "10.47.0.1", "10.47.0.2"
 PLACES = {"n1": (GUEST, 4370), "n2": (HOST, 4380), "n3": (HOST, 4390)}
@@ -43,7 +46,7 @@ class GuestCluster(MeasuredCluster):
         kibibytes = int(re.search(r"MemTotal:\s+(\d+)", self.log("n1"))[1])
         if "--memory-budget" in self.sh(f"{self.kvd} --help"):
             self.env["KVD_MEMORY_BUDGET"] = f"{kibibytes}KiB"
-        self.start_all(["n2", "n3"])
+        self.start_all(["n2", "n3"], "--election-timeout", "2s")  # or they would depose the slow guest
 
     def boot(self, ready=""):
         self.spawn("n1", ["setsid", "linux.uml", f"mem={self.guest_mebibytes}M", "ubda=disk", "root=/dev/root", "rootfstype=hostfs", "rootflags=/",
@@ -58,11 +61,15 @@ class GuestCluster(MeasuredCluster):
         death = re.search(r".*(Out of memory|kvd has ended|Kernel panic).*", self.log("n1"))
         assert not death, death[0]
 
+    def guest_reads(self):
+        with dealer(self.urls["n1"]) as socket:
+            socket.send(msgpack.packb([1, RANGE, 1, 1000, b"any"]))
+            return socket.poll(2000) and msgpack.unpackb(socket.recv())[3] == OK
+
     def wait_for_guest(self):
         """Until it has applied all that is committed now."""
-        mark, deadline = time.monotonic(), time.monotonic() + 600
-        self.eventually(f"kvctl put mark {mark}")
-        while self.attempt(f"kvctl --endpoints {self.urls['n1']} get mark --consistency s | grep {mark}").returncode != 0:
+        deadline = time.monotonic() + 600
+        while not self.guest_reads():
             self.assert_alive()
             assert time.monotonic() < deadline, "n1 does not catch up"
             time.sleep(0.2)

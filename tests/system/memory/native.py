@@ -30,15 +30,24 @@ class Native:
         self.session = random.SystemRandom().randrange(1, 2**63)
         self.sequences = itertools.count(1)
 
-    def pipeline(self, requests, window=4 << 20, calls=256):
+    def pipeline(self, requests, window=4 << 20, calls=1024):
         """Yields (request, code, fields of the reply) for each (type, *fields), in any order."""
         requests, pending, due, in_flight = iter(requests), {}, {}, 0
         with dealer(self.url) as socket:
+            unsent = bytearray()
+
+            def flush():
+                if unsent:
+                    socket.send(bytes(unsent))
+                    unsent.clear()
+
             def send(number):
                 kind, *fields = pending[number][0]
                 session = [] if kind == RANGE else [self.session, number, next(iter(pending))]
                 frame = msgpack.packb([1, kind, number, 5000, *session, *fields])
-                socket.send(frame)
+                unsent.extend(frame)
+                if len(unsent) > 16 << 10:
+                    flush()
                 due[number] = time.monotonic() + 6
                 return len(frame)
 
@@ -51,6 +60,7 @@ class Native:
                     in_flight += pending[number][1]
                 if not pending:
                     return
+                flush()
                 replies = msgpack.Unpacker()
                 replies.feed(socket.recv() if socket.poll(20) else b"")
                 for _, _, number, code, *rest in replies:

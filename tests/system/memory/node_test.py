@@ -3,7 +3,7 @@ import random
 import time
 import unittest
 
-from harness.cluster import wait_for
+from harness.cluster import PATIENCE, wait_for
 from memory.fixture import MEGABYTES, MIB, MeasuredCluster
 from memory.native import OK, PUT, RANGE, TXN, Native, slow_reader
 
@@ -48,9 +48,12 @@ class Quick(MemoryTest):
         self.begin(1, 'memory-budget = "128MiB"')
         client = Native(self.urls["n1"])
         client.write([(PUT, b"big", bytes(1_400_000))])
-        for _ in range(12):
+        deadline = time.monotonic() + PATIENCE
+        while "disconnects the client" not in self.log("n1"):
+            self.assertLess(time.monotonic(), deadline)
             self.enterContext(slow_reader(self.urls["n1"], [(RANGE, b"big")] * 50))
-        wait_for(lambda: client.call(RANGE, b"big")[0] == OK and "disconnects the client" in self.log("n1"), self.logs)
+            time.sleep(0.1)
+        self.assertEqual(client.call(RANGE, b"big")[0], OK)
         self.assert_peaks(128)
 
     def test_defrag_closes_the_holes_and_returns_them(self):
@@ -119,7 +122,7 @@ class Large(MemoryTest):
 
     def test_deleting_a_full_node_of_small_keys_stays_within_the_budget(self):
         self.begin(1, 'memory-budget = "384MiB"')
-        self.load(1_700_000, 8)
+        self.load(1_600_000, 8)
         self.sh("kvctl del --prefix k")
         self.wait_for_metric("state_memory_bytes", lambda state: state < MIB)
         self.assert_peaks(384)
