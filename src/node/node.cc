@@ -32,6 +32,13 @@ std::string describe(const raft::Role& role, const Members& members) {
     return (leader != nullptr ? "follows " + leader->name : "has no leader") + term;
 }
 
+// For a leader's following entries.
+void limit_memory(Instant now, const Config& config, const Replica& replica, const Members& members,
+                  Writes& writes) {
+    if (replica.machine.level() >= machine::level_memory_limits)
+        writes.limit_memory(now, memory_limits_for(config, members.lowest_state_bytes_max()));
+}
+
 // A bug for the simulator.
 void differ_on_purpose(NodeId self, Replica& replica) {
     constexpr std::uint64_t every = 64;
@@ -114,9 +121,7 @@ void Node::State::manage_memory(Instant now) {
     for (const Asker& asker : memory.take_defragmented(now))
         answers.reply(asker, wire::append_status_reply, status(now));
     membership.set_state_bytes_max(memory.state_bytes_max(snapshots.is_fetching()));
-    // At a follower too: its first entry as a leader must carry the limits.
-    if (replica.machine.level() >= machine::level_memory_limits)
-        writes.limit_memory(now, memory_limits_for(config, membership.members().lowest_state_bytes_max()));
+    if (replica.leads()) limit_memory(now, config, replica, membership.members(), writes);
     // A running snapshot would have to write out all that is released, while writers wait for that memory.
     if (alarms.is_raised(AlarmType::memory) && replica.machine.has_release_backlog())
         snapshots.yield_to_memory();
@@ -207,6 +212,7 @@ void Node::State::on_role(Instant now, const raft::Role& role) {
     if (!replica.leads()) return;
     ++counters.elections;
     writes.began_leading(now);
+    limit_memory(now, config, replica, membership.members(), writes);
 }
 
 void Node::State::on_installed(Instant now) {

@@ -266,7 +266,7 @@ TEST_F(SimulatedDiskTest, AMachineIsBuiltOfWhatWasReceivedWhileWritesGoOn) {
     store(snapshot);
     disk_.load(snapshot.manifest);
     EXPECT_TRUE(disk_.is_busy());
-    EXPECT_GT(disk_.usage().chunk_bytes_waiting, node::chunk_bytes_waiting_max);
+    EXPECT_GT(disk_.usage().chunk_bytes_waiting, node::MemoryBudget{}.snapshot_queue.pause);
     submit_entry();
     run_for(std::chrono::microseconds{2 * plan_.sync_us_max});
     EXPECT_EQ(persisted_.size(), 1U);

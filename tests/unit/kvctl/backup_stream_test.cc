@@ -12,6 +12,7 @@
 #include "bolt/writer.h"
 #include "kvctl/backup/backup_files.h"
 #include "kvctl/backup/etcd_snapshot.h"
+#include "machine/weights.h"
 #include "wire/big_endian.h"
 
 namespace kvbus::kvctl {
@@ -84,7 +85,8 @@ class BackupStream : public testing::Test {
         return file;
     }
 
-    void expect_same_state(const Result<std::string>& file) const {
+    // A conversion leaves out the compacted tombstones of keys that were put again.
+    void expect_same_state(const Result<std::string>& file, std::uint64_t omitted_tombstones = 0) const {
         ASSERT_TRUE(file.ok()) << file.error().message;
         std::istringstream in(*file), again(*file);
         const auto loaded = load_backup(in);
@@ -93,7 +95,8 @@ class BackupStream : public testing::Test {
         EXPECT_GT(loaded->head.manifest.chunks[1], 1U);
         EXPECT_EQ(loaded->machine.state_hash(), machine_.state_hash());
         EXPECT_EQ(loaded->machine.compacted(), compacted);
-        EXPECT_EQ(loaded->machine.history_bytes(), machine_.history_bytes());
+        EXPECT_EQ(loaded->machine.history_bytes() + omitted_tombstones * machine::weights::value,
+                  machine_.history_bytes());
         EXPECT_TRUE(history_of(loaded->machine) == history_of(machine_));
         EXPECT_TRUE(verify_backup(again).ok());
     }
@@ -148,7 +151,7 @@ TEST_F(BackupStream, AConversionGivesTheSameStateWithAnyNumberOfPartitions) {
         const auto converted = convert_etcd_snapshot(file, {.partition_bytes = bytes});
         ASSERT_TRUE(converted.ok()) << converted.error().message;
         EXPECT_EQ(converted->leases, 1U);
-        expect_same_state(streamed(converted->head, converted->image));
+        expect_same_state(streamed(converted->head, converted->image), 4);
     }
 }
 

@@ -192,15 +192,15 @@ TEST(History, BytesAreThoseOfWhatTheLiveKeysDoNotNeed) {
     store.put("key", "12345");
     EXPECT_EQ(store.keys.history_bytes(), event);
     store.put("key", "1");
-    EXPECT_EQ(store.keys.history_bytes(), 2 * event + sizeof(Value) + 5);
+    EXPECT_EQ(store.keys.history_bytes(), 2 * event + weights::value + 5);
     store.remove("key");
-    EXPECT_EQ(store.keys.history_bytes(), 3 * event + 3 * sizeof(Value) + 6 + dead_key);
+    EXPECT_EQ(store.keys.history_bytes(), 3 * event + 3 * weights::value + 6 + dead_key);
     store.put("key", "22");
-    EXPECT_EQ(store.keys.history_bytes(), 4 * event + 3 * sizeof(Value) + 6) << "the key is needed again";
+    EXPECT_EQ(store.keys.history_bytes(), 4 * event + 3 * weights::value + 6) << "the key is needed again";
     store.compact_and_release(3);
-    EXPECT_EQ(store.keys.history_bytes(), 2 * event + 2 * sizeof(Value) + 1);
+    EXPECT_EQ(store.keys.history_bytes(), 2 * event + 2 * weights::value + 1);
     store.compact_and_release(4);
-    EXPECT_EQ(store.keys.history_bytes(), event + sizeof(Value)) << "the tombstone, until what follows goes";
+    EXPECT_EQ(store.keys.history_bytes(), event + weights::value) << "the tombstone, until what follows goes";
     store.compact_and_release(5);
     EXPECT_EQ(store.keys.history_bytes(), 0);
 }

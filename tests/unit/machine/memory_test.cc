@@ -63,8 +63,7 @@ TEST_F(MachineMemory, ALargeDeleteIsReleasedInPartsWhileIdle) {
     write(10'000, 200);
     machine.apply(remove("k", "l"));
     EXPECT_TRUE(machine.has_release_backlog());
-    const int entries = idle();
-    EXPECT_TRUE(entries > 4 && entries < 20) << entries;
+    EXPECT_EQ(idle(), 25) << "an entry releases 512 revisions, or 2,048 events of one revision";
     EXPECT_EQ(machine.memory_bytes(), 0U);
 }
 
@@ -83,6 +82,7 @@ TEST_F(MachineMemory, YoungHistoryOutlastsTheLimitOfBytes) {
     memory.history_age_min = 10min;
     entry(0s);
     write(1, 100'000, 30);
+    entry(1s);  // dates the writes, as an idle leader does
     entry(599s);
     EXPECT_FALSE(machine.compacted());
     idle();

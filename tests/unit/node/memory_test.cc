@@ -191,8 +191,11 @@ TEST_F(StateReplacement, ThatFailsLosesNothing) {
     cluster.disk(3).discard(cluster.disk(3).loads.at(0).meta.id);
     cluster.node(3).loaded(cluster.now(), cluster.disk(3).loads.at(0), Error{Code::io, "cannot read"});
     EXPECT_TRUE(cluster.node(3).has_lost_state());
+    const wire::NodeStatus before = status(3);
     cluster.restart(3);
-    EXPECT_EQ(status(3).keys, 40U);
+    EXPECT_GT(status(3).keys, 0U) << "as far as the stored commit index";
+    EXPECT_EQ(status(3).snapshot_index, before.snapshot_index);
+    EXPECT_EQ(status(3).last, before.last);
     catch_up(3);
     EXPECT_TRUE(is_whole(3));
 }

@@ -154,7 +154,7 @@ class Diagnosis {
             node.memory_bytes > node.memory_limit_bytes / 5 * 4 + yielding)
             add("memory-nearly-full",
                 node.name + " uses " + size_text(node.memory_bytes) + " of its " +
-                    size_text(node.memory_limit_bytes) + " (" + process + ")",
+                    size_text(node.memory_limit_bytes) + (node.rss_bytes == 0 ? "" : " (" + process + ")"),
                 "'kvctl du' shows what fills it. Remove keys and compact, or raise memory-limit and reload");
         if (node.memory_budget_bytes != 0 && (has("MEMORY") || node.memory_pressure > 1))
             add("memory-pressure",
