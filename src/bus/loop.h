@@ -29,8 +29,8 @@ struct BusOptions {
     std::optional<wire::KeyFile> keys{};         // of a node: both ports then speak CURVE
     std::optional<wire::TcpUrl> listen_plain{};  // with keys: a third port, for clients without
     std::size_t client_frame_bytes_max = wire::limits::client_frame_bytes_max;
-    std::uint64_t queue_bytes_max = 96
-                                    << 20;  // of each port: received messages that wait, and unread replies
+    // Of each port: received messages that wait, and unread replies.
+    std::uint64_t queue_bytes_max = 96 << 20;
     // Of one lane to one peer. Raft's window and the limit on requests in flight stop a sender earlier, so
     // only a peer that does not read loses frames.
     std::uint64_t peer_unsent_bytes_max = 64 << 20;

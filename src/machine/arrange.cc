@@ -4,16 +4,13 @@
 #include <cstddef>
 #include <utility>
 
+#include "machine/query/order.h"
+
 namespace kvbus::machine {
 namespace {
 
 constexpr std::uint64_t no_limit = std::numeric_limits<std::uint64_t>::max();
 constexpr std::uint64_t spare_records = 64;  // kept beyond twice the limit before the worst are dropped
-
-bool has_filter(const RangeQuery& query) {
-    return query.mod_revision_min || query.mod_revision_max || query.create_revision_min ||
-           query.create_revision_max;
-}
 
 bool within(Revision revision, Revision min, Revision max) {
     return revision >= min && (!max || revision <= max);
@@ -26,28 +23,6 @@ bool passes(const RangeQuery& query, const Record& record) {
 
 bool overlaps(Interval revisions, Revision min, Revision max) {
     return revisions.max >= min.value && (!max || revisions.min <= max.value);
-}
-
-// Less than zero: a comes first.
-template <class T>
-int order_of(const T& a, const T& b) {
-    return a < b ? -1 : b < a ? 1 : 0;
-}
-
-int order_of(const Record& a, const Record& b, SortTarget target) {
-    switch (target) {
-        case SortTarget::key:
-            return a.key.compare(b.key);
-        case SortTarget::version:
-            return order_of(a.version, b.version);
-        case SortTarget::create_revision:
-            return order_of(a.create_revision, b.create_revision);
-        case SortTarget::mod_revision:
-            return order_of(a.mod_revision, b.mod_revision);
-        case SortTarget::value:
-            return a.value.compare(b.value);
-    }
-    return 0;
 }
 
 }  // namespace

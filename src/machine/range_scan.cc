@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "machine/keys.h"
+#include "machine/query/order.h"
 
 namespace kvbus::machine {
 
@@ -130,10 +131,7 @@ void RangeScan::add_records(const ZoneMap::Piece& piece, bool is_as_indexed) {
 
 std::uint64_t RangeScan::content_bytes_min(const RangeQuery& query) const {
     const KeySpan span{query.key, query.range_end};
-    const bool is_filtered = query.mod_revision_min || query.mod_revision_max || query.create_revision_min ||
-                             query.create_revision_max;
-    const bool is_sorted = query.sort_target != SortTarget::key || query.sort_order == SortOrder::descend;
-    if (is_filtered || query.keys_only || (is_sorted && query.limit != 0)) return 0;
+    if (has_filter(query) || query.keys_only || (!is_in_key_order(query) && query.limit != 0)) return 0;
     if (revision_ < keys_.history_.newest() || keys_.touches_removal(span)) return 0;
     std::uint64_t bytes = 0, left = query.limit == 0 ? UINT64_MAX : query.limit;
     keys_.zones_.visit_pieces(span, [&](const ZoneMap::Piece& piece) {

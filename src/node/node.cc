@@ -32,13 +32,6 @@ std::string describe(const raft::Role& role, const Members& members) {
     return (leader != nullptr ? "follows " + leader->name : "has no leader") + term;
 }
 
-// For a leader's following entries.
-void limit_memory(Instant now, const Config& config, const Replica& replica, const Members& members,
-                  Writes& writes) {
-    if (replica.machine.level() >= machine::level_memory_limits)
-        writes.limit_memory(now, memory_limits_for(config, members.lowest_state_bytes_max()));
-}
-
 // A bug for the simulator.
 void differ_on_purpose(NodeId self, Replica& replica) {
     constexpr std::uint64_t every = 64;
@@ -110,21 +103,27 @@ void Node::State::turn(Instant now) {
     expire(now);
     send_replies();
 
-    // No reply waits for a step of a snapshot, but those to requests for a backup.
     manage_memory(now);
+    // No reply waits for a step of a snapshot, but those to requests for a backup.
     if (!right_of_way.holds()) snapshots.turn(now, alarms.is_trusted());
     counters.client_frames_out += answers.flush();
 }
 
 void Node::State::manage_memory(Instant now) {
-    memory.turn(now);
+    if (memory.turn(now)) publish_memory_limits(now);
     for (const Asker& asker : memory.take_defragmented(now))
         answers.reply(asker, wire::append_status_reply, status(now));
-    membership.set_state_bytes_max(memory.state_bytes_max(snapshots.is_fetching()));
-    if (replica.leads()) limit_memory(now, config, replica, membership.members(), writes);
+
     // A running snapshot would have to write out all that is released, while writers wait for that memory.
     if (alarms.is_raised(AlarmType::memory) && replica.machine.has_release_backlog())
         snapshots.yield_to_memory();
+}
+
+// In this node's handshakes, and in a leader's following entries.
+void Node::State::publish_memory_limits(Instant now) {
+    membership.set_state_bytes_max(memory.state_bytes_max(snapshots.is_fetching()));
+    if (replica.leads() && replica.machine.level() >= machine::level_memory_limits)
+        writes.limit_memory(now, memory_limits_for(config, membership.members().lowest_state_bytes_max()));
 }
 
 // Until on_installed() the node only votes. Its commit index stands still: see deliver().
@@ -194,6 +193,7 @@ void Node::State::apply(Instant now, const raft::Entry& entry) {
     if (machine.auth().state().cluster_keys.size() != cluster_keys_before)
         membership.on_cluster_keys_changed();
     if (machine.level() == level_before) return;
+    publish_memory_limits(now);
     log_info("node " + config.name + ": the cluster is at level " + std::to_string(machine.level().value) +
              " now, and its nodes cannot go back to a release that does not know it");
 }
@@ -212,7 +212,7 @@ void Node::State::on_role(Instant now, const raft::Role& role) {
     if (!replica.leads()) return;
     ++counters.elections;
     writes.began_leading(now);
-    limit_memory(now, config, replica, membership.members(), writes);
+    publish_memory_limits(now);
 }
 
 void Node::State::on_installed(Instant now) {

@@ -54,6 +54,7 @@ struct Node::State {
     void apply(Instant now, const raft::Entry& entry);
     void on_role(Instant now, const raft::Role& role);
     void manage_memory(Instant now);
+    void publish_memory_limits(Instant now);
     void drop_state(Instant now);
     void on_installed(Instant now);
     void on_standing_changed(Instant now);
@@ -98,8 +99,8 @@ struct Node::State {
     RefusalLog client_refusals{"node " + config.name + " refuses a client's request"};
     RefusalLog peer_refusals{"node " + config.name + " drops a frame at its peer port"};
     RightOfWay right_of_way;
-    std::optional<raft::WriteId>
-        withheld;  // durable, but not told to the core while the snapshot queue is long
+    // Durable, but not told to the core while the snapshot queue is long.
+    std::optional<raft::WriteId> withheld;
     Instant next_expiry = never;
     Instant started;
     Instant last_turn = started;

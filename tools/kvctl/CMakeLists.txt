@@ -12,9 +12,8 @@ kvbus_library(kvctl
   PRIVATE_DEPENDS CLI11::CLI11 nlohmann_json::nlohmann_json PkgConfig::libedit)
 # With -I, the script tools/compare would hide the standard header <compare>.
 target_compile_options(kvbus_kvctl PUBLIC -iquote${PROJECT_SOURCE_DIR}/tools)
-# An import and a conversion spend their time here.
+# An import spends its time here.
 set_source_files_properties(text/json_records.cc key_lines.cc text/text_input.cc
-  backup/etcd_records.cc backup/etcd_snapshot.cc
   PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O2>)
 target_compile_options(kvbus_kvctl PRIVATE ${quick_to_compile})
 set_target_properties(kvbus_kvctl PROPERTIES UNITY_BUILD_BATCH_SIZE 24)  # CLI11 alone takes seconds

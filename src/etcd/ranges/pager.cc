@@ -21,15 +21,6 @@ std::size_t memory_of(const KeyValue& record) {
     return sizeof record + record.key.size() + record.value.size();
 }
 
-bool is_in_key_order(const GetOptions& options) {
-    return options.sort_target == SortTarget::key && options.sort_order != SortOrder::descend;
-}
-
-bool has_filters(const GetOptions& options) {
-    return options.mod_revision_min || options.mod_revision_max || options.create_revision_min ||
-           options.create_revision_max;
-}
-
 Pager::Pager(std::string key, GetOptions options, std::size_t page_bytes, Revision told)
     : key_(std::move(key)), rest_(std::move(options)), page_bytes_(page_bytes), told_(told) {
     rest_.sort_order = SortOrder::none;

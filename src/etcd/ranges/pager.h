@@ -16,8 +16,6 @@ namespace kvbus::etcd {
 // The smallest valid key that is greater; open_end() if there is none.
 [[nodiscard]] std::string key_after(const std::string& key);
 [[nodiscard]] std::size_t memory_of(const KeyValue& record);
-[[nodiscard]] bool is_in_key_order(const GetOptions& options);
-[[nodiscard]] bool has_filters(const GetOptions& options);
 
 // What the reply to a range says beside its records.
 struct RangeSummary {

@@ -5,6 +5,8 @@
 #include <set>
 #include <utility>
 
+#include "machine/query/order.h"
+
 namespace kvbus::etcd {
 namespace {
 
@@ -64,21 +66,6 @@ OrStatus<RangeSummary> read_by_key(const RangeReader& reader, const std::string&
     return summary;
 }
 
-bool is_less_by(SortTarget target, const KeyValue& a, const KeyValue& b) {
-    switch (target) {
-        case SortTarget::version:
-            return a.version < b.version;
-        case SortTarget::create_revision:
-            return a.create_revision < b.create_revision;
-        case SortTarget::mod_revision:
-            return a.mod_revision < b.mod_revision;
-        case SortTarget::value:
-            return a.value < b.value;
-        default:
-            return a.key < b.key;
-    }
-}
-
 // Keeps the first records in the requested order, with ties by key, as a node does (machine/arrange.h).
 class RecordSorter {
   public:
@@ -112,9 +99,9 @@ class RecordSorter {
   private:
     void sort_and_cut() {
         std::ranges::sort(records_, [this](const KeyValue& a, const KeyValue& b) {
-            const bool descends = options_.sort_order == SortOrder::descend;
-            if (is_less_by(options_.sort_target, a, b)) return !descends;
-            return is_less_by(options_.sort_target, b, a) ? descends : a.key < b.key;
+            const int order = machine::order_of(a, b, options_.sort_target);
+            if (order == 0) return a.key < b.key;
+            return options_.sort_order == SortOrder::descend ? order > 0 : order < 0;
         });
         for (; options_.limit != 0 && records_.size() > options_.limit; records_.pop_back()) {
             reply_.claim().resize(reply_.claim().bytes() - memory_of(records_.back()));
@@ -132,10 +119,10 @@ class RecordSorter {
 
 OrStatus<RangeSummary> RangeReader::read(const std::string& key, const GetOptions& options,
                                          const Sink& sink) const {
-    if (is_in_key_order(options)) return read_by_key(*this, key, options, sink);
+    if (machine::is_in_key_order(options)) return read_by_key(*this, key, options, sink);
     // With a target but no order, etcd sorts only the records that the limit has fetched.
     const bool takes_first =
-        options.sort_order == SortOrder::none && !has_filters(options) && options.limit != 0;
+        options.sort_order == SortOrder::none && !machine::has_filter(options) && options.limit != 0;
     GetOptions unsorted = options;
     unsorted.limit = takes_first ? options.limit + 1 : 0;
     unsorted.keys_only = options.keys_only && options.sort_target != SortTarget::value;

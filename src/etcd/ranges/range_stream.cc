@@ -10,6 +10,7 @@
 #include "etcd/replies/stall_timer.h"
 #include "etcd/services/services.h"
 #include "etcd/services/translation.h"
+#include "machine/query/order.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -91,7 +92,7 @@ class RangeStream final : public Handler {
 void range_stream(Call& call, pb::Range& request) {
     if (const auto flaw = flaw_of(request)) return call.finish(*flaw);
     const GetOptions options = options_of(request);
-    if (!is_in_key_order(options) || has_filters(options))
+    if (!machine::is_in_key_order(options) || machine::has_filter(options))
         return call.finish(
             {GrpcCode::unimplemented, "kvbus: RangeStream neither sorts nor filters by revision; use Range"});
     call.continue_with(std::make_unique<RangeStream>(call, request.key(), options)).drained();

@@ -104,14 +104,14 @@ ClusterTime Machine::next_release(const HistoryLimits& history, const MemoryLimi
     if (has_excess_revisions || keys.has_compacted_events() || state_->excess_revision(history, memory))
         return time();
     if (state_->has_excess_replies(memory)) return time() + answer_scan_interval;
-    if (!keys.oldest_event()) return ClusterTime::max();
+
     // History that ages while the cluster is idle goes in a few steps.
     constexpr int steps = 16;
     ClusterTime next = ClusterTime::max();
     if (history.age_max > Duration::zero()) next = time() + history.age_max / steps;
     if (keys.history_bytes() > history.bytes_max)
         next = std::min(next, time() + memory.history_age_min / steps);
-    return next;
+    return next == ClusterTime::max() || keys.oldest_event() ? next : ClusterTime::max();
 }
 
 }  // namespace kvbus::machine

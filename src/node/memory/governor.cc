@@ -22,14 +22,16 @@ machine::MemoryLimits memory_limits_for(const Config& config, std::uint64_t stat
             .saved_replies_bytes_max = config.memory.saved_replies};
 }
 
-void MemoryGovernor::turn(Instant now) {
+bool MemoryGovernor::turn(Instant now) {
     // Holes close faster than writes allocate, even when the holes are of another size.
     const std::uint64_t bytes = defragmented_per_turn + 2 * std::exchange(applied_bytes_, 0);
     if (should_defragment()) {
         reads_.on_values_moved();
         replica_.machine.defragment(bytes);
     }
-    if (now >= next_measurement_) measure(now);
+    if (now < next_measurement_) return false;
+    measure(now);
+    return true;
 }
 
 // A range that is read in parts would have to start again, so it gets some grace.

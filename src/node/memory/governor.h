@@ -29,14 +29,13 @@ class MemoryGovernor {
           answers_(answers) {}
 
     void applied(const raft::Entry& entry) { applied_bytes_ += entry.data.size(); }
-    void turn(Instant now);
+    [[nodiscard]] bool turn(Instant now);  // true: it has measured, so state_bytes_max() may have changed
     [[nodiscard]] Instant deadline() const;
 
     void serve_defragment(Asker asker, Instant deadline);
     // Those whose request is complete, for the caller to answer.
     [[nodiscard]] std::vector<Asker> take_defragmented(Instant now);
 
-    [[nodiscard]] Pressure pressure() const { return pressure_; }
     // The size of the state above which this node needs history to be compacted; 0: no limit.
     [[nodiscard]] std::uint64_t state_bytes_max(bool is_catching_up) const;
     // A sweep allocates a tombstone for each deleted key. Near the quota it only keeps pace with the release

@@ -27,7 +27,7 @@ class MeasuredCluster(Cluster):
         self.start_all(names)
 
     def metric(self, name, node="n1"):
-        return metrics_at(self.pages[node]).get(name, 0)
+        return metrics_at(self.pages[node])[name]
 
     def wait_for_metric(self, name, condition, node="n1"):
         wait_for(lambda: condition(self.metric(name, node)), lambda: f"{name}, which is {self.metric(name, node)}{self.logs()}")

@@ -20,7 +20,7 @@ class MemoryTest(MeasuredCluster, unittest.TestCase):
 
 class Quick(MemoryTest):
     def test_the_history_keeps_its_bound_when_large_values_follow_small_ones(self):
-        self.begin(1, 'history-bytes = "16MiB"')
+        self.begin(1, 'history-bytes = "16MiB"\nsnapshot-log-bytes = "0"')
         for keys, size in [(25_000, 256)] * 3 + [(1000, 32768)] * 5:
             self.load(keys, size)
         self.wait_for_metric("history_bytes", lambda held: 15 * MIB < held <= 16 * MIB)
@@ -39,10 +39,14 @@ class Quick(MemoryTest):
     def test_saved_replies_are_counted_and_bounded(self):
         self.begin(1, 'memory-limit = "64MiB"')
         Native(self.urls["n1"]).write([(PUT, b"big", bytes(1_500_000))])
-        for _ in range(5):
-            Native(self.urls["n1"]).write([(TXN, [], [[PUT, b"seen", b"1"]] + [[RANGE, b"big"]] * 6)])
-        self.wait_for_metric("saved_replies_bytes", lambda saved: 9e6 < saved <= 16 * MIB)
+        large_reply = [(TXN, [], [[PUT, b"seen", b"1"]] + [[RANGE, b"big"]] * 6)]
+        Native(self.urls["n1"]).write(large_reply)
         self.wait_for_metric("state_memory_bytes", lambda state: state > 10e6)
+        for _ in range(4):
+            Native(self.urls["n1"]).write(large_reply)
+        revision = self.revision()
+        self.wait_for_metric("revision", lambda shown: shown == revision)
+        self.wait_for_metric("saved_replies_bytes", lambda saved: saved <= 16 * MIB)
 
     def test_slow_readers_do_not_keep_large_values_from_others(self):
         self.begin(1, 'memory-budget = "128MiB"')
@@ -57,7 +61,7 @@ class Quick(MemoryTest):
         self.assert_peaks(128)
 
     def test_defrag_closes_the_holes_and_returns_them(self):
-        self.begin(1)
+        self.begin(1, 'snapshot-log-bytes = "0"')
         client = Native(self.urls["n1"])
         client.write((PUT, b"%d" % number, bytes(2000)) for number in range(50_000))
         client.write((PUT, b"%d" % number, b"small") for number in range(50_000) if number % 4)

@@ -79,6 +79,8 @@ TEST_F(MemoryPressure, IsAnsweredInStages) {
     leave(0);
     EXPECT_EQ(code_of({write}), Code::no_space);
     EXPECT_EQ(code_of({machine::Delete{"k"}}), Code::ok);
+    EXPECT_EQ(code_of({machine::Compact{Revision{revision(1).value + 1}}}), Code::future_revision)
+        << "a compaction reaches the log";
     EXPECT_THAT(status(1).alarms.at(0).message, ::testing::HasSubstr("--memory-budget"));
     leave(1 << 29);
     EXPECT_EQ(code_of({write, write}), Code::ok);
@@ -158,9 +160,7 @@ class StateReplacement : public Snapshots {
         cluster = Cluster(3, config);
         cluster.elect(1);
         write_much();
-        cluster.request(1, "lease",
-                        {.id = 1, .body = machine::without_session(machine::LeaseGrant{LeaseId{1}, 1h})});
-        cluster.advance(60ms);
+
         cluster.cut(3);
         for (int round = 0; round < 3; ++round)
             write_much();
@@ -171,7 +171,7 @@ class StateReplacement : public Snapshots {
     }
 };
 
-TEST_F(StateReplacement, ServesAndLeadsOnlyAfterwards) {
+TEST_F(StateReplacement, NeitherServesNorCampaignsMeanwhile) {
     cluster.disk(3).held = true;
     cluster.request(3, "r", get(1, "k1", true));
     cluster.cut(1);
