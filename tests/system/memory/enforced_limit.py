@@ -1,7 +1,6 @@
 """python3 -m memory.enforced_limit MIB [SECONDS [SEED]]: a seeded mix of loads on a node whose kernel has only MIB of memory.
 
 Fails on an OOM kill, a lost write, or writes that do not resume within 5 s after a delete."""
-import contextlib
 import itertools
 import os
 import random
@@ -13,7 +12,7 @@ from pathlib import Path
 import harness.cluster
 from memory.fixture import MIB
 from memory.guest import GuestCluster
-from memory.native import NO_SPACE, OK, PUT, RANGE, REMOVE, TXN, WATCH, Native, prefix_range, slow_reader
+from memory.native import NO_SPACE, OK, PUT, RANGE, REMOVE, TXN, WATCH, Native, prefix_range, slow_readers
 
 SIZES = [10, 256, 2000, 6000, 32768, 200_000, 1_400_000]
 PHASE_SECONDS = 6
@@ -85,10 +84,8 @@ class Mix:
     def slow_readers(self):
         self.write([(PUT, b"slow/large", self.value(SIZES[-1]))])
         revision = self.client.call(REMOVE, b"none")[1][0]
-        requests = [(RANGE, b"slow/large"), (RANGE, *prefix_range(b"fill/"), 100), (WATCH, *prefix_range(b"slow/"), revision + 1)] * 30
-        with contextlib.ExitStack() as readers:
-            for _ in range(8):
-                readers.enter_context(slow_reader(self.client.url, requests))
+        requests = [(RANGE, b"slow/large"), (RANGE, *prefix_range(b"fill/"), 100), (WATCH, *prefix_range(b"slow/"), revision + 1)] * 5
+        with slow_readers(self.client.url, 8, requests):
             self.write(for_a_while((PUT, b"slow/changing", self.value(200_000)) for _ in itertools.count()))
 
     def backup(self):

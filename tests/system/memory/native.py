@@ -1,7 +1,10 @@
 """A pipelining client of the native protocol, which retries within its session."""
+import contextlib
 import itertools
 import random
+import threading
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import msgpack
 import zmq
@@ -87,9 +90,22 @@ class Native:
             assert code == OK, fields
 
 
-def slow_reader(url, requests):
-    """A socket that has sent the requests, and reads none of the replies."""
-    socket = dealer(url, rcvhwm=1, rcvbuf=4096)
-    for number, (kind, *fields) in enumerate(requests, 1):
-        socket.send(msgpack.packb([1, kind, number, 5000, *fields]))
-    return socket
+@contextlib.contextmanager
+def slow_readers(url, count, requests):
+    """Clients that repeat the requests, and read nothing. The replies to one round would fit into socket buffers."""
+    frame = b"".join(msgpack.packb([1, kind, number, 5000, *fields]) for number, (kind, *fields) in enumerate(requests, 1))
+    done = threading.Event()
+
+    def ask():
+        with dealer(url, rcvhwm=1, rcvbuf=4096) as socket:
+            while not done.wait(0.2):
+                socket.send(frame)
+
+    with ThreadPoolExecutor(count) as pool:
+        readers = [pool.submit(ask) for _ in range(count)]
+        try:
+            yield
+        finally:
+            done.set()
+    for reader in readers:
+        reader.result()

@@ -3,9 +3,9 @@ import random
 import time
 import unittest
 
-from harness.cluster import PATIENCE, wait_for
+from harness.cluster import wait_for
 from memory.fixture import MEGABYTES, MIB, MeasuredCluster
-from memory.native import OK, PUT, RANGE, TXN, Native, slow_reader
+from memory.native import OK, PUT, RANGE, TXN, Native, slow_readers
 
 
 class MemoryTest(MeasuredCluster, unittest.TestCase):
@@ -52,12 +52,9 @@ class Quick(MemoryTest):
         self.begin(1, 'memory-budget = "128MiB"')
         client = Native(self.urls["n1"])
         client.write([(PUT, b"big", bytes(1_400_000))])
-        deadline = time.monotonic() + PATIENCE
-        while "disconnects the client" not in self.log("n1"):
-            self.assertLess(time.monotonic(), deadline)
-            self.enterContext(slow_reader(self.urls["n1"], [(RANGE, b"big")] * 50))
-            time.sleep(0.1)
-        self.assertEqual(client.call(RANGE, b"big")[0], OK)
+        with slow_readers(self.urls["n1"], 12, [(RANGE, b"big")] * 5):
+            self.wait_for_log("n1", "disconnects the client")
+            self.assertEqual(client.call(RANGE, b"big")[0], OK)
         self.assert_peaks(128)
 
     def test_defrag_closes_the_holes_and_returns_them(self):
