@@ -202,7 +202,9 @@ Result<void> ImageBuilder::outcome(Sequence sequence, const Outcome& outcome) {
     const ClientId client = state.session->client();
     if (sequence < state.session->first() || sequence <= state.sequence)
         return damaged(client, "its outcomes are out of order");
-    if (!is_evaluated(outcome.code) || (outcome.answer && outcome.code != Code::ok) ||
+    const bool has_lost_answer =
+        outcome.code == Code::outcome_unknown && state.header.level >= level_memory_limits;
+    if ((!is_evaluated(outcome.code) && !has_lost_answer) || (outcome.answer && outcome.code != Code::ok) ||
         outcome.revision > state.header.revision)
         return damaged(client, "outcome " + std::to_string(sequence.value) + " makes no sense");
     state.session->keep(sequence, outcome);

@@ -25,11 +25,6 @@ namespace {
 constexpr std::size_t events_released_per_command = 4;
 constexpr std::size_t events_released_per_batch = 256;
 
-// See Sessions::drop_large_answers().
-bool has_lost_answer(const Outcome& kept, const Change& change) {
-    return kept.code == Code::ok && kept.answer == nullptr && answers_records(change);
-}
-
 }  // namespace
 
 // An operation that check() and Write know, and that always has an answer. The others follow.
@@ -167,8 +162,7 @@ Outcome Machine::State::write_once(Session& session, const Command& command) {
         return refuse(Code::overloaded);
     auto kept = session.find(command.sequence);
     if (kept) sometimes(Sometimes::retry_answered_from_kept_outcome);
-    if (kept && has_lost_answer(*kept, command.operation) && contents.level >= level_memory_limits)
-        return refuse(Code::outcome_unknown);
+
     if (mutated(Mutant::retry_without_its_answer) && kept) kept->answer.reset();
     if (mutated(Mutant::session_forgets_outcome)) kept.reset();
     if (kept) return *kept;

@@ -80,8 +80,13 @@ void Session::drop_answer(Outcome& outcome) {
 }
 
 void Session::drop_large_answers() {
-    for (auto& [sequence, outcome] : kept_)
-        if (outcome.answer && is_large(*outcome.answer, memory_of(*outcome.answer))) drop_answer(outcome);
+    for (auto& [sequence, outcome] : kept_) {
+        if (!outcome.answer || !is_large(*outcome.answer, memory_of(*outcome.answer))) continue;
+        drop_answer(outcome);
+        totals_.hash -= hash_of(client_, sequence, outcome);
+        outcome.code = Code::outcome_unknown;
+        totals_.hash += hash_of(client_, sequence, outcome);
+    }
 }
 
 void Sessions::drop_large_answers(ClusterTime unused_since) {

@@ -442,5 +442,19 @@ TEST(SnapshotChunks, OfRecordsInDisorder) {
     }
 }
 
+TEST(SnapshotOfADroppedReply, StillKeepsARetryFromBeingApplied) {
+    machine::Machine machine;
+    machine.raise_level(machine::level_memory_limits);
+    machine.limit_memory({.saved_replies_bytes_max = 1});
+    machine.apply(machine::without_session(machine::Put{"k", std::string(2000, 'v')}));
+    const machine::Command remove{ClientId{1}, Sequence{1}, Sequence{1}, machine::Delete{"k", {}, true}};
+    ASSERT_EQ(machine.apply(remove).deleted, 1U);
+    machine.advance(std::chrono::seconds{3});
+    auto built = built_from(snapshot_of(machine, 1024));
+    ASSERT_TRUE(built.ok()) << built.error().message;
+    EXPECT_EQ(built->replica_hash(), machine.replica_hash());
+    EXPECT_EQ(built->apply(remove).code, Code::outcome_unknown);
+}
+
 }  // namespace
 }  // namespace kvbus::wire
