@@ -36,9 +36,17 @@ std::string secure_hash(std::string_view text, std::size_t bytes, std::string_vi
     return hash;
 }
 
-std::string sha256(std::string_view bytes) {
+std::string sha256(std::string_view bytes, const std::function<void(std::uint64_t)>& progress) {
+    constexpr std::size_t step_bytes = 1 << 20;
+    crypto_hash_sha256_state state;
+    crypto_hash_sha256_init(&state);
+    for (std::size_t at = 0; at < bytes.size(); at += step_bytes) {
+        const std::string_view step = bytes.substr(at, step_bytes);
+        crypto_hash_sha256_update(&state, raw(step), step.size());
+        if (progress) progress(at + step.size());
+    }
     std::string hash(crypto_hash_sha256_BYTES, '\0');
-    KV_CHECK(crypto_hash_sha256(raw(hash), raw(bytes), bytes.size()) == 0);
+    crypto_hash_sha256_final(&state, raw(hash));
     return hash;
 }
 

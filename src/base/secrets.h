@@ -3,6 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -14,7 +15,9 @@ namespace kvbus {
 // BLAKE2b of 16 to 64 bytes. The key is empty, or has 16 to 64 bytes.
 [[nodiscard]] std::string secure_hash(std::string_view text, std::size_t bytes, std::string_view key = {});
 
-[[nodiscard]] std::string sha256(std::string_view bytes);  // for the formats of others
+// For the formats of others. `progress`, if given, gets the number of bytes hashed so far.
+[[nodiscard]] std::string sha256(std::string_view bytes,
+                                 const std::function<void(std::uint64_t)>& progress = {});
 
 // Argon2id, with a salt of 16 bytes. Nothing when there is not so much memory.
 [[nodiscard]] std::optional<std::string> stretch_password(std::string_view password, std::string_view salt,

@@ -162,7 +162,6 @@ Outcome Machine::State::write_once(Session& session, const Command& command) {
         return refuse(Code::overloaded);
     auto kept = session.find(command.sequence);
     if (kept) sometimes(Sometimes::retry_answered_from_kept_outcome);
-
     if (mutated(Mutant::retry_without_its_answer) && kept) kept->answer.reset();
     if (mutated(Mutant::session_forgets_outcome)) kept.reset();
     if (kept) return *kept;

@@ -52,15 +52,6 @@ std::string_view explain(Code code) {
     }
 }
 
-std::string explain_revision(Code code, const machine::Machine& machine, Revision revision) {
-    if (code == Code::compacted) {
-        return "revision: " + std::to_string(revision.value) + " is compacted; the first that is held is " +
-               std::to_string(machine.compacted().value);
-    }
-    return "revision: " + std::to_string(revision.value) + " is not reached yet; the store is at " +
-           std::to_string(machine.revision().value);
-}
-
 bool is_failure_of_the_cluster(Code code) {
     return code == Code::unavailable || code == Code::overloaded || code == Code::timeout ||
            code == Code::outcome_unknown || code == Code::no_space;
@@ -73,6 +64,15 @@ constexpr std::size_t body_bytes_full = 256 << 10;  // a fuller frame would only
 constexpr std::size_t encrypted_body_bytes_full = 48 << 10;
 
 }  // namespace
+
+std::string explain_revision(Code code, const machine::Machine& machine, Revision revision) {
+    if (code == Code::compacted) {
+        return "revision: " + std::to_string(revision.value) + " is compacted; the first that is held is " +
+               std::to_string(machine.compacted().value);
+    }
+    return "revision: " + std::to_string(revision.value) + " is not reached yet; the store is at " +
+           std::to_string(machine.revision().value);
+}
 
 std::string explain_write(Code code, const machine::Machine& machine, const machine::Command& command) {
     if (code == Code::overloaded && machine.session_count() >= machine.sessions_max())
@@ -92,10 +92,6 @@ std::string explain_write(Code code, const machine::Machine& machine, const mach
     if (code != Code::future_revision && code != Code::compacted) return {};
     const auto* compaction = std::get_if<machine::Compact>(&command.operation);
     return compaction == nullptr ? std::string{} : explain_revision(code, machine, compaction->revision);
-}
-
-std::string explain_range(Code code, const machine::Machine& machine, const machine::RangeQuery& query) {
-    return explain_revision(code, machine, query.revision);
 }
 
 bool Answers::admit_request(const Asker& asker, std::size_t bytes) {

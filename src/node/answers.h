@@ -25,8 +25,7 @@ namespace kvbus::node {
 // The message for a request that ended with `code`. That of a write is empty when the code says it all.
 [[nodiscard]] std::string explain_write(Code code, const machine::Machine& machine,
                                         const machine::Command& command);
-[[nodiscard]] std::string explain_range(Code code, const machine::Machine& machine,
-                                        const machine::RangeQuery& query);
+[[nodiscard]] std::string explain_revision(Code code, const machine::Machine& machine, Revision revision);
 
 class Answers {
   public:

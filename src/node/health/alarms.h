@@ -52,9 +52,8 @@ class Alarms {
     [[nodiscard]] Error refusal_of_entries() const { return {Code::no_space, lack_of_space()}; }  // at none
 
     [[nodiscard]] bool is_raised(AlarmType type) const { return at(type).has_value(); }
-    [[nodiscard]] bool is_trusted() const {
-        return !is_raised(AlarmType::corrupt) && !is_state_dropped_;
-    }  // the node's state
+    // Whether the node's state may be served.
+    [[nodiscard]] bool is_trusted() const { return !is_raised(AlarmType::corrupt) && !is_state_dropped_; }
     [[nodiscard]] std::string why_untrusted() const;
     [[nodiscard]] const std::string& message(AlarmType type) const { return at(type)->message; }
     [[nodiscard]] std::vector<Alarm> list(Instant now) const;

@@ -126,7 +126,8 @@ void RangeReads::answer(const Asker& asker, const wire::RangeRequest& request,
                         const machine::RangeResult& result) {
     if (refuse_if_too_large(asker, request.query, result)) return;
     if (result.code != Code::ok)
-        return answers_.error(asker, result.code, explain_range(result.code, machine_, request.query),
+        return answers_.error(asker, result.code,
+                              explain_revision(result.code, machine_, request.query.revision),
                               result.code == Code::compacted ? machine_.compacted() : Revision{});
     if (request.with_ttl)
         return answers_.large_reply(asker, content_bytes(result), wire::append_range_reply_with_ttl, result,

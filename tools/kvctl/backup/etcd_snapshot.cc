@@ -12,7 +12,7 @@
 
 #include "base/clock.h"
 #include "base/hash.h"
-#include "base/long_sha256.h"
+#include "base/secrets.h"
 #include "base/version.h"
 #include "bolt/reader.h"
 #include "kvctl/backup/etcd_records.h"
@@ -38,7 +38,7 @@ Result<std::string_view> checked_pages(std::string_view bytes, const ConversionO
     const auto report = [&](std::uint64_t done) {
         options.progress("MiB hashed", done >> 20, pages.size() >> 20);
     };
-    if (long_sha256(pages, report) == bytes.substr(pages.size())) return pages;
+    if (sha256(pages, report) == bytes.substr(pages.size())) return pages;
     return Error{Code::damaged, "its SHA-256 is not the one at its end; copy or save it again"};
 }
 
