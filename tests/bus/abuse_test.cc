@@ -181,8 +181,9 @@ TEST(Abuse, AnOversizedFrameEndsItsConnectionOnly) {
     expect_served(node);
 }
 
+// The queue is small, so that it fills long before TCP gives up on a client that does not read.
 TEST(Abuse, AClientThatReadsNoLargeRepliesLosesThem) {
-    TestNode node({.echo = true});
+    TestNode node({.echo = true, .queue_bytes_max = 9 << 20});
     RawConnection deaf(node.client_port());
     ASSERT_TRUE(deaf.shake_hands("DEALER"));
     const std::string large = zmtp_frame(std::string(2 << 20, 'x'), false);

@@ -87,7 +87,8 @@ TestNode::TestNode(Options options)
     BusOptions bus{.listen_client = parsed(client_url()),
                    .listen_peer = parsed(peer_url()),
                    .io_threads = options.io_threads,
-                   .peer_sockets = options.sockets};
+                   .peer_sockets = options.sockets,
+                   .queue_bytes_max = options.queue_bytes_max};
     auto opened = Loop::open(bus);
     KV_CHECK(opened.ok(), opened.error().message);
     loop_ = std::move(*opened);

@@ -47,6 +47,7 @@ class TestNode {
         int io_threads = 1;
         std::shared_ptr<ReservedPort> peer_port;  // one of its own when empty
         PeerSockets sockets = PeerSockets::dealer_router;
+        std::uint64_t queue_bytes_max = BusOptions{}.queue_bytes_max;
     };
     TestNode() : TestNode(Options{}) {}
     explicit TestNode(Options options);
