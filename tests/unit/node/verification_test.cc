@@ -119,6 +119,26 @@ TEST_F(Verification, WhoWaitsAtANodeThatDiffersIsToldSo) {
     EXPECT_EQ(std::get<Error>(replies[0].body).code, Code::unavailable);
 }
 
+TEST_F(Verification, AQueuedCampaignIsNotReportedAsUnapplied) {
+    tamper(3);
+    cluster.restart(3);
+    cluster.advance(milliseconds{200});
+    const auto write = [&](const std::string& client, const machine::Change& change) {
+        cluster.request(3, client, {.id = 1, .timeout_ms = 60'000, .body = machine::without_session(change)});
+        cluster.settle();
+    };
+    for (const std::uint64_t lease : {1, 2}) {
+        write("grant", machine::LeaseGrant{LeaseId{lease}, seconds{60}});
+        write(lease == 1 ? "holder" : "queued", machine::Campaign{"lock", "me", LeaseId{lease}});
+    }
+    ASSERT_EQ(cluster.node(3).status(cluster.now()).campaigns, 1U);
+    cluster.advance(seconds{3});
+    const auto replies = cluster.replies(3, "queued");
+    ASSERT_EQ(replies.size(), 1U);
+    EXPECT_EQ(std::get<Error>(replies[0].body).code, Code::outcome_unknown);
+    EXPECT_EQ(cluster.node(1).machine().key_count(), 3U) << "its key stays in the queue";
+}
+
 TEST_F(Verification, TheAlarmOutlivesARestartOfTheSameState) {
     tamper(3);
     cluster.restart(3);
