@@ -70,8 +70,9 @@ groups:
         annotations:
           summary: "The RSS of {{ $labels.instance }} is close to its memory-budget"
           description: >-
-            {{ range printf `{__name__=~"kvbus_(memory_budget|resident_memory|state_memory|history|saved_replies|fragmented|log_cache|watch_cache|snapshot_queue|network_buffer)_bytes",instance=%q}` $labels.instance | query }}
-            {{- .Labels.__name__ }}: {{ .Value | humanize1024 }}B. {{ end }}
+            {{ range printf `sort_desc({__name__=~"kvbus_(memory_budget|resident_memory|state_memory|history|saved_replies|fragmented|log_cache|watch_cache|snapshot_queue|network_buffer)_bytes",instance=%q})` $labels.instance | query }}
+            {{- .Labels.__name__ }}: {{ .Value | humanize1024 }}B. {{ end -}}
+            Delete keys, close slow clients, or give the node more memory.
       - alert: KvbusLeaderChangesOften
         expr: increase(kvbus_raft_leader_changes_total[15m]) > 5
         for: 1m

@@ -36,7 +36,8 @@ std::string_view reason_of(node::Health health) {
         case node::Health::no_space:
             return "NOSPACE: the node refuses writes, its disk is nearly full; see kvctl alarm list";
         case node::Health::memory:
-            return "MEMORY: the node refuses writes, its state is at --memory-limit; see kvctl alarm list";
+            return "MEMORY: the node refuses writes, its state is at --memory-limit or its process at "
+                   "--memory-budget; see kvctl alarm list";
         case node::Health::most_full:
             return "NOSPACE: the node refuses writes, the disks of most nodes are nearly full; see kvctl "
                    "alarm list";

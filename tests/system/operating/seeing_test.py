@@ -30,6 +30,19 @@ class Seeing(OperatedCase):
         asked = set(re.findall(r"kvbus_\w+", str(queries())))
         self.assertEqual(asked - set(re.findall(r"^kvbus_\w+", "".join(texts.values()), re.MULTILINE)), set())
 
+    def test_lasting_memory_pressure_raises_an_alert_with_the_breakdown(self):
+        series = {'memory_pressure{instance="short"}': "0 2 0x13", 'memory_pressure{instance="n1"}': "2x15",
+                  'state_memory_bytes{instance="n1"}': f"{300 << 20}x15", 'resident_memory_bytes{instance="n1"}': f"{480 << 20}x15",
+                  'resident_memory_bytes{instance="short"}': "1x15"}
+        alert = {"exp_labels": {"instance": "n1", "severity": "warning"}, "exp_annotations": {
+            "summary": "The RSS of n1 is close to its memory-budget",
+            "description": "kvbus_resident_memory_bytes: 480MiB. kvbus_state_memory_bytes: 300MiB. "
+                           "Delete keys, close slow clients, or give the node more memory."}}
+        (self.dir / "test.yml").write_text(json.dumps({"rule_files": [f"{SOURCE}/deploy/prometheus/alerts.yml"], "tests": [{
+            "interval": "1m", "input_series": [{"series": "kvbus_" + name, "values": values} for name, values in series.items()],
+            "alert_rule_test": [{"eval_time": "7m", "alertname": "KvbusMemoryPressure", "exp_alerts": [alert]}]}]}))
+        self.sh(f"{prometheus_program('promtool')} test rules test.yml >&2")
+
     def test_a_leader_hands_over_when_it_stops_and_doctor_misses_it(self):
         self.operate()
         wait_for(lambda: all(self.get(name, "/readyz")[0] == 200 for name in self.names) and not self.findings(), self.logs)
