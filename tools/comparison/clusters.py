@@ -17,6 +17,7 @@ PORTS = 2 * NODES  # of one cluster: first those for clients, then those for pee
 REFERENCE_ETCD = BUILD / "reference-etcd/usr/bin"
 KEYS = 100_000
 VALUE_BYTES = 256
+IN_FLIGHT = (1, 256, 1000)
 WARM_UP_SECONDS = 0.5
 PATIENCE_SECONDS = 120  # of a program, beyond its measured time
 
@@ -28,6 +29,11 @@ ENVIRONMENT = {name: value for name, value in os.environ.items() if not name.sta
 
 class Failure(Exception):
     """Ends the comparison with one message."""
+
+
+def seconds_of(workload: str, clients: int, longest: float) -> float:
+    """A run with many puts in flight must span snapshots."""
+    return longest if workload == "put" and clients > 1 else longest / 2
 
 
 def output_of(program: Path, *arguments: str, seconds: float = 0) -> str:

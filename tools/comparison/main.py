@@ -14,6 +14,7 @@ from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from pathlib import Path
 
+import baseline
 import encryption
 import fleet
 import gateway
@@ -22,12 +23,11 @@ import scaling
 import scaling_plot
 import steal
 import tables
-from clusters import KEYS, PORTS, REFERENCE_ETCD, VALUE_BYTES, Etcd, Failure, Kvbus, Run, output_of
+from clusters import IN_FLIGHT, KEYS, PORTS, REFERENCE_ETCD, VALUE_BYTES, Etcd, Failure, Kvbus, Run, output_of, seconds_of
 from harness.cluster import BUILD
 from harness.ports import require_free
 
 HERE = Path(__file__).resolve().parent
-IN_FLIGHT = (1, 256, 1000)
 FAILOVERS = {"kill": 4, "stop": 10}  # trials in each round
 ALL_PORTS = 3 * PORTS  # kvbus, etcd, and the nodes of `kvbench failover`
 
@@ -67,6 +67,7 @@ def parse_flags() -> argparse.Namespace:
                                ("--encryption", encryption.report, "the cost of encryption and RBAC"),
                                ("--kvctl", kvctl_start.report, "kvctl put beside etcdctl put, from start to exit")):
         mode.add_argument(flag, dest="report", action="store_const", const=report, help=text)
+    mode.add_argument("--baseline", type=programs_directory, metavar="DIR", help="the build in DIR in place of etcd, to find regressions")
     mode.add_argument("--growth", nargs="*", metavar="ROW",
                       help="large requests at N and 10 N, and how long others wait; all rows, or those named")
     mode.add_argument("--scaling", type=Path, metavar="FILE.svg",
@@ -89,9 +90,8 @@ def run_round(number: int, kvbus: Kvbus, etcd: Etcd, flags: argparse.Namespace) 
     """The two runs of a load follow each other, since the speed of a disk drifts. The sides take turns to be first."""
     for workload in ("put", "get"):
         for clients in IN_FLIGHT:
-            seconds = flags.seconds if workload == "put" and clients > 1 else flags.seconds / 2
             for side in (kvbus, etcd) if number % 2 else (etcd, kvbus):
-                yield side.measure(workload, seconds, f"--clients={clients}")
+                yield side.measure(workload, seconds_of(workload, clients, flags.seconds), f"--clients={clients}")
                 side.settle()
     if kvbus.has_watch_and_failover():
         yield kvbus.measure("watch", flags.seconds / 2, "--watchers=100", "--rate=10000", value_bytes=64)
@@ -170,6 +170,14 @@ def measure_scaling(flags: argparse.Namespace, cleanup: ExitStack) -> str:
     return "\n\n".join([scaling.table(points), *failures])
 
 
+def chosen_report(flags: argparse.Namespace) -> Callable[[argparse.Namespace, ExitStack], str]:
+    if flags.scaling:
+        return measure_scaling
+    if flags.baseline:
+        return baseline.report
+    return fleet.report if flags.fleet is not None else flags.report or compare
+
+
 def main() -> None:
     flags = parse_flags()
     for ending in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
@@ -180,8 +188,8 @@ def main() -> None:
             flags.programs = BUILD / "bin"
         if flags.growth is not None:
             become_growth_benchmark(flags)
-        report = measure_scaling if flags.scaling else fleet.report if flags.fleet is not None else flags.report or compare
-        if report not in (measure_scaling, encryption.report):
+        report = chosen_report(flags)
+        if report not in (measure_scaling, encryption.report, baseline.report):
             prepare("etcd")
         require_free(range(flags.base_port, flags.base_port + ALL_PORTS))
         ticks = steal.cpu_ticks()
