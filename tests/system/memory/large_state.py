@@ -4,7 +4,7 @@ import time
 import harness.cluster
 from memory.fixture import MIB, MeasuredCluster
 
-VALUE_BYTES = 6000
+KEY_BYTES, VALUE_BYTES = 16, 6000
 
 
 def run(gigabytes):
@@ -20,6 +20,8 @@ def run(gigabytes):
         timed("overwrite", lambda: cluster.load(keys, VALUE_BYTES))
         timed("backup", lambda: cluster.sh("kvctl snapshot save backup.kvb"))
         state, peak = cluster.metric("state_memory_bytes") / MIB, cluster.mebibytes("VmHWM")
+        formula = (keys * (KEY_BYTES + VALUE_BYTES + 152) + 128 * MIB) / MIB  # of SIZING.md
+        assert abs(state - formula) < 0.01 * formula, f"a state of {state:.0f} MiB, by the formula {formula:.0f}"
         before = cluster.sh("kvctl endpoint hashkv")
         cluster.kill("n1")
         timed("restart", lambda: cluster.start("n1"))
