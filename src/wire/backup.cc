@@ -27,7 +27,8 @@ std::optional<std::size_t> record_size(std::string_view prefix) {
     return size;
 }
 
-constexpr const char* no_backup = "this is no backup: it does not begin as one";
+constexpr const char* no_backup =
+    "this is no backup: it does not begin as one. A snapshot of etcd needs 'kvctl snapshot convert' first";
 
 }  // namespace
 

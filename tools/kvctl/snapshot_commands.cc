@@ -121,8 +121,11 @@ void add_convert_flags(CLI::App& app, ConvertFlags& flags) {
 Finish convert(const Globals& globals, const ConvertFlags& flags) {
     auto in = open_input(flags.from);
     if (!in.ok()) return fail(exit_arguments, "ETCD_FILE: " + in.error().message);
-    const MappedFile mapped(flags.from);
     std::error_code ignored;
+    if (std::filesystem::equivalent(flags.from, flags.to.file, ignored))
+        return fail(exit_input,
+                    "FILE: " + flags.to.file + " is the etcd snapshot itself; give the backup another name");
+    const MappedFile mapped(flags.from);
     const bool is_overwritten = std::filesystem::equivalent(flags.from, flags.to.file + ".part", ignored);
     const bool needs_copy = mapped.bytes().empty() || is_overwritten;
     const Result<std::string> copy = needs_copy ? read_to_end(*in, flags.from) : std::string();

@@ -47,6 +47,13 @@ class Backups(OperatedCase):
         wait_for(lambda: b"as after a restore" in self.attempt(late).stderr, self.logs)
         print(f"{recorded.count('mod_revision')} keys and 3 leases at {moment} are as the client recorded them")
 
+    def test_rotation_keeps_the_last_old_backup_that_is_intact(self):
+        self.operate(1)
+        self.sh("kvctl put k v; kvctl snapshot save good.kvb; mkdir backups; cd backups;"
+                "for year in 2000 2001 2002; do cp ../good.kvb kvbus-$year-01-01T000000Z.kvb; done; truncate -s -10 kvbus-2002*")
+        self.says("kvctl snapshot rotate backups", 0, "an older backup is kept")
+        self.assertRegex(self.sh("ls backups"), r"^kvbus-2001\S+\nkvbus-2002\S+\nkvbus-20[1-9]\S+\n$")
+
     def test_rotation_and_replay_with_careless_hands(self):
         self.operate(1, 'archive-dir = "archive"')
         self.sh("kvctl put k 1; kvctl snapshot rotate backups; mv backups/*.kvb backups/mine.kvb; kvctl put k 2")

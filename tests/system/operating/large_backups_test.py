@@ -67,5 +67,7 @@ class LargeBackups(EtcdCase):
         self.needs_etcd()
         self.serve()
         self.sh("kvctl put k v; etcdctl snapshot save etcd.db; cp etcd.db own.kvb.part")
+        self.says("kvctl snapshot convert etcd.db ./etcd.db --overwrite", 3, "is the etcd snapshot itself")
+        self.says("kvctl snapshot verify etcd.db", 3, "kvctl snapshot convert")
         for arguments in ("<(cat etcd.db) piped.kvb", "own.kvb.part own.kvb"):
             self.assertIn("1 keys and 0 leases", self.sh(f"kvctl snapshot convert {arguments}"))

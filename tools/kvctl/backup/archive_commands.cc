@@ -125,13 +125,18 @@ std::size_t remove_files(const std::vector<fs::path>& files) {
     });
 }
 
-// The last of those that are too old stays: the first moments within --keep are restored from it. So a
-// machine that was off for long, or a clock that jumps, does not cost all of them.
+// The last intact one of those that are too old stays: the first moments within --keep are restored from it.
+// So a machine that was off for long, or a clock that jumps, does not cost all of them.
 std::size_t remove_old_backups(const RotateFlags& flags, TimeOfDay now) {
     const std::string first_kept =
         rotated_name(now - std::min(now, std::chrono::floor<TimeOfDay>(flags.keep)));
     std::vector<fs::path> old = rotated_files(flags.dir, "");
     std::erase_if(old, [&](const fs::path& file) { return file.filename().native() >= first_kept; });
+    for (; old.size() > 1; old.pop_back()) {
+        const Result<wire::BackupHead> head = verified_head(old.back());
+        if (head) break;
+        write_warning(old.back().native() + ": " + head.error().message + "; an older backup is kept");
+    }
     if (!old.empty()) old.pop_back();
     return remove_files(old);
 }
