@@ -43,7 +43,7 @@ Result<std::string> text_of_value(const std::string& place, std::string_view key
     if (const auto number = node.value<std::int64_t>()) return std::to_string(*number);
     return Error{
         Code::invalid_argument,
-        place + ": '" + std::string(key) + "' takes a string or a number" +
+        place + ": '" + std::string(key) + "' takes a string or a whole number" +
             (node.is_array() ? "; several values stand in one string, with commas between them" : "")};
 }
 

@@ -219,7 +219,9 @@ Result<void> check_memory(const Flags& flags, Config& config) {
     const bool is_default = flags.memory_budget == Flags{}.memory_budget;
     if (!given.ok() || (!is_default && *given < memory_budget_min))
         return bad("memory-budget", flags.memory_budget,
-                   "at least 64MiB, as a size such as 2GiB or a part of the memory such as 50%");
+                   given.ok()
+                       ? "at least 64MiB"
+                       : "a whole number with KiB, MiB or GiB, such as 2GiB, or 1% to 100% of the memory");
     const std::uint64_t total = is_default ? host.value_or(0) : std::min(*given, host.value_or(*given));
     const auto limit = flags.memory_limit == "auto" ? Result<std::uint64_t>(node::default_quota(total))
                                                     : parse_memory_limit(flags.memory_limit, total);
@@ -233,6 +235,13 @@ Result<void> check_memory(const Flags& flags, Config& config) {
             "a limit below --memory-budget (" + flags.memory_budget + "), of which it is a part; or auto");
     config.memory_limit_bytes = *limit;
     config.memory = node::divide_memory(total, *limit, config.request_bytes_max);
+    if (total < *given)
+        config.warnings.push_back("--memory-budget is more than the host or cgroup has; the budget is " +
+                                  std::to_string(total >> 20) + " MiB");
+    if (total != 0 && *limit > config.memory.ceiling)
+        config.warnings.emplace_back(
+            "--memory-limit leaves no memory for buffers, and the node may run out of memory before the "
+            "state reaches that limit; lower it, or set it to auto");
     return {};
 }
 
@@ -254,6 +263,10 @@ Result<std::uint64_t> check_history_bytes(const Flags& flags, std::uint64_t memo
 Result<void> check_history(const Flags& flags, Config& config) {
     const auto bytes = check_history_bytes(flags, config.memory_limit_bytes);
     if (!bytes.ok()) return bytes.error();
+    if (config.memory_limit_bytes > 0 && config.memory_limit_bytes <= *bytes)
+        config.warnings.push_back("--history-bytes is not below --memory-limit (" +
+                                  std::to_string(config.memory_limit_bytes >> 20) +
+                                  " MiB here), so the history is compacted before it has that size");
     const auto revisions =
         number_of<std::uint64_t>("history-revisions", flags.history_revisions, 0, std::uint64_t{1} << 40);
     if (!revisions.ok()) return revisions.error();

@@ -56,6 +56,7 @@ struct Config {
     node::MemoryBudget memory;
     machine::HistoryLimits history;
     Duration history_age_min{};
+    std::vector<std::string> warnings;  // about settings that are valid, but cannot have their effect
     node::SnapshotPolicy snapshots;
     std::filesystem::path archive_dir;  // empty: none
     Duration archive_age{};             // zero: no bound

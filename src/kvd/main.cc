@@ -67,6 +67,8 @@ int main(int argc, char** argv) {
     for (const auto& variable : line.unknown_variables)
         log_warn(variable + " is no setting of kvd, and is passed over");
     if (!config.ok()) return fail(config.error());
+    for (const std::string& warning : config->warnings)
+        log_warn(warning);
     if (line.task == Task::check_config) {
         std::printf("kvd: the configuration of node %s is good\n", config->name.c_str());
         return exit_ok;

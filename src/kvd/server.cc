@@ -196,10 +196,6 @@ void tell_memory_limit(const Config& config) {
     log_info("node " + config.name + " takes up to " + std::to_string(config.memory_limit_bytes >> 20) +
              " MiB of state (--memory-limit), within " + std::to_string(config.memory.total >> 20) +
              " MiB for the process (--memory-budget)");
-    if (config.memory.total != 0 && config.memory_limit_bytes > config.memory.ceiling)
-        log_warn(
-            "--memory-limit leaves no memory for buffers, and the node may run out of memory before the "
-            "state reaches that limit; lower it, or set it to auto");
 }
 
 void warn_of_open_port(const Config& config) {

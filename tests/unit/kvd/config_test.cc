@@ -246,6 +246,17 @@ TEST(Config, TheMemoryLimitIsAPartOfTheBudget) {
     EXPECT_FALSE(check(Flags{.memory_budget = "128"}).ok());
 }
 
+TEST(Config, WarnsOfMemorySettingsThatCannotHaveTheirEffect) {
+    EXPECT_TRUE(check(Flags{.memory_budget = "64MiB"})->warnings.empty());
+    for (const auto& [flags, beginning] :
+         {std::pair{Flags{.memory_budget = "999999GiB"}, "--memory-budget is more"},
+          std::pair{Flags{.memory_budget = "128MiB", .memory_limit = "99%"}, "--memory-limit leaves no"},
+          std::pair{Flags{.memory_budget = "128MiB", .history_bytes = "128MiB"}, "--history-bytes is not"}})
+        EXPECT_TRUE(check(flags)->warnings.at(0).starts_with(beginning)) << beginning;
+    EXPECT_NE(check(Flags{.memory_budget = "128MB"}).error().message.find("KiB, MiB or GiB"),
+              std::string::npos);
+}
+
 TEST(Config, ANodeForEtcdKeepsTenMinutesUnlessHistoryBytesIsSet) {
     EXPECT_EQ(check(Flags{})->history_age_min, Duration::zero());
     EXPECT_EQ(check(Flags{.history_min_age = "1h"})->history_age_min, std::chrono::hours{1});
