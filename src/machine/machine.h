@@ -167,6 +167,8 @@ class Machine {
     [[nodiscard]] ClusterTime next_release(const HistoryLimits& history, const MemoryLimits& memory) const;
     // Whether the last entry has left history for further entries to release.
     [[nodiscard]] bool has_release_backlog() const;
+    // The last revision that this copy has compacted for memory before its minimum age.
+    [[nodiscard]] Revision compacted_early() const;
 
     // With these names of members from now on: a node that has left loses its keys.
     void change_members(std::span<const std::string> names);

@@ -65,6 +65,7 @@ struct Machine::State {
     // Local to this node.
     EventPosition needed_by_watches = EventPosition::none();
     Revision compacted_on_request;
+    Revision compacted_early;
 };
 
 }  // namespace kvbus::machine

@@ -119,8 +119,10 @@ void Node::State::manage_memory(Instant now) {
         snapshots.yield_to_memory();
 }
 
-// In this node's handshakes, and in a leader's following entries.
+// To the alarms, in this node's handshakes, and in a leader's following entries.
 void Node::State::publish_memory_limits(Instant now) {
+    const auto [smallest, limit] = membership.members().lowest_memory_limit();
+    alarms.set_peer_memory_max(membership.members().name_of(smallest), limit);
     membership.set_state_bytes_max(memory.state_bytes_max(snapshots.is_fetching()));
     if (replica.leads() && replica.machine.level() >= machine::level_memory_limits)
         writes.limit_memory(now, memory_limits_for(config, membership.members().lowest_state_bytes_max()));

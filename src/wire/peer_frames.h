@@ -43,6 +43,7 @@ struct Greeting {
 
     std::string etcd_urls{};
     std::uint64_t state_bytes_max = 0;  // above which the sender needs history to be compacted; 0: no limit
+    std::uint64_t memory_limit_bytes = 0;  // the sender's quota; 0: none
 };
 
 // Writes that arrived at a node that does not lead.

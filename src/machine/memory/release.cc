@@ -45,6 +45,8 @@ inline bool Machine::State::release_step() {
     if (!keys.has_compacted_events()) {
         const Revision oldest = excess_revision(history_bounds.limits(), memory_limits);
         if (!oldest) return false;
+        if (memory_limits.history_age_min > Duration::zero() && oldest > history_bounds.aged())
+            compacted_early = oldest;
         keys.compact(oldest);
     }
     keys.release_some(events_per_release_step);
@@ -94,6 +96,10 @@ bool Machine::has_release_backlog() const {
     return level() >= level_memory_limits &&
            (state_->contents.keys.has_compacted_events() ||
             state_->excess_revision(state_->history_bounds.limits(), state_->memory_limits));
+}
+
+Revision Machine::compacted_early() const {
+    return state_->compacted_early;
 }
 
 ClusterTime Machine::next_release(const HistoryLimits& history, const MemoryLimits& memory) const {

@@ -38,11 +38,17 @@ void Alarms::measure(Instant now, const Disk::Usage& disk, std::uint64_t memory)
     } else if (disk_free >= limits_.disk_free_min / last_reserve) {
         takes_entries_ = true;
     }
-    if (exhausted_at_ > 0 || (limits_.memory_max > 0 && memory > limits_.memory_max)) {
+    const std::uint64_t limit = memory_max();
+    if (exhaustion_ || (limit > 0 && memory > limit)) {
         if (!is_raised(AlarmType::memory)) raise(now, AlarmType::memory, lack_of_memory());
-    } else if (limits_.memory_max == 0 || memory <= limits_.memory_max - limits_.memory_max / slack) {
+    } else if (limit == 0 || memory <= limit - limit / slack) {
         clear(AlarmType::memory);
     }
+}
+
+std::uint64_t Alarms::memory_max() const {
+    const auto [lower, higher] = std::minmax(limits_.memory_max, peer_memory_max_);
+    return lower != 0 ? lower : higher;
 }
 
 // What the bytes would be if there were as few of them: half the files that are wanted are half the floor.
@@ -84,15 +90,16 @@ std::string Alarms::why_untrusted() const {
 }
 
 std::string Alarms::lack_of_memory() const {
-    if (exhausted_at_ > 0)
-        return "node " + name_ + " has used up its --memory-budget, with " + mebibytes(exhausted_at_) +
-               " of heap for a state of " + mebibytes(memory_) +
-               "; remove keys, close connections, or give it more memory: until then only removals and "
-               "compactions are taken";
-    return "node " + name_ + " holds " + mebibytes(memory_) + " and may hold " +
-           mebibytes(limits_.memory_max) +
-           " (--memory-limit); remove keys and compact, or give it more: until then only removals and "
-           "compactions are taken";
+    const std::string until_then = ": until then only removals and compactions are taken";
+    if (exhaustion_)
+        return "node " + name_ + " has used up its --memory-budget, with " +
+               mebibytes(exhaustion_->resident) + " of heap for a state of " + mebibytes(memory_) +
+               "; remove keys or close connections until the heap is below " +
+               mebibytes(exhaustion_->ends_below) + ", or give the node more memory" + until_then;
+    const std::uint64_t limit = memory_max(), excess = memory_ - std::min(memory_, limit - limit / slack);
+    return "node " + (limit == limits_.memory_max ? name_ : smallest_peer_) + " holds " + mebibytes(memory_) +
+           " and may hold " + mebibytes(limit) + " (--memory-limit); remove keys of " +
+           std::to_string((excess >> 10) + 1) + " KiB to get 5% below that, or raise the limit" + until_then;
 }
 
 std::optional<Error> Alarms::refusal_by_disk(const machine::Change& change) const {

@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <kvbus/error.h>
@@ -39,9 +40,17 @@ class Alarms {
     void measure(Instant now, const Disk::Usage& disk, std::uint64_t memory);
     void raise(Instant now, AlarmType type, std::string message);
     void clear(AlarmType type);
-    // The process is at the end of its budget with so much, which counts as a state at its limit; 0: it is
-    // not.
-    void set_exhausted(std::uint64_t resident) { exhausted_at_ = resident; }
+    // All members hold the same state, so another member's lower limit applies here too. 0: there is none.
+    void set_peer_memory_max(std::string name, std::uint64_t bytes) {
+        smallest_peer_ = std::move(name);
+        peer_memory_max_ = bytes;
+    }
+    // A process at the end of its budget counts as a state at its limit.
+    struct Exhaustion {
+        std::uint64_t resident = 0;
+        std::uint64_t ends_below = 0;
+    };
+    void set_exhausted(std::optional<Exhaustion> exhaustion) { exhaustion_ = exhaustion; }
     void set_state_dropped(bool is_dropped) { is_state_dropped_ = is_dropped; }  // for a snapshot
 
     // Why a change must not be proposed, if so: the first is for a leader, the second for any node.
@@ -70,6 +79,7 @@ class Alarms {
         return raised_[static_cast<std::size_t>(type)];
     }
     [[nodiscard]] std::uint64_t as_bytes(std::uint64_t files) const;
+    [[nodiscard]] std::uint64_t memory_max() const;  // of this node and its peers
     [[nodiscard]] std::string lack_of_space() const;
     [[nodiscard]] std::string lack_of_memory() const;
 
@@ -78,7 +88,9 @@ class Alarms {
     std::uint64_t disk_free_ = 0;  // when last measured, as the next two
     std::uint64_t free_files_ = 0;
     std::uint64_t memory_ = 0;
-    std::uint64_t exhausted_at_ = 0;
+    std::string smallest_peer_;
+    std::uint64_t peer_memory_max_ = 0;
+    std::optional<Exhaustion> exhaustion_;
     bool is_state_dropped_ = false;
     bool takes_entries_ = true;
     std::array<std::optional<Raised>, 4> raised_;

@@ -84,7 +84,7 @@ void Members::greeted(Instant now, NodeId from, const wire::Greeting& greeting) 
     if (member != members_.end()) {
         member->client_url = greeting.client_url;
         member->etcd_urls = greeting.etcd_urls;
-        readers_[from] = {greeting.reads, now, greeting.state_bytes_max};
+        readers_[from] = {greeting.reads, now, greeting.state_bytes_max, greeting.memory_limit_bytes};
         if (member->peer_url == greeting.peer_url || !is_reachable(greeting.peer_url)) return;
         member->peer_url = greeting.peer_url;
         links_changed_ = true;
@@ -128,6 +128,15 @@ std::uint64_t Members::lowest_state_bytes_max() const {
     for (const auto& [node, reader] : readers_)
         if (reader.state_bytes_max != 0 && (lowest == 0 || reader.state_bytes_max < lowest))
             lowest = reader.state_bytes_max;
+    return lowest;
+}
+
+std::pair<NodeId, std::uint64_t> Members::lowest_memory_limit() const {
+    std::pair<NodeId, std::uint64_t> lowest;
+    for (const auto& [node, reader] : readers_)
+        if (reader.memory_limit_bytes != 0 &&
+            (lowest.second == 0 || reader.memory_limit_bytes < lowest.second))
+            lowest = {node, reader.memory_limit_bytes};
     return lowest;
 }
 

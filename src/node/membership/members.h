@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <kvbus/types.h>
@@ -48,6 +49,8 @@ class Members {
     void set_own_state_bytes_max(std::uint64_t bytes) { own_state_bytes_max_ = bytes; }
     [[nodiscard]] std::uint64_t own_state_bytes_max() const { return own_state_bytes_max_; }
     [[nodiscard]] std::uint64_t lowest_state_bytes_max() const;
+    // The other connected member with the lowest memory-limit, and that limit; 0: none has a limit.
+    [[nodiscard]] std::pair<NodeId, std::uint64_t> lowest_memory_limit() const;
 
     // The members that by their own word, which counts, are reached elsewhere than the log says.
     [[nodiscard]] std::vector<Member> moved() const;
@@ -79,6 +82,7 @@ class Members {
         machine::Level reads;
         Instant greeted;
         std::uint64_t state_bytes_max = 0;
+        std::uint64_t memory_limit_bytes = 0;
     };
 
     Member self_;

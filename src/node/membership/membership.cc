@@ -61,6 +61,7 @@ void Membership::greet(NodeId to, bool reply_wanted) {
                             config_.session.value, config_.machine_name};
     greeting.etcd_urls = config_.etcd_urls;
     greeting.state_bytes_max = members_.own_state_bytes_max();
+    greeting.memory_limit_bytes = config_.memory_limit_bytes;
     gate_.add_to(greeting);
     peers_.send(to, std::move(greeting));
 }

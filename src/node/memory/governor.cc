@@ -11,6 +11,8 @@ constexpr Duration measurement_interval_min = std::chrono::milliseconds{5};
 constexpr Duration measurement_interval_max = std::chrono::milliseconds{100};
 constexpr Duration idle_measurement_interval = std::chrono::seconds{1};
 constexpr Duration exhaustion_patience = std::chrono::seconds{1};  // for the earlier stages to work
+constexpr std::uint64_t recovery_share =
+    16;  // of the headroom, which must be free again for writes to resume
 
 }  // namespace
 
@@ -60,7 +62,9 @@ void MemoryGovernor::measure(Instant now) {
                 : std::min(budget.watch_cache + unused_quota, MemoryBudget{}.watch_cache));
     ports_.replies.conserve_memory(shrinks);
     answers_.throttle(pressure_ >= Pressure::slows_writers);
-    alarms_.set_exhausted(pressure_ == Pressure::rejects_writes ? resident : 0);
+    const Alarms::Exhaustion exhaustion{resident, budget.ceiling - budget.headroom / recovery_share};
+    alarms_.set_exhausted(pressure_ == Pressure::rejects_writes ? std::optional(exhaustion) : std::nullopt);
+    warn_of_early_compaction(now);
 
     // A process grows by less than a byte in a nanosecond.
     const Duration until_full(static_cast<Duration::rep>(target - std::min(target, resident)));
@@ -69,13 +73,27 @@ void MemoryGovernor::measure(Instant now) {
                                                                 measurement_interval_max));
 }
 
+void MemoryGovernor::warn_of_early_compaction(Instant now) {
+    const Revision through = replica_.machine.compacted_early();
+    if (through <= warned_through_ || !early_compaction_gate_.pass(now)) return;
+    warned_through_ = through;
+    log_warn("node " + config_.name + ": for lack of memory, the history is compacted through revision " +
+             std::to_string(through.value) +
+             ", which is younger than --history-min-age; watches and paged reads may have to start again. "
+             "Raise --memory-limit on all members");
+}
+
 Pressure MemoryGovernor::pressure_at(Instant now, std::uint64_t resident) {
     const MemoryBudget& budget = config_.memory;
     if (budget.ceiling == 0) return Pressure::none;
     const std::uint64_t left = budget.ceiling - std::min(budget.ceiling, resident);
-    const bool is_exhausted = left <= (pressure_ == Pressure::rejects_writes ? budget.headroom / 16 : 0);
+    const bool is_exhausted =
+        left <= (pressure_ == Pressure::rejects_writes ? budget.headroom / recovery_share : 0);
     exhausted_since_ = is_exhausted ? std::min(exhausted_since_, now) : never;
-    if (is_exhausted && now - exhausted_since_ >= exhaustion_patience) return Pressure::rejects_writes;
+    // With a quota close to the budget, the state itself fills the process, and waiting only lets it grow.
+    const bool is_filled_by_state = replica_.machine.memory_bytes() + budget.headroom / 2 > budget.ceiling;
+    if (is_exhausted && (is_filled_by_state || now - exhausted_since_ >= exhaustion_patience))
+        return Pressure::rejects_writes;
     if (left > budget.headroom * 3 / 8) return Pressure::none;
     if (left > budget.headroom / 4 || pressure_ == Pressure::none) return Pressure::shrinks_caches;
     return left > budget.headroom / 8 ? Pressure::drops_history : Pressure::slows_writers;

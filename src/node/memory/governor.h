@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "base/log.h"
 #include "node/answers.h"
 #include "node/health/alarms.h"
 #include "node/node.h"
@@ -51,6 +52,7 @@ class MemoryGovernor {
     };
 
     void measure(Instant now);
+    void warn_of_early_compaction(Instant now);
     [[nodiscard]] Pressure pressure_at(Instant now, std::uint64_t resident);
     [[nodiscard]] bool should_defragment() const;
 
@@ -66,6 +68,8 @@ class MemoryGovernor {
     Instant next_measurement_{};
     Instant exhausted_since_ = never;
     std::vector<Waiting> waiting_;
+    Revision warned_through_;
+    LogGate early_compaction_gate_{std::chrono::minutes{1}};
 };
 
 // What a leader puts into its entries. `state_bytes_max` is the lowest of all members.

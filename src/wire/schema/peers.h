@@ -201,13 +201,15 @@ void fields(auto& io, Of<Greeting> auto& greeting) {
     io("reads_level", greeting.reads);
     io("process", greeting.process);
     io("machine", text(greeting.machine), name_size);
-    const bool has_tail = !greeting.etcd_urls.empty() || greeting.state_bytes_max != 0;
+    const bool has_limits = greeting.state_bytes_max != 0 || greeting.memory_limit_bytes != 0;
+    const bool has_tail = !greeting.etcd_urls.empty() || has_limits;
     if (!io.rare(greeting.auth_revision != 0 || !greeting.plain_url.empty() || has_tail)) return;
     io("auth_revision", greeting.auth_revision);
     io("node_keys", list(greeting.node_keys, 2 * machine::node_keys_max));
     io("plain_url", text(greeting.plain_url), url_size);
     if (io.rare(has_tail)) io("etcd_urls", text(greeting.etcd_urls), Size{limits::etcd_urls_bytes_max});
-    if (io.rare(greeting.state_bytes_max != 0)) io("state_bytes_max", greeting.state_bytes_max);
+    if (io.rare(has_limits)) io("state_bytes_max", greeting.state_bytes_max);
+    if (io.rare(greeting.memory_limit_bytes != 0)) io("memory_limit_bytes", greeting.memory_limit_bytes);
 }
 
 template <>

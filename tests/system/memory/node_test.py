@@ -32,8 +32,10 @@ class Quick(MemoryTest):
         client = Native(self.urls["n1"])
         client.write([(PUT, b"pod", bytes(10_000))] * 4000)  # twice the default history-bytes
         self.sh(f"kvctl get last --rev {first}")
+        self.assertNotIn("younger than --history-min-age", self.log("n1"))
         client.write([(PUT, b"pod", bytes(10_000))] * 4000)
         self.says(f"kvctl get last --rev {first}", 4, "compacted")
+        self.wait_for_log("n1", "younger than --history-min-age")
         self.assertNotIn("alarm", self.log("n1"))
 
     def test_saved_replies_are_counted_and_bounded(self):
@@ -72,7 +74,7 @@ class Quick(MemoryTest):
     def test_doctor_shows_what_fills_a_node(self):
         self.begin(1, 'memory-limit = "8MiB"')
         self.attempt(self.load_command(4000, 6000))
-        self.assertRegex(self.attempt("kvctl doctor").stdout.decode(), r"short of memory.*RSS .*: data .*log cache .*other")
+        self.assertRegex(self.attempt("kvctl doctor").stdout.decode(), r"short of memory, with a memory-limit .*RSS .*: data .*log cache .*other")
 
 
 class Large(MemoryTest):
@@ -127,6 +129,12 @@ class Large(MemoryTest):
         self.sh("kvctl del --prefix k")
         self.wait_for_metric("state_memory_bytes", lambda state: state < MIB)
         self.assert_peaks(384)
+
+    def test_a_quota_as_large_as_the_budget_does_not_overrun_it(self):
+        self.begin(1, 'memory-budget = "128MiB"\nmemory-limit = "100%"')
+        self.attempt(self.load_command(130_000, 1000))
+        self.wait_for_log("n1", "has used up its --memory-budget")
+        self.assert_peaks(128)
 
     def test_a_backup_outlasts_writes_at_full_speed(self):
         self.begin(1, 'snapshot-log-bytes = "1MiB"\nsnapshot-log-percent = 1')

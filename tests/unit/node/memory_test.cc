@@ -40,9 +40,9 @@ class MemoryPressure : public Snapshots, protected ProcessMemory {
     }
     void return_freed() override { ++trims; }
 
-    void leave(std::uint64_t bytes) {
+    void leave(std::uint64_t bytes, Duration time = 1500ms) {
         left_ = bytes;
-        cluster.advance(1500ms);
+        cluster.advance(time);
     }
     // Of the last of the changes, which are sent together.
     Code code_of(const std::vector<machine::Change>& changes) {
@@ -94,6 +94,30 @@ TEST_F(MemoryPressure, TheHistoryFitsTheSmallestMember) {
         ASSERT_EQ(code_of({machine::Put{"k", std::string(2000, 'v')}}), Code::ok);
     EXPECT_LE(status(1).memory_bytes, 18'000U);
     EXPECT_TRUE(status(3).alarms.empty());
+}
+
+TEST_F(MemoryPressure, TheQuotaOfTheSmallestMemberStopsAllWriters) {
+    config.memory_limit_bytes = 20'000;
+    cluster.node(3).change_settings(cluster.now(), config);
+    cluster.advance(2s);
+    const std::string value(2000, 'v');
+    for (int key = 0; key < 30; ++key)
+        code_of({machine::Put{"k" + std::to_string(key), value}});
+    EXPECT_LT(status(3).memory_bytes, 23'000U);
+    EXPECT_EQ(code_of({machine::Put{"more", value}}), Code::no_space);
+    EXPECT_THAT(status(1).alarms.at(0).message, ::testing::StartsWith("node n3 holds"));
+    config.memory_limit_bytes = 0;
+    cluster.node(3).change_settings(cluster.now(), config);
+    cluster.advance(2s);
+    EXPECT_EQ(code_of({machine::Put{"more", value}}), Code::ok);
+}
+
+TEST_F(MemoryPressure, AStateThatFillsTheProcessStopsWritersAtOnce) {
+    ASSERT_EQ(code_of({machine::Put{"k", std::string(10'000, 'v')}}), Code::ok);
+    config.memory.ceiling = config.memory.headroom / 2 + 5000;
+    cluster.node(1).change_settings(cluster.now(), config);
+    leave(0, 250ms);
+    EXPECT_EQ(code_of({machine::Put{"more", "v"}}), Code::no_space);
 }
 
 TEST_F(MemoryPressure, DefragmentClosesAllHolesAndTrims) {

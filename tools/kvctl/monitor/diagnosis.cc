@@ -156,7 +156,13 @@ class Diagnosis {
                 node.name + " uses " + size_text(node.memory_bytes) + " of its " +
                     size_text(node.memory_limit_bytes) + (node.rss_bytes == 0 ? "" : " (" + process + ")"),
                 "'kvctl du' shows what fills it. Remove keys and compact, or raise memory-limit and reload");
-        if (node.memory_budget_bytes != 0 && (has("MEMORY") || node.memory_pressure > 1))
+        if (node.memory_budget_bytes != 0 && node.memory_limit_bytes != 0 && node.memory_pressure <= 1 &&
+            has("MEMORY") && node.memory_bytes > node.memory_limit_bytes / 10 * 9)
+            add("memory-pressure",
+                node.name + " is short of memory, with a memory-limit of " +
+                    size_text(node.memory_limit_bytes) + " (" + process + ")",
+                "'kvctl du' shows the data. Remove keys, or raise memory-limit and reload");
+        if (node.memory_pressure > 1)
             add("memory-pressure",
                 node.name + " is short of memory, with a budget of " + size_text(node.memory_budget_bytes) +
                     " (" + process + ")",
