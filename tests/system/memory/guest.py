@@ -40,6 +40,7 @@ class GuestCluster(MeasuredCluster):
                 f'name = "{name}"\nlisten-client = "{self.urls[name]}"\nlisten-peer = "{peers[name]}"\nhttp-public = true\n'
                 f'listen-http = "{self.pages[name]}"\ninitial-cluster = "{",".join(map("=".join, peers.items()))}"\n')
         self.env["KVCTL_ENDPOINTS"] = ",".join(self.urls.values())
+        self.env["KVCTL_DIAL_TIMEOUT"] = "60s"  # page faults in the guest are slow, so a busy n1 may be silent for seconds
         (self.dir / "init").write_text(INIT.format(guest=GUEST, kvd=self.kvd, dir=self.dir))
         (self.dir / "init").chmod(0o755)
         self.boot(" listens")
