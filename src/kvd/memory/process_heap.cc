@@ -56,7 +56,8 @@ std::uint64_t ProcessHeap::measure(std::uint64_t in_use, bool is_under_pressure)
     const bool is_urgent = is_under_pressure || overhead() > least_overhead_ + 2 * budget_.freed;
     const Duration wait = is_urgent ? urgent_trim_share * trim_took_
                                     : std::max(routine_trim_interval, routine_trim_share * trim_took_);
-    if (since_trim < wait || overhead() < budget_.freed / 2) return resident;
+    const std::uint64_t tolerated = is_under_pressure ? budget_.freed / 2 : budget_.freed;
+    if (since_trim < wait || overhead() < tolerated) return resident;
     return_freed();
     resident = anonymous_bytes();
     least_overhead_ = overhead();

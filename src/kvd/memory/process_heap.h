@@ -1,8 +1,9 @@
 // Measures the process, and returns freed memory to the system. Owned by the loop thread.
 //
 // By itself malloc only shortens the top of its heap. malloc_trim() also frees the pages in between, but
-// stops all allocation meanwhile, and pages that are needed again cost faults. So a trim waits until the
-// memory that the node cannot account for has grown.
+// stops all allocation meanwhile, splits the huge pages that values share with freed buffers, and pages that
+// are needed again cost faults. So a trim waits until the memory that the node cannot account for exceeds
+// what the budget lets malloc keep.
 #pragma once
 
 #include <cstdint>
