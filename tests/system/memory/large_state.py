@@ -7,6 +7,11 @@ from memory.fixture import MIB, MeasuredCluster
 KEY_BYTES, VALUE_BYTES = 16, 6000
 
 
+def hash_and_revision(cluster):
+    """Without the applied index, which the next leader's first entry raises."""
+    return cluster.sh("kvctl endpoint hashkv").split(", ")[1:3]
+
+
 def run(gigabytes):
     keys = int(gigabytes * 1e9 / VALUE_BYTES)
     with MeasuredCluster() as cluster:
@@ -22,10 +27,10 @@ def run(gigabytes):
         state, peak = cluster.metric("state_memory_bytes") / MIB, cluster.mebibytes("VmHWM")
         formula = (keys * (KEY_BYTES + VALUE_BYTES + 152) + 128 * MIB) / MIB  # of SIZING.md
         assert abs(state - formula) < 0.01 * formula, f"a state of {state:.0f} MiB, by the formula {formula:.0f}"
-        before = cluster.sh("kvctl endpoint hashkv")
+        before = hash_and_revision(cluster)
         cluster.kill("n1")
         timed("restart", lambda: cluster.start("n1"))
-        assert cluster.sh("kvctl endpoint hashkv") == before
+        assert hash_and_revision(cluster) == before
         peak = max(peak, cluster.mebibytes("VmHWM"))
         print(f"{gigabytes} GB: peak RSS {peak} MiB for a state of {state:.0f} MiB: {peak / state:.2f}", flush=True)
         return peak / state
