@@ -46,6 +46,11 @@ bool nodes_are_left_to_themselves() {
     return mutated(Mutant::state_differs_on_one_node);
 }
 
+// For a snapshot, perhaps in the turn of its last entries. The loaded state is compared in its place.
+bool has_dropped_state(const node::Node& node) {
+    return node.core().state().election.abstains && node.machine().key_count() == 0;
+}
+
 }  // namespace
 
 void StepChecker::compare(NodeId id, Index applied, const node::Node& node) {
@@ -132,7 +137,7 @@ void StepChecker::see_applied(NodeId id, const node::Node& node) {
     }
     if (bounded_history_ && applied == committed_.applied())
         committed_.compacted_by_itself(node.machine().compacted(), agenda_.now());
-    compare(id, applied, node);
+    if (!has_dropped_state(node)) compare(id, applied, node);
 }
 
 // In everything, as soon as the log goes no further.
