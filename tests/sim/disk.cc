@@ -8,6 +8,7 @@
 
 #include "base/mutant.h"
 #include "base/overloaded.h"
+#include "node/memory/budget.h"
 #include "scenario/violation.h"
 
 namespace kvbus::sim {
@@ -18,6 +19,7 @@ using std::chrono::microseconds;
 
 constexpr std::uint64_t slow_us_min = 1'000;
 constexpr std::uint64_t slow_us_max = 1'000'000;
+constexpr std::uint64_t backlog_us_max = 100'000;
 constexpr std::uint64_t fetch_us = 300;
 constexpr std::uint64_t read_us_min = 50;
 constexpr std::uint64_t read_us_max = 5'000;
@@ -42,7 +44,8 @@ SimulatedDisk::SimulatedDisk(NodeId node, const Plan& plan, Agenda& agenda, Step
       limits_(machine_limits(plan)),
       sync_us_min_(plan.sync_us_min),
       sync_us_max_(plan.sync_us_max),
-      load_us_max_(plan.load_us_max) {}
+      load_us_max_(plan.load_us_max),
+      backs_up_before_(Instant{} + microseconds{plan.scarce_memory == 0 ? 0 : plan.duration_us}) {}
 
 void SimulatedDisk::after(std::uint64_t us, std::function<void()> action) {
     agenda_.after(microseconds{us}, [this, life = life_, action = std::move(action)] {
@@ -190,7 +193,15 @@ void SimulatedDisk::full_until(Instant until, std::uint64_t free_bytes) {
 
 void SimulatedDisk::store(wire::SnapshotChunk chunk) {
     if (is_full()) lost_.insert(chunk.name.snapshot);
+    if (std::exchange(last_stored_, chunk.name.snapshot) != chunk.name.snapshot) maybe_back_up();
     snapshots_.store(std::move(chunk));
+}
+
+// At the first chunk of a snapshot, since a walk is too short to meet a slow disk by chance.
+void SimulatedDisk::maybe_back_up() {
+    if (agenda_.now() >= backs_up_before_ || !random_.chance(0.3)) return;
+    backlog_until_ = agenda_.now() + microseconds{random_.between(slow_us_min, backlog_us_max)};
+    backlog_bytes_ = random_.chance(0.3) ? roomy : node::MemoryBudget{}.snapshot_queue.throttle + 1;
 }
 
 void SimulatedDisk::discard(std::uint64_t snapshot) {
@@ -208,11 +219,12 @@ void SimulatedDisk::read(wire::ChunkName chunk) {
 // One that is slow has not stored yet what it was given.
 SimulatedDisk::Usage SimulatedDisk::usage() const {
     const Instant now = agenda_.now();
+    const std::uint64_t backlog = now < backlog_until_ ? backlog_bytes_ : 0;
     return {.bytes = 0,
             .free_bytes = now < full_until_ ? full_bytes_ : roomy,
             .free_files = 1 << 20,
             .syncs = 0,
-            .chunk_bytes_waiting = is_slow() || loading_ > 0 ? roomy : 0};
+            .chunk_bytes_waiting = is_slow() || loading_ > 0 ? roomy : backlog};
 }
 
 Result<SimulatedDisk::Found> SimulatedDisk::recover() {

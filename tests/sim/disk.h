@@ -110,6 +110,7 @@ class SimulatedDisk final : public node::Disk {
     void report(const Job& job);
     void finish(Load& load);
     void rot(Load& load);
+    void maybe_back_up();
     void after(std::uint64_t us, std::function<void()> action);  // unless the process has ended
 
     NodeId node_;
@@ -121,7 +122,11 @@ class SimulatedDisk final : public node::Disk {
     Random random_;
     machine::Limits limits_;
     std::uint64_t sync_us_min_, sync_us_max_, load_us_max_;
-    std::uint64_t life_ = 0;  // counts crashes: what was begun before one is never reported
+    Instant backs_up_before_;  // the queue of snapshot chunks, now and then
+    Instant backlog_until_{};
+    std::uint64_t backlog_bytes_ = 0;
+    std::uint64_t last_stored_ = 0;  // the snapshot of the last chunk
+    std::uint64_t life_ = 0;         // counts crashes: what was begun before one is never reported
     std::deque<Job> jobs_;
     std::uint64_t end_ = 0;      // counts the ends that were planned: only the last one counts
     std::size_t syncing_ = 0;    // the jobs that the sync under way makes durable
