@@ -58,7 +58,9 @@ MemoryBudget divide_memory(std::uint64_t total, std::uint64_t quota, std::uint64
     auto& [pause, throttle, abandon] = budget.snapshot_queue;
     lower_to(pause, spare / 32, mib);
     lower_to(throttle, spare / 16, pause + 3 * mib);
-    // A write can force out three values: the one that it replaces, and two of the history that it releases.
+    // A write usually forces out three values: the one that it replaces, and two of the history that it
+    // releases. Releasing a run of creations frees little and forces out many, which may abandon the
+    // snapshot.
     abandon = throttle + std::max(spare / 8, 3 * (budget.uncommitted + request_bytes_max) + 4 * mib);
     return budget;
 }
