@@ -55,7 +55,8 @@ Instant HealthMonitor::deadline() const {
 // stores that state.
 bool HealthMonitor::verify(Instant now) {
     const std::span<const NodeId> voters = replica_.core.membership().voters;
-    verifier_.turn(now, replica_.leads() ? voters : std::span<const NodeId>{});
+    verifier_.turn(now, replica_.leads() ? voters : std::span<const NodeId>{},
+                   replica_.applied.term == replica_.role.term);
     for (const auto& [to, body] : verifier_.take_messages())
         peers_.send(to, body);
     if (verifier_.standing() == standing_) return false;

@@ -72,13 +72,13 @@ void Verifier::compare(Index index, std::uint64_t own, std::uint64_t agreed) {
 
 // --- the leader --------------------------------------------------------------------------------------------
 
-void Verifier::turn(Instant now, std::span<const NodeId> voters) {
+void Verifier::turn(Instant now, std::span<const NodeId> voters, bool has_applied_own_term) {
     deadline_ = never;
     if (voters.size() < 2) return round_.reset();
     if (round_ && round_->split_since && !round_->agreed) decide(now, voters);
     const bool is_open = round_ && round_->split_since && !round_->agreed;
     if (now >= due_) {
-        if (!is_open && applied_ && (!round_ || applied_ > round_->own.index))
+        if (has_applied_own_term && !is_open && applied_ && (!round_ || applied_ > round_->own.index))
             round_ = Round{.own = recent_[applied_.value % recent_max]};
         ask(now, voters);
     }

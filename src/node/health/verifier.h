@@ -43,7 +43,9 @@ class Verifier {
     void reported(Instant now, NodeId from, const wire::StateReport& report);
 
     // At the end of a turn; `voters` of the cluster, if this node leads, else none.
-    void turn(Instant now, std::span<const NodeId> voters);
+    // A round begins only once the leader has applied an entry of its own term. Before that it may be behind
+    // a restarted node, which has no earlier hash to give.
+    void turn(Instant now, std::span<const NodeId> voters, bool has_applied_own_term = true);
     [[nodiscard]] Instant deadline() const { return deadline_; }
 
     using Message = std::pair<NodeId, wire::PeerBody>;

@@ -185,6 +185,20 @@ TEST_F(Verification, ALeaderThatDiffersLeavesItToTheOthers) {
     EXPECT_NE(cluster.node(1).core().role().kind, raft::RoleKind::leader) << "it never leads again";
 }
 
+// A node that has restarted with a higher commit index has no hash for an earlier one, and could not outvote
+// a leader that differs.
+TEST_F(Verification, ANewLeaderAsksOnlyAboutEntriesOfItsOwnTerm) {
+    cluster.advance(seconds{3});
+    const std::uint64_t last = cluster.node(2).status(cluster.now()).last;
+    cluster.cut(1);
+    cluster.advance(seconds{5});
+    const NodeId leader = cluster.node(2).core().role().leader;
+    ASSERT_GT(leader, NodeId{1});
+    const auto checks = cluster.sent<wire::StateCheck>(static_cast<int>(leader.value));
+    ASSERT_FALSE(checks.empty());
+    EXPECT_GT(std::get<wire::StateCheck>(wire::decode_peer_frame(checks.front())->body).index.value, last);
+}
+
 TEST_F(Verification, ANodeThatDiffersStillCountsForTheQuorum) {
     tamper(3);
     cluster.restart(3);
