@@ -74,6 +74,12 @@ enum class Mutant : std::uint8_t {
     outage_counts_against_leases,
     keep_alive_without_effect,
     ttl_outlives_overwrite,
+    renewal_without_effect,
+    renewal_without_quorum,
+    renewal_confirmed_by_next_leader,
+    renewal_overtakes_checkpoint,
+    renewals_lost_with_the_leader,
+    delegated_leases_not_taken_over,
 
     // Watches and locks.
     watch_resume_off_by_one,

@@ -116,9 +116,18 @@ struct LeaseRevoke {
     static constexpr Level level = level_first;
     LeaseId lease;
 };
+// From level_delegated_leases on it also *delegates* the lease: the leader renews that lease in its memory,
+// and the lease does not expire before a LeaseCheckpoint.
 struct LeaseKeepAlive {
     static constexpr Level level = level_first;
     LeaseId lease;
+};
+// Ends the delegation of a lease. Its deadline moves to the given cluster time, but not back, and no further
+// than a keep-alive would move it. Only a leader proposes it.
+struct LeaseCheckpoint {
+    static constexpr Level level = level_delegated_leases;
+    LeaseId lease;
+    std::chrono::nanoseconds deadline{};
 };
 
 // Takes a place in the line for a name: the key NAME/LEASE (lease in hexadecimal), created with
@@ -161,7 +170,7 @@ struct UseToken {
 // Each names the level that a cluster needs for it. That of a Put or a Txn depends on its content:
 // level_of().
 using Change = std::variant<Put, Delete, Append, Increment, Txn, LeaseGrant, LeaseRevoke, LeaseKeepAlive,
-                            Compact, Campaign, ChangeAuth, UseToken>;
+                            Compact, Campaign, ChangeAuth, UseToken, LeaseCheckpoint>;
 
 struct Command {
     ClientId client;            // none: no session, a retry is applied again

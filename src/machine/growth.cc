@@ -122,7 +122,8 @@ bool may_grow(const Change& change) {
         Overloaded{[](const Delete&) { return false; }, [](const Compact&) { return false; },
                    [](const ChangeAuth&) { return false; }, [](const UseToken&) { return false; },
                    [](const LeaseRevoke&) { return false; }, [](const LeaseKeepAlive&) { return false; },
-                   [](const Txn& txn) { return may_grow(txn); }, [](const auto&) { return true; }},
+                   [](const LeaseCheckpoint&) { return false; }, [](const Txn& txn) { return may_grow(txn); },
+                   [](const auto&) { return true; }},
         change);
 }
 

@@ -45,8 +45,8 @@ class ImageSink {
     // A record is of the past, or removed (version 0), like any other; views are valid for the call.
     virtual void base(const Record& record) = 0;  // what a key was before its first change that is still held
     virtual void change(const Record& record) = 0;  // a change that is still held
-    virtual void lease(LeaseId lease, std::chrono::milliseconds ttl, ClusterTime deadline,
-                       CredentialId owner) = 0;
+    virtual void lease(LeaseId lease, std::chrono::milliseconds ttl, ClusterTime deadline, CredentialId owner,
+                       bool is_delegated) = 0;
     virtual void auth(const AuthState& state, std::vector<TokenUse> tokens) = 0;  // unless its revision is 0
     virtual void deadline(std::string_view key, ClusterTime deadline) = 0;
     virtual void session(const ImageSession& session) = 0;
@@ -68,7 +68,7 @@ class ImageBuilder {
     [[nodiscard]] Result<void> base(const Record& record);
     [[nodiscard]] Result<void> change(const Record& record);  // after all bases
     [[nodiscard]] Result<void> lease(LeaseId lease, std::chrono::milliseconds ttl, ClusterTime deadline,
-                                     CredentialId owner = {});
+                                     CredentialId owner = {}, bool is_delegated = false);
     [[nodiscard]] Result<void> auth(AuthState state, const std::vector<TokenUse>& tokens = {});
     [[nodiscard]] Result<void> deadline(std::string_view key, ClusterTime deadline);
     [[nodiscard]] Result<void> session(const ImageSession& session);

@@ -123,13 +123,14 @@ Result<void> ImageBuilder::change(const Record& record) {
 // --- what keys live by ---
 
 Result<void> ImageBuilder::lease(LeaseId lease, std::chrono::milliseconds ttl, ClusterTime deadline,
-                                 CredentialId owner) {
+                                 CredentialId owner, bool is_delegated) {
     Leases& leases = state_->to.contents.leases;
     if (!lease || ttl.count() < 0 || deadline < ClusterTime::zero())
         return damaged(lease, "it makes no sense");
     if (leases.find(lease) != nullptr) return damaged(lease, "it is there already");
     leases.restore(lease, ttl, deadline);
     if (owner) leases.give(lease, owner);
+    if (is_delegated) leases.set_deadline(lease, deadline, true);
     return {};
 }
 

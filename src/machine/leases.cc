@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "machine/deadlines.h"
 #include "machine/image.h"
+#include "machine/mix.h"
 
 namespace kvbus::machine {
 namespace {
@@ -19,7 +20,8 @@ std::uint64_t hash_of(LeaseId id, const Lease& lease) {
         for (int shift = 0; shift < 64; shift += 8)
             *to++ = static_cast<char>(number >> shift);
     }
-    return hash_bytes({bytes.data(), bytes.size()}, lease.owner.value);
+    const std::uint64_t hash = hash_bytes({bytes.data(), bytes.size()}, lease.owner.value);
+    return lease.is_delegated ? mix(hash, std::uint64_t{1}) : hash;
 }
 
 }  // namespace
@@ -53,14 +55,19 @@ void Leases::give(LeaseId id, CredentialId owner) {
     hash_ += hash_of(id, lease);
 }
 
-void Leases::keep_alive(LeaseId id, ClusterTime now) {
+void Leases::keep_alive(LeaseId id, ClusterTime now, bool delegates) {
+    if (mutated(Mutant::keep_alive_without_effect)) return;
+    set_deadline(id, deadline_after(now, at(id).ttl), delegates);
+}
+
+void Leases::set_deadline(LeaseId id, ClusterTime deadline, bool is_delegated) {
     Lease& lease = at(id);
     if (!mutated(Mutant::image_tells_what_came_later)) tell_once(id, lease);
-    if (mutated(Mutant::keep_alive_without_effect)) return;
     hash_ -= hash_of(id, lease);
     by_deadline_.erase({lease.deadline, id});
-    lease.deadline = deadline_after(now, lease.ttl);
-    by_deadline_.emplace(lease.deadline, id);
+    lease.deadline = deadline;
+    lease.is_delegated = is_delegated;
+    if (!is_delegated) by_deadline_.emplace(deadline, id);
     hash_ += hash_of(id, lease);
 }
 
@@ -95,6 +102,13 @@ std::vector<LeaseId> Leases::ids() const {
     return ids;
 }
 
+std::vector<LeaseId> Leases::delegated_ids() const {
+    std::vector<LeaseId> ids;
+    for (const auto& [id, lease] : by_id_)
+        if (lease.is_delegated) ids.push_back(id);
+    return ids;
+}
+
 // --- images ---
 
 void Leases::begin_image(ImageSink& sink) {
@@ -114,7 +128,7 @@ void Leases::continue_image(std::size_t& parts) {
 
 void Leases::tell_once(LeaseId id, Lease& lease) {
     if (!telling_.waits_for(lease.mark)) return;
-    telling_.sink().lease(id, lease.ttl, lease.deadline, lease.owner);
+    telling_.sink().lease(id, lease.ttl, lease.deadline, lease.owner, lease.is_delegated);
     lease.mark = telling_.mark();
 }
 

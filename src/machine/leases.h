@@ -1,7 +1,7 @@
 // Leases and the keys that end with them. Owned by the machine.
 //
-// Always true: both indexes hold the same leases; attached() is the number of keys of all of them; hash() is
-// the sum of the hashes of (id, ttl, deadline, owner).
+// Always true: the index by deadline holds the leases that are not delegated; attached() is the number of
+// keys of all leases; hash() is the sum of the hashes of (id, ttl, deadline, owner, is_delegated).
 #pragma once
 
 #include <chrono>
@@ -26,9 +26,10 @@ struct Lease {
 
     std::chrono::milliseconds ttl{};  // as granted
     ClusterTime deadline{};
-    Keys keys;               // those of a removed range stay until they are swept
-    Telling::Mark mark = 0;  // of images
-    CredentialId owner{};    // the user who granted it, if any
+    Keys keys;                  // those of a removed range stay until they are swept
+    Telling::Mark mark = 0;     // of images
+    CredentialId owner{};       // the user who granted it, if any
+    bool is_delegated = false;  // the leader knows a deadline that may be later
 };
 
 class Leases {
@@ -41,13 +42,14 @@ class Leases {
     [[nodiscard]] const Lease* find(LeaseId id) const;
     // For these the lease must be there.
     void give(LeaseId id, CredentialId owner);  // right after it was granted or restored
-    void keep_alive(LeaseId id, ClusterTime now);
+    void keep_alive(LeaseId id, ClusterTime now, bool delegates);
+    void set_deadline(LeaseId id, ClusterTime deadline, bool is_delegated);
     Lease end(LeaseId id);  // what it was; its keys are the caller's to remove
     void attach(LeaseId id, std::string_view key);
     void detach(LeaseId id, std::string_view key);
 
-    // The first in the order of (deadline, id), and its deadline: none and ClusterTime::max() when there is
-    // no lease.
+    // The first in the order of (deadline, id), and its deadline: none and ClusterTime::max() when no
+    // lease can expire.
     [[nodiscard]] std::pair<ClusterTime, LeaseId> next() const;
 
     // An image (machine/image.h) of leases without their keys.
@@ -57,6 +59,7 @@ class Leases {
     [[nodiscard]] bool in_image() const { return telling_.running(); }
 
     [[nodiscard]] std::vector<LeaseId> ids() const;  // in order
+    [[nodiscard]] std::vector<LeaseId> delegated_ids() const;
     [[nodiscard]] std::uint64_t count() const { return by_id_.size(); }
     [[nodiscard]] std::uint64_t attached() const { return attached_; }
     [[nodiscard]] std::uint64_t hash() const { return hash_; }

@@ -22,7 +22,8 @@ constexpr Level level_large_commands{7};     // longer values, deeper transactio
 constexpr Level level_max_request_bytes{8};  // longer values and commands yet; Limits::answer_bytes_max_later
 constexpr Level level_access_control{9};     // guarded leases, UseToken, colons in names, signed lease ids
 constexpr Level level_memory_limits{10};     // MemoryLimits; history is released as fast as it is added
-constexpr Level level_newest = level_memory_limits;
+constexpr Level level_delegated_leases{11};  // LeaseCheckpoint; the leader renews leases in memory
+constexpr Level level_newest = level_delegated_leases;
 
 // Below level_large_commands.
 constexpr std::size_t early_value_bytes_max = 1 << 20;

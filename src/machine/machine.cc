@@ -97,8 +97,20 @@ Outcome Machine::State::write(const LeaseKeepAlive& keep_alive) {
     const Lease* lease = contents.leases.find(keep_alive.lease);
     if (lease == nullptr) return refuse(Code::lease_not_found);
     const LeaseAnswer answer{keep_alive.lease, lease->ttl};
-    contents.leases.keep_alive(keep_alive.lease, contents.time);
+    contents.leases.keep_alive(keep_alive.lease, contents.time, contents.level >= level_delegated_leases);
     return {Code::ok, contents.revision, 0, shared(answer)};
+}
+
+// The id may name another lease by now than the leader meant, with a shorter TTL.
+template <>
+Outcome Machine::State::write(const LeaseCheckpoint& checkpoint) {
+    const Lease* lease = contents.leases.find(checkpoint.lease);
+    if (lease == nullptr) return refuse(Code::lease_not_found);
+    if (lease->is_delegated) {
+        const ClusterTime deadline = std::min(checkpoint.deadline, deadline_after(contents.time, lease->ttl));
+        contents.leases.set_deadline(checkpoint.lease, std::max(lease->deadline, deadline), false);
+    }
+    return {Code::ok, contents.revision, 0};
 }
 
 // etcd's clients may begin a watch at the very revision that they have compacted.
@@ -344,7 +356,8 @@ std::optional<LeaseStatus> Machine::lease(LeaseId id, bool with_keys) const {
     const Lease* lease = contents.leases.find(id);
     if (lease == nullptr) return std::nullopt;
     const ClusterTime left = std::max(lease->deadline - contents.time, ClusterTime::zero());
-    LeaseStatus status{id, lease->ttl, std::chrono::floor<std::chrono::milliseconds>(left), {}};
+    LeaseStatus status{
+        id, lease->ttl, std::chrono::floor<std::chrono::milliseconds>(left), {}, lease->is_delegated};
     if (with_keys) status.keys.assign(lease->keys.begin(), lease->keys.end());
     if (unswept_through())
         std::erase_if(status.keys, [&](std::string_view key) { return !contents.keys.find(key); });
@@ -353,6 +366,9 @@ std::optional<LeaseStatus> Machine::lease(LeaseId id, bool with_keys) const {
 
 std::vector<LeaseId> Machine::leases() const {
     return state_->contents.leases.ids();
+}
+std::vector<LeaseId> Machine::delegated_leases() const {
+    return state_->contents.leases.delegated_ids();
 }
 Revision Machine::revision() const {
     return state_->contents.revision;

@@ -136,6 +136,7 @@ struct LeaseStatus {
     std::chrono::milliseconds granted{};
     std::chrono::milliseconds left{};    // by the time of the last entry that was applied
     std::vector<std::string_view> keys;  // in byte order
+    bool is_delegated = false;           // the leader may know that more is left
 };
 
 class Machine {
@@ -227,7 +228,8 @@ class Machine {
     // KeyValue::ttl of a key that was read at revision `at`; none: now.
     [[nodiscard]] std::chrono::milliseconds time_to_live(std::string_view key, Revision at) const;
     [[nodiscard]] std::optional<LeaseStatus> lease(LeaseId lease, bool with_keys) const;
-    [[nodiscard]] std::vector<LeaseId> leases() const;  // in the order of their ids
+    [[nodiscard]] std::vector<LeaseId> leases() const;            // in the order of their ids
+    [[nodiscard]] std::vector<LeaseId> delegated_leases() const;  // the same
 
     [[nodiscard]] Revision revision() const;  // 1 when nothing was ever written, as in etcd
     [[nodiscard]] Revision compacted()

@@ -89,6 +89,9 @@ struct CommandCheck {
     }
     Result<void> operator()(const LeaseGrant& /*grant*/) const { return {}; }
     Result<void> operator()(const LeaseKeepAlive& keep_alive) const { return need_lease(keep_alive.lease); }
+    Result<void> operator()(const LeaseCheckpoint& /*checkpoint*/) const {
+        return may_not(who, "checkpoint a lease", "only a leader does");
+    }
     Result<void> operator()(const UseToken& /*token*/) const {
         return may_not(who, "record a token", "only a node does");
     }

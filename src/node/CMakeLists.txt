@@ -10,7 +10,7 @@ kvbus_library(node SIMULATED
           membership/membership.cc membership/catch_up.cc membership/member_changes.cc membership/member_plan.cc
           membership/members.cc membership/newcomer.cc membership/twins.cc
           snapshots/snapshots.cc snapshots/holder.cc snapshots/receiver.cc snapshots/taker.cc membership/bootstrap.cc
-          memory/budget.cc memory/governor.cc
+          memory/budget.cc memory/governor.cc leases/delegated_leases.cc leases/lease_times.cc
   DEPENDS kvbus_base kvbus_raft kvbus_machine kvbus_wire)
 # kvctl replays an archive with it, and needs nothing else of a node.
 set_source_files_properties(apply.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -6,8 +6,8 @@
 // proposes the open batch, takes the core's Ready once, and hands out what came of it. Batching falls out of
 // that; there are no timers for it.
 //
-// The work is done by eight parts, a folder each: auth, clients, membership, snapshots, health, reads, memory
-// and writes (state.h).
+// The work is done by nine parts, a folder each: auth, clients, membership, snapshots, health, leases, reads,
+// memory and writes (state.h).
 #pragma once
 
 #include <algorithm>

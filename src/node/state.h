@@ -90,11 +90,15 @@ struct Node::State {
     Resignation resignation{config, replica, membership.members()};
     HealthMonitor health;
 
+    ClusterClock clock;
+    DelegatedLeases delegated_leases{replica.machine, clock};
+    LeaseTimes lease_times{config, replica, delegated_leases, peers, answers};
+
     Snapshots snapshots;
-    Reads reads{config, replica, alarms, snapshots, logins, answers, counters};
+    Reads reads{config, replica, alarms, snapshots, logins, lease_times, answers, counters};
     MemoryGovernor memory{config, replica, ports, alarms, reads, answers};
-    Writes writes{config, replica, membership.members(), alarms, full_disk, reads, gate, audit,
-                  peers,  answers};
+    Writes writes{config,  replica, membership.members(), alarms, full_disk, reads, gate, audit, peers,
+                  answers, clock,   delegated_leases};
 
     RefusalLog client_refusals{"node " + config.name + " refuses a client's request"};
     RefusalLog peer_refusals{"node " + config.name + " drops a frame at its peer port"};

@@ -59,6 +59,7 @@ enum class RequestType : std::uint8_t {
     usage = 27,
     use_token = 28,
     defragment = 29,
+    lease_checkpoint = 30,
 };
 constexpr RequestType unknown_type{};  // in a reply to a request whose type could not be read
 

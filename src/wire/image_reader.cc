@@ -42,7 +42,7 @@ struct ImageDecoder {
         return waiting.size() < waiting_max ? Result<void>{} : add_waiting(section_of<Part>);
     }
     Result<void> add(const ImageLease& part) {
-        return builder.lease(part.lease, part.ttl, part.deadline, part.owner);
+        return builder.lease(part.lease, part.ttl, part.deadline, part.owner, part.is_delegated);
     }
 
     Result<void> add(const ImageAuth& part) { return builder.auth(part.state, part.tokens); }

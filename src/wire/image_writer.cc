@@ -43,8 +43,8 @@ void ImageWriter::change(const machine::Record& record) {
 }
 
 void ImageWriter::lease(LeaseId lease, std::chrono::milliseconds ttl, machine::ClusterTime deadline,
-                        CredentialId owner) {
-    add(ImageLease{lease, ttl, deadline, owner});
+                        CredentialId owner, bool is_delegated) {
+    add(ImageLease{lease, ttl, deadline, owner, is_delegated});
 }
 
 void ImageWriter::auth(const AuthState& state, std::vector<machine::TokenUse> tokens) {

@@ -1,6 +1,7 @@
 // What one node sends another: a header, then a Raft message or one of the node's own. One ZeroMQ frame each.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -114,8 +115,25 @@ struct ChangeReply {
 // To somebody who was a member: you are none any more.
 struct Dismissal {};
 
+// The leader's cluster time, from which a successor continues.
+struct ClockNotice {
+    Term term;
+    std::chrono::nanoseconds time{};
+};
+
+// To the leader, which alone knows how long a delegated lease has left. The id comes back in the reply.
+struct LeaseTimeRequest {
+    std::uint64_t id = 0;
+    LeaseId lease;
+};
+struct LeaseTimeReply {
+    std::uint64_t id = 0;
+    std::chrono::milliseconds left{};
+};
+
 using PeerBody = std::variant<raft::Message, Greeting, Forward, ForwardReply, ChunkRequest, ChunkReply,
-                              StateCheck, StateReport, ForwardedChange, ChangeReply, Dismissal>;
+                              StateCheck, StateReport, ForwardedChange, ChangeReply, Dismissal, ClockNotice,
+                              LeaseTimeRequest, LeaseTimeReply>;
 
 struct PeerFrame {
     PeerHeader header;

@@ -69,7 +69,7 @@ class ImageWriter final : public machine::ImageSink {
     void base(const machine::Record& record) override;
     void change(const machine::Record& record) override;
     void lease(LeaseId lease, std::chrono::milliseconds ttl, machine::ClusterTime deadline,
-               CredentialId owner) override;
+               CredentialId owner, bool is_delegated) override;
     void auth(const AuthState& state, std::vector<machine::TokenUse> tokens) override;
     void deadline(std::string_view key, machine::ClusterTime deadline) override;
     void session(const machine::ImageSession& session) override;

@@ -75,6 +75,10 @@ std::string operation_text(const machine::Compact& compact) {
     return "compact " + number(compact.revision.value);
 }
 
+std::string operation_text(const machine::LeaseCheckpoint& checkpoint) {
+    return "checkpoint lease " + number(checkpoint.lease.value) + " until " +
+           std::to_string(checkpoint.deadline.count()) + "ns";
+}
 std::string operation_text(const machine::UseToken& token) {
     return "use a token of user " + number(token.user.value);
 }

@@ -100,7 +100,8 @@ std::optional<LeaseReport> lease_of(const machine::Machine& machine, LeaseId lea
     const auto status = machine.lease(lease, true);
     if (!status) return std::nullopt;
     return LeaseReport{status->lease, status->granted, status->left,
-                       std::vector<std::string>(status->keys.begin(), status->keys.end())};
+                       std::vector<std::string>(status->keys.begin(), status->keys.end()),
+                       status->is_delegated};
 }
 
 Difference differing(const std::string& what, const machine::Outcome& real,

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <charconv>
-#include <set>
 #include <sstream>
 #include <utility>
 
@@ -179,7 +178,7 @@ std::optional<LeaseReport> ReferenceMachine::lease(LeaseId lease) const {
     if (found == leases_.end()) return std::nullopt;
     const ClusterTime left = std::max(found->second.deadline - time_, ClusterTime::zero());
     return LeaseReport{lease, found->second.granted, std::chrono::floor<std::chrono::milliseconds>(left),
-                       keys_of(lease)};
+                       keys_of(lease), found->second.is_delegated};
 }
 
 std::vector<LeaseId> ReferenceMachine::leases() const {
@@ -192,7 +191,7 @@ std::vector<LeaseId> ReferenceMachine::leases() const {
 ClusterTime ReferenceMachine::next_expiry() const {
     ClusterTime next = ClusterTime::max();
     for (const auto& [id, lease] : leases_)
-        next = std::min(next, lease.deadline);
+        if (!lease.is_delegated) next = std::min(next, lease.deadline);
     for (const auto& [key, deadline] : deadlines_)
         next = std::min(next, deadline);
     return next;
@@ -418,7 +417,17 @@ Outcome ReferenceMachine::write(const machine::LeaseKeepAlive& keep_alive) {
     const auto found = leases_.find(keep_alive.lease);
     if (found == leases_.end()) return refusal(Code::lease_not_found);
     found->second.deadline = time_ + found->second.granted;
+    found->second.is_delegated = level_ >= machine::level_delegated_leases;
     return told(refusal(Code::ok), {machine::LeaseAnswer{keep_alive.lease, found->second.granted}});
+}
+
+Outcome ReferenceMachine::write(const machine::LeaseCheckpoint& checkpoint) {
+    const auto found = leases_.find(checkpoint.lease);
+    if (found == leases_.end()) return refusal(Code::lease_not_found);
+    Lease& lease = found->second;
+    if (std::exchange(lease.is_delegated, false))
+        lease.deadline = std::clamp<ClusterTime>(checkpoint.deadline, lease.deadline, time_ + lease.granted);
+    return refusal(Code::ok);
 }
 
 Outcome ReferenceMachine::write(const machine::Compact& compact) {
@@ -441,58 +450,6 @@ Outcome ReferenceMachine::write(const machine::Campaign& campaign) {
 
 void ReferenceMachine::compact_to(Revision revision) {
     compacted_ = std::max(compacted_, revision);
-}
-
-// --- time --------------------------------------------------------------------------------------------------
-
-Expired ReferenceMachine::advance(ClusterTime time) {
-    time_ = std::max(time_, time);
-    forget_idle_sessions();
-    Expired expired;
-    end_keys(end_leases(machine::Machine::expiries_per_advance, expired), expired);
-    return expired;
-}
-
-void ReferenceMachine::forget_idle_sessions() {
-    std::erase_if(sessions_, [this](const auto& session) {
-        return time_ - session.second.last_use > limits_.session_idle_max;
-    });
-}
-
-std::uint64_t ReferenceMachine::end_leases(std::uint64_t removals_max, Expired& expired) {
-    std::set<std::pair<ClusterTime, LeaseId>> due;
-    for (const auto& [id, lease] : leases_) {
-        if (lease.deadline <= time_) due.emplace(lease.deadline, id);
-    }
-    std::uint64_t left = removals_max;
-    bool first = true;
-    for (const auto& [deadline, id] : due) {
-        const std::vector<std::string> keys = keys_of(id);
-        if (keys.size() > left && !first) return 0;
-        for (const std::string& key : keys)
-            remove_key(key);
-        finish_revision();
-        leases_.erase(id);
-        expired.leases.push_back(id);
-        left -= std::min<std::uint64_t>(left, keys.size());
-        first = false;
-    }
-    return left;
-}
-
-void ReferenceMachine::end_keys(std::uint64_t removals_max, Expired& expired) {
-    std::set<std::pair<ClusterTime, std::string>> due;
-    for (const auto& [key, deadline] : deadlines_) {
-        if (deadline <= time_) due.emplace(deadline, key);
-    }
-    std::uint64_t left = removals_max;
-    for (const auto& [deadline, key] : due) {
-        if (left == 0) break;
-        remove_key(key);
-        expired.keys.push_back(key);
-        left -= 1;
-    }
-    finish_revision();
 }
 
 }  // namespace kvbus::oracle

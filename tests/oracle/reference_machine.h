@@ -47,6 +47,7 @@ struct LeaseReport {
     std::chrono::milliseconds granted{};
     std::chrono::milliseconds left{};
     std::vector<std::string> keys;
+    bool is_delegated = false;
     friend bool operator==(const LeaseReport&, const LeaseReport&) = default;
 };
 
@@ -97,6 +98,7 @@ class ReferenceMachine {
         std::chrono::milliseconds granted;
         machine::ClusterTime deadline;
         CredentialId owner{};
+        bool is_delegated = false;
     };
     struct Session {
         machine::ClusterTime last_use;
@@ -148,6 +150,7 @@ class ReferenceMachine {
     machine::Outcome write(const machine::LeaseGrant& grant);
     machine::Outcome write(const machine::LeaseRevoke& revoke);
     machine::Outcome write(const machine::LeaseKeepAlive& keep_alive);
+    machine::Outcome write(const machine::LeaseCheckpoint& checkpoint);
     machine::Outcome write(const machine::ChangeAuth& command) {
         return refusal(auth_.change(*command.change));
     }

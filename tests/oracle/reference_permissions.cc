@@ -61,6 +61,7 @@ bool ReferenceMachine::is_allowed(CredentialId by, const Operation& operation) c
         [&](const machine::LeaseGrant&) { return true; },
         [&](const machine::LeaseKeepAlive& keep_alive) { return may_use(keep_alive.lease); },
         [&](const machine::UseToken&) { return false; },
+        [&](const machine::LeaseCheckpoint&) { return false; },
         [&](const machine::Compact&) { return auth_.may_do_all(by); },
         [&](const machine::ChangeAuth&) { return auth_.is_root(by); }};
     return auth_.user_of(by) && allows(operation);

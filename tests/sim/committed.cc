@@ -57,6 +57,7 @@ void Committed::advance(machine::ClusterTime time, Instant now) {
         const Renewal& last = lease_renewals_.at(lease);
         expiries_.push_back(
             {"lease " + std::to_string(lease.value), now, last.ttl, last.client, last.sequence});
+        lease_lives_[open_lives_.at(lease)].has_expired = true;
         end_lease(lease, now);
     }
     for (const std::string& key : expired.keys) {
@@ -94,6 +95,8 @@ void Committed::note(const machine::Command& command, const machine::Outcome& ou
                    },
                    [&](const machine::LeaseKeepAlive& keep_alive) {
                        lease_renewals_[keep_alive.lease] = {command.client, command.sequence, granted()};
+                       Instant& delegated = lease_lives_[open_lives_.at(keep_alive.lease)].delegated;
+                       if (level_ >= machine::level_delegated_leases) delegated = std::min(delegated, now);
                    },
                    [&](const machine::LeaseRevoke& revoke) { end_lease(revoke.lease, now); },
                    [&](const machine::Put& put) { note_ttl(command, put); },

@@ -66,6 +66,8 @@ class Committed {
         std::chrono::milliseconds granted{};
         Instant from;
         Instant ended = never;
+        Instant delegated = never;  // for the first time; from then on a keep-alive may bypass the log
+        bool has_expired = false;   // rather than been revoked
     };
     [[nodiscard]] const std::vector<LeaseLife>& lease_lives() const { return lease_lives_; }
 

@@ -86,6 +86,11 @@ bool Ledger::Record::is_serializable() const {
     return range != nullptr && range->serializable;
 }
 
+bool Ledger::Record::is_keep_alive() const {
+    return is_write && std::holds_alternative<machine::LeaseKeepAlive>(
+                           std::get<machine::Command>(operation.view()).operation);
+}
+
 std::string Ledger::Record::describe() const {
     const std::string who = " by client " + std::to_string(client);
     return std::visit(Overloaded{[](const machine::Command& command) { return oracle::describe(command); },

@@ -1,9 +1,10 @@
 // What the clients of a simulation asked for and were told, and what must be true of it in the end: every
-// acknowledged write is in the committed log and came to what was told, in all that its answer says; one that
-// was refused for what the map was is there too, and any other is not; none is there twice; every read saw
-// the whole of what there was at the revision that its answer names; nothing, but for serializable reads, is
-// behind what anybody was told before it began; no lease and no key ended before its time; and whoever was
-// told to hold a lock did. Findings are thrown as Violations. One thread.
+// acknowledged write, but for keep-alives of delegated leases, is in the committed log and came to what was
+// told, in all that its answer says; one that was refused for what the map was is there too, and any other is
+// not; none is there twice; every read saw the whole of what there was at the revision that its answer names;
+// nothing, but for serializable reads, is behind what anybody was told before it began; no lease and no key
+// ended before its time; and whoever was told to hold a lock did. Findings are thrown as Violations. One
+// thread.
 #pragma once
 
 #include <cstddef>
@@ -71,6 +72,7 @@ class Ledger {
         [[nodiscard]] Code code() const;
         [[nodiscard]] Revision revision() const;  // that an answer tells of
         [[nodiscard]] bool is_serializable() const;
+        [[nodiscard]] bool is_keep_alive() const;
         [[nodiscard]] std::string describe() const;
     };
     using ByNumber = std::map<std::pair<ClientId, Sequence>, const Record*>;
@@ -95,6 +97,12 @@ class Ledger {
     // ledger_time.cc
     void check_order_in_time(const Committed& committed) const;
     void check_expiries(const Committed& committed, const ByNumber& numbers) const;
+    [[nodiscard]] Duration lived(Instant from, Instant until) const;
+    [[nodiscard]] bool has_lived(Instant from, Instant until, Duration ttl) const;
+    [[nodiscard]] std::vector<const Committed::LeaseLife*> lives_renewed_by(const Committed& committed,
+                                                                            const Record& record) const;
+    [[nodiscard]] bool may_be_renewed_in_memory(const Committed& committed, const Record& record) const;
+    void check_renewal(const Committed& committed, const Record& record) const;
 
     void add_to(std::vector<linearizability::Operation>& history, const Record& record) const;
     [[nodiscard]] std::vector<std::string> keys_in(std::string_view key, std::string_view range_end) const;

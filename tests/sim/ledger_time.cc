@@ -71,23 +71,66 @@ void Ledger::end_outage(Instant now) {
         until = std::min(until, now);
 }
 
-// Time begins with the call that had the lease, or the key, begin anew last: with the fastest of all clocks
-// its ttl has passed when any node ends it, not counting outages.
-void Ledger::check_expiries(const Committed& committed, const ByNumber& numbers) const {
+Duration Ledger::lived(Instant from, Instant until) const {
+    Duration time = until - from;
+    for (const auto& [begin, end] : outages_)
+        time -= std::max(Duration{}, std::min(end, until) - std::max(begin, from));
+    return time;
+}
+
+// By the fastest of all clocks, not counting outages.
+bool Ledger::has_lived(Instant from, Instant until, Duration ttl) const {
     constexpr std::int64_t million = 1'000'000;
-    const auto drift = static_cast<std::int64_t>(clock_drift_ppm_max_);
+    const Duration time = lived(from, until);
+    return time + time * static_cast<std::int64_t>(clock_drift_ppm_max_) / million + rounding >= ttl;
+}
+
+// Time begins with the call that had the lease, or the key, begin anew last in the log.
+void Ledger::check_expiries(const Committed& committed, const ByNumber& numbers) const {
     for (const Committed::Expiry& expiry : committed.expiries()) {
         const auto renewal = numbers.find({expiry.client, expiry.sequence});
         if (renewal == numbers.end()) continue;  // no one can tell when that was asked for
         const Instant begin = renewal->second->begin;
-        Duration lived = expiry.at - begin;
-        for (const auto& [from, until] : outages_)
-            lived -= std::max(Duration{}, std::min(until, expiry.at) - std::max(from, begin));
-        if (lived + lived * drift / million + rounding >= Duration{expiry.ttl}) continue;
-        throw Violation(expiry.what + " ended " + std::to_string(to_milliseconds(lived)) + " ms after " +
-                        renewal->second->describe() + " began, which gave it " +
+        if (has_lived(begin, expiry.at, expiry.ttl)) continue;
+        throw Violation(expiry.what + " ended " + std::to_string(to_milliseconds(lived(begin, expiry.at))) +
+                        " ms after " + renewal->second->describe() + " began, which gave it " +
                         std::to_string(expiry.ttl.count()) + " ms");
     }
+}
+
+// The leases that an acknowledged keep-alive may have renewed; an id can be granted again.
+std::vector<const Committed::LeaseLife*> Ledger::lives_renewed_by(const Committed& committed,
+                                                                  const Record& record) const {
+    std::vector<const Committed::LeaseLife*> lives;
+    if (!record.is_keep_alive() || !record.is_answered()) return lives;
+    const auto asked = std::get<machine::Command>(record.operation.view());
+    const auto& told = std::get<machine::LeaseAnswer>(std::get<machine::Outcome>(record.answer).answer->body);
+    if (told.lease != std::get<machine::LeaseKeepAlive>(asked.operation).lease) return lives;
+    for (const Committed::LeaseLife& life : committed.lease_lives()) {
+        const bool overlaps = life.from <= record.end && life.ended >= record.begin;
+        if (life.lease == told.lease && life.granted == told.ttl && overlaps) lives.push_back(&life);
+    }
+    return lives;
+}
+
+bool Ledger::may_be_renewed_in_memory(const Committed& committed, const Record& record) const {
+    return std::ranges::any_of(lives_renewed_by(committed, record),
+                               [&](const auto* life) { return life->delegated <= record.end; });
+}
+
+// Whether or not the log has the keep-alive.
+void Ledger::check_renewal(const Committed& committed, const Record& record) const {
+    if (!record.is_keep_alive() || !record.is_answered()) return;
+    const auto lives = lives_renewed_by(committed, record);
+    if (lives.empty()) throw Violation(record.describe() + " was acknowledged, and there was no such lease");
+    const auto is_honoured = [&](const Committed::LeaseLife* life) {
+        return !life->has_expired || has_lived(record.begin, life->ended, life->granted);
+    };
+    if (std::ranges::any_of(lives, is_honoured)) return;
+    throw Violation("lease " + std::to_string(lives.back()->lease.value) + " ended " +
+                    std::to_string(to_milliseconds(lived(record.begin, lives.back()->ended))) + " ms after " +
+                    record.describe() + " began, which gave it " +
+                    std::to_string(lives.back()->granted.count()) + " ms");
 }
 
 void Ledger::check_linearizability(const linearizability::Limits& limits) const {

@@ -39,6 +39,7 @@ void Ledger::check(const Committed& committed) const {
     const ByNumber numbers = by_number();
     for (const Record& record : records_) {
         check_header(committed, record);
+        check_renewal(committed, record);
         if (!record.is_write) {
             check_read(committed, record);
         } else if (record.session) {
@@ -62,7 +63,7 @@ void Ledger::check_header(const Committed& committed, const Record& record) cons
 }
 
 void Ledger::check_numbered(const Committed& committed, const Record& record) const {
-    if (record.outcome == Outcome::unknown) return;
+    if (record.outcome == Outcome::unknown || may_be_renewed_in_memory(committed, record)) return;
     const Committed::Applied* applied = committed.find(record.session, record.sequence);
     const Code code = record.code();
     if (tells_of_a_place(code)) {
@@ -100,7 +101,10 @@ void Ledger::check_unnumbered(const Committed& committed, const ByNumber& number
         const auto command = std::get<machine::Command>(record.operation.view());
         const std::string text = text_of(command.operation);
         asked_for.emplace(text, &record);
-        if (record.outcome == Outcome::unknown) ++in_doubt[text];
+        if (record.outcome == Outcome::unknown || may_be_renewed_in_memory(committed, record)) {
+            ++in_doubt[text];
+            continue;
+        }
         const auto* written = std::get_if<machine::Outcome>(&record.answer);
         if (written == nullptr && !is_refused_in_the_log(record.code())) continue;
         const machine::Outcome told =

@@ -204,7 +204,8 @@ void prove_expiry(Cluster& cluster) {
     const auto slowest = microseconds{plan.ttl_us_max * 1'000'000 / (1'000'000 - plan.clock_drift_ppm_max)};
     wait_for(
         cluster, "end of all leases and of all keys with a time to live", slowest + patience_of(plan), [&] {
-            return cluster.checker().committed().reference().next_expiry() == machine::ClusterTime::max();
+            const oracle::ReferenceMachine& reference = cluster.checker().committed().reference();
+            return reference.lease_count() == 0 && reference.next_expiry() == machine::ClusterTime::max();
         });
 }
 

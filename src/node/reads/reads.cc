@@ -43,11 +43,12 @@ std::pair<std::string_view*, std::string_view*> views_of(Reads::Query& query) {
 }  // namespace
 
 Reads::Reads(const Config& config, Replica& replica, const Alarms& alarms, Snapshots& snapshots,
-             Logins& logins, Answers& answers, wire::NodeStatus& counters)
+             Logins& logins, LeaseTimes& lease_times, Answers& answers, wire::NodeStatus& counters)
     : replica_(replica),
       alarms_(alarms),
       snapshots_(snapshots),
       logins_(logins),
+      lease_times_(lease_times),
       answers_(answers),
       counters_(counters),
       time_left_(replica.machine),
@@ -87,6 +88,19 @@ void Reads::serve_watch(Asker asker, Instant deadline, const wire::WatchRequest&
 void Reads::serve_snapshot(Asker asker, Instant deadline, const wire::SnapshotRequest& request) {
     if (request.at_least) return snapshots_.serve_manifest(asker, deadline, request);
     serve_read(std::move(asker), deadline, request);
+}
+
+void Reads::serve_renewal(Asker asker, Instant deadline, const Renewal& renewal) {
+    if (mutated(Mutant::renewal_without_quorum)) return answer_renewal(asker, renewal);
+    serve_read(std::move(asker), deadline, renewal);
+}
+
+void Reads::on_lease_time(const wire::LeaseTimeReply& reply) {
+    const auto waiting = lease_times_.take(reply);
+    if (!waiting) return;
+    if (!alarms_.is_trusted())
+        return answers_.error(waiting->asker, Code::unavailable, alarms_.why_untrusted());
+    answer_read(waiting->asker, waiting->deadline, TimedLeaseStatus{waiting->request, reply.left});
 }
 
 // --- waiting for a ReadIndex -------------------------------------------------------------------------------
@@ -149,6 +163,14 @@ bool Reads::is_ready(const Group& group) const {
 }
 
 void Reads::expire(Instant now) {
+    for (LeaseTimes::Waiting& waiting : lease_times_.take_overdue(now)) {
+        if (now < waiting.deadline) {
+            serve_read(std::move(waiting.asker), waiting.deadline, waiting.request);
+        } else {
+            answers_.error(waiting.asker, Code::timeout,
+                           "the leader did not tell the lease's time left in time");
+        }
+    }
     const auto is_late = [&](const Pending& read) { return read.deadline <= now; };
     for (Group& group : groups_) {
         if (!group.index && group.id != raft::ReadId{} && now - group.asked >= ask_again_after) {
@@ -277,6 +299,9 @@ void Reads::answer_pending(const Pending& read) {
 Result<void> Reads::check_permission(CredentialId by, const Query& query) const {
     const machine::Machine& machine = replica_.machine;
     const machine::Auth& auth = machine.auth();
+    const auto check_lease_status = [&](const wire::LeaseStatusRequest& status) {
+        return status.with_keys ? machine.check_lease_keys(by, status.lease) : machine::check_user(auth, by);
+    };
     const Overloaded check{
         [&](const wire::RangeRequest& range) {
             return machine::check_access(auth, by, Access::read, {range.query.key, range.query.range_end});
@@ -284,10 +309,9 @@ Result<void> Reads::check_permission(CredentialId by, const Query& query) const 
         [&](const wire::WatchRequest& watch) {
             return machine::check_access(auth, by, Access::read, {watch.key, watch.range_end});
         },
-        [&](const wire::LeaseStatusRequest& status) {
-            return status.with_keys ? machine.check_lease_keys(by, status.lease)
-                                    : machine::check_user(auth, by);
-        },
+        check_lease_status,
+        [&](const TimedLeaseStatus& status) { return check_lease_status(status.request); },
+        [&](const Renewal&) { return Result<void>{}; },  // checked when it was made
         [&](const wire::UsageRequest& usage) {
             return machine::check_access(auth, by, Access::read,
                                          machine::OwnedSpan::of_prefix(usage.prefix).view());
@@ -310,7 +334,13 @@ void Reads::answer_read(const Asker& asker, Instant deadline, const Query& query
         [&](const wire::RangeRequest& range) {
             scan_cost_ += ranges_.serve(asker, deadline, range) / RangeReads::bytes_per_key;
         },
-        [&](const wire::LeaseStatusRequest& request) { answer_lease_status(asker, request); },
+        [&](const wire::LeaseStatusRequest& request) {
+            answer_lease_status(asker, deadline, request, lease_times_.known(now_, request.lease));
+        },
+        [&](const TimedLeaseStatus& status) {
+            answer_lease_status(asker, deadline, status.request, status.left);
+        },
+        [&](const Renewal& renewal) { answer_renewal(asker, renewal); },
         [&](const wire::LeasesRequest&) { answer_leases(asker); },
         [&](const wire::UsageRequest& request) { answer_usage(asker, request); },
         [&](const wire::AuthRequest& request) { logins_.answer(asker, request); },
@@ -336,10 +366,25 @@ void Reads::answer_txn(const Asker& asker, const machine::Txn& txn) {
     if (answers_.admit_reply(asker, bytes)) answers_.outcome(asker, outcome);
 }
 
-void Reads::answer_lease_status(const Asker& asker, const wire::LeaseStatusRequest& request) {
+// After a change of leader, the ReadIndex has confirmed another leader than the one that made the renewal.
+void Reads::answer_renewal(const Asker& asker, const Renewal& renewal) {
+    bool is_confirmed = replica_.leads() && replica_.role.term == renewal.term;
+    if (mutated(Mutant::renewal_confirmed_by_next_leader)) is_confirmed = true;
+    if (!is_confirmed)
+        return answers_.error(asker, Code::unavailable,
+                              "the leader changed before it confirmed the keep-alive");
+    const auto answer = std::make_shared<const machine::Answer>(machine::Answer{renewal.answer});
+    answers_.outcome(asker, {Code::ok, renewal.revision, 0, answer});
+}
+
+void Reads::answer_lease_status(const Asker& asker, Instant deadline, const wire::LeaseStatusRequest& request,
+                                std::optional<std::chrono::milliseconds> left_at_leader) {
     auto status = replica_.machine.lease(request.lease, request.with_keys);
     if (!status) return answers_.outcome(asker, {.code = Code::lease_not_found});
-    status->left = time_left_.now_of(status->left);
+    if (status->is_delegated && !left_at_leader)
+        return lease_times_.ask_leader(now_, {asker, deadline, request});
+    status->left =
+        status->is_delegated ? std::min(*left_at_leader, status->granted) : time_left_.now_of(status->left);
     std::size_t bytes = 0;
     for (const std::string_view key : status->keys)
         bytes += key.size() + number_bytes_max;

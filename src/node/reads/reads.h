@@ -19,6 +19,7 @@
 
 #include "node/auth/logins.h"
 #include "node/health/alarms.h"
+#include "node/leases/lease_times.h"
 #include "node/reads/lock_queues.h"
 #include "node/reads/range_reads.h"
 #include "node/reads/watches.h"
@@ -31,17 +32,28 @@ namespace kvbus::node {
 class Reads {
   public:
     using Txn = std::shared_ptr<const wire::OwnedCommand>;  // that changes nothing
-    using Query =
-        std::variant<wire::RangeRequest, wire::LeaseStatusRequest, wire::LeasesRequest, wire::WatchRequest,
-                     wire::SnapshotRequest, wire::AuthRequest, wire::LoginRequest, wire::UsageRequest, Txn>;
+    struct Renewal {  // of a delegated lease, made by this node as the leader of `term`
+        Term term;
+        Revision revision;
+        machine::LeaseAnswer answer;
+    };
+    struct TimedLeaseStatus {
+        wire::LeaseStatusRequest request;
+        std::chrono::milliseconds left;  // as the leader has told
+    };
+    using Query = std::variant<wire::RangeRequest, wire::LeaseStatusRequest, wire::LeasesRequest,
+                               wire::WatchRequest, wire::SnapshotRequest, wire::AuthRequest,
+                               wire::LoginRequest, wire::UsageRequest, Txn, Renewal, TimedLeaseStatus>;
 
     Reads(const Config& config, Replica& replica, const Alarms& alarms, Snapshots& snapshots, Logins& logins,
-          Answers& answers, wire::NodeStatus& counters);
+          LeaseTimes& lease_times, Answers& answers, wire::NodeStatus& counters);
 
     void serve_read(Asker asker, Instant deadline, const Query& query);
     void serve_txn(Asker asker, Instant deadline, const machine::Command& txn);
     void serve_watch(Asker asker, Instant deadline, const wire::WatchRequest& request);
     void serve_snapshot(Asker asker, Instant deadline, const wire::SnapshotRequest& request);
+    void serve_renewal(Asker asker, Instant deadline, const Renewal& renewal);
+    void on_lease_time(const wire::LeaseTimeReply& reply);
 
     void submit(Instant now);  // asks the core for a ReadIndex, for each group that needs one
     void granted(const raft::ReadGrant& grant);
@@ -62,7 +74,7 @@ class Reads {
     // Whether the map has reached the commit index as of the first contact with a leader.
     [[nodiscard]] bool has_caught_up() const { return has_caught_up_; }
     [[nodiscard]] bool any_pending() const {
-        return !groups_.empty() || !gathering_.empty() || !backlog_.empty();
+        return !groups_.empty() || !gathering_.empty() || !backlog_.empty() || !lease_times_.empty();
     }
     [[nodiscard]] Instant deadline() const {
         return backlog_.empty() && ranges_.empty() ? std::min(watches_.deadline(), lock_queues_.deadline())
@@ -102,7 +114,9 @@ class Reads {
     void answer_read(const Asker& asker, Instant deadline, const Query& query);
     [[nodiscard]] Result<void> check_permission(CredentialId by, const Query& query) const;
     void answer_txn(const Asker& asker, const machine::Txn& txn);
-    void answer_lease_status(const Asker& asker, const wire::LeaseStatusRequest& request);
+    void answer_renewal(const Asker& asker, const Renewal& renewal);
+    void answer_lease_status(const Asker& asker, Instant deadline, const wire::LeaseStatusRequest& request,
+                             std::optional<std::chrono::milliseconds> left_at_leader);
     void answer_leases(const Asker& asker);
     void answer_usage(const Asker& asker, const wire::UsageRequest& request);
     void begin_watch(const Asker& asker, Instant deadline, const wire::WatchRequest& watch);
@@ -112,6 +126,7 @@ class Reads {
     const Alarms& alarms_;
     Snapshots& snapshots_;
     Logins& logins_;
+    LeaseTimes& lease_times_;
     Answers& answers_;
     wire::NodeStatus& counters_;
 

@@ -30,6 +30,9 @@ void Writes::serve(Instant now, Asker asker, Instant deadline, machine::Command&
     machine::Change& change = command.operation;
     if (auto* grant = std::get_if<machine::LeaseGrant>(&change); grant && !grant->lease)
         grant->lease = draw_lease(now);
+    if (std::holds_alternative<machine::LeaseKeepAlive>(change) &&
+        renew_in_memory(now, asker, deadline, command))
+        return;
     if (machine::answers_records(change) && !answers_.admit_reply(asker)) return;
     if (const auto* txn = std::get_if<machine::Txn>(&change)) {
         if (const auto flaw = machine::flaw_of(*txn, config_.txn_operations_max))
@@ -54,6 +57,18 @@ void Writes::serve(Instant now, Asker asker, Instant deadline, machine::Command&
     if (std::holds_alternative<machine::ChangeAuth>(change)) suspend_all_pacing(now, replica_.core);
     ++proposed_;
     proposals_.add(command, std::move(write), clock_.at(now));
+}
+
+// The renewal counts from now on, and is acknowledged once a quorum has confirmed that this node leads.
+// False: the log decides, which also refuses and audits what is not allowed.
+bool Writes::renew_in_memory(Instant now, Asker& asker, Instant deadline, const machine::Command& command) {
+    if (command.by && !replica_.machine.check_permission(command)) return false;
+    const LeaseId lease = std::get<machine::LeaseKeepAlive>(command.operation).lease;
+    const auto ttl = delegated_leases_.renew(now, lease);
+    if (!ttl) return false;
+    reads_.serve_renewal(std::move(asker), deadline,
+                         {replica_.role.term, replica_.machine.revision(), {lease, *ttl}});
+    return true;
 }
 
 void Writes::record(Instant now, const machine::UseToken& token) {
@@ -102,7 +117,7 @@ void Writes::submit(Instant now) {
 void Writes::began_leading(Instant now) {
     repeats_.leads_anew();
     uncommitted_since_ = never;
-    clock_.start(now, replica_.machine.time());
+    clock_.start(now, clock_notices_.start_time());
 }
 
 // A frame that names a term is for the leader of that term alone, which decides once on each copy in it.
@@ -129,6 +144,9 @@ void Writes::on_forward(Instant now, NodeId from, wire::Forward& forward) {
 void Writes::propose(Instant now) {
     for (auto& held : forwarding_.take_all())
         proposals_.add(held.command.view(), std::move(held.write), clock_.at(now));
+    if (proposals_.empty()) delegated_leases_.repeat_checkpoints();
+    for (const machine::LeaseCheckpoint& checkpoint : delegated_leases_.take_checkpoints(now))
+        propose_own(now, checkpoint);
     if (time_deadline() <= now) {
         history_bytes_tried_ = replica_.machine.history_bytes();
         proposals_.add_time(clock_.at(now));
@@ -161,19 +179,24 @@ void Writes::propose_keys(Instant now) {
     auto change = gate_.take_change(now, members_);
     if (!change) return;
     suspend_all_pacing(now, replica_.core);
-    const machine::ChangeAuth command{std::make_shared<const AuthChange>(std::move(*change))};
-    proposals_.add(machine::without_session(command), {.asker = {}, .deadline = never, .answered = true},
-                   clock_.at(now));
+    propose_own(now, machine::ChangeAuth{std::make_shared<const AuthChange>(std::move(*change))});
+}
+
+void Writes::propose_own(Instant now, machine::Change change) {
+    proposals_.add(machine::without_session(std::move(change)),
+                   {.asker = {}, .deadline = never, .answered = true}, clock_.at(now));
 }
 
 Instant Writes::deadline() const {
-    const Instant for_time = std::min(time_deadline(), times_expiries() ? next_clock_tick_ : never);
+    const Instant for_leases = proposals_.empty() ? delegated_leases_.deadline() : never;
+    const Instant for_time =
+        std::min({time_deadline(), for_leases, times_expiries() ? next_clock_tick_ : never});
     return config_.keys && is_settled() ? std::min(for_time, gate_.deadline(members_)) : for_time;
 }
 
 bool Writes::times_expiries() const {
-    return replica_.leads() &&
-           (!proposals_.empty() || replica_.machine.next_expiry() != machine::ClusterTime::max());
+    return replica_.leads() && (!proposals_.empty() || !delegated_leases_.empty() ||
+                                replica_.machine.next_expiry() != machine::ClusterTime::max());
 }
 
 // Time in which no keep-alive could succeed must not count against a lease: this process does not run,
@@ -181,6 +204,7 @@ bool Writes::times_expiries() const {
 // further.
 void Writes::extend_clock(Instant now) {
     next_clock_tick_ = now + config_.raft.heartbeat_interval;
+    if (is_settled()) clock_notices_.send_when_due(now, clock_.at(now));
     if (!replica_.leads() || mutated(Mutant::outage_counts_against_leases)) return;
     // The pause would hide these bugs.
     for (const Mutant hidden :
@@ -227,6 +251,7 @@ Instant Writes::expiry_deadline() const {
 }
 
 void Writes::stopped_leading() {
+    delegated_leases_.clear();
     const auto [unproposed, proposed] = proposals_.abandon();
     if (!unproposed.empty()) sometimes(Sometimes::leader_change_with_unproposed_writes);
     if (!proposed.empty()) sometimes(Sometimes::leader_change_with_proposed_writes);
@@ -258,9 +283,11 @@ std::size_t Writes::apply(Instant now, const raft::Entry& entry) {
     const auto writes = proposals_.take_applied(entry.id);
     std::size_t commands = 0;
     std::uint64_t auth_revision = machine.auth().state().revision;
+    const bool tracks_leases = is_settled();
     // Replies to the commands of one entry name the revision that the map has after each of them.
     const auto on_outcome = [&](const machine::Command& command, const machine::Outcome& outcome) {
         reads_.notify();
+        if (tracks_leases) delegated_leases_.applied(command.operation);
         const auto* auth = std::get_if<machine::ChangeAuth>(&command.operation);
         if (auth != nullptr && auth_revision != machine.auth().state().revision) {  // and no retry
             auth_revision = machine.auth().state().revision;
@@ -286,6 +313,7 @@ std::size_t Writes::apply(Instant now, const raft::Entry& entry) {
         clock_.start(now, std::max(machine.time(), clock_.at(now)));
         if (mutated(Mutant::clock_goes_back_with_the_first_commit)) clock_.start(now, machine.time());
         clock_term_ = replica_.role.term;
+        delegated_leases_.take_over(now);
     }
     return commands;
 }

@@ -1,7 +1,7 @@
 // A write from its admission to its answer. A leader proposes it (proposals.h); any other node forwards it to
-// the leader (forwarding.h). A leader also proposes entries of its own, for the time, the cluster's level and
-// keys. Commands are opaque here, but for three that need the node's help in serve(). Owned by the loop
-// thread.
+// the leader (forwarding.h). A leader also proposes entries of its own, for the time, leases, the cluster's
+// level and keys. Commands are opaque here, but for four that need the node's help in serve(). Owned by the
+// loop thread.
 //
 // Always true: an admitted write is answered once, and is refused only when no copy of it can be applied.
 #pragma once
@@ -12,6 +12,8 @@
 
 #include "node/auth/gate.h"
 #include "node/health/full_disk.h"
+#include "node/leases/clock_notices.h"
+#include "node/leases/delegated_leases.h"
 #include "node/reads/reads.h"
 #include "node/writes/cluster_clock.h"
 #include "node/writes/forwarding.h"
@@ -23,7 +25,8 @@ namespace kvbus::node {
 class Writes {
   public:
     Writes(const Config& config, Replica& replica, const Members& members, const Alarms& alarms,
-           FullDisk& full_disk, Reads& reads, Gate& gate, Audit& audit, Peers& peers, Answers& answers)
+           FullDisk& full_disk, Reads& reads, Gate& gate, Audit& audit, Peers& peers, Answers& answers,
+           ClusterClock& clock, DelegatedLeases& delegated_leases)
         : config_(config),
           replica_(replica),
           members_(members),
@@ -33,12 +36,15 @@ class Writes {
           gate_(gate),
           audit_(audit),
           peers_(peers),
-          answers_(answers) {}
+          answers_(answers),
+          clock_(clock),
+          delegated_leases_(delegated_leases) {}
 
     void serve(Instant now, Asker asker, Instant deadline, machine::Command& command);
     void record(Instant now, const machine::UseToken& token);
     void on_forward(Instant now, NodeId from, wire::Forward& forward);
     void on_forward_reply(Instant now, const wire::ForwardReply& reply);
+    void on_clock_notice(const wire::ClockNotice& notice) { clock_notices_.heard(notice); }
 
     void submit(Instant now);  // the writes of this turn: to the core, or to the leader
     // Applies a committed entry to the replica and answers its writes. Returns the number of its commands.
@@ -62,7 +68,10 @@ class Writes {
     [[nodiscard]] std::optional<Error> refusal_by_level(Instant now, const Asker& asker,
                                                         const machine::Change& change) const;
     [[nodiscard]] LeaseId draw_lease(Instant now);
+    [[nodiscard]] bool renew_in_memory(Instant now, Asker& asker, Instant deadline,
+                                       const machine::Command& command);
     void propose(Instant now);
+    void propose_own(Instant now, machine::Change change);
     void raise_level(Instant now);
     void propose_keys(Instant now);
     [[nodiscard]] bool is_settled() const;
@@ -86,11 +95,13 @@ class Writes {
     Audit& audit_;
     Peers& peers_;
     Answers& answers_;
+    ClusterClock& clock_;
+    DelegatedLeases& delegated_leases_;
 
     Proposals proposals_{config_.machine.history};
     Forwarding forwarding_{config_.session, config_.machine.unanswered_max};
     Repeats repeats_{config_.machine.session_idle_max};
-    ClusterClock clock_;
+    ClockNotices clock_notices_{config_, replica_, peers_};
     Instant next_clock_tick_{};
     Instant uncommitted_since_ = never;  // proposals have waited since then, and none was applied
     Term clock_term_;                    // in which the clock was set with all that earlier leaders committed

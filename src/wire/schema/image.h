@@ -18,6 +18,7 @@ struct ImageLease {
     std::chrono::milliseconds ttl{};
     machine::ClusterTime deadline{};
     CredentialId owner{};
+    bool is_delegated = false;
 };
 struct ImageDeadline {
     std::string_view key;
@@ -53,7 +54,8 @@ void fields(auto& io, Of<ImageLease> auto& part) {
     io("lease", part.lease);
     io("ttl_ms", part.ttl);
     io("deadline_ns", part.deadline);
-    if (io.rare(part.owner.value != 0)) io("owner", part.owner);
+    if (io.rare(part.owner.value != 0 || part.is_delegated)) io("owner", part.owner);
+    if (io.rare(part.is_delegated)) io("is_delegated", part.is_delegated);
 }
 
 template <>

@@ -234,4 +234,27 @@ template <>
 inline constexpr Kind kind_of<Dismissal>{21, "dismissal"};
 void fields(auto& /*io*/, Of<Dismissal> auto& /*dismissal*/) {}
 
+// --- leases ------------------------------------------------------------------------------------------------
+
+template <>
+inline constexpr Kind kind_of<ClockNotice>{22, "clock_notice"};
+void fields(auto& io, Of<ClockNotice> auto& notice) {
+    io("term", notice.term);
+    io("time_ns", notice.time);
+}
+
+template <>
+inline constexpr Kind kind_of<LeaseTimeRequest>{23, "lease_time_request"};
+void fields(auto& io, Of<LeaseTimeRequest> auto& request) {
+    io("id", request.id);
+    io("lease", request.lease);
+}
+
+template <>
+inline constexpr Kind kind_of<LeaseTimeReply>{24, "lease_time_reply"};
+void fields(auto& io, Of<LeaseTimeReply> auto& reply) {
+    io("id", reply.id);
+    io("left_ms", reply.left);
+}
+
 }  // namespace kvbus::wire

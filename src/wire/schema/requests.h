@@ -134,6 +134,14 @@ void fields(auto& io, Of<machine::LeaseRevoke, machine::LeaseKeepAlive> auto& co
 }
 
 template <>
+inline constexpr AnsweredBy<void> kind_of<machine::LeaseCheckpoint>{RequestType::lease_checkpoint,
+                                                                    "lease_checkpoint"};
+void fields(auto& io, Of<machine::LeaseCheckpoint> auto& checkpoint) {
+    io("lease", checkpoint.lease, names_a_lease);
+    io("deadline_ns", checkpoint.deadline);
+}
+
+template <>
 inline constexpr AnsweredBy<void> kind_of<machine::Compact>{RequestType::compact, "compact"};
 void fields(auto& io, Of<machine::Compact> auto& compact) {
     io("revision", compact.revision, NotZero{"be at least 1"});

@@ -56,6 +56,9 @@ std::string change_label(const machine::Change& change) {
                    [](const LeaseRevoke& revoke) { return fmt::format("revoke {}", revoke.lease.value); },
                    [](const LeaseKeepAlive& keep) { return fmt::format("keep {} alive", keep.lease.value); },
                    [](const Compact& compact) { return fmt::format("compact {}", compact.revision.value); },
+                   [](const machine::LeaseCheckpoint& checkpoint) {
+                       return fmt::format("checkpoint lease {}", checkpoint.lease.value);
+                   },
                    [](const machine::UseToken&) { return std::string("use a token"); },
                    [](const machine::ChangeAuth&) { return std::string("change users"); },
                    [](const machine::Campaign& campaign) { return "lock " + shortened(campaign.name); }},
@@ -183,9 +186,20 @@ recording::Entry entry_view(const raft::Entry& entry) {
 }
 
 recording::Message message_view(const PeerMessage& message) {
-    constexpr std::array kinds{"",         "greeting",    "forward",      "forward-reply",  "chunk-request",
-                               "chunk",    "state-check", "state-report", "forward-change", "change-reply",
-                               "dismissal"};
+    constexpr std::array kinds{"",
+                               "greeting",
+                               "forward",
+                               "forward-reply",
+                               "chunk-request",
+                               "chunk",
+                               "state-check",
+                               "state-report",
+                               "forward-change",
+                               "change-reply",
+                               "dismissal",
+                               "clock-notice",
+                               "lease-time-request",
+                               "lease-time-reply"};
     static_assert(kinds.size() == std::variant_size_v<wire::PeerBody>);
     recording::Message view{.number = message.number,
                             .from = message.from.value,

@@ -38,6 +38,37 @@ Machine with_two_leases() {
     return machine;
 }
 
+Machine with_delegated_lease() {
+    Machine machine = with_two_leases();
+    machine.raise_level(level_delegated_leases);
+    machine.apply(keep_alive(1));
+    return machine;
+}
+
+TEST(DelegatedLease, ExpiresOnlyAfterItsCheckpoint) {
+    Machine machine = with_delegated_lease();
+    machine.advance(seconds{100});
+    EXPECT_THAT(machine.leases(), ElementsAre(LeaseId{1}));
+    EXPECT_EQ(machine.next_expiry(), ClusterTime::max());
+    machine.apply(command(LeaseCheckpoint{LeaseId{1}, seconds{103}}));
+    EXPECT_EQ(machine.next_expiry(), seconds{103});
+    machine.advance(seconds{103});
+    EXPECT_THAT(machine.leases(), IsEmpty());
+}
+
+TEST(DelegatedLease, GetsNeitherLessNorMoreFromACheckpointThanAKeepAliveGives) {
+    for (const auto& [asked, given] : {std::pair{1, 10}, {12, 12}, {1000, 15}}) {
+        Machine machine = with_delegated_lease();
+        machine.advance(seconds{5});
+        machine.apply(command(LeaseCheckpoint{LeaseId{1}, seconds{asked}}));
+        EXPECT_EQ(machine.next_expiry(), seconds{given});
+    }
+}
+
+TEST(DelegatedLease, IsPartOfTheStateHash) {
+    EXPECT_NE(with_delegated_lease().state_hash(), with_two_leases().state_hash());
+}
+
 TEST(Lease, IsGrantedWithoutARevision) {
     Machine machine;
     EXPECT_EQ(told(machine.apply(grant(5, seconds{10}))), "1: lease 5 for 10000 ms");

@@ -21,11 +21,11 @@ class RecordedImage final : public ImageSink {
         changes_.push_back({"change " + text(record),
                             [kv = owned(record)](ImageBuilder& to) { return to.change(viewed(kv)); }});
     }
-    void lease(LeaseId lease, std::chrono::milliseconds ttl, ClusterTime deadline,
-               CredentialId owner) override {
+    void lease(LeaseId lease, std::chrono::milliseconds ttl, ClusterTime deadline, CredentialId owner,
+               bool is_delegated) override {
         add("lease " + std::to_string(lease.value) + " " + std::to_string(ttl.count()) + "ms until " +
                 std::to_string(deadline.count()),
-            [=](ImageBuilder& to) { return to.lease(lease, ttl, deadline, owner); });
+            [=](ImageBuilder& to) { return to.lease(lease, ttl, deadline, owner, is_delegated); });
     }
     void auth(const AuthState& state, std::vector<TokenUse> tokens) override {
         add("auth " + std::to_string(state.revision),

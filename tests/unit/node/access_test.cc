@@ -89,6 +89,7 @@ class AccessMatrix : public NodeWithUsers {
                 {"r", wire::ConnectionsRequest{}},
                 {"r", wire::SettingsRequest{}},
                 {"r", wire::DefragmentRequest{}},
+                {"", without_session(LeaseCheckpoint{guarded_lease})},
                 {"", without_session(UseToken{{1, 2}, CredentialId{1}, CredentialId{1}})}};
     }
 };
@@ -104,6 +105,17 @@ TEST_F(AccessMatrix, HoldsForEveryRequestType) {
         EXPECT_TRUE(wire::name_of(type).empty() || covered.contains(type))
             << "no case for " << wire::name_of(type);
     }
+}
+
+TEST_F(AccessMatrix, ARefusedKeepAliveDoesNotRenewADelegatedLease) {
+    using std::chrono::seconds;
+    ASSERT_EQ(write('a', machine::LeaseGrant{guarded_lease, seconds{3}}), Code::ok);
+    ASSERT_EQ(write('a', machine::Put{.key = "app/k", .value = "v", .lease = guarded_lease}), Code::ok);
+    ASSERT_EQ(write('a', machine::LeaseKeepAlive{guarded_lease}), Code::ok);
+    cluster_.advance(seconds{2});
+    EXPECT_EQ(write('o', machine::LeaseKeepAlive{guarded_lease}), Code::permission_denied);
+    cluster_.advance(seconds{2});
+    EXPECT_EQ(cluster_.node(1).machine().lease_count(), 0U);
 }
 
 TEST_F(AccessMatrix, GrantingALeaseGivesNoRightToTheKeysOfOthers) {

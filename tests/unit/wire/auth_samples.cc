@@ -87,7 +87,7 @@ std::vector<std::pair<std::string, std::string>> auth_samples() {
 
     ImageWriter image(1, 1 << 20, [&](SnapshotChunk chunk) { add("chunk.users") = std::move(chunk.bytes); });
     image.auth(sample_auth_state(), {});
-    image.lease(LeaseId{5}, std::chrono::milliseconds{6}, machine::ClusterTime{7}, CredentialId{3});
+    image.lease(LeaseId{5}, std::chrono::milliseconds{6}, machine::ClusterTime{7}, CredentialId{3}, false);
     SnapshotManifest manifest;
     image.finish(manifest);
     add("key_file") = text_of(sample_key_file());

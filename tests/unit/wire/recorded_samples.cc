@@ -88,6 +88,7 @@ void add_other_requests(RecordedSamples& all) {
     request("range_long", RangeRequest{query});
     request("status", StatusRequest{});
     request("members", MembersRequest{});
+    request("lease_checkpoint", without_session(LeaseCheckpoint{LeaseId{5}, 9s}));
     request("lease_status", LeaseStatusRequest{LeaseId{5}, true});
     request("leases", LeasesRequest{});
     request("watch", WatchRequest{"a", "b", Revision{5}, 6, true, false, true, false, true, 7});
@@ -167,6 +168,9 @@ void add_peer_frames(RecordedSamples& all) {
     frame("member_change", ForwardedChange{22, 23, member_change()});
     frame("member_change_reply", ChangeReply{22, Code::member_exists, "taken", Index{23}});
     frame("dismissal", Dismissal{});
+    frame("clock_notice", ClockNotice{Term{22}, 23s});
+    frame("lease_time_request", LeaseTimeRequest{22, LeaseId{23}});
+    frame("lease_time_reply", LeaseTimeReply{22, 23s});
 }
 
 void add_stored(RecordedSamples& all) {
@@ -183,7 +187,7 @@ void add_stored(RecordedSamples& all) {
     });
     image.base(record);
     image.change(record);
-    image.lease(LeaseId{7}, 8s, 9s, {});
+    image.lease(LeaseId{7}, 8s, 9s, {}, false);
     image.deadline("k", 9s);
     image.session({ClientId{7}, 8s, Sequence{9}});
     image.outcome(Sequence{7}, {Code::key_not_found, Revision{8}, 9});

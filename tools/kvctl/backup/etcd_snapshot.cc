@@ -65,7 +65,7 @@ class EtcdImage {
         });
         if (!told) return told.error();
         for (const EtcdLease& lease : leases_)
-            sink.lease(lease.id, lease.ttl, lease.deadline, {});
+            sink.lease(lease.id, lease.ttl, lease.deadline, {}, false);
         return header_;
     }
 
