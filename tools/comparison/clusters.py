@@ -1,15 +1,17 @@
 """The sides of the comparison: three nodes each on loopback, and the load generator that fits them."""
 import json
 import os
+import ssl
 import subprocess
 import time
 from abc import ABC, abstractmethod
-from collections.abc import Sequence
+from collections.abc import Collection
 from contextlib import ExitStack
 from pathlib import Path
 from typing import Any
+from urllib.request import urlopen
 
-from harness.cluster import BUILD, Cluster
+from harness.cluster import BUILD, Cluster, wait_for
 
 NAMES = ["n1", "n2", "n3"]
 NODES = len(NAMES)
@@ -44,18 +46,37 @@ def output_of(program: Path, *arguments: str, seconds: float = 0) -> str:
     return done.stdout
 
 
+def rows_with(words: list[str], rows: Collection[str]) -> list[str]:
+    chosen = [row for row in rows if any(word in row for word in words or [""])]
+    if not chosen:
+        raise Failure("no row has such a word; the rows are: " + "; ".join(rows))
+    return chosen
+
+
 def start_kvd(cluster: Cluster, programs: Path, port: int | None = None) -> None:
     cluster.kvd = programs / "kvd"
     cluster.configure_without_keys(NAMES, port)
     cluster.start_all(NAMES)
 
 
+def start_encrypted_kvd(cluster: Cluster, programs: Path) -> list[str]:
+    """Without RBAC. Returns the HOST:PORT of each node for clients."""
+    cluster.kvd, cluster.env["PATH"] = programs / "kvd", f"{programs}:{cluster.env['PATH']}"
+    places = [cluster.place(name) for name in NAMES]
+    cluster.sh("kvctl keys create " + " ".join(places))
+    cluster.start_all(NAMES)
+    cluster.sh("kvctl user add kvetcd; kvctl user grant-role kvetcd gateway; for n in n?; do cp kvetcd.key $n; done; kvctl auth disable")
+    return [place.partition("=")[2] for place in places]
+
+
 class Side(ABC):
     name: str
+    heartbeat_seconds = 0.05
+    is_encrypted = False  # towards clients and between the nodes
 
     def __init__(self, programs: Path, base_port: int) -> None:
         self.programs = programs
-        self.clients = [f"127.0.0.1:{base_port + node}" for node in range(NODES)]
+        self.clients: list[str] = []
         self.base_port = base_port
         self.cluster = Cluster()
 
@@ -66,12 +87,20 @@ class Side(ABC):
     def start_nodes(self) -> None: ...
 
     @abstractmethod
+    def leads(self, node: int) -> bool: ...
+
+    @abstractmethod
     def generate(self, workload: str, *flags: str, seconds: float = 0) -> str:
         """Runs the load generator, and returns its output."""
 
     def start_empty(self, cleanup: ExitStack) -> None:
         cleanup.enter_context(self.cluster)
+        self.clients = [f"127.0.0.1:{self.base_port + node}" for node in range(NODES)]
         self.start_nodes()
+
+    def leader(self) -> int:
+        wait_for(lambda: any(map(self.leads, range(NODES))), lambda: f"a leader{self.cluster.logs()}")
+        return next(filter(self.leads, range(NODES)))
 
     def pids(self) -> str:
         return ",".join(str(process.pid) for process in self.cluster.nodes.values())
@@ -121,7 +150,14 @@ class Kvbus(Side):
         return "--endpoints=" + ",".join(f"tcp://{client}" for client in self.clients)
 
     def start_nodes(self) -> None:
-        start_kvd(self.cluster, self.programs, self.base_port)
+        if self.is_encrypted:
+            self.clients = start_encrypted_kvd(self.cluster, self.programs)
+        else:
+            start_kvd(self.cluster, self.programs, self.base_port)
+
+    def leads(self, node: int) -> bool:
+        status = json.loads(self.cluster.sh(f"kvctl --endpoints tcp://{self.clients[node]} endpoint status -w json"))[0]["Status"]
+        return status.get("leader") == status["header"]["member_id"]
 
     def generate(self, workload: str, *flags: str, seconds: float = 0) -> str:
         return output_of(self.programs / "kvbench", workload, self.endpoints_flag(), "--json", *flags, seconds=seconds)
@@ -151,33 +187,57 @@ class Kvbus(Side):
 
 class Etcd(Side):
     name = "etcd"
-    tls: Sequence[str] = ()  # the flags for a certificate
+    heartbeat_seconds = 0.1
+    has_tls = False  # towards clients only
+
+    def scheme(self) -> str:
+        return "https" if self.has_tls or self.is_encrypted else "http"
+
+    def tls_flags(self) -> list[str]:
+        if self.scheme() == "http":
+            return []
+        self.cluster.sh("test -e tls.crt || openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test "
+                        "-addext subjectAltName=IP:127.0.0.1 -keyout tls.key -out tls.crt")
+        return ["--cert-file=tls.crt", "--key-file=tls.key"]
+
+    def leads(self, node: int) -> bool:
+        context = ssl.create_default_context(cafile=self.cluster.dir / "tls.crt") if self.scheme() == "https" else None
+        try:
+            with urlopen(self.urls()[node] + "/metrics", timeout=5, context=context) as page:
+                return b"\netcd_server_is_leader 1" in page.read()
+        except OSError:
+            return False
 
     def version(self) -> str:
         return output_of(self.programs / "etcd", "--version").split()[2]
 
     def urls(self) -> list[str]:
-        return [f"{'https' if self.tls else 'http'}://{client}" for client in self.clients]
+        return [f"{self.scheme()}://{client}" for client in self.clients]
 
     def start_nodes(self) -> None:
-        peers = [f"http://127.0.0.1:{self.base_port + NODES + node}" for node in range(NODES)]
+        peers = [f"{'https' if self.is_encrypted else 'http'}://127.0.0.1:{self.base_port + NODES + node}" for node in range(NODES)]
         for name, client, peer in zip(NAMES, self.urls(), peers):
             # The quota lets etcd keep its whole history, so that it spends no time on compaction.
             self.cluster.spawn(name, [
                 self.programs / "etcd", f"--name={name}", f"--listen-client-urls={client}", f"--advertise-client-urls={client}",
                 f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}", f"--quota-backend-bytes={8 << 30}",
-                "--initial-cluster=" + ",".join(map("=".join, zip(NAMES, peers))), "--log-level=error", *self.tls])
+                "--initial-cluster=" + ",".join(map("=".join, zip(NAMES, peers))), "--log-level=error",
+                f"--peer-auto-tls={self.is_encrypted}", *self.tls_flags()])
 
     def generate(self, workload: str, *flags: str, seconds: float = 0) -> str:
         return output_of(BUILD / "compare/etcdload", f"--workload={workload}", f"--endpoints={','.join(self.clients)}",
-                         f"--pids={self.pids()}", f"--tls={bool(self.tls)}", *flags, seconds=seconds)
+                         f"--pids={self.pids()}", f"--tls={self.has_tls}", *flags, seconds=seconds)
 
 
 class Kvetcd(Etcd):
     """Gateways with nodes of their own, whose CPU counts too."""
     name = "kvetcd"
+    heartbeat_seconds = Side.heartbeat_seconds
 
     def start_nodes(self) -> None:
-        start_kvd(self.cluster, self.programs)
+        if self.is_encrypted:
+            start_encrypted_kvd(self.cluster, self.programs)
+        else:
+            start_kvd(self.cluster, self.programs)
         for name, url in zip(NAMES, self.urls()):
-            self.cluster.start_kvetcd(name, f"--listen-client-urls={url}", *self.tls)
+            self.cluster.start_kvetcd(name, f"--listen-client-urls={url}", *self.tls_flags())

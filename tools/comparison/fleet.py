@@ -6,7 +6,8 @@ from contextlib import ExitStack
 from statistics import median
 
 import tables
-from clusters import NODES, PORTS, REFERENCE_ETCD, Etcd, Failure, Kvbus, Kvetcd, Run, Side, output_of
+from clusters import NODES, PORTS, REFERENCE_ETCD, Etcd, Failure, Kvbus, Kvetcd, Run, Side, output_of, rows_with
+from harness.cluster import BUILD
 
 ROWS = {
     "put, 1 client": "put --connections=1",
@@ -24,7 +25,7 @@ ROWS = {
 
 def measure(side: Side, row: str, flags: Namespace) -> Run:
     ports = ",".join(str(side.base_port + node) for node in range(NODES))
-    run = json.loads(output_of(flags.programs / "fleetload", "grpc" if isinstance(side, Etcd) else "native", *ROWS[row].split(),
+    run = json.loads(output_of(BUILD / "bin/fleetload", "grpc" if isinstance(side, Etcd) else "native", *ROWS[row].split(),
                                f"--ports={ports}", f"--pids={side.pids()}", f"--seconds={flags.seconds / 2}", seconds=flags.seconds))
     if run["errors"]:
         raise Failure(f"{run['errors']} calls to {side.name} failed in the row '{row}'")
@@ -39,9 +40,7 @@ def cell(runs: list[Run]) -> str:
 
 
 def report(flags: Namespace, cleanup: ExitStack) -> str:
-    rows = [row for row in ROWS if any(word in row for word in flags.fleet or [""])]
-    if not rows:
-        raise Failure("no row has such a word; the rows are: " + "; ".join(ROWS))
+    rows = rows_with(flags.fleet, ROWS)
     port = flags.base_port
     sides = [Kvbus(flags.programs, port), Kvetcd(flags.programs, port + PORTS), Etcd(REFERENCE_ETCD, port + 2 * PORTS)]
     for side in sides:

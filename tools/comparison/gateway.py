@@ -1,24 +1,19 @@
 """kvetcd beside etcd under gRPC for Go, with and without TLS: 256 calls in flight on one connection to the leader."""
-import tempfile
 from argparse import Namespace
 from contextlib import ExitStack
-from pathlib import Path
 
 import tables
-from clusters import PORTS, REFERENCE_ETCD, Etcd, Kvetcd, output_of
+from clusters import PORTS, REFERENCE_ETCD, Etcd, Kvetcd
 from fleet import cell
 
 
-def report(flags: Namespace, cleanup: ExitStack) -> str:
-    files = cleanup.enter_context(tempfile.TemporaryDirectory())
-    output_of(Path("openssl"), *"req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test".split(),
-              "-keyout", f"{files}/key", "-out", f"{files}/crt")
+def report(flags: Namespace, _: ExitStack) -> str:
     sides = [Kvetcd(flags.programs, flags.base_port), Etcd(REFERENCE_ETCD, flags.base_port + PORTS)]
     table = [["calls a second / p99, ms / server CPU, us", "through kvetcd", f"etcd {sides[1].version()}"]]
     for has_tls in (False, True):
         with ExitStack() as clusters:
             for side in sides:
-                side.tls = [f"--cert-file={files}/crt", f"--key-file={files}/key"] * has_tls
+                side.has_tls = has_tls
                 side.start(clusters)
             for workload in ("put", "get"):
                 runs = []

@@ -26,6 +26,7 @@ import tables
 from clusters import IN_FLIGHT, KEYS, PORTS, REFERENCE_ETCD, VALUE_BYTES, Etcd, Failure, Kvbus, Run, output_of, seconds_of
 from harness.cluster import BUILD
 from harness.ports import require_free
+from workloads import runner
 
 HERE = Path(__file__).resolve().parent
 FAILOVERS = {"kill": 4, "stop": 10}  # trials in each round
@@ -60,21 +61,27 @@ def parse_flags() -> argparse.Namespace:
                         help="take kvd, kvctl and kvbench from here instead of building them")
     parser.add_argument("--json", type=Path, default=Path(os.devnull), metavar="FILE",
                         help="also write each run to this file, one line each")
+    parser.add_argument("--baseline", type=programs_directory, metavar="DIR",
+                        help="the build in DIR in place of etcd, to find regressions; alone or with --fleet")
     alone = parser.add_argument_group("other benchmarks, in place of the one with a pipelining client")
     mode = alone.add_mutually_exclusive_group()
     mode.add_argument("--fleet", nargs="*", metavar="ROW", help="many clients and steady rates; all rows, or those with these words")
+    mode.add_argument("--workloads", nargs="*", metavar="ROW",
+                      help="Kubernetes, a service registry, an idle cluster and others; all rows, or those with these words")
     for flag, report, text in (("--gateway", gateway.report, "kvetcd beside etcd, with and without TLS"),
                                ("--encryption", encryption.report, "the cost of encryption and RBAC"),
                                ("--kvctl", kvctl_start.report, "kvctl put beside etcdctl put, from start to exit")):
         mode.add_argument(flag, dest="report", action="store_const", const=report, help=text)
-    mode.add_argument("--baseline", type=programs_directory, metavar="DIR", help="the build in DIR in place of etcd, to find regressions")
     mode.add_argument("--growth", nargs="*", metavar="ROW",
                       help="large requests at N and 10 N, and how long others wait; all rows, or those named")
     mode.add_argument("--scaling", type=Path, metavar="FILE.svg",
                       help="throughput and memory by keys, value size and clients, one run each; draws them too")
     alone.add_argument("--keys-max", type=bounded(int, 10**4, 10**7), default=10**7, metavar="N",
                        help="of --scaling (default: 10000000, which takes 9 GiB of memory)")
-    return parser.parse_args()
+    flags = parser.parse_args()
+    if flags.baseline and (flags.report or flags.scaling or flags.growth is not None or flags.workloads is not None):
+        parser.error("--baseline goes alone or with --fleet; to measure another build, use --programs DIR")
+    return flags
 
 
 def tell(text: str) -> None:
@@ -175,6 +182,8 @@ def chosen_report(flags: argparse.Namespace) -> Callable[[argparse.Namespace, Ex
         return measure_scaling
     if flags.baseline:
         return baseline.report
+    if flags.workloads is not None:
+        return runner.report
     return fleet.report if flags.fleet is not None else flags.report or compare
 
 
@@ -183,9 +192,9 @@ def main() -> None:
     for ending in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):
         signal.signal(ending, lambda number, _: sys.exit(128 + number))  # unwinds through the cleanup
     try:
-        if not flags.programs:
+        if not flags.programs or flags.fleet is not None or flags.workloads is not None:  # their generators are always this build's
             prepare("kvbus")
-            flags.programs = BUILD / "bin"
+        flags.programs = flags.programs or BUILD / "bin"
         if flags.growth is not None:
             become_growth_benchmark(flags)
         report = chosen_report(flags)

@@ -43,6 +43,7 @@ long_proofs=(
     'env KVBUS_TEST_REQUESTS=50000 ctest -V -R differential_test'
     '../tools/compare --gateway'
     '../tools/compare --fleet'
+    '../tools/compare --workloads --rounds 3'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest operating.systemd_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest operating.prometheus_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest operating.page_test'

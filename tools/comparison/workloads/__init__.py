@@ -1,0 +1,1 @@
+"""`tools/compare --workloads`: what typical deployments cost."""
