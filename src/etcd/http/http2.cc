@@ -16,8 +16,12 @@
 namespace kvbus::etcd {
 namespace {
 
-// A client may send 64 KiB ahead on each stream, and gets more room as long as its connection holds less:
+// A stream gets more room as long as its connection holds less:
 constexpr std::size_t connection_held_max = 16 << 20;
+// With the wide window a large value takes one round trip. A connection that holds much gets narrow ones, so
+// that it does not hold a part of every message.
+constexpr std::uint32_t stream_window_wide = 2 << 20;
+constexpr std::uint32_t stream_window_narrow = NGHTTP2_INITIAL_WINDOW_SIZE;
 constexpr std::size_t window_update_min = 32 << 10;
 // Above it each stream with unsent bytes is congested.
 constexpr std::size_t connection_unsent_max = 16 << 20;
@@ -176,9 +180,10 @@ class Http2 final : public Protocol {
         KV_CHECK(nghttp2_session_server_new2(&shared_.session, callbacks, this, options) == 0);
         nghttp2_session_callbacks_del(callbacks);
         nghttp2_option_del(options);
-        const nghttp2_settings_entry setting{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS,
-                                             shared_.host.streams_max};
-        nghttp2_submit_settings(shared_.session, NGHTTP2_FLAG_NONE, &setting, 1);
+        const std::array<nghttp2_settings_entry, 2> settings{
+            {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, shared_.host.streams_max},
+             {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, stream_window_wide}}};
+        nghttp2_submit_settings(shared_.session, NGHTTP2_FLAG_NONE, settings.data(), settings.size());
         nghttp2_session_set_local_window_size(shared_.session, NGHTTP2_FLAG_NONE, 0, connection_held_max);
     }
     ~Http2() override {
@@ -192,7 +197,9 @@ class Http2 final : public Protocol {
     }
 
     void produce(std::string& out, std::size_t bytes) override {
-        if (!starved_.empty()) open_windows();
+        if (!starved_.empty() || is_narrow_) open_windows();
+        if (unconsumed_ > 0 && !awaits_narrowing())
+            nghttp2_session_consume_connection(shared_.session, std::exchange(unconsumed_, 0));
         while (!is_broken_ && out.size() < bytes) {
             const std::uint8_t* data = nullptr;
             const ssize_t size = nghttp2_session_mem_send(shared_.session, &data);
@@ -249,9 +256,9 @@ class Http2 final : public Protocol {
         return 0;
     }
 
-    static int on_data(nghttp2_session* session, std::uint8_t, std::int32_t id, const std::uint8_t* data,
+    static int on_data(nghttp2_session*, std::uint8_t, std::int32_t id, const std::uint8_t* data,
                        std::size_t size, void* self) {
-        nghttp2_session_consume_connection(session, size);
+        of(self).unconsumed_ += size;
         Http2Stream* stream = of(self).find(id);
         if (stream == nullptr) return 0;
         const bool was_starved = stream->window_used >= window_update_min;
@@ -295,19 +302,39 @@ class Http2 final : public Protocol {
             held += stream.held_bytes();
             most = std::max(most, {stream.held_bytes(), -id});
         }
+        if (is_narrow_ ? held < connection_held_max / 8 : held >= connection_held_max / 2) change_windows();
         std::erase_if(starved_, [&](std::int32_t id) {
             Http2Stream* stream = find(id);
             if (stream == nullptr) return true;
             if (stream->receiver && !stream->receiver->wants_more()) return false;
             if (held >= connection_held_max && id != -most.second) return false;
-            nghttp2_session_consume_stream(shared_.session, id, std::exchange(stream->window_used, 0));
+            stream->window_used = 0;
+            nghttp2_submit_window_update(
+                shared_.session, NGHTTP2_FLAG_NONE, id,
+                nghttp2_session_get_stream_effective_recv_data_length(shared_.session, id));
             return true;
         });
     }
 
+    void change_windows() {
+        is_narrow_ = !is_narrow_;
+        const nghttp2_settings_entry setting{NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE,
+                                             is_narrow_ ? stream_window_narrow : stream_window_wide};
+        nghttp2_submit_settings(shared_.session, NGHTTP2_FLAG_NONE, &setting, 1);
+    }
+
+    // Until the client has acknowledged the narrow windows, only the connection's window holds it back.
+    [[nodiscard]] bool awaits_narrowing() const {
+        return is_narrow_ &&
+               nghttp2_session_get_local_settings(shared_.session, NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE) !=
+                   stream_window_narrow;
+    }
+
     Multiplex shared_;
     std::unordered_map<std::int32_t, Http2Stream> streams_;
-    std::vector<std::int32_t> starved_;  // streams that have used half of their window
+    std::vector<std::int32_t> starved_;  // streams that have used half of a narrow window
+    std::size_t unconsumed_ = 0;         // of the connection's window
+    bool is_narrow_ = false;
     bool is_broken_ = false;
 };
 
