@@ -148,6 +148,7 @@ void ClientEndpoint::send(const node::Route& route, std::string body) {
     // unconditionally.
     if (is_lost || !socket.send_copy(take_part(address), /*more=*/true)) {
         ++stats_.client_frames_dropped;
+        listener_->connections().note_lost_reply(route.connection);
         return;
     }
     while (!address.empty())

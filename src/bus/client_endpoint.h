@@ -28,6 +28,9 @@ class ClientEndpoint final : public node::Replies {
 
     void send(const node::Route& route, std::string body) override;
     [[nodiscard]] bool has_room(const node::Route& route, std::size_t bytes) const override;
+    [[nodiscard]] bool take_loss(const node::Route& route) override {
+        return listener_->connections().take_lost_reply(route.connection);
+    }
     void conserve_memory(bool conserves) override { conserves_ = conserves; }
     [[nodiscard]] std::uint64_t buffered_bytes() const override {
         return all_unsent_->bytes + intake_.bytes();

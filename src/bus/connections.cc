@@ -124,6 +124,18 @@ bool Connections::close(Instant now, std::uint32_t id) {
     return descriptors_.contains(id);
 }
 
+void Connections::note_lost_reply(std::uint32_t id) {
+    if (const auto open = descriptors_.find(id); open != descriptors_.end())
+        by_descriptor_[static_cast<std::size_t>(open->second)].has_lost_reply = true;
+}
+
+// Of an unknown connection nothing was noted, so it may have lost any reply.
+bool Connections::take_lost_reply(std::uint32_t id) {
+    const auto open = descriptors_.find(id);
+    return open == descriptors_.end() ||
+           std::exchange(by_descriptor_[static_cast<std::size_t>(open->second)].has_lost_reply, false);
+}
+
 void Connections::end_unwanted(Instant now, const std::function<bool(std::string_view key)>& is_refused) {
     update(now);  // a descriptor may be another connection's by now
     std::size_t looks = 0;

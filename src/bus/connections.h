@@ -51,6 +51,9 @@ class Connections {
     [[nodiscard]] std::string address_of(std::uint32_t id) const;
     [[nodiscard]] bool close(Instant now, std::uint32_t id);
 
+    void note_lost_reply(std::uint32_t id);
+    [[nodiscard]] bool take_lost_reply(std::uint32_t id);
+
     void log_refused_frame(Instant now, std::string_view reason);  // at debug, once a second at most
 
   private:
@@ -65,6 +68,7 @@ class Connections {
         std::uint32_t id = 0;
         Instant began{};
         std::uint64_t bytes_in = 0;
+        bool has_lost_reply = false;
     };
 
     void ended(Instant now, Connection& connection);

@@ -65,6 +65,9 @@ struct Loop::State final : node::Replies {
     [[nodiscard]] bool has_room(const node::Route& route, std::size_t bytes) const override {
         return (is_plain(route) ? *plain : clients).has_room(route, bytes);
     }
+    [[nodiscard]] bool take_loss(const node::Route& route) override {
+        return (is_plain(route) ? *plain : clients).take_loss(route);
+    }
     [[nodiscard]] std::vector<node::OpenConnection> connections() const override {
         std::vector<node::OpenConnection> all = clients.connections();
         if (plain) std::ranges::move(plain->connections(), std::back_inserter(all));

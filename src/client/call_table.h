@@ -22,7 +22,8 @@ namespace kvbus::client {
 
 using Token = std::uint64_t;  // the caller's name for a call
 using Slot = std::uint32_t;
-constexpr std::uint64_t no_call = 0;  // the request id of none
+constexpr std::uint64_t no_call = 0;          // the request id of none
+constexpr std::uint64_t hold_request_id = 1;  // no call gets this one either
 constexpr Slot no_slot = UINT32_MAX;
 
 // Calls in order of arrival, doubly linked through their slots. Not sorted by time: `earliest` is a lower
@@ -79,6 +80,7 @@ class CallTable {
 
     // Starts a try: the request id to send it under.
     std::uint64_t next_id(Slot slot);
+    [[nodiscard]] std::uint64_t ids_end() const { return (ids_ + 1) << slot_bits_; }  // above all ids so far
     // The call that sent this id, in whichever of its tries.
     [[nodiscard]] Slot find(std::uint64_t id) const;
 

@@ -61,6 +61,7 @@ void Endpoints::connected(EndpointId id) {
     at(id).foreign = at(id).refuses = false;
     at(id).reads_addressee = true;
     at(id).suspect_until = {};
+    doubt(id);
     place_leader();
 }
 
@@ -76,6 +77,22 @@ void Endpoints::moved(EndpointId id) {
 
 void Endpoints::suspect(EndpointId id, Instant until) {
     at(id).suspect_until = until;
+    doubt(id);
+}
+
+void Endpoints::doubt(EndpointId id) {
+    at(id).is_current = false;
+    at(id).must_reach = revision_;
+}
+
+EndpointId Endpoints::local(Instant now) const {
+    const EndpointId id = connected_local();
+    return id && at(id).is_current && good(id, now) ? id : EndpointId{};
+}
+
+EndpointId Endpoints::connected_local() const {
+    constexpr EndpointId first{1};
+    return reads_locally_ && usable(first) ? first : EndpointId{};
 }
 
 ClusterId Endpoints::cluster_at(EndpointId id) const {
@@ -105,6 +122,8 @@ bool Endpoints::learn(EndpointId from, const Header& header, const Error* refusa
                           ", the others to " + std::to_string(cluster_.value);
         return false;
     }
+    revision_ = std::max(revision_, header.revision);
+    endpoint.is_current = header.leader && header.revision >= endpoint.must_reach;
     if (header.leader) leader_term_ = std::max(leader_term_, header.term);
     const bool leader_news =
         !stay_on_given_ &&

@@ -27,6 +27,12 @@ class Endpoints {
     // Of a session that stays on the given endpoints: it uses the other members while none of those is
     // usable.
     void fall_back_on_members() { falls_back_ = true; }
+    // The first given endpoint is the local node, which serves reads.
+    void read_locally() { reads_locally_ = true; }
+    // That endpoint, while it has a leader and is not known to lag; else none.
+    [[nodiscard]] EndpointId local(Instant now) const;
+    // That endpoint while it is connected, however it answers; else none.
+    [[nodiscard]] EndpointId connected_local() const;
     [[nodiscard]] bool learns_members() const { return !stay_on_given_ || falls_back_; }
     // Finds or adds an endpoint that only calls to exactly it use. None when there are too many.
     [[nodiscard]] std::optional<EndpointId> pin(const std::string& url);
@@ -98,6 +104,8 @@ class Endpoints {
         bool has_left = false;  // its node is no member any more
         NodeId node;            // that answers there, once known
         Instant suspect_until{};
+        bool is_current = false;  // as of its last reply
+        Revision must_reach;      // to be current again, after it was away or did not answer
         std::string reason = "no connection yet";
     };
 
@@ -110,9 +118,12 @@ class Endpoints {
     [[nodiscard]] bool usable(EndpointId id) const;
     [[nodiscard]] bool good(EndpointId id, Instant now) const;
     void place_leader();
+    void doubt(EndpointId id);
 
     bool stay_on_given_;
     bool falls_back_ = false;
+    bool reads_locally_ = false;
+    Revision revision_;  // the highest in any reply
     std::vector<Endpoint> endpoints_;
     EndpointId current_;
     ClusterId cluster_;

@@ -23,6 +23,10 @@ void fall_back_on_members(Client& client) {
     if (Loop* loop = Client::Impl::of(client).loop()) loop->fall_back_on_members();
 }
 
+void read_locally(Client& client) {
+    if (Loop* loop = Client::Impl::of(client).loop()) loop->read_locally();
+}
+
 void send_together(Client& client, const std::function<void()>& submit) {
     Client::Impl::of(client).loop()->corked(submit);
 }
@@ -32,6 +36,11 @@ Result<wire::NodeStatus> full_status(Client& client, const std::string& endpoint
     auto status = Client::Impl::of(client).ask<wire::NodeStatus>(wire::StatusRequest{}, {.url = endpoint});
     if (status) status->endpoint = endpoint;
     return status;
+}
+
+void status_async(Client& client, const std::string& endpoint, Duration timeout, Client::OnStatus done) {
+    if (const Result<void> valid = validate_endpoint_url(endpoint); !valid) return done(valid.error());
+    Client::Impl::of(client).submit(wire::StatusRequest{}, std::move(done), {endpoint, timeout});
 }
 
 Result<wire::NodeStatus> defragment(Client& client, const std::string& endpoint) {
@@ -69,11 +78,16 @@ Watch start_watch(Client& client, std::string_view key, const WatchOptions& opti
                   OnWatch on_batch) {
     const auto watch = std::make_shared<Watch::Impl>(
         Client::Impl::of(mode.first_as != nullptr ? *mode.first_as : client).gate(), key, options,
-        mode.is_single_batch ? Watch::Impl::Pace::asked : Watch::Impl::Pace::automatic, std::move(on_batch));
+        Watch::Impl::Pace::asked, std::move(on_batch));
     watch->continue_through(Client::Impl::of(client).gate());
     if (mode.resumes) watch->resume();
+    watch->allow_hold();
     watch->start();
     return Watch(watch);
+}
+
+void continue_watch(Watch& watch) {
+    Watch::Impl::of(watch).next_and_go_on();
 }
 
 }  // namespace kvbus::client

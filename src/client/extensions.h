@@ -22,11 +22,15 @@ namespace kvbus::client {
 [[nodiscard]] std::unique_ptr<Client> acting_as(Client& shared, Identity identity);
 // A client that stays on its endpoints uses the other members while none of those is reachable.
 void fall_back_on_members(Client& client);
+// The first endpoint is the node on this machine, and serves reads and watches while it is up to date. The
+// caller asks that node for its status regularly, which shows when it is up to date again.
+void read_locally(Client& client);
 // The calls that `submit` makes leave in one frame. One thread at a time.
 void send_together(Client& client, const std::function<void()>& submit);
 
 // Client::status(), with the figures that the public struct lacks.
 [[nodiscard]] Result<wire::NodeStatus> full_status(Client& client, const std::string& endpoint);
+void status_async(Client& client, const std::string& endpoint, Duration timeout, Client::OnStatus done);
 // Has one node return its free memory to the system. The status is that afterwards.
 [[nodiscard]] Result<wire::NodeStatus> defragment(Client& client, const std::string& endpoint);
 
@@ -44,12 +48,13 @@ void read_serializable(Client& client, std::string_view key, const GetOptions& o
 void read_serializable(Client& client, const Txn& reads, const ReadTarget& target, Client::OnTxn done);
 
 struct WatchMode {
-    bool resumes = true;  // may read compacted events that the node still holds
-    bool is_single_batch = false;
+    bool resumes = true;         // may read compacted events that the node still holds
     Client* first_as = nullptr;  // makes the first request, if not the watch's own client
 };
-// Unlike Client::watch(), it does not wait for the watch to begin.
+// Unlike Client::watch(), it does not wait for the watch to begin. It asks for the first batch only, until
+// continue_watch() follows that batch. Later batches without events may be rare, in spite of `progress`.
 [[nodiscard]] Watch start_watch(Client& client, std::string_view key, const WatchOptions& options,
                                 const WatchMode& mode, OnWatch on_batch);
+void continue_watch(Watch& watch);
 
 }  // namespace kvbus::client

@@ -109,6 +109,7 @@ void Loop::run() {
     while (!stopping_) {
         keep_connections();
         wait();
+        if (cancelled_watches_ > 0) session_.note_cancelled_watches(cancelled_watches_.exchange(0));
         session_.tick(now_);
         timers_.run(now_);
         deliver_completions();
@@ -222,6 +223,7 @@ void Loop::deliver_completions() {
 
 void Loop::keep_connections() {
     if (falls_back_) session_.fall_back_on_members();
+    if (reads_locally_) session_.read_locally();
     links_.resize(std::max(links_.size(), session_.endpoints().count()));
     take_addresses();
     for (std::size_t i = 0; i < links_.size(); ++i) {

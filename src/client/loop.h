@@ -2,7 +2,7 @@
 // that waits (submissions, frames, connection news), runs callbacks, then sends what the session has, so that
 // calls made since the last turn share frames.
 //
-// Everything but the two members for any thread is owned by the loop thread.
+// Everything but the members for any thread is owned by the loop thread.
 #pragma once
 
 #include <atomic>
@@ -59,6 +59,9 @@ class Loop {
     [[nodiscard]] Duration timeout() const { return timeout_; }
     // Any thread. See Endpoints::fall_back_on_members().
     void fall_back_on_members() { falls_back_ = true; }
+    // Any thread. See Endpoints::read_locally().
+    void read_locally() { reads_locally_ = true; }
+    void note_cancelled_watch() { ++cancelled_watches_; }  // any thread
     [[nodiscard]] bool on_loop_thread() const { return std::this_thread::get_id() == thread_.get_id(); }
 
   private:
@@ -116,6 +119,8 @@ class Loop {
     Wake stop_;
     std::atomic<bool> stopping_ = false;
     std::atomic<bool> falls_back_ = false;
+    std::atomic<bool> reads_locally_ = false;
+    std::atomic<std::size_t> cancelled_watches_ = 0;
 
     zmq::Context context_;
     OwnKey key_;

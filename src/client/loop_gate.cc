@@ -29,6 +29,12 @@ void LoopGate::call_at(Instant due, std::function<void()> call) {
     if (shared_->loop != nullptr) shared_->loop->call_at(due, std::move(call));
 }
 
+void LoopGate::note_cancelled_watch() {
+    if (is_inherited()) return;
+    const std::lock_guard lock(shared_->mutex);
+    if (shared_->loop != nullptr) shared_->loop->note_cancelled_watch();
+}
+
 void LoopGate::close() {
     if (is_inherited()) return;
     const std::lock_guard lock(shared_->mutex);

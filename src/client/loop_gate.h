@@ -40,6 +40,8 @@ class LoopGate {
     // On the loop thread only; nothing once the client is gone.
     void call_at(Instant due, std::function<void()> call);
 
+    void note_cancelled_watch();
+
     // The loop is about to be destroyed.
     void close();
     [[nodiscard]] bool is_inherited() const { return shared_->fork.is_inherited(); }

@@ -71,6 +71,9 @@ void Session::start(Instant now, Token token, StoredOperation& operation, Instan
         if (std::optional<Error> error = too_much_under_way(is_watch)) return refuse(token, *error);
     }
     if (is_watch) ++watches_;
+    if (operation.may_be_held()) ++holdable_watches_;
+    const EndpointId first =
+        only || !operation.is_local_read() || !check_.has_passed() ? only : endpoints_.local(now);
     const Slot slot = calls_.take();
     Call& call = calls_[slot];
     call.token = token;
@@ -80,7 +83,7 @@ void Session::start(Instant now, Token token, StoredOperation& operation, Instan
     call.internal = internal;
     bytes_ += call.operation.bytes();
     const Instant unsent_until = is_watch ? deadline : std::min(deadline, now + options_.connect_timeout);
-    calls_.append(only ? lists(only).pinned : queued_, slot, unsent_until);
+    calls_.append(first ? lists(first).pinned : queued_, slot, unsent_until);
 }
 
 std::size_t Session::calls_under_way() const {
@@ -112,6 +115,7 @@ void Session::close() {
     for (Lists& endpoint : lists_) {
         close_all(endpoint.pinned);
         close_all(endpoint.sent);
+        close_all(endpoint.parked);
     }
 }
 
@@ -119,7 +123,8 @@ void Session::close() {
 
 bool Session::has_frame(Instant now, EndpointId endpoint) {
     if (!endpoints_.is_connected(endpoint)) return false;
-    if (!lists(endpoint).pinned.empty() || has_probe_for(endpoint)) return true;
+    if (!lists(endpoint).pinned.empty() || has_probe_for(endpoint) || lists(endpoint).hold.is_due)
+        return true;
     if (!check_.has_passed()) return !queued_.empty() && check_.has_question_for(endpoint);
     const bool waiting = !queued_.empty() || (!held_.empty() && !sequences_.full());
     return waiting && endpoints_.target(now) == endpoint;
@@ -145,6 +150,7 @@ std::string_view Session::next_frame(Instant now, EndpointId endpoint) {
         check_.asked(now, endpoint);
     }
     if (has_probe_for(endpoint)) append_probe();
+    append_hold_if_due(now, endpoint);
     const bool room = pack_all(now, endpoint, lists(endpoint).pinned);
     if (room && check_.has_passed() && endpoints_.target(now) == endpoint && pack_held(now, endpoint)) {
         (void)pack_all(now, endpoint, queued_);
@@ -226,6 +232,8 @@ void Session::append_request(Instant now, EndpointId endpoint, Slot slot) {
     call.sent_at = now;
     call.sent_in_term = endpoints_.leader_term();
     Lists& asked = lists(endpoint);
+    if (call.operation.may_be_held() && asked.hold.due != never)
+        return calls_.append(asked.parked, slot, never);
     calls_.append(asked.sent, slot, patience.until);
     if (asked.probe_at == never && call.sent_in_term != 0) asked.probe_at = now + options_.probe_after;
 }
@@ -242,6 +250,7 @@ void Session::complete(Slot slot, wire::Reply&& reply) {
     if (call.sequence) sequences_.close(call.sequence);
     bytes_ -= call.operation.bytes();
     if (call.operation.is_watch()) --watches_;
+    if (call.operation.may_be_held()) --holdable_watches_;
     calls_.release(slot);
 }
 

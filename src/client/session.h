@@ -16,7 +16,9 @@
 //        |         +------> held ------- the window has room --------+  |
 //        +-- with a URL --> pinned ----- next_frame, one try only ------+
 //
-// Each endpoint has its own `pinned` and `sent`. The deadline and close() complete a call on any list.
+// Each endpoint has its own `pinned` and `sent`. The deadline and close() complete a call on any list. A read
+// for the local node begins on that node's `pinned`, and is queued for further tries. An idle watch may wait
+// on `parked` instead of `sent`, without a deadline (session_holds.cc).
 //
 // Always true: each call submitted is completed exactly once; a write goes out under the same (client,
 // sequence) in every try; a write that may have been applied never completes as one that was not.
@@ -98,6 +100,9 @@ class Session {
     void disconnected(EndpointId endpoint, std::string_view reason);
     void moved(EndpointId endpoint);  // its host name has a new address, to which the owner connects
     void fall_back_on_members() { endpoints_.fall_back_on_members(); }
+    void read_locally() { endpoints_.read_locally(); }
+    // Nobody waits for so many more of the watches under way.
+    void note_cancelled_watches(std::size_t count) { cancelled_watches_ += count; }
     // The endpoint does not let the client in. When none does, calls fail at once.
     void refused_by(EndpointId endpoint, std::string_view reason);
     [[nodiscard]] const std::vector<std::string>& cluster_keys() const {
@@ -121,9 +126,18 @@ class Session {
     [[nodiscard]] std::uint64_t bad_replies() const { return bad_replies_; }
 
   private:
+    struct Hold {
+        Instant due = never;  // of its next request, or of the reply to the last one; never: there is no hold
+        bool awaits_reply = false;
+        bool is_due = false;        // the next request waits to be sent
+        bool restarts = false;      // with the next request
+        std::uint64_t ids_end = 0;  // of the watches before the last request
+    };
     struct Lists {        // per endpoint
         CallList pinned;  // to be sent to it and no other
         CallList sent;
+        CallList parked;
+        Hold hold;
         Instant probe_at = never;  // when `sent` is next searched for an overdue call
     };
     struct Patience {  // with a try
@@ -168,6 +182,12 @@ class Session {
     void append_probe();
     void leave_deposed(Instant now, const Header& news);
 
+    // session_holds.cc: one renewal for all idle watches of a connection
+    void append_hold_if_due(Instant now, EndpointId endpoint);
+    void hold_answered(Instant now, EndpointId from, const wire::Reply& reply);
+    void tick_hold(Instant now, EndpointId endpoint);
+    void abandon_hold(EndpointId endpoint);
+
     // session_members.cc: where the members are
     [[nodiscard]] bool may_refresh() const;
     void refresh_members(Instant now);
@@ -195,8 +215,11 @@ class Session {
     bool frame_has_call_ = false;    // beside what the session asks for itself
     SharedIdentity frame_identity_;  // of the last call in the frame
     std::uint64_t bytes_ = 0;
-    std::size_t watches_ = 0;  // under way
+    std::size_t watches_ = 0;            // under way
+    std::size_t holdable_watches_ = 0;   // of those
+    std::size_t cancelled_watches_ = 0;  // since the holds were last restarted
     std::uint64_t bad_replies_ = 0;
+    Instant local_node_awaited_until_{};  // by watches that no other node can continue
 
     EndpointId probe_about_;  // has an overdue call; none: no probe waits to be sent
     EndpointId probe_to_;     // gets that probe, or got the last one

@@ -63,6 +63,7 @@ void Session::leave_deposed(Instant now, const Header& news) {
         if (oldest == nullptr || oldest->sent_in_term >= news.term) continue;
 
         endpoints_.suspect(endpoint, now + options_.try_timeout);
+        abandon_hold(endpoint);
         for (Slot next = lists(endpoint).sent.head; next != no_slot;) {
             const Slot slot = next;
             next = calls_[slot].next;

@@ -7,6 +7,8 @@
 #include "client/session.h"
 
 namespace kvbus::client {
+
+constexpr Duration local_node_patience = std::chrono::seconds{20};
 namespace {
 
 constexpr unsigned backoff_doublings_max = 16;
@@ -42,8 +44,9 @@ void Session::leave(EndpointId endpoint, std::string_view reason) {
     check_.disconnected(endpoint);
     for (const Slot slot : calls_.take_all(lists(endpoint).sent))
         unanswered(slot);
+    abandon_hold(endpoint);
     for (const Slot slot : calls_.take_all(lists(endpoint).pinned))
-        fail(slot, failure_to_reach(endpoint, endpoints_));
+        calls_[slot].only ? fail(slot, failure_to_reach(endpoint, endpoints_)) : try_again(slot);
 }
 
 void Session::refused_by(EndpointId endpoint, std::string_view reason) {
@@ -73,7 +76,10 @@ void Session::answered(Instant now, EndpointId from, wire::Reply&& reply) {
     const bool ours = !check_.has_passed() || endpoints_.learn(from, reply.head.header, refusal);
     if (!ours && (slot == no_slot || !calls_[slot].only)) return drop_foreign(now, from);
     if (endpoints_.leader_unplaced()) refresh_members_soon();
+    if (from == endpoints_.connected_local() && reply.head.header.leader)
+        local_node_awaited_until_ = now + local_node_patience;
     if (reply.head.id == no_call) return heard_unasked(now, from, reply);
+    if (reply.head.id == hold_request_id) return hold_answered(now, from, reply);
     if (slot == no_slot) return;  // settled before, by another try or by its deadline
 
     Call& call = calls_[slot];
@@ -111,6 +117,15 @@ void Session::refused(Instant now, Slot slot, Error error) {
     calls_.remove(slot);
     call.outstanding = false;
     if (call.only) return fail(slot, std::move(error));
+    // The local node may not have applied a new user or password yet.
+    const bool is_local_try =
+        call.tries == 1 && call.operation.is_local_read() && call.asked == endpoints_.local(now);
+    if (is_local_try && error.code == Code::unauthenticated) return try_again(slot);
+    // Only the node that has served a watch keeps its compacted events, and may just be stalled.
+    const EndpointId local = endpoints_.connected_local();
+    if (error.code == Code::compacted && call.operation.resumes_watch() && local && call.asked != local &&
+        now < local_node_awaited_until_)
+        return calls_.append(lists(local).pinned, slot, call.deadline);
     if (!worth_another_try(error.code)) return fail(slot, failure_from_answer(call, error));
 
     if (error.code == Code::outcome_unknown) call.maybe_applied = true;
@@ -182,6 +197,7 @@ void Session::tick_sent(Instant now, EndpointId endpoint) {
             unanswered(slot);
         }
     }
+    tick_hold(now, endpoint);
     plan_probe(now, endpoint);
 }
 
@@ -189,7 +205,8 @@ Instant Session::deadline() const {
     if (!completions_.empty()) return Instant{};
     Instant earliest = std::min({queued_.earliest, held_.earliest, backoff_.earliest, check_.deadline()});
     for (const Lists& endpoint : lists_) {
-        earliest = std::min({earliest, endpoint.pinned.earliest, endpoint.sent.earliest, endpoint.probe_at});
+        earliest = std::min({earliest, endpoint.pinned.earliest, endpoint.sent.earliest, endpoint.probe_at,
+                             endpoint.hold.due});
     }
     if (may_refresh()) earliest = std::min(earliest, refresh_at_);
     return earliest;
@@ -197,6 +214,7 @@ Instant Session::deadline() const {
 
 // What was sent there did nothing in our cluster.
 void Session::drop_foreign(Instant now, EndpointId endpoint) {
+    abandon_hold(endpoint);
     for (const Slot slot : calls_.take_all(lists(endpoint).sent)) {
         if (calls_[slot].only) {
             calls_.append(lists(endpoint).sent, slot, calls_[slot].deadline);

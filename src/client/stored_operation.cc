@@ -11,7 +11,15 @@ Result<void> StoredOperation::store(const Operation& operation) {
     // A request that fits no message would hold up all calls behind it.
     if (bytes() > wire::limits::request_bytes_max)
         return wire::too_large("request", bytes(), wire::limits::request_bytes_max);
-    if (const auto* watch = std::get_if<wire::WatchRequest>(&operation)) {
+    may_be_held_ = resumes_watch_ = false;
+    is_local_read_ = type() == wire::RequestType::range;
+    if (type() == wire::RequestType::txn) {
+        is_local_read_ =
+            machine::only_reads(std::get<machine::Txn>(std::get<machine::Command>(operation).operation));
+    } else if (const auto* watch = std::get_if<wire::WatchRequest>(&operation)) {
+        may_be_held_ = watch->may_be_held;
+        resumes_watch_ = watch->resumes;
+        is_local_read_ = watch->from.value != 0;
         watch_from_ = watch->from;
         watch_offset_ = watch->offset;
     }

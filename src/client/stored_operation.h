@@ -24,6 +24,11 @@ class StoredOperation : private wire::EncodedRequest {
     using EncodedRequest::bytes;
     using EncodedRequest::is_write;
     [[nodiscard]] bool is_watch() const { return type() == wire::RequestType::watch; }
+    [[nodiscard]] bool may_be_held() const { return may_be_held_; }
+    [[nodiscard]] bool resumes_watch() const { return resumes_watch_; }
+    // Whether any node serves it from its own state. A watch from now on is not such a read: a node that lags
+    // would begin it with writes that were acknowledged before.
+    [[nodiscard]] bool is_local_read() const { return is_local_read_; }
     [[nodiscard]] bool is_campaign() const { return type() == wire::RequestType::campaign; }
     [[nodiscard]] bool is_member_change() const { return type() == wire::RequestType::member_change; }
 
@@ -40,6 +45,9 @@ class StoredOperation : private wire::EncodedRequest {
   private:
     Revision watch_from_;
     std::uint64_t watch_offset_ = 0;
+    bool may_be_held_ = false;
+    bool resumes_watch_ = false;
+    bool is_local_read_ = false;
 };
 
 }  // namespace kvbus::client

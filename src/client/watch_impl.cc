@@ -16,6 +16,7 @@ Watch::Impl::Impl(std::shared_ptr<client::LoopGate> gate, std::string_view key, 
     : gate_(std::move(gate)),
       entered_(gate_->watches().try_take()),
       pace_(pace),
+      may_be_held_(!options.progress),
       place_(key, options),
       tell_(std::move(tell)) {}
 
@@ -49,21 +50,35 @@ void Watch::Impl::next() {
         client::OnWatchAnswer([self = shared_from_this()](Result<client::WatchAnswer> answer) {
             self->answered(std::move(answer));
         });
-    const Result<void> sent =
-        (place_.has_begun() ? later_gate_ : gate_)
-            ->enqueue(place_.request(), done, {.timeout = request_timeout, .background = true});
+    wire::WatchRequest request = place_.request();
+    request.may_be_held = may_be_held_ && request.from && !request.no_wait;
+    is_asking_ = request.may_be_held;
+    const Result<void> sent = (place_.has_begun() ? later_gate_ : gate_)
+                                  ->enqueue(request, done, {.timeout = request_timeout, .background = true});
     if (!sent.ok()) fail(sent.error());
 }
 
+void Watch::Impl::next_and_go_on() {
+    pace_ = Pace::automatic;
+    next();
+}
+
+void Watch::Impl::cancel() {
+    tell_.cancel();
+    if (is_asking_.exchange(false)) gate_->note_cancelled_watch();
+}
+
 void Watch::Impl::answered(Result<client::WatchAnswer> answer) {
+    is_asking_ = false;
     if (!answer.ok()) {
         if (client::is_final(answer.error().code)) return fail(answer.error());
         return next();
     }
     std::optional<WatchBatch> batch = place_.advance(answer->header, std::move(answer->reply));
     end_wait();
+    const bool goes_on = !batch || pace_ == Pace::automatic;  // once told, another thread may change the pace
     if (batch) tell_(std::move(*batch));
-    if (!batch || pace_ == Pace::automatic) next();
+    if (goes_on) next();
 }
 
 // --- the handle ------------------------------------------------------------------------------------------

@@ -4,6 +4,7 @@
 // Any thread may own it. Always true: at most one request is under way; after cancel() nothing is told.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <future>
@@ -30,15 +31,19 @@ class Watch::Impl : public std::enable_shared_from_this<Watch::Impl> {
          OnWatch tell);
     ~Impl();
 
-    // Both before start(). The second gate is used from the second batch on.
+    [[nodiscard]] static Impl& of(Watch& watch) { return *watch.impl_; }
+
+    // These three before start(). The second gate is used from the second batch on.
+    void allow_hold() { may_be_held_ = true; }  // though it reports progress
     void resume() { place_.resume(); }
     void continue_through(std::shared_ptr<client::LoopGate> gate) { later_gate_ = std::move(gate); }
     void start();
     // False: the watch neither knows its first revision nor has failed within that time.
     [[nodiscard]] bool await_revision(Duration timeout);
     void next();
+    void next_and_go_on();  // with Pace::automatic
     // Waits for a `tell` that is running, unless called in it.
-    void cancel() { tell_.cancel(); }
+    void cancel();
 
     // Other callbacks that end with the watch.
     template <class F>
@@ -56,6 +61,8 @@ class Watch::Impl : public std::enable_shared_from_this<Watch::Impl> {
     std::shared_ptr<client::LoopGate> later_gate_ = gate_;
     bool entered_;
     Pace pace_;
+    bool may_be_held_;
+    std::atomic<bool> is_asking_ = false;  // by a request that may be held
     client::WatchPlace place_;
     std::optional<std::promise<void>> revision_known_;  // only while it is not
     std::future<void> revision_wait_;

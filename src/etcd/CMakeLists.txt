@@ -30,7 +30,7 @@ kvbus_library(etcd
           rpc/codec.cc rpc/errors.cc rpc/methods.cc rpc/router.cc rpc/workers.cc services/auth.cc services/cluster.cc
           services/election.cc services/kv.cc services/lease.cc services/login.cc services/maintenance.cc
           services/observer.cc services/translation.cc snapshot/snapshot_file.cc snapshot/snapshot_stream.cc
-          watch/relayed_watch.cc watch/watch_cursor.cc watch/watch_stream.cc
+          watch/encoded_events.cc watch/feeds.cc watch/relayed_watch.cc watch/watch_cursor.cc watch/watch_stream.cc
           replies/reply_budget.cc replies/large_reply.cc replies/sending.cc
           ranges/paged_calls.cc ranges/pager.cc ranges/range_reader.cc ranges/range_stream.cc ranges/reply_filler.cc
   DEPENDS kvbus_etcd_http kvbus_etcd_messages kvbus_bolt kvbus_client_extensions kvbus_config kvbus_process kvbus_listener

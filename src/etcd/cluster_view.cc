@@ -1,6 +1,7 @@
 #include "etcd/cluster_view.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/clock.h"
 
@@ -20,7 +21,7 @@ void ClusterView::note(const Header& header) {
     header_.cluster = header.cluster;
     header_.term = std::max(header_.term, header.term);
     header_.revision = std::max(header_.revision, header.revision);
-    if (!knows_own_node_) header_.node = header.node;
+    if (!own_status_) header_.node = header.node;
     if (!header.leader) return;
     header_.leader = header.leader;
     leader_seen_ = monotonic_now();
@@ -31,41 +32,60 @@ void ClusterView::note(const EndpointStatus& status) {
     if (status.endpoint == own_endpoint_) own_node_is_foreign_ = is_foreign;
     if (is_foreign) return;
     note(status.header);
-    if (status.header.leader == status.header.node) state_bytes_ = status.memory_bytes;
-    Probe& probe = probes_[status.endpoint];
-    probe.answered = monotonic_now();
-    probe.status = status;
+    if (status.header.leader) state_bytes_ = status.memory_bytes;
+    note_answer();
     if (status.endpoint != own_endpoint_) return;
+    own_status_ = status;
+    own_answered_ = any_answered_;
     header_.node = status.header.node;
-    knows_own_node_ = true;
 }
 
-void ClusterView::tick(Instant now) {
-    if (now < next_probes_) return;
+bool ClusterView::tick(Instant now) {
+    if (now < next_probes_) return false;
     next_probes_ = now + probe_interval;
-    std::erase_if(probes_, [&](const auto& each) {
-        return !each.second.is_under_way && now - each.second.answered > answer_lasts;
-    });
-    probe_members();
-    probe(own_endpoint_);
-    for (const Member& member : members_)
-        if (!member.client_url.empty()) probe(member.client_url);
+    if (asks_own_node_ || own_status() == nullptr || !own_status_->header.leader) probe_other_node();
+    probe_own_node();
+    return true;
 }
 
-void ClusterView::probe_members() {
-    if (std::exchange(asks_for_members_, true)) return;
-    client_.members_async(tasks_.on_loop([this](Result<MemberList>& list) {
-        asks_for_members_ = false;
+void ClusterView::probe_own_node() {
+    if (std::exchange(asks_own_node_, true)) return;
+    ask_status(own_endpoint_, [this](bool has_answered) {
+        asks_own_node_ = false;
+        if (!has_answered) probe_other_node();
+    });
+}
+
+void ClusterView::ask_status(const std::string& endpoint, std::function<void(bool has_answered)> done) {
+    client_.status_async(endpoint,
+                         tasks_.on_loop([this, done = std::move(done)](const Result<EndpointStatus>& status) {
+                             if (status) note(*status);
+                             done(status.ok());
+                         }));
+}
+
+// The client library chooses the node: the leader, if it can.
+void ClusterView::probe_other_node() {
+    if (std::exchange(asks_other_node_, true)) return;
+    client_.members_async(tasks_.on_loop([this](const Result<MemberList>& list) {
+        asks_other_node_ = false;
         if (!list) return note_outage(list.error());
-        if (!std::exchange(outage_, {}).empty()) log_info("kvetcd reaches its cluster again");
         note(list->header);
-        members_ = std::move(list->members);
+        note_answer();
+        const auto member = std::ranges::find(list->members, list->header.node, &Member::id);
+        if (member != list->members.end() && !member->client_url.empty())
+            ask_status(member->client_url, [](bool) {});
     }));
+}
+
+void ClusterView::note_answer() {
+    any_answered_ = monotonic_now();
+    if (!std::exchange(outage_, {}).empty()) log_info("kvetcd reaches its cluster again");
 }
 
 // Clients' revisions, leases and tokens belong to the former cluster, so their connections must end.
 void ClusterView::note_outage(const Error& error) {
-    if (!statuses().empty()) return;
+    if (hears_any_node()) return;
     outage_ = error.message;
     if (error.code == Code::wrong_cluster || own_node_is_foreign_) {
         fatal_error_ = Error{Code::wrong_cluster,
@@ -79,29 +99,16 @@ void ClusterView::note_outage(const Error& error) {
     }
 }
 
-void ClusterView::probe(const std::string& endpoint) {
-    if (std::exchange(probes_[endpoint].is_under_way, true)) return;
-    client_.status_async(endpoint, tasks_.on_loop([this, endpoint](const Result<EndpointStatus>& status) {
-        probes_[endpoint].is_under_way = false;
-        if (status) note(*status);
-    }));
+const EndpointStatus* ClusterView::own_status() const {
+    return own_status_ && monotonic_now() - own_answered_ < answer_lasts ? &*own_status_ : nullptr;
 }
 
-bool ClusterView::hears_own_node() const {
-    return knows_own_node_ && statuses().contains(header_.node);
+bool ClusterView::hears_any_node() const {
+    return monotonic_now() - any_answered_ < answer_lasts;
 }
 
 bool ClusterView::has_leader() const {
     return time_without_leader(monotonic_now()) < answer_lasts;
-}
-
-std::map<NodeId, const EndpointStatus*> ClusterView::statuses() const {
-    const Instant now = monotonic_now();
-    std::map<NodeId, const EndpointStatus*> statuses;
-    for (const auto& [endpoint, probe] : probes_)
-        if (probe.status && now - probe.answered < answer_lasts)
-            statuses[probe.status->header.node] = &*probe.status;
-    return statuses;
 }
 
 }  // namespace kvbus::etcd

@@ -60,6 +60,8 @@ Gateway::Gateway(const Options& given)
       cluster(client, tasks, options.endpoints.front()),
       certificate_users(client, root, tasks, workers) {
     if (!options.root_key.empty()) root.emplace(client_options(options, options.root_key));
+    client::read_locally(client);
+    if (root) client::read_locally(*root);
 }
 
 Result<void> Gateway::await_cluster() {
@@ -87,7 +89,10 @@ bool Gateway::has_quota_for(std::size_t bytes) {
 }
 
 void Gateway::tick(Instant now) {
-    cluster.tick(now);
+    // Only a reply tells a client that its local node is up to date again.
+    if (cluster.tick(now) && root)
+        client::read_serializable(*root, "health", {.count_only = true}, {.url = cluster.own_endpoint()},
+                                  [](const Result<GetResult>&) {});
     for (Call* call : timed_calls)
         call->check_deadline(now);
     if (reply_budget.has_come_to_rest()) (void)workers.add(return_free_heap);

@@ -19,6 +19,7 @@
 #include "etcd/rpc/gathering.h"
 #include "etcd/rpc/workers.h"
 #include "etcd/tasks.h"
+#include "etcd/watch/feeds.h"
 
 namespace kvbus::etcd {
 
@@ -47,8 +48,8 @@ struct Gateway {
     void end_lasting_calls();  // the server stops
 
     const Options& options;
-    std::size_t held_bytes = 0;                  // of requests that are not whole, or wait
-    std::atomic<std::size_t> relayed_bytes = 0;  // of events on their way to the loop thread; any thread
+    std::size_t held_bytes = 0;  // of requests that are not whole, or wait
+    Feeds feeds;
     std::size_t watches = 0;
     std::atomic<int> snapshots = 0;  // that are made or sent; any thread
     Admission<Call> admission{admitted_calls_max, admitted_bytes_max};

@@ -11,14 +11,14 @@ bool has_parameter(std::string_view query, const std::string& parameter) {
 
 // In etcd's words; empty when all is well.
 std::string trouble_of(const ClusterView& cluster, std::string_view query) {
-    const auto statuses = cluster.statuses();
-    if (const auto own = statuses.find(cluster.header().node); own != statuses.end()) {
-        for (const Alarm& alarm : own->second->alarms) {
+    if (const EndpointStatus* own = cluster.own_status()) {
+        for (const Alarm& alarm : own->alarms) {
             const std::string name(etcd_name_of(alarm));
             if (!has_parameter(query, "exclude=" + name)) return "ALARM " + name;
         }
     }
-    if (cluster.has_leader() || (has_parameter(query, "serializable=true") && !statuses.empty())) return "";
+    if (cluster.has_leader() || (has_parameter(query, "serializable=true") && cluster.hears_any_node()))
+        return "";
     return "RAFT NO LEADER";
 }
 
@@ -32,13 +32,11 @@ std::string metrics_of(const Gateway& gateway) {
     std::string text =
         gauge("etcd_server_has_leader", "1 while the cluster has a leader.", cluster.has_leader() ? 1 : 0) +
         gauge("etcd_debugging_mvcc_watcher_total", "Watches of this kvetcd's clients.", gateway.watches);
-    const auto statuses = cluster.statuses();
-    const auto own = statuses.find(cluster.header().node);
-    if (own == statuses.end()) return text;
-    const EndpointStatus& status = *own->second;
+    if (cluster.own_status() == nullptr) return text;
+    const EndpointStatus& status = *cluster.own_status();
     return text +
            gauge("etcd_server_is_leader", "1 while this node leads.",
-                 status.header.leader == own->first ? 1 : 0) +
+                 status.header.leader == status.header.node ? 1 : 0) +
            gauge("etcd_mvcc_db_total_size_in_bytes", "Log and snapshots on this node's disk.",
                  status.disk_bytes) +
            gauge("etcd_debugging_mvcc_keys_total", "Keys in the store.", status.keys);

@@ -80,6 +80,8 @@ class Answers {
     // False: the client leaves too much unread for a reply of this size, and the request was refused.
     [[nodiscard]] bool admit_reply(const Asker& asker, std::size_t bytes = 0);
 
+    [[nodiscard]] bool take_loss(const Route& route) { return port_.take_loss(route); }
+
     // Under memory pressure only a few bytes may be in flight, or one large request.
     void throttle(bool is_throttled) { is_throttled_ = is_throttled; }
     [[nodiscard]] bool is_throttling() const {

@@ -123,6 +123,7 @@ void Node::State::serve(Instant now, Asker asker, Instant deadline, wire::Reques
         [&](wire::AuthRequest& auth) { reads.serve_read(std::move(asker), deadline, auth); },
         [&](wire::LoginRequest& login) { reads.serve_read(std::move(asker), deadline, login); },
         [&](wire::WatchRequest& watch) { reads.serve_watch(std::move(asker), deadline, watch); },
+        [&](wire::HoldWatchesRequest& hold) { reads.serve_hold(now, asker, hold); },
         [&](wire::SnapshotRequest& snapshot) {
             if (config.keys) audit.answered(asker, "snapshot save");
             reads.serve_snapshot(std::move(asker), deadline, snapshot);

@@ -20,6 +20,7 @@ struct Asker {
     wire::RequestType type = wire::RequestType::put;
     bool asks_once = false;     // forwarded, and no repeated frame asks for the same again
     bool is_anonymous = false;  // a gateway's client without a user; `by` is the gateway
+    std::uint32_t hold = 0;     // of a watch (reads/watch_holds.h); 0: none
     CredentialId by{};          // none: it came through a port without keys
     Ticket ticket{};            // none: it was forwarded
     Blob gateways_client{};     // its host

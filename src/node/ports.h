@@ -126,6 +126,9 @@ class Replies {
     // large one when all clients together leave too much.
     [[nodiscard]] virtual bool has_room(const Route& /*route*/, std::size_t /*bytes*/) const { return true; }
 
+    // Whether a reply to this connection was dropped since the last call.
+    [[nodiscard]] virtual bool take_loss(const Route& /*route*/) { return false; }
+
     virtual void conserve_memory(bool /*conserves*/) {}  // has_room() allows less meanwhile
     [[nodiscard]] virtual std::uint64_t buffered_bytes() const { return 0; }
     [[nodiscard]] virtual std::vector<OpenConnection> connections() const { return {}; }

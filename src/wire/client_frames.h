@@ -60,6 +60,7 @@ enum class RequestType : std::uint8_t {
     use_token = 28,
     defragment = 29,
     lease_checkpoint = 30,
+    hold_watches = 31,
 };
 constexpr RequestType unknown_type{};  // in a reply to a request whose type could not be read
 
@@ -93,6 +94,15 @@ struct WatchRequest {
     bool no_wait = false;         // answer at once with what there is
     std::uint64_t bytes_max = 0;  // of the events' keys and values in one reply; 0: the node's default
     bool resumes = false;  // a watch in progress, which may read compacted events that the node still holds
+    bool may_be_held = false;  // beyond its timeout, while the connection has a hold
+};
+
+// Begins or renews the connection's *hold*, which lets any number of idle watches wait without asking again.
+struct HoldWatchesRequest {
+    bool restarts = false;  // end the present hold first
+};
+struct HoldWatchesReply {
+    bool goes_on = false;  // false: the watches that were sent before this request are held no longer
 };
 
 // A snapshot of the answering node's own machine, for a backup: answered once there is one that is no older
@@ -155,7 +165,7 @@ using RequestBody =
     std::variant<machine::Command, RangeRequest, StatusRequest, MembersRequest, LeaseStatusRequest,
                  LeasesRequest, WatchRequest, SnapshotRequest, SnapshotChunkRequest, MemberChange, Addressee,
                  AuthRequest, LoginRequest, Bearer, ConnectionsRequest, SettingsRequest, UsageRequest,
-                 DefragmentRequest>;
+                 DefragmentRequest, HoldWatchesRequest>;
 
 struct Request {
     std::uint64_t id = 0;          // chosen by the client, echoed in the reply
@@ -265,6 +275,7 @@ void append_login_reply(std::string& out, const ReplyHead& head, const LoginRepl
 void append_connections_reply(std::string& out, const ReplyHead& head, const ConnectionList& list);
 void append_settings_reply(std::string& out, const ReplyHead& head, const SettingList& list);
 void append_usage_reply(std::string& out, const ReplyHead& head, const UsagePart& part);
+void append_hold_watches_reply(std::string& out, const ReplyHead& head, const HoldWatchesReply& reply);
 
 // Without a manifest: there is no snapshot yet.
 void append_snapshot_reply(std::string& out, const ReplyHead& head, Index at_least,
@@ -339,7 +350,7 @@ struct Reply {
     ReplyHead head;
     std::variant<Error, machine::Outcome, machine::RangeAnswer, NodeStatus, MembersReply, LeaseStatusReply,
                  std::vector<LeaseId>, WatchReply, SnapshotReply, SnapshotChunkReply, AuthResult, LoginReply,
-                 ConnectionList, SettingList, UsagePart>
+                 ConnectionList, SettingList, UsagePart, HoldWatchesReply>
         body;
 };
 

@@ -180,6 +180,10 @@ void append_usage_reply(std::string& out, const ReplyHead& head, const UsagePart
     append_reply(out, head, part);
 }
 
+void append_hold_watches_reply(std::string& out, const ReplyHead& head, const HoldWatchesReply& reply) {
+    append_reply(out, head, reply);
+}
+
 std::size_t answer_bytes_max(const machine::Answer& answer) {
     return array_bytes_max([&](auto& io) { fields(io, answer); });
 }

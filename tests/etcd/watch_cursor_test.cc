@@ -10,35 +10,44 @@ namespace {
 using testing::ElementsAre;
 using Revisions = std::vector<std::uint64_t>;
 
-WatchBatch batch_of(const Revisions& revisions, std::uint64_t next) {
-    WatchBatch batch{.next = Revision{next}};
+WatchCursor::Step advance(WatchCursor& cursor, const Revisions& revisions, std::uint64_t next,
+                          Revision last = {}) {
+    std::vector<WatchEvent> events;
     for (const std::uint64_t revision : revisions)
-        batch.events.push_back({.kv = {.key = "k", .mod_revision = Revision{revision}}});
-    return batch;
+        events.push_back({.kv = {.key = "k", .mod_revision = Revision{revision}}});
+    return cursor.advance(encode_events(events), Revision{next}, last);
 }
 
 std::vector<Revisions> told(const WatchCursor::Step& step) {
     std::vector<Revisions> replies;
-    for (const pb::WatchReply& reply : step.replies) {
+    for (const WatchCursor::Reply& reply : step.replies) {
+        pb::WatchReply decoded;
+        EXPECT_TRUE(decoded.ParseFromString(reply.events));
         replies.emplace_back();
-        for (const pb::Event& event : reply.events())
+        for (const pb::Event& event : decoded.events())
             replies.back().push_back(event.kv().mod_revision());
-        EXPECT_EQ(reply.header().revision(), replies.back().back());
+        EXPECT_EQ(reply.revision.value, replies.back().back());
     }
     return replies;
 }
 
 TEST(WatchCursor, TellsThePastTogetherAndLaterRevisionsEachAlone) {
     WatchCursor cursor({}, Revision{2}, Revision{3});
-    EXPECT_THAT(told(cursor.advance(batch_of({2, 3, 4, 4, 5}, 6))),
+    EXPECT_THAT(told(advance(cursor, {2, 3, 4, 4, 5}, 6)),
                 ElementsAre(Revisions{2, 3}, Revisions{4, 4}, Revisions{5}));
 }
 
 TEST(WatchCursor, HoldsARevisionBackUntilItIsWhole) {
     WatchCursor cursor({}, Revision{2}, Revision{1});
-    EXPECT_THAT(told(cursor.advance(batch_of({2, 3}, 3))), ElementsAre(Revisions{2}));
-    EXPECT_THAT(told(cursor.advance(batch_of({3}, 3))), ElementsAre());
-    EXPECT_THAT(told(cursor.advance(batch_of({}, 4))), ElementsAre(Revisions{3, 3}));
+    EXPECT_THAT(told(advance(cursor, {2, 3}, 3)), ElementsAre(Revisions{2}));
+    EXPECT_THAT(told(advance(cursor, {3}, 3)), ElementsAre());
+    EXPECT_THAT(told(advance(cursor, {}, 4)), ElementsAre(Revisions{3, 3}));
+}
+
+TEST(WatchCursor, SkipsWhatASharedFeedRepeats) {
+    WatchCursor cursor({}, Revision{5}, Revision{1});
+    EXPECT_THAT(told(advance(cursor, {3, 4}, 4)), ElementsAre());
+    EXPECT_THAT(told(advance(cursor, {4, 5}, 6)), ElementsAre(Revisions{5}));
 }
 
 // As a stream does it: the watch begins again after a cut, and whenever it likes.
@@ -53,7 +62,7 @@ TEST(WatchCursor, TellsEachEventOnceWhereverItIsCutOrBegunAgain) {
             const auto end = place + std::min<std::ptrdiff_t>(history.end() - place,
                                                               static_cast<std::ptrdiff_t>(random.below(6)));
             const Revision last{random.below(3) == 0 ? cursor.next().value - 1 + random.below(3) : 0};
-            const auto step = cursor.advance(batch_of({place, end}, end == history.end() ? 20 : *end), last);
+            const auto step = advance(cursor, {place, end}, end == history.end() ? 20 : *end, last);
             for (const Revisions& reply : told(step)) {
                 ASSERT_TRUE(seen.empty() || seen.back() < reply.front());
                 ASSERT_TRUE(!last || reply.back() <= last.value);

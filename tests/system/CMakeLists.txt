@@ -146,7 +146,7 @@ kvbus_python_test(security_renewal system -m unittest security.renewal_test.Rene
 foreach(part keys strangers)
   kvbus_python_test(security_${part} system -m unittest security.${part}_test)
 endforeach()
-foreach(part api trouble moving)
+foreach(part api trouble moving local_reads)
   kvbus_python_test(etcd_${part} system -m unittest etcd_api.${part}_test FIXTURES etcd)
 endforeach()
 set(large_replies Memory Budget Ranges Writes Stop)

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "client/extensions.h"
 #include "etcd/etcd.pb.h"
@@ -74,6 +75,7 @@ void Call::act_as(const CertificateUsers::Identity& identity) {
     is_anonymous_ = identity.token.empty() && !is_root_;
     as_caller_ = client::acting_as(is_root_ ? *gateway_.root : gateway_.client,
                                    {identity.token, host_, is_anonymous_});
+    if (method_.open != nullptr) credential_ = (is_root_ ? "root " : "token ") + identity.token;
     if (method_.open != nullptr && !identity.token.empty())
         on_stream_ =
             client::acting_as(gateway_.client, {.token = identity.token, .host = host_, .is_stream = true});
@@ -266,6 +268,15 @@ void Call::send_message(const Message& message) {
     if (!head_.is_grpc && !method_.has_reply_stream) return responder_->respond(200, Content::json, bytes);
     begin_response();
     head_.is_grpc ? responder_->write(bytes) : responder_->write(R"({"result":)" + bytes + "}\n");
+}
+
+void Call::send_with_fields(Message& message, std::string_view fields) {
+    if (head_.is_grpc) {
+        send_encoded(grpc_frame_of(message, fields.size()));
+        return send_encoded(fields);
+    }
+    KV_CHECK(message.MergeFromString(std::string(fields)));
+    send_message(message);
 }
 
 void Call::send_encoded(std::string_view bytes) {

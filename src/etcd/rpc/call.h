@@ -58,6 +58,8 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     [[nodiscard]] Client& client() { return on_stream_ ? *on_stream_ : token_client(); }
     [[nodiscard]] Client& token_client() { return as_caller_ ? *as_caller_ : gateway_.client; }
     [[nodiscard]] const std::string& host() const { return host_; }
+    // Of a stream. Streams with the same one have the same permissions.
+    [[nodiscard]] const std::string& credential() const { return credential_; }
     // For what kvetcd answers itself. A node checks the caller against the rule of that name in
     // wire/access/rules.h, and audits a refusal, which ends the call.
     void authorize(std::string_view rule, std::function<void()> then);
@@ -76,6 +78,12 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void send(Reply&& reply) {
         if constexpr (requires { reply.mutable_header(); }) complete(*reply.mutable_header());
         send_message(reply);
+    }
+    // The same, with further fields of the reply that are encoded already.
+    template <class Reply>
+    void send(Reply&& reply, std::string_view fields) {
+        complete(*reply.mutable_header());
+        send_with_fields(reply, fields);
     }
     template <class Reply>
     void answer(Reply&& reply) {
@@ -156,6 +164,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void account();
 
     void send_message(const Message& message);
+    void send_with_fields(Message& message, std::string_view fields);
     void begin_response();
     void send_status(const Status& status);
     void release();
@@ -168,6 +177,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     RequestHead head_;
     std::string host_;
     std::string certificate_name_;
+    std::string credential_;
     std::shared_ptr<ReadWindow<Call>> reads_;
     Responder* responder_;
     MessageReader reader_;

@@ -63,10 +63,10 @@ std::optional<Status> parse_json(std::string_view text, Message& message) {
                       parsed.message().as_string()};
 }
 
-std::string grpc_frame_of(const Message& message) {
+std::string grpc_frame_of(const Message& message, std::size_t more_bytes) {
     const std::size_t size = message.ByteSizeLong();
     std::string frame(grpc_prefix_bytes + size, '\0');
-    wire::store_big_endian(frame.data() + 1, static_cast<std::uint32_t>(size));
+    wire::store_big_endian(frame.data() + 1, static_cast<std::uint32_t>(size + more_bytes));
     message.SerializeWithCachedSizesToArray(
         reinterpret_cast<std::uint8_t*>(frame.data() + grpc_prefix_bytes));
     return frame;

@@ -19,7 +19,8 @@ using Message = google::protobuf::Message;
 [[nodiscard]] std::optional<Status> parse_binary(std::string_view bytes, Message& message);
 [[nodiscard]] std::optional<Status> parse_json(std::string_view text, Message& message);
 
-[[nodiscard]] std::string grpc_frame_of(const Message& message);  // with its prefix
+// With its prefix, which also counts `more_bytes` of fields that are sent behind it.
+[[nodiscard]] std::string grpc_frame_of(const Message& message, std::size_t more_bytes = 0);
 [[nodiscard]] std::string json_of(const Message& message);
 [[nodiscard]] std::string json_of(const Status& error);
 [[nodiscard]] std::string json_in_stream_of(const Status& error);

@@ -44,9 +44,10 @@ void answer_range(Call& call, const std::string& key, const GetOptions& options,
     range_in_pages(call, key, options);
 }
 
-// Asks the node that the client library chooses. While this machine is cut off from that node, the node
-// beside this kvetcd answers. If the answer is older than a revision that a client was told here,
-// `linearizable` is called instead of `use`, so reads at one endpoint never go backwards.
+// Asks the node that the client library chooses, which is another one while the node beside this kvetcd has
+// no leader. If this machine is cut off from that other node, the one beside it answers after all. If the
+// answer is older than a revision that a client was told here, `linearizable` is called instead of `use`, so
+// reads at one endpoint never go backwards.
 template <class Value>
 struct SerializableRead {
     Call& call;
@@ -58,8 +59,8 @@ struct SerializableRead {
         ask({.timeout = leader_patience}, [read = *this](Result<Value>& result) {
             if (read.is_current(result)) return read.use(result);
             const ClusterView& cluster = read.call.gateway().cluster;
-            read.ask(cluster.hears_own_node() ? client::ReadTarget{.url = cluster.own_endpoint()}
-                                              : client::ReadTarget{},
+            read.ask(cluster.own_status() != nullptr ? client::ReadTarget{.url = cluster.own_endpoint()}
+                                                     : client::ReadTarget{},
                      [read](Result<Value>& second) {
                          read.is_current(second) ? read.use(second) : read.linearizable();
                      });

@@ -1,5 +1,8 @@
 // The services Maintenance and Health. They tell of the node beside this kvetcd.
 #include <algorithm>
+#include <map>
+#include <memory>
+#include <vector>
 
 #include "client/extensions.h"
 #include "etcd/pages.h"
@@ -43,6 +46,45 @@ void ask_own_node(Call& call, Client& client, Use use) {
                             use(*status);
                         }));
 }
+
+// Asks all members at once. One that does not answer soon has no alarms to tell.
+struct AlarmList {
+    static constexpr Duration patience = std::chrono::milliseconds{500};
+
+    static void ask(const std::shared_ptr<AlarmList>& list, const std::vector<Member>& members) {
+        Gateway& gateway = list->call.gateway();
+        list->unanswered = members.size();
+        for (const Member& member : members) {
+            const bool is_own =
+                member.id == gateway.cluster.header().node && gateway.cluster.own_status() != nullptr;
+            client::status_async(
+                gateway.client, is_own ? gateway.cluster.own_endpoint() : member.client_url, patience,
+                list->call.on_result([list, node = member.id](const Result<EndpointStatus>& status) {
+                    if (status && status->header.node == node) list->by_node[node] = status->alarms;
+                    if (--list->unanswered == 0) list->answer();
+                }));
+        }
+        if (members.empty()) list->answer();
+    }
+
+    void answer() {
+        pb::AlarmsReply reply;
+        for (const auto& [node, alarms] : by_node) {
+            for (const Alarm& raised : alarms) {
+                if (wanted != pb::Alarm::NONE && wanted != type_of(raised)) continue;
+                pb::Alarm& told = *reply.add_alarms();
+                told.set_memberid(node.value);
+                told.set_alarm(type_of(raised));
+            }
+        }
+        call.answer(reply);
+    }
+
+    Call& call;
+    pb::Alarm::Type wanted;
+    std::size_t unanswered = 0;
+    std::map<NodeId, std::vector<Alarm>> by_node{};
+};
 
 pb::HealthReply serving() {
     pb::HealthReply reply;
@@ -95,16 +137,10 @@ void alarm(Call& call, pb::AlarmRequest& request) {
                 return call.finish({GrpcCode::unimplemented, "only a node raises an alarm"});
             call.answer(pb::AlarmsReply{});
         });
-    pb::AlarmsReply reply;
-    for (const auto& [node, status] : call.gateway().cluster.statuses()) {
-        for (const Alarm& raised : status->alarms) {
-            if (request.alarm() != pb::Alarm::NONE && request.alarm() != type_of(raised)) continue;
-            pb::Alarm& told = *reply.add_alarms();
-            told.set_memberid(node.value);
-            told.set_alarm(type_of(raised));
-        }
-    }
-    call.answer(reply);
+    const auto list = std::make_shared<AlarmList>(AlarmList{call, request.alarm()});
+    call.gateway().client.members_async(call.on_result([list](const Result<MemberList>& members) {
+        members ? AlarmList::ask(list, members->members) : list->call.fail(members.error());
+    }));
 }
 
 OrStatus<pb::Done> defragment(const Caller& caller, const pb::Empty& /*request*/) {

@@ -1,4 +1,5 @@
 // Observe of the service Election: tells each leader, and each value that it proclaims.
+#include <algorithm>
 #include <map>
 
 #include "etcd/services/services.h"
@@ -31,22 +32,24 @@ class Observer final : public Handler {
                 for (const KeyValue& kv : line->kvs)
                     candidates_[kv.key] = kv;
                 revision_ = line->header.revision;
+                next_ = Revision{revision_.value + 1};
                 tell();
-                watch_.start(call_, line_.key,
-                             {.range_end = line_.range_end, .revision = Revision{revision_.value + 1}}, {},
-                             [this](Result<WatchBatch>& batch) { changed(batch); });
+                watch_.start(call_, line_.key, {.range_end = line_.range_end, .revision = next_}, {},
+                             [this](const Result<FeedBatch>& batch) { changed(batch); });
             }));
     }
 
-    void changed(const Result<WatchBatch>& batch) {
+    void changed(const Result<FeedBatch>& batch) {
         if (!batch && batch.error().code == batch_left_out) return load();
         if (!batch) return batch.error().code == Code::compacted ? load() : call_.fail(batch.error());
         for (const WatchEvent& event : batch->events) {
+            if (event.kv.mod_revision < next_) continue;  // repeated by a shared feed
             if (event.kv.mod_revision != revision_) tell();
             revision_ = event.kv.mod_revision;
             if (event.is_put) candidates_[event.kv.key] = event.kv;
             if (!event.is_put) candidates_.erase(event.kv.key);
         }
+        next_ = std::max(next_, batch->next);
         if (!batch->fragment) tell();
     }
 
@@ -65,6 +68,7 @@ class Observer final : public Handler {
     machine::LineRange line_;
     std::map<std::string, KeyValue> candidates_;
     Revision revision_;
+    Revision next_;  // all events before it are in `candidates_`
     KeyValue told_;
     RelayedWatch watch_;
 };

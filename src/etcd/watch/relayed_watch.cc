@@ -19,40 +19,54 @@ std::size_t relayed_bytes_of(const Result<WatchBatch>& batch) {
     return bytes;
 }
 
+OnWatch relay_to(Gateway& gateway, std::weak_ptr<Feed> wanted) {
+    return [&gateway, wanted = std::move(wanted)](Result<WatchBatch> batch) {
+        std::atomic<std::size_t>& relayed_bytes = gateway.feeds.relayed_bytes;
+        if (relayed_bytes_of(batch) > 0 && relayed_bytes > relayed_bytes_max) batch = Error{batch_left_out};
+        relayed_bytes += relayed_bytes_of(batch);
+        gateway.tasks.post([&gateway, wanted, batch = std::move(batch)]() mutable {
+            gateway.feeds.relayed_bytes -= relayed_bytes_of(batch);
+            const auto feed = wanted.lock();
+            if (!feed) return;
+            if (!batch) return feed->deliver(batch.error());
+            gateway.cluster.note(batch->header);
+            feed->deliver(FeedBatch{std::move(*batch)});
+        });
+    };
+}
+
+unsigned bits_of(const WatchOptions& options) {
+    unsigned bits = 0;
+    for (const bool is_set :
+         {options.prev_kv, options.keys_only, options.no_put, options.no_delete, options.progress})
+        bits = bits << 1 | (is_set ? 1 : 0);
+    return bits;
+}
+
 }  // namespace
 
 void RelayedWatch::start(Call& call, const std::string& key, const WatchOptions& options, Start how,
                          OnBatch use) {
-    watch_ = client::start_watch(
-        call.client(), key, options,
-        {.resumes = how.resumes, .first_as = how.checks_token ? &call.token_client() : nullptr},
-        relay_to(call, std::move(use)));
+    subscribe(call, key, options, how, std::move(use),
+              Feeds::Key{call.credential(), key, options.range_end, bits_of(options)});
 }
 
 void RelayedWatch::ask_once(Call& call, const std::string& key, const WatchOptions& options, OnBatch use) {
-    watch_ = client::start_watch(call.client(), key, options, {.is_single_batch = true},
-                                 relay_to(call, std::move(use)));
+    subscribe(call, key, options, {}, std::move(use), std::nullopt);
 }
 
-void RelayedWatch::stop() {
-    watch_ = {};
-    use_.reset();
-}
-
-OnWatch RelayedWatch::relay_to(Call& call, OnBatch use) {
-    use_ = std::make_shared<OnBatch>([&call, use = std::move(use)](Result<WatchBatch>& batch) {
-        if (batch) call.gateway().cluster.note(batch->header);
-        if (call.is_open()) use(batch);
-    });
-    return [&gateway = call.gateway(), wanted = std::weak_ptr(use_)](Result<WatchBatch> batch) {
-        if (relayed_bytes_of(batch) > 0 && gateway.relayed_bytes > relayed_bytes_max)
-            batch = Error{batch_left_out};
-        gateway.relayed_bytes += relayed_bytes_of(batch);
-        gateway.tasks.post([&gateway, wanted, batch = std::move(batch)]() mutable {
-            gateway.relayed_bytes -= relayed_bytes_of(batch);
-            if (const auto use_now = wanted.lock()) (*use_now)(batch);
-        });
-    };
+void RelayedWatch::subscribe(Call& call, const std::string& key, const WatchOptions& options, Start how,
+                             OnBatch use, std::optional<Feeds::Key> shared_as) {
+    subscriber_ = std::make_shared<Subscriber>(
+        Subscriber{[&call, use = std::move(use)](const Result<FeedBatch>& batch) {
+            if (call.is_open()) use(batch);
+        }});
+    const auto feed = std::make_shared<Feed>(call.gateway().feeds, std::move(shared_as));
+    feed->add(subscriber_);
+    const client::WatchMode mode{.resumes = how.resumes,
+                                 .first_as = how.checks_token ? &call.token_client() : nullptr};
+    feed->run(client::start_watch(call.client(), key, options, mode, relay_to(call.gateway(), feed)),
+              client::continue_watch);
 }
 
 }  // namespace kvbus::etcd

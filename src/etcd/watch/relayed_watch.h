@@ -1,24 +1,24 @@
-// A watch of the client library whose batches arrive on the loop thread, for one call.
+// One call's subscription to a feed (feeds.h), whose batches arrive on the loop thread.
 //
 // Always: after stop(), another start() or the destructor, no batch of the earlier watch arrives.
 #pragma once
 
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 
 #include <kvbus/watch.h>
+
+#include "etcd/watch/feeds.h"
 
 namespace kvbus::etcd {
 
 class Call;
 
-// The error in place of a batch for which the loop thread is too far behind. The watch must begin again.
-constexpr Code batch_left_out = Code::overflow;
-
 class RelayedWatch {
   public:
-    using OnBatch = std::function<void(Result<WatchBatch>&)>;  // may stop, start or destroy this watch
+    using OnBatch = std::function<void(const Result<FeedBatch>&)>;  // may stop, start or destroy this watch
 
     struct Start {
         bool checks_token = false;  // with the first request
@@ -28,15 +28,15 @@ class RelayedWatch {
     void start(Call& call, const std::string& key, const WatchOptions& options, Start how, OnBatch use);
     // For the first batch alone. No request stays at a node after it.
     void ask_once(Call& call, const std::string& key, const WatchOptions& options, OnBatch use);
-    void stop();
+    void stop() { subscriber_.reset(); }
 
-    [[nodiscard]] bool runs() const { return use_ != nullptr; }
+    [[nodiscard]] bool runs() const { return subscriber_ != nullptr; }
 
   private:
-    [[nodiscard]] OnWatch relay_to(Call& call, OnBatch use);
+    void subscribe(Call& call, const std::string& key, const WatchOptions& options, Start how, OnBatch use,
+                   std::optional<Feeds::Key> shared_as);
 
-    Watch watch_;
-    std::shared_ptr<OnBatch> use_;
+    std::shared_ptr<Subscriber> subscriber_;
 };
 
 }  // namespace kvbus::etcd

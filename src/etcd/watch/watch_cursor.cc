@@ -1,8 +1,6 @@
 #include "etcd/watch/watch_cursor.h"
 
 #include <algorithm>
-#include <iterator>
-#include <utility>
 
 #include "etcd/services/translation.h"
 
@@ -10,11 +8,6 @@ namespace kvbus::etcd {
 namespace {
 
 constexpr std::size_t full_reply_bytes = 3 << 19;  // etcd's; most clients take 4 MiB
-constexpr std::size_t event_overhead = 64;
-
-std::size_t bytes_of(const KeyValue& kv) {
-    return kv.key.size() + kv.value.size() + event_overhead;
-}
 
 }  // namespace
 
@@ -24,40 +17,39 @@ WatchCursor::WatchCursor(const pb::WatchCreate& request, Revision next, Revision
       next_(next),
       present_(present) {}
 
-WatchCursor::Step WatchCursor::advance(WatchBatch batch, Revision last) {
-    std::ranges::move(batch.events, std::back_inserter(partial_));
-    const auto first_from = [&](Revision revision) {
-        return std::ranges::lower_bound(partial_, revision, {},
-                                        [](const WatchEvent& event) { return event.kv.mod_revision; });
+WatchCursor::Step WatchCursor::advance(std::span<const EncodedEvent> events, Revision batch_next,
+                                       Revision last) {
+    const auto first_from = [](auto& among, Revision revision) {
+        return std::ranges::lower_bound(among, revision, {}, &EncodedEvent::revision);
     };
+    events = {first_from(events, next_), events.end()};
+    const bool continues_revision = !partial_.empty();
+    if (continues_revision) {
+        partial_.insert(partial_.end(), events.begin(), events.end());
+        events = partial_;
+    }
     const Revision after_last{last.value + 1};
-    Step step{.was_cut = last && first_from(after_last) < first_from(batch.next)};
-    skip_to(step.was_cut ? after_last : batch.next);
-    const auto end = first_from(next_);
-    for (auto event = partial_.begin(); event != end; ++event)
-        if (event->kv.mod_revision >= first_wanted_) add(step.replies, *event);
-    partial_.erase(partial_.begin(), step.was_cut ? partial_.end() : end);
-    if (partial_.empty()) partial_.shrink_to_fit();
+    Step step{.was_cut = last && first_from(events, after_last) < first_from(events, batch_next)};
+    skip_to(step.was_cut ? after_last : batch_next);
+    const auto whole = events.first(static_cast<std::size_t>(first_from(events, next_) - events.begin()));
+    for (const EncodedEvent& event : whole)
+        if (event.revision >= first_wanted_) add(step.replies, event);
+    const auto rest = step.was_cut ? events.last(0) : events.subspan(whole.size());
+    if (!continues_revision || rest.size() < partial_.size())
+        partial_ = std::vector<EncodedEvent>(rest.begin(), rest.end());
     return step;
 }
 
-void WatchCursor::add(std::vector<pb::WatchReply>& replies, WatchEvent& event) {
-    const Revision revision = event.kv.mod_revision;
-    const std::size_t bytes = bytes_of(event.kv) + (event.previous ? bytes_of(*event.previous) : 0);
-    const bool is_full = reply_bytes_ + bytes > full_reply_bytes;
-    const bool goes_on = !replies.empty() && replies.back().header().revision() == signed_of(revision);
-    if (replies.empty() || (goes_on ? is_full && may_fragment_ : is_full || revision > present_)) {
-        if (goes_on) replies.back().set_fragment(true);
+void WatchCursor::add(std::vector<Reply>& replies, const EncodedEvent& event) const {
+    const bool is_full =
+        !replies.empty() && replies.back().events.size() + event.field.size() > full_reply_bytes;
+    const bool goes_on = !replies.empty() && replies.back().revision == event.revision;
+    if (replies.empty() || (goes_on ? is_full && may_fragment_ : is_full || event.revision > present_)) {
+        if (goes_on) replies.back().is_fragment = true;
         replies.emplace_back();
-        reply_bytes_ = 0;
     }
-    reply_bytes_ += bytes;
-    replies.back().mutable_header()->set_revision(signed_of(revision));
-    pb::Event& told = *replies.back().add_events();
-    told.set_type(event.is_put ? pb::Event::PUT : pb::Event::DELETE);
-    if (!event.is_put) event.kv = {.key = std::move(event.kv.key), .mod_revision = revision};
-    *told.mutable_kv() = message_of(event.kv);
-    if (event.previous) *told.mutable_prev_kv() = message_of(*event.previous);
+    replies.back().revision = event.revision;
+    replies.back().events += event.field;
 }
 
 }  // namespace kvbus::etcd

@@ -5,11 +5,14 @@
 #pragma once
 
 #include <algorithm>
+#include <span>
+#include <string>
 #include <vector>
 
 #include <kvbus/watch.h>
 
 #include "etcd/etcd.pb.h"
+#include "etcd/watch/encoded_events.h"
 
 namespace kvbus::etcd {
 
@@ -19,13 +22,18 @@ class WatchCursor {
     // each.
     WatchCursor(const pb::WatchCreate& request, Revision next, Revision present);
 
-    // The replies for a batch, without their watch's id. Events after `last`, unless that is none, are left
-    // out; the watch must then begin again from next().
+    struct Reply {
+        Revision revision;  // of its last event
+        bool is_fragment = false;
+        std::string events{};  // encoded
+    };
+    // The replies for a batch that ends before `batch_next`. Its events before next() are skipped. Those
+    // after `last`, unless that is none, are left out; the watch must then begin again from next().
     struct Step {
-        std::vector<pb::WatchReply> replies;
+        std::vector<Reply> replies;
         bool was_cut = false;
     };
-    [[nodiscard]] Step advance(WatchBatch batch, Revision last = {});
+    [[nodiscard]] Step advance(std::span<const EncodedEvent> events, Revision batch_next, Revision last = {});
 
     [[nodiscard]] Revision next() const { return next_; }
     [[nodiscard]] bool is_within_revision() const { return !partial_.empty(); }
@@ -33,14 +41,13 @@ class WatchCursor {
     void begin_again() { partial_.clear(); }
 
   private:
-    void add(std::vector<pb::WatchReply>& replies, WatchEvent& event);
+    void add(std::vector<Reply>& replies, const EncodedEvent& event) const;
 
     Revision first_wanted_;
     bool may_fragment_;
     Revision next_;
     Revision present_;
-    std::vector<WatchEvent> partial_;  // of the revision `next_`
-    std::size_t reply_bytes_ = 0;
+    std::vector<EncodedEvent> partial_;  // of the revision `next_`
 };
 
 }  // namespace kvbus::etcd

@@ -36,6 +36,13 @@ WatchOptions watch_options(const pb::WatchCreate& request, Revision from) {
             .progress = true};
 }
 
+// The values that the compacted revision replaced are gone.
+std::vector<WatchEvent> without_previous_at(Revision compacted, std::vector<WatchEvent> events) {
+    for (WatchEvent& event : events)
+        if (event.kv.mod_revision == compacted) event.previous.reset();
+    return events;
+}
+
 class WatchStream final : public Handler {
   public:
     explicit WatchStream(Call& call) : call_(call), next_notices_(monotonic_now() + notice_interval()) {}
@@ -99,6 +106,14 @@ class WatchStream final : public Handler {
         told_max_ = std::max(told_max_, revision_of(reply.header().revision()));
     }
 
+    void tell_events(WatchId id, const WatchCursor::Reply& events) {
+        auto reply = reply_at<pb::WatchReply>(events.revision);
+        reply.set_watch_id(id);
+        reply.set_fragment(events.is_fragment);
+        call_.send(reply, events.events);
+        told_max_ = std::max(told_max_, events.revision);
+    }
+
     // --- creating and canceling ---
 
     void create(pb::WatchCreate request) {
@@ -129,7 +144,7 @@ class WatchStream final : public Handler {
         const RelayedWatch::Start how{.checks_token = !watch.cursor,
                                       .resumes = watch.cursor || watch.begins_at_compaction};
         watch.relay.start(call_, watch.request.key(), watch_options(watch.request, from), how,
-                          [this, &watch, from](Result<WatchBatch>& batch) {
+                          [this, &watch, from](const Result<FeedBatch>& batch) {
                               if (!batch && batch.error().code == batch_left_out)
                                   return watch.cursor ? pause(watch, paused_) : try_from(watch, from);
                               if (watch.cursor) return take(watch, batch);
@@ -141,7 +156,7 @@ class WatchStream final : public Handler {
     }
 
     // A watch of a future revision begins now, and its cursor drops what is earlier.
-    void take_first(Entry& watch, Revision from, WatchBatch& batch) {
+    void take_first(Entry& watch, Revision from, const FeedBatch& batch) {
         const Revision wanted = revision_of(watch.request.start_revision());
         const Revision begun = from                   ? from
                                : batch.events.empty() ? batch.next
@@ -153,7 +168,7 @@ class WatchStream final : public Handler {
         confirm(
             watch, begun,
             std::max(watch.told_before, from && wanted ? batch.header.revision : Revision{begun.value - 1}));
-        advance(watch, std::move(batch));
+        advance(watch, batch);
     }
 
     void take_refusal(Entry& watch, const Error& error) {
@@ -224,25 +239,25 @@ class WatchStream final : public Handler {
         }
     }
 
-    void take(Entry& watch, Result<WatchBatch>& batch) {
+    void take(Entry& watch, const Result<FeedBatch>& batch) {
         const bool was_behind = is_behind(watch);
-        batch ? advance(watch, std::move(*batch)) : end(watch, batch.error());
+        batch ? advance(watch, *batch) : end(watch, batch.error());
         resume(2);
         if (!was_behind) return;
         batch&& is_behind(watch) ? ask_how_far(watch) : count_down();
     }
 
-    void advance(Entry& watch, WatchBatch batch) {
+    void advance(Entry& watch, const FeedBatch& batch) {
         if (!batch.events.empty() && call_.is_congested() && call_.unsent_on_connection() > unsent_events_max)
             return pause(watch, paused_);
-        if (watch.begins_at_compaction) {
-            for (WatchEvent& event : batch.events)  // the values that it replaced are compacted
-                if (signed_of(event.kv.mod_revision) == watch.request.start_revision())
-                    event.previous.reset();
-        }
-        WatchCursor::Step step = watch.cursor->advance(std::move(batch), progress_);
-        for (pb::WatchReply& reply : step.replies)
-            tell(watch.id, std::move(reply));
+        const Revision first = revision_of(watch.request.start_revision());
+        const WatchCursor::Step step =
+            watch.begins_at_compaction && watch.cursor->next() <= first
+                ? watch.cursor->advance(encode_events(without_previous_at(first, batch.events)), batch.next,
+                                        progress_)
+                : watch.cursor->advance(batch.encoded_events(), batch.next, progress_);
+        for (const WatchCursor::Reply& reply : step.replies)
+            tell_events(watch.id, reply);
         if (step.replies.empty()) {
             give_notice(watch);
         } else {
@@ -272,7 +287,7 @@ class WatchStream final : public Handler {
         WatchOptions options = watch_options(watch.request, watch.cursor->next());
         options.keys_only = true;
         watch.probe.ask_once(call_, watch.request.key(), options,
-                             [this, &watch, from = options.revision](Result<WatchBatch>& found) {
+                             [this, &watch, from = options.revision](const Result<FeedBatch>& found) {
                                  watch.probe.stop();
                                  const bool was_behind = is_behind(watch),
                                             is_quiet = found && found->events.empty();

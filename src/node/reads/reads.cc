@@ -84,6 +84,14 @@ void Reads::serve_watch(Asker asker, Instant deadline, const wire::WatchRequest&
     serve_read(std::move(asker), deadline, request);
 }
 
+// Without a leader this node may be cut off. The replies to its watches tell the client so.
+void Reads::serve_hold(Instant now, const Asker& asker, const wire::HoldWatchesRequest& request) {
+    const bool has_leader = replica_.role.leader.value != 0;
+    if (answers_.take_loss(asker.route) || request.restarts || !has_leader) watches_.end_hold(asker.route);
+    const bool goes_on = has_leader && watches_.hold(now, asker.route, replica_.machine);
+    answers_.reply(asker, wire::append_hold_watches_reply, wire::HoldWatchesReply{goes_on});
+}
+
 // A client's first request names no index: the ReadIndex says how recent the snapshot must be.
 void Reads::serve_snapshot(Asker asker, Instant deadline, const wire::SnapshotRequest& request) {
     if (request.at_least) return snapshots_.serve_manifest(asker, deadline, request);

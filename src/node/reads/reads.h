@@ -52,6 +52,7 @@ class Reads {
     void serve_txn(Asker asker, Instant deadline, const machine::Command& txn);
     void serve_watch(Asker asker, Instant deadline, const wire::WatchRequest& request);
     void serve_snapshot(Asker asker, Instant deadline, const wire::SnapshotRequest& request);
+    void serve_hold(Instant now, const Asker& asker, const wire::HoldWatchesRequest& request);
     void serve_renewal(Asker asker, Instant deadline, const Renewal& renewal);
     void on_lease_time(const wire::LeaseTimeReply& reply);
 

@@ -155,6 +155,21 @@ WatchGroups WatchSet::take_expired(WatchPosition position) {
     return taken;
 }
 
+std::size_t WatchSet::expire_held(Instant now, const std::function<bool(const Asker&)>& is_over) {
+    if (idle_.empty()) return 0;
+    const Group group = idle_.begin();
+    idle_.splice(idle_.end(), idle_, group);
+    for (auto next = group->askers.lower_bound(never); next != group->askers.end();) {
+        const auto waiting = next++;
+        if (!is_over(waiting->second)) continue;
+        auto moved = group->askers.extract(waiting);
+        moved.key() = now;
+        group->askers.insert(std::move(moved));
+    }
+    update_deadline(group);
+    return group->askers.size();
+}
+
 Instant WatchSet::deadline() const {
     return by_deadline_.empty() ? never : by_deadline_.begin()->first;
 }

@@ -6,6 +6,7 @@
 
 #include <array>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <span>
 #include <vector>
@@ -43,6 +44,11 @@ class WatchSet {
 
     // The same for several groups. Thousands leave faster so than one by one.
     [[nodiscard]] WatchGroups take(std::span<const Group> groups, WatchPosition position);
+
+    // Looks at the idle group whose turn it is. Its requests without a deadline get `now` for one, if
+    // `is_over` says so. Returns the number of requests that it looked at.
+    std::size_t expire_held(Instant now, const std::function<bool(const Asker&)>& is_over);
+    [[nodiscard]] std::size_t idle_groups() const { return idle_.size(); }
 
     [[nodiscard]] bool has_full() const { return !full_.empty(); }
     [[nodiscard]] bool has_woken() const { return !woken_.empty(); }

@@ -12,11 +12,13 @@
 namespace kvbus::node {
 namespace {
 
+constexpr Duration hold_check_interval = std::chrono::seconds{1};
+
 wire::WatchRequest options_of(wire::WatchRequest request) {
     request.key = request.range_end = {};
     request.from = {};
     request.offset = 0;
-    request.resumes = false;
+    request.resumes = request.may_be_held = false;
     if (request.bytes_max == 0) request.bytes_max = wire::limits::watch_reply_bytes;
     return request;
 }
@@ -53,10 +55,18 @@ bool Watches::add(Asker asker, Instant deadline, const wire::WatchRequest& reque
                          .range_end = std::string(request.range_end),
                          .options = options_of(request),
                          .position = {request.from, request.offset}});
+    if (request.may_be_held) holds_.add(asker, request.from);
+    if (asker.hold != 0) deadline = never;
     arrivals_.back().askers.emplace(deadline, std::move(asker));
     if (request.resumes) awaited_.asked_again(arrivals_.back().position);
     oldest_needed_ = std::min(oldest_needed_, arrivals_.back().position);
     return true;
+}
+
+// A client continues at another node from the cursors that it was last told, so those must not be compacted.
+bool Watches::hold(Instant now, const Route& route, const machine::Machine& machine) {
+    if (holds_.is_stale(route, machine.compacted(), machine.revision())) holds_.end(route);
+    return holds_.renew(now, route);
 }
 
 // --- while changes are applied -----------------------------------------------------------------------------
@@ -108,8 +118,23 @@ void Watches::fall_behind(WatchGroups taken) {
 // --- at the end of a turn ----------------------------------------------------------------------------------
 
 void Watches::answer(Instant now, const machine::Machine& machine, Answers& answers) {
+    if (!holds_.empty() || groups_to_check_ > 0) expire_orphans(now);
     serve(now, machine, answers);
     update_oldest_needed(now, machine.revision());
+}
+
+// An orphan that is still behind is found by a later pass.
+void Watches::expire_orphans(Instant now) {
+    if (now >= next_hold_check_) {
+        next_hold_check_ = now + hold_check_interval;
+        holds_.end_expired(now);
+        groups_to_check_ = holds_.has_orphans() ? caught_up_.idle_groups() : 0;
+    }
+    const std::function<bool(const Asker&)> is_orphan = [this](const Asker& asker) {
+        return holds_.is_orphan(asker);
+    };
+    for (WatchBudget left = budget(); groups_to_check_ > 0 && !left.is_spent(); --groups_to_check_)
+        left.spend(watch_cost::move * caught_up_.expire_held(now, is_orphan));
 }
 
 // Queued groups are not sorted by position. While there are some, the former bound still holds.
@@ -153,6 +178,7 @@ void Watches::forget(const WatchGroup& group, const Asker& asker) {
     --size_;
     bytes_ -= bytes;
     shares_.give_back(asker.by, bytes);
+    holds_.remove(asker);
 }
 
 void Watches::sort_arrivals(const machine::Machine& machine, Answers& answers) {
@@ -248,12 +274,13 @@ void Watches::refuse_all(const Error& error, Answers& answers) {
     }
     size_ = bytes_ = 0;
     shares_.clear();
+    holds_.clear();
 }
 
 Instant Watches::deadline() const {
     const bool has_work = !arrivals_.empty() || caught_up_.bytes() > 0 || !outbox_.groups.empty() ||
-                          recent_.has_work() || distant_.has_work();
-    return has_work ? at_once : caught_up_.deadline();
+                          recent_.has_work() || distant_.has_work() || groups_to_check_ > 0;
+    return has_work ? at_once : std::min(caught_up_.deadline(), holds_.empty() ? never : next_hold_check_);
 }
 
 }  // namespace kvbus::node

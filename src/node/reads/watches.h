@@ -15,6 +15,7 @@
 #include "node/pending.h"
 #include "node/reads/awaited_watches.h"
 #include "node/reads/history_scan.h"
+#include "node/reads/watch_holds.h"
 #include "node/reads/watch_set.h"
 #include "wire/client_frames.h"
 
@@ -34,6 +35,10 @@ class Watches {
 
     // The position must not be ahead of the map. False when there are too many already.
     [[nodiscard]] bool add(Asker asker, Instant deadline, const wire::WatchRequest& request);
+
+    // Begins or renews the hold of a route. False: the watches that it held so far are about to be answered.
+    [[nodiscard]] bool hold(Instant now, const Route& route, const machine::Machine& machine);
+    void end_hold(const Route& route) { holds_.end(route); }
 
     // A change was applied, with so many before it in its revision.
     void on_change(const machine::Event& event, std::uint64_t index);
@@ -70,6 +75,7 @@ class Watches {
                                                     const machine::Machine& machine, Answers& answers);
     void forget(const WatchGroup& group, const Asker& asker);
     void serve(Instant now, const machine::Machine& machine, Answers& answers);
+    void expire_orphans(Instant now);
     void update_oldest_needed(Instant now, Revision revision);
     void complete_caught_up(Instant now, Revision revision);
     void send(WatchOutbox& outbox, const machine::Machine& machine, Answers& answers);
@@ -91,6 +97,9 @@ class Watches {
     HistoryScan recent_{limits_.pace};
     HistoryScan distant_{limits_.pace};
     AwaitedWatches awaited_;
+    WatchHolds holds_;
+    Instant next_hold_check_{};
+    std::size_t groups_to_check_ = 0;  // for orphans
     WatchPosition oldest_needed_ = WatchPosition::none();
     Revision last_turn_;  // the map's revision then
 };

@@ -36,6 +36,7 @@ inline constexpr AccessRule access_rules[] = {
     {Need::keys, RequestType::increment, "", "write keys"},
     {Need::keys, RequestType::usage, "", "read keys"},
     {Need::keys, RequestType::watch, "Watch/Watch", "watch keys"},
+    {Need::keys, RequestType::hold_watches, "", "watch keys"},
     {Need::root, RequestType::compact, "KV/Compact", "compact"},
     {Need::keys, RequestType::campaign, "Lock/Lock", "take a lock"},
     {Need::keys, {}, "Lock/Unlock", "release a lock"},

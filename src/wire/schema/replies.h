@@ -149,6 +149,10 @@ void fields(auto& io, Of<WatchReply> auto& watch) {
     watch_fields(io, watch.next, watch.next_offset, list(watch.events));
 }
 
+void fields(auto& io, Of<HoldWatchesReply> auto& reply) {
+    io("goes_on", reply.goes_on);
+}
+
 void fields(auto& io, Of<machine::LeaseStatus, LeaseStatusReply> auto& status) {
     io("lease", status.lease);
     io("granted_ms", status.granted);

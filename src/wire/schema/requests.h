@@ -210,13 +210,22 @@ void fields(auto& io, Of<WatchRequest> auto& watch) {
     io("offset", watch.offset);
     io("options", options(&watch.prev_kv, &watch.keys_only, &watch.no_put, &watch.no_delete, &watch.no_wait));
     io("bytes_max", watch.bytes_max);
-    if (io.rare(watch.resumes)) io("resumes", watch.resumes);
+    if (io.rare(watch.resumes || watch.may_be_held)) io("resumes", watch.resumes);
+    if (io.rare(watch.may_be_held)) io("may_be_held", watch.may_be_held);
     io.require(watch.from || watch.offset == 0, [&] {
         return broken_rule("offset", std::to_string(watch.offset),
                            "be 0 when from is 0: it counts changes of that revision");
     });
     io.require(watch.bytes_max <= limits::watch_reply_bytes_max,
                [&] { return too_large("bytes_max", watch.bytes_max, limits::watch_reply_bytes_max); });
+}
+
+template <>
+inline constexpr AnsweredBy<HoldWatchesReply> kind_of<HoldWatchesRequest>{RequestType::hold_watches,
+                                                                          "hold_watches"};
+void fields(auto& io, Of<HoldWatchesRequest> auto& request) {
+    io.optional();
+    io("restarts", request.restarts);
 }
 
 template <>

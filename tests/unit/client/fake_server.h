@@ -241,6 +241,8 @@ class FakeServer {
             status.name = "n" + std::to_string(node_.value);
             status.role = cluster_.leader == node_ ? "leader" : "follower";
             wire::append_status_reply(replies, head, status);
+        } else if (std::holds_alternative<wire::HoldWatchesRequest>(request.body)) {
+            wire::append_error_reply(replies, head, Code::unsupported, "as before release 0.16");
         } else {
             wire::append_members_reply(replies, head, cluster_.members);
         }

@@ -96,8 +96,12 @@ class FakeReplies final : public Replies {
     [[nodiscard]] bool has_room(const Route& route, std::size_t /*bytes*/) const override {
         return !deaf.contains(std::string(route.address.view()));
     }
+    [[nodiscard]] bool take_loss(const Route& route) override {
+        return lossy.erase(std::string(route.address.view())) > 0;
+    }
     std::map<std::string, std::vector<wire::Reply>> by_address;
-    std::set<std::string> deaf;  // addresses whose clients leave much unread
+    std::set<std::string> lossy;  // addresses that have lost a reply
+    std::set<std::string> deaf;   // addresses whose clients leave much unread
     std::size_t frames = 0;
     std::function<void()> on_send = [] {};
 };

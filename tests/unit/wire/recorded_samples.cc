@@ -99,6 +99,8 @@ void add_other_requests(RecordedSamples& all) {
     request("connections", ConnectionsRequest{5});
     request("settings", SettingsRequest{});
     request("defragment", DefragmentRequest{});
+    request("hold_watches", HoldWatchesRequest{true});
+    request("watch.held", WatchRequest{.key = "a", .from = Revision{5}, .may_be_held = true});
     request("usage", UsageRequest{"a", ':', "ab"});
     append_archived(add(all, "archive.entry"), ClusterId{5},
                     {{{Term{6}, Index{7}}, raft::EntryType::commands, Blob::copy_of("data")}, 9s, 8});
@@ -133,6 +135,7 @@ void add_other_replies(RecordedSamples& all) {
                              {{}, 9, {{1, "a", "u", 2, 3, 4, 5, 6, 7}}});
     append_settings_reply(add(all, "reply.settings"), head(settings), {{}, {{"n", "v", "o", "p"}}});
     append_usage_reply(add(all, "reply.usage"), head(usage), {{}, {{"a", 1, 2, 3}}, "b"});
+    append_hold_watches_reply(add(all, "reply.hold_watches"), head(hold_watches), {true});
     WatchReplyBuilder events;
     events.add({true, record, record}, {.prev_kv = true});
     events.add({false, record, record}, {.keys_only = true});

@@ -1,0 +1,80 @@
+// A *feed* is one watch at a node, whose batches go to any number of kvetcd's watches. Each of those begins
+// with a feed of its own, so that a node checks its permission. Once that feed has caught up, its subscribers
+// move to an equal feed of the same credential, if there is one. Owned by the loop thread.
+//
+// Always: a subscriber gets each event from its start on, in order. After a move it may get events again that
+// it has had.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <vector>
+
+#include <kvbus/watch.h>
+
+#include "etcd/watch/encoded_events.h"
+
+namespace kvbus::etcd {
+
+// The error in place of a batch that a subscriber does not get, though it may be allowed to. The watch must
+// begin again.
+constexpr Code batch_left_out = Code::overflow;
+
+struct FeedBatch : WatchBatch {
+    [[nodiscard]] const std::vector<EncodedEvent>& encoded_events() const {
+        return encoded ? *encoded : encoded.emplace(encode_events(events));
+    }
+    mutable std::optional<std::vector<EncodedEvent>> encoded{};
+};
+
+class Feed;
+
+struct Subscriber {
+    std::function<void(const Result<FeedBatch>&)> use;
+    std::shared_ptr<Feed> feed{};
+    bool has_moved = false;
+};
+
+struct Feeds {
+    using Key = std::tuple<std::string, std::string, std::string, unsigned>;  // credential, range, options
+    std::map<Key, Feed*> open;                                                // to further subscribers
+    std::atomic<std::size_t> relayed_bytes = 0;  // of events on their way to the loop thread; any thread
+};
+
+// Lives as long as a subscriber has it.
+class Feed : public std::enable_shared_from_this<Feed> {
+  public:
+    // Without a key it delivers one batch, and shares nothing.
+    Feed(Feeds& feeds, std::optional<Feeds::Key> key) : feeds_(feeds), key_(std::move(key)) {}
+    ~Feed() { close(); }
+    Feed(const Feed&) = delete;
+    Feed& operator=(const Feed&) = delete;
+
+    void add(const std::shared_ptr<Subscriber>& subscriber);
+    // `ask_on` is called after the first batch, if the feed is still needed.
+    void run(Watch upstream, std::function<void(Watch&)> ask_on);
+    void deliver(const Result<FeedBatch>& batch);
+
+  private:
+    void fail(const Error& error);
+    void share(bool has_caught_up);
+    void forget_gone();
+    void close();
+
+    Feeds& feeds_;
+    std::optional<Feeds::Key> key_;  // in `feeds_` instead, while the feed is open
+    std::optional<std::map<Feeds::Key, Feed*>::iterator> open_;
+    Watch upstream_;
+    std::function<void(Watch&)> ask_on_;
+    std::vector<std::weak_ptr<Subscriber>> subscribers_;
+    Revision next_;
+    bool is_within_revision_ = false;
+};
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,99 @@
+// The connections whose idle watches wait beyond their timeouts (PROTOCOL.md, 8). One renewal for each
+// connection takes the place of one for each watch. Owned by the loop thread.
+//
+// Always true: a held watch is counted once, by its hold or as an orphan.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+
+#include "base/time.h"
+#include "node/pending.h"
+
+namespace kvbus::node {
+
+class WatchHolds {
+  public:
+    static constexpr Duration hold_life = std::chrono::seconds{15};
+
+    // False: the route had no hold, and begins one if there is room.
+    bool renew(Instant now, const Route& route) {
+        if (Hold* hold = find(route)) {
+            hold->until = now + hold_life;
+            return true;
+        }
+        if (holds_.size() >= holds_max) return false;
+        last_number_ = std::max(last_number_ + 1, 1U);
+        holds_.emplace(route.address.view(), Hold{last_number_, now + hold_life});
+        return false;
+    }
+
+    void end(const Route& route) {
+        if (const auto found = holds_.find(route.address.view()); found != holds_.end()) end(found);
+    }
+    void end_expired(Instant now) {
+        for (auto next = holds_.begin(); next != holds_.end();)
+            next = next->second.until <= now ? end(next) : std::next(next);
+    }
+
+    // Whether a client of this route may have a cursor in the older half of the history.
+    [[nodiscard]] bool is_stale(const Route& route, Revision compacted, Revision revision) {
+        const Hold* hold = find(route);
+        return hold != nullptr && compacted &&
+               hold->oldest_cursor.value <= compacted.value + (revision.value - compacted.value) / 2;
+    }
+
+    // Sets Asker::hold, if the asker's route has a hold.
+    void add(Asker& asker, Revision cursor) {
+        Hold* hold = find(asker.route);
+        if (hold == nullptr) return;
+        asker.hold = hold->number;
+        ++hold->watches;
+        hold->oldest_cursor = std::min(hold->oldest_cursor, cursor);
+    }
+    void remove(const Asker& asker) {
+        if (asker.hold != 0) --(is_orphan(asker) ? orphans_ : find(asker.route)->watches);
+    }
+    void clear() {
+        holds_.clear();
+        orphans_ = 0;
+    }
+
+    // An orphan is a watch whose hold has ended.
+    [[nodiscard]] bool is_orphan(const Asker& asker) {
+        const Hold* hold = find(asker.route);
+        return hold == nullptr || hold->number != asker.hold;
+    }
+    [[nodiscard]] bool has_orphans() const { return orphans_ > 0; }
+    [[nodiscard]] bool empty() const { return holds_.empty() && orphans_ == 0; }
+
+  private:
+    static constexpr std::size_t holds_max = 10'000;
+
+    struct Hold {
+        std::uint32_t number = 0;
+        Instant until;
+        std::size_t watches = 0;
+        Revision oldest_cursor{UINT64_MAX};
+    };
+    using Holds = std::map<std::string, Hold, std::less<>>;  // by the route's address
+
+    Hold* find(const Route& route) {
+        const auto found = holds_.find(route.address.view());
+        return found == holds_.end() ? nullptr : &found->second;
+    }
+    Holds::iterator end(Holds::iterator hold) {
+        orphans_ += hold->second.watches;
+        return holds_.erase(hold);
+    }
+
+    Holds holds_;
+    std::size_t orphans_ = 0;
+    std::uint32_t last_number_ = 0;
+};
+
+}  // namespace kvbus::node
