@@ -13,6 +13,7 @@
 #include "base/log.h"
 #include "etcd/certificates/certificate_users.h"
 #include "etcd/cluster_view.h"
+#include "etcd/leases/renewal_batch.h"
 #include "etcd/options.h"
 #include "etcd/replies/reply_budget.h"
 #include "etcd/rpc/admission.h"
@@ -69,6 +70,7 @@ struct Gateway {
     Workers password_workers;
     Workers reply_workers;  // may wait for the reply budget
     CertificateUsers certificate_users;
+    RenewalBatch renewals;  // holds calls
 };
 
 }  // namespace kvbus::etcd

@@ -4,6 +4,7 @@
 #include <deque>
 #include <optional>
 
+#include "base/clock.h"
 #include "etcd/services/services.h"
 #include "etcd/services/translation.h"
 #include "wire/limits.h"
@@ -32,11 +33,14 @@ class KeepAliveStream final : public Handler {
 
     void request(Message& message) override {
         const LeaseId lease = lease_id_of(static_cast<pb::Lease&>(message).id());
+        const bool may_wait = rhythm_.may_wait(monotonic_now(), renewals_.size());
         Renewal& renewal = renewals_.emplace_back(Renewal{lease});
         auto done =
             call_.on_result([this, &renewal](Result<LeaseResult>& result) { renewed(renewal, result); });
-        lease ? call_.client().keep_alive_async(lease, done)
-              : done(Result<LeaseResult>(Error{Code::lease_not_found}));
+        if (!lease) return done(Result<LeaseResult>(Error{Code::lease_not_found}));
+        call_.gateway().renewals.add(
+            [&call = call_, lease, done] { call.client().keep_alive_async(lease, done); },
+            !may_wait || !is_ready());
     }
 
     [[nodiscard]] bool is_ready() const override { return renewals_.size() < renewals_max; }
@@ -63,6 +67,7 @@ class KeepAliveStream final : public Handler {
 
     Call& call_;
     std::deque<Renewal> renewals_;  // which keeps their addresses
+    RenewalRhythm rhythm_;
     bool has_all_requests_ = false;
 };
 
