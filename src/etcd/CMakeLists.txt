@@ -31,7 +31,7 @@ kvbus_library(etcd
           services/election.cc services/kv.cc services/lease.cc services/login.cc services/maintenance.cc
           services/observer.cc services/translation.cc snapshot/snapshot_file.cc snapshot/snapshot_stream.cc
           watch/encoded_events.cc watch/feeds.cc watch/relayed_watch.cc watch/watch_cursor.cc watch/watch_stream.cc
-          replies/reply_budget.cc replies/large_reply.cc replies/sending.cc
+          replies/reply_budget.cc replies/large_reply.cc replies/sending.cc replies/spare_mappings.cc
           ranges/paged_calls.cc ranges/pager.cc ranges/range_reader.cc ranges/range_stream.cc ranges/reply_filler.cc
   DEPENDS kvbus_etcd_http kvbus_etcd_messages kvbus_bolt kvbus_client_extensions kvbus_config kvbus_process kvbus_listener
   PRIVATE_DEPENDS CLI11::CLI11 OpenSSL::SSL PkgConfig::SYSTEMD)

@@ -95,6 +95,7 @@ void Gateway::tick(Instant now) {
                                   [](const Result<GetResult>&) {});
     for (Call* call : timed_calls)
         call->check_deadline(now);
+    reply_budget.release_idle_spares(now);
     if (reply_budget.has_come_to_rest()) (void)workers.add(return_free_heap);
     admission.forget_gone();
     json_calls.forget_gone();

@@ -52,6 +52,7 @@ Pager::Verdict Pager::judge(const Result<GetResult>& page) {
 void Pager::move_past(const GetResult& page) {
     if (!summary_.revision) summary_ = {page.header.revision, page.count};
     if (!rest_.revision) rest_.revision = page.header.revision;
+    rest_.serializable = true;  // any node that has this revision gives the same records
     summary_.more = page.more;
     const std::uint64_t keys = page.kvs.size();
     is_done_ = !page.more || keys == 0 || keys == rest_.limit;

@@ -48,7 +48,7 @@ std::optional<Status> LargeReply::reserve(std::size_t bytes) {
 
 std::optional<Status> LargeReply::add_piece(std::size_t bytes) {
     if (auto refusal = reserve(bytes)) return refusal;
-    pieces_.emplace_back(bytes);
+    pieces_.emplace_back(claim_.spares(), bytes);
     size_ += bytes;
     return std::nullopt;
 }
@@ -77,7 +77,8 @@ std::optional<Status> LargeReply::add_elements(Mark list, const Message& part) {
 }
 
 void LargeReply::insert(Mark at, std::string_view bytes) {
-    pieces_.emplace(std::prev(pieces_.end(), static_cast<std::ptrdiff_t>(pieces_.size() - at.pieces)), bytes);
+    pieces_.emplace(std::prev(pieces_.end(), static_cast<std::ptrdiff_t>(pieces_.size() - at.pieces)),
+                    claim_.spares(), bytes);
     size_ += bytes.size();
     claim_.resize(claim_.bytes() + bytes.size());
 }

@@ -16,6 +16,7 @@ bool ReplyBudget::Claim::grow(std::size_t bytes) {
     }
     if (!is_free(bytes + budget_.awaited_)) return false;
     budget_.claimed_ += bytes;
+    budget_.spares_.shrink_to(budget_.capacity_ - budget_.claimed_);
     budget_.is_busy_ = true;
     bytes_ += bytes;
     return true;

@@ -1,6 +1,7 @@
 // The memory that all large replies of a kvetcd share. Any thread; a Claim belongs to one at a time.
 //
 // Always: at most one claim waits for memory, so replies that are half built never wait for each other.
+// Spare mappings take only what is not claimed.
 #pragma once
 
 #include <condition_variable>
@@ -8,6 +9,7 @@
 #include <mutex>
 
 #include "base/time.h"
+#include "etcd/replies/spare_mappings.h"
 #include "etcd/rpc/errors.h"
 
 namespace kvbus::etcd {
@@ -40,6 +42,7 @@ class ReplyBudget {
 
         [[nodiscard]] std::size_t bytes() const { return bytes_; }
         [[nodiscard]] std::size_t bytes_max() const { return budget_.capacity_; }
+        [[nodiscard]] SpareMappings& spares() const { return budget_.spares_; }
 
       private:
         ReplyBudget& budget_;
@@ -49,9 +52,11 @@ class ReplyBudget {
 
     // True once after each period of use: when no claim has changed since the previous call.
     [[nodiscard]] bool has_come_to_rest();
+    void release_idle_spares(Instant now) { spares_.tick(now); }
 
   private:
     const std::size_t capacity_;
+    SpareMappings spares_;
     std::mutex right_to_wait_;
     std::mutex mutex_;  // guards all below
     std::condition_variable freed_;

@@ -1,40 +1,39 @@
-// A piece of an encoded reply. A large one has its own mapping, which returns to the system with it; malloc
-// would keep the memory for the thread that allocated it, outside of the budget.
+// A piece of an encoded reply. A large one has its own mapping, which can return to the system; malloc would
+// keep the memory for the thread that allocated it, outside of the budget.
 #pragma once
 
 #include <cstddef>
 #include <string>
 #include <string_view>
 
-#include <sys/mman.h>
+#include "etcd/replies/spare_mappings.h"
 
 namespace kvbus::etcd {
 
 class ReplyPiece {
   public:
-    explicit ReplyPiece(std::size_t size) : size_(size) {
-        if (size >= mapped_bytes_min)
-            mapping_ = mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_POPULATE,
-                            -1, 0);
-        if (!is_mapped()) on_heap_.resize(size);
+    // The owner must write every byte.
+    ReplyPiece(SpareMappings& spares, std::size_t size) : spares_(spares) {
+        if (size >= mapped_bytes_min) mapping_ = spares.take(size);
+        if (mapping_.empty()) on_heap_.resize(size);
     }
-    explicit ReplyPiece(std::string_view bytes) : ReplyPiece(bytes.size()) { bytes.copy(data(), size_); }
+    ReplyPiece(SpareMappings& spares, std::string_view bytes) : ReplyPiece(spares, bytes.size()) {
+        bytes.copy(data(), size());
+    }
     ~ReplyPiece() {
-        if (is_mapped()) munmap(mapping_, size_);
+        if (!mapping_.empty()) spares_.give_back(mapping_);
     }
     ReplyPiece(const ReplyPiece&) = delete;
     ReplyPiece& operator=(const ReplyPiece&) = delete;
 
-    [[nodiscard]] char* data() { return is_mapped() ? static_cast<char*>(mapping_) : on_heap_.data(); }
-    [[nodiscard]] std::size_t size() const { return size_; }
+    [[nodiscard]] char* data() { return mapping_.empty() ? on_heap_.data() : mapping_.data(); }
+    [[nodiscard]] std::size_t size() const { return mapping_.size() + on_heap_.size(); }
 
   private:
     static constexpr std::size_t mapped_bytes_min = 64 << 10;
 
-    [[nodiscard]] bool is_mapped() const { return mapping_ != MAP_FAILED; }
-
-    std::size_t size_;
-    void* mapping_ = MAP_FAILED;
+    SpareMappings& spares_;
+    SpareMappings::Mapping mapping_;
     std::string on_heap_;
 };
 
