@@ -8,28 +8,17 @@
 #include <unordered_map>
 #include <unordered_set>
 
-#include <dlfcn.h>
 #include <sys/epoll.h>
-#include <sys/syscall.h>
-#include <unistd.h>
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "bus/interpose/write_interest.h"
 
 namespace kvbus::bus {
 namespace {
 
 // A thread that never rests is the last to get a core when a request comes.
 constexpr std::chrono::milliseconds hang_up_interval{2};
-
-int system_epoll_ctl(int epoll, int operation, int descriptor, const epoll_event* event) {
-    return static_cast<int>(syscall(SYS_epoll_ctl, epoll, operation, descriptor, event));
-}
-
-int system_epoll_wait(int epoll, epoll_event* events, int events_max, int timeout_ms) {
-    static const auto next = reinterpret_cast<decltype(&epoll_wait)>(dlsym(RTLD_NEXT, "epoll_wait"));
-    return next(epoll, events, events_max, timeout_ms);
-}
 
 // Of one thread, which has one epoll instance. libzmq names a connection by the same pointer in each call.
 class HangUps {
@@ -48,7 +37,7 @@ class HangUps {
             if (found->second.is_postponed) return 0;
             event.events |= EPOLLRDHUP;
         }
-        return system_epoll_ctl(epoll, operation, descriptor, &event);
+        return control_deferring_writes(epoll, operation, descriptor, event);
     }
 
     int wait(int epoll, epoll_event* events, int events_max, int timeout_ms) {
@@ -58,7 +47,7 @@ class HangUps {
             postponed_.pop_front();
         }
         if (!postponed_.empty() && timeout_ms != 0) timeout_ms = 1;
-        const int count = system_epoll_wait(epoll, events, events_max, timeout_ms);
+        const int count = wait_deferring_writes(epoll, events, events_max, timeout_ms);
         int shown = 0;
         for (const epoll_event event : std::span(events, std::max(count, 0))) {
             if (!is_paced_hang_up(event)) {
@@ -110,7 +99,7 @@ class HangUps {
     }
 
     static void ask_for(int epoll, int descriptor, const epoll_event& event) {
-        KV_CHECK(system_epoll_ctl(epoll, EPOLL_CTL_MOD, descriptor, &event) == 0);
+        KV_CHECK(control_deferring_writes(epoll, EPOLL_CTL_MOD, descriptor, event) == 0);
     }
 
     std::unordered_set<int> accepted_;  // and not added yet
