@@ -155,19 +155,40 @@ WatchGroups WatchSet::take_expired(WatchPosition position) {
     return taken;
 }
 
-std::size_t WatchSet::expire_held(Instant now, const std::function<bool(const Asker&)>& is_over) {
+std::size_t WatchSet::expire_held(const std::function<bool(const Asker&)>& is_over) {
     if (idle_.empty()) return 0;
     const Group group = idle_.begin();
     idle_.splice(idle_.end(), idle_, group);
-    for (auto next = group->askers.lower_bound(never); next != group->askers.end();) {
+    make_due(group, never, is_over);
+    return group->askers.size();
+}
+
+std::uint64_t WatchSet::expire(machine::KeySpan range, const Route& route) {
+    const std::function<bool(const Asker&)> is_of_route = [&](const Asker& asker) {
+        return asker.route.address.view() == route.address.view();
+    };
+    std::uint64_t requests = 0;
+    const std::uint64_t probes = by_range_.visit(range.key, [&](const std::vector<Group>& bucket) {
+        for (const auto group : bucket) {
+            if (group->key != range.key || group->range_end != range.range_end) return;
+            if (!group->events.empty()) continue;
+            make_due(group, at_once, is_of_route);
+            requests += group->askers.size();
+        }
+    });
+    return (probes + requests) * watch_cost::probe;
+}
+
+// Looks at the requests whose deadline is `from` or later.
+void WatchSet::make_due(Group group, Instant from, const std::function<bool(const Asker&)>& is_over) {
+    for (auto next = group->askers.lower_bound(from); next != group->askers.end();) {
         const auto waiting = next++;
-        if (!is_over(waiting->second)) continue;
+        if (waiting->first == at_once || !is_over(waiting->second)) continue;
         auto moved = group->askers.extract(waiting);
-        moved.key() = now;
+        moved.key() = at_once;
         group->askers.insert(std::move(moved));
     }
     update_deadline(group);
-    return group->askers.size();
 }
 
 Instant WatchSet::deadline() const {

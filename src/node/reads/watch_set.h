@@ -45,9 +45,11 @@ class WatchSet {
     // The same for several groups. Thousands leave faster so than one by one.
     [[nodiscard]] WatchGroups take(std::span<const Group> groups, WatchPosition position);
 
-    // Looks at the idle group whose turn it is. Its requests without a deadline get `now` for one, if
+    // Looks at the idle group whose turn it is. Its requests without a deadline become due, if
     // `is_over` says so. Returns the number of requests that it looked at.
-    std::size_t expire_held(Instant now, const std::function<bool(const Asker&)>& is_over);
+    std::size_t expire_held(const std::function<bool(const Asker&)>& is_over);
+    // The idle requests of this route for exactly this range become due. Returns the work that it took.
+    [[nodiscard]] std::uint64_t expire(machine::KeySpan range, const Route& route);
     [[nodiscard]] std::size_t idle_groups() const { return idle_.size(); }
 
     [[nodiscard]] bool has_full() const { return !full_.empty(); }
@@ -64,6 +66,7 @@ class WatchSet {
     [[nodiscard]] std::uint64_t add_encoded(const machine::Event& event, WatchGroup& group);
     [[nodiscard]] bool move_out(Group group, WatchPosition position, WatchGroups& to);
     [[nodiscard]] WatchGroups& list_of(const WatchGroup& group);
+    void make_due(Group group, Instant from, const std::function<bool(const Asker&)>& is_over);
     void update_deadline(Group group);
 
     WatchGroups idle_;   // without events

@@ -134,7 +134,7 @@ void Watches::expire_orphans(Instant now) {
         return holds_.is_orphan(asker);
     };
     for (WatchBudget left = budget(); groups_to_check_ > 0 && !left.is_spent(); --groups_to_check_)
-        left.spend(watch_cost::move * caught_up_.expire_held(now, is_orphan));
+        left.spend(watch_cost::move * caught_up_.expire_held(is_orphan));
 }
 
 // Queued groups are not sorted by position. While there are some, the former bound still holds.
@@ -241,6 +241,8 @@ void Watches::send(WatchOutbox& outbox, const machine::Machine& machine, Answers
             // It gets none of the events, not even those from before it lost the permission.
         } else if (group.events.empty() && group.position < machine.first_held_event()) {
             refuse_as_compacted(asker, next, compacted, answers);
+            // Only the client's waiting request can still tell that the compacted revisions had no event for it.
+            if (group.options.no_wait) left.spend(caught_up_.expire(group.range(), asker.route));
         } else if (answers.admit_reply(asker, group.events.bytes())) {
             if (offset > 0) sometimes(Sometimes::watch_reply_split_a_revision);
             answers.watch(asker, group.events.joined(scratch), next, offset);

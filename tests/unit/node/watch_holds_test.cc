@@ -101,5 +101,25 @@ TEST_F(HeldWatches, GetANewCursorBeforeCompactionReachesTheOldOne) {
     EXPECT_EQ(answer().next, Revision{13});
 }
 
+TEST_F(HeldWatches, AreAnsweredAtOnceWhenTheirClientProbesACompactedCursor) {
+    watch("idle", "c", false);
+    watch("idle", "another client");
+    watch("another key");
+    for (int i = 0; i < 10; ++i)
+        write(machine::Put{"other", "v"});
+    write(machine::Compact{Revision{12}});
+    cluster.advance(2s);
+    const wire::WatchRequest probe{.key = "idle", .from = Revision{3}, .no_wait = true, .resumes = true};
+    cluster.request(2, "c", {.id = 6, .body = probe});
+    cluster.settle();
+
+    const auto replies = cluster.replies(2, "c");
+    ASSERT_EQ(replies.size(), 3U);
+    EXPECT_EQ(std::get<Error>(replies[0].body).code, Code::compacted);
+    EXPECT_EQ(std::get<wire::WatchReply>(replies[1].body).next, Revision{13});
+    EXPECT_EQ(std::get<wire::WatchReply>(replies[2].body).next, Revision{13});
+    EXPECT_EQ(waiting(), 2U);
+}
+
 }  // namespace
 }  // namespace kvbus::node::testing
