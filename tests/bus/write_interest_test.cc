@@ -58,10 +58,12 @@ class WriteInterestTest : public testing::Test {
         return text;
     }
     static void fill(Pair pair) {
-        while (write(pair.near, std::string(4096, 'x').data(), 4096) > 0) {}
+        while (write(pair.near, std::string(4096, 'x').data(), 4096) > 0) {
+        }
     }
     static void drain(Pair pair) {
-        for (std::array<char, 4096> bytes{}; read(pair.far, bytes.data(), bytes.size()) > 0;) {}
+        for (std::array<char, 4096> bytes{}; read(pair.far, bytes.data(), bytes.size()) > 0;) {
+        }
     }
 
     const int epoll_ = epoll_create1(EPOLL_CLOEXEC);
