@@ -1,8 +1,8 @@
 // After how many callbacks the client sends the calls that these have started, so that the nodes work while
 // further callbacks run. Pure.
 //
-// All calls in one batch would have client, nodes and disk take turns. Two batches overlap. Each further one
-// costs the nodes a round of messages and a sync, so few calls are not divided.
+// All calls in one batch would have client, leader, followers and disks take turns. Each further batch keeps
+// one more of them busy, but costs a round of messages and a sync: about the CPU time of a hundred calls.
 #pragma once
 
 #include <algorithm>
@@ -10,11 +10,12 @@
 
 namespace kvbus::client {
 
-// `calls` are those under way, and those whose callbacks are due. Encryption is more work to overlap.
+// `calls` are those under way, and those whose callbacks are due. Encryption adds a stage at each hop.
 [[nodiscard]] constexpr std::size_t callbacks_per_send(std::size_t calls, bool is_encrypted) {
-    constexpr std::size_t batch_min = 128, batch_max = 256;
-    if (is_encrypted) return batch_min;
-    return calls < 2 * batch_min ? batch_max : std::min((calls + 1) / 2, batch_max);
+    constexpr std::size_t calls_per_round = 100;
+    const std::size_t stages = is_encrypted ? 8 : 4;
+    const std::size_t batches = std::clamp<std::size_t>(calls / calls_per_round, 1, stages);
+    return std::max((calls + batches - 1) / batches, calls_per_round);
 }
 
 }  // namespace kvbus::client
