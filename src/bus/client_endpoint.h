@@ -47,8 +47,7 @@ class ClientEndpoint final : public node::Replies {
     void poll_for(PollSet& polled) const { listener_->poll_for(polled); }
     [[nodiscard]] Instant deadline() { return intake_.empty() ? listener_->deadline() : at_once; }
     void turn(Instant now, const PollSet& polled, Handler& handler);
-    // Whether this turn has sent to a client that has much left to read.
-    [[nodiscard]] bool is_ahead_of_a_client() const { return is_ahead_; }
+    [[nodiscard]] bool pile_up() const override { return is_ahead_; }
 
   private:
     void look_after_readers(Instant now);

@@ -4,23 +4,16 @@
 #include <utility>
 #include <vector>
 
-#include <sched.h>
-
 #include "base/check.h"
 #include "base/clock.h"
 #include "bus/client_endpoint.h"
 #include "bus/peer_mesh.h"
-#include "bus/yield_budget.h"
 #include "bus/zap_handler.h"
 
 namespace kvbus::bus {
 namespace {
 
 using namespace std::chrono_literals;
-
-// Long work rests so long, or until input comes, while its answers pile up. They would only take fresh
-// memory, and the cores that their reader needs.
-constexpr Duration rest_for_readers = 1ms;
 
 // How much of its time the loop does not wait, over stretches of a second.
 class BusyGauge {
@@ -87,11 +80,8 @@ struct Loop::State final : node::Replies {
         return clients.buffered_bytes() + (plain ? plain->buffered_bytes() : 0);
     }
     [[nodiscard]] bool is_plain(const node::Route& route) const { return plain && route.key_bytes == 0; }
-    [[nodiscard]] bool is_ahead_of_a_client() const {
-        return clients.is_ahead_of_a_client() || (plain && plain->is_ahead_of_a_client());
-    }
+    [[nodiscard]] bool pile_up() const override { return clients.pile_up() || (plain && plain->pile_up()); }
 
-    void yield(Instant from);
     void wait(Instant from, Instant deadline);
     void dispatch(Handler& handler);
 
@@ -105,7 +95,6 @@ struct Loop::State final : node::Replies {
     bool stopped = false;
     Instant now = monotonic_now();
     BusyGauge gauge{now};
-    YieldBudget yields;
 };
 
 Result<void> Loop::State::listen(const zmq::Context& context, const BusOptions& options) {
@@ -164,10 +153,7 @@ void Loop::run(Handler& handler) {
     Instant turn_end = monotonic_now();
     while (!state.stopped) {
         state.peers.update(turn_end);
-        Instant deadline = handler.deadline();
-        if (deadline <= turn_end && state.is_ahead_of_a_client()) deadline = turn_end + rest_for_readers;
-        if (deadline <= turn_end) state.yield(turn_end);
-        state.wait(turn_end, deadline);
+        state.wait(turn_end, handler.deadline());
         const Instant turn_begin = state.now = monotonic_now();
         state.dispatch(handler);
         state.now = monotonic_now();  // handling what came in may have taken milliseconds
@@ -176,14 +162,6 @@ void Loop::run(Handler& handler) {
         turn_end = monotonic_now();
         state.gauge.add(turn_end - turn_begin, turn_end);
     }
-}
-
-// Long work goes from turn to turn without a wait. The kernel may have queued the disk thread or libzmq's on
-// this core, and would keep them there until its next tick, 4 ms on Debian.
-void Loop::State::yield(Instant from) {
-    if (!yields.allows(from)) return;
-    sched_yield();
-    yields.yielded(from, monotonic_now());
 }
 
 void Loop::State::wait(Instant from, Instant deadline) {

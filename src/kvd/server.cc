@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <memory>
 #include <string>
+#include <thread>
 #include <utility>
 
 #include "admin/http_server.h"
@@ -123,7 +124,12 @@ class Served final : public bus::Handler {
         if (!node_.foreign_keys().empty()) end_with_foreign_keys();
         if (node_.machine().level() >= machine::level_dealer_router) bus_.change_over();
         if (node_.machine().level() >= machine::level_wal_only) disk_.upgrade();
-        node_.turn_ended(monotonic_now());
+        const Instant end = monotonic_now();
+        node_.turn_ended(end);
+        if (node_.should_yield(end)) {
+            std::this_thread::yield();
+            node_.yielded(end, monotonic_now());
+        }
         supervision_.turn(now);
         if (archive_ != nullptr) archive_->warn_of_lag(now);
         if (node_.may_stop(now)) bus_.stop();

@@ -60,7 +60,7 @@ Node::State::State(Config settings, Boot boot, Ports outside, Instant now)
 void Node::State::turn(Instant now) {
     ++counters.loop_turns;
     last_turn = now;
-    right_of_way.turn_began(now, writes.any_pending(), counters.writes_applied);
+    long_work.turn_began(now, writes.any_pending(), counters.writes_applied);
     audit.set_time(now);
     clients.settle(now);
     if (withheld && !snapshots.throttles_log()) keep_promises(now, *std::exchange(withheld, std::nullopt));
@@ -93,7 +93,7 @@ void Node::State::turn(Instant now) {
     if (snapshots.needs_state_dropped()) drop_state(now);
     // Replies to writes do not wait for this turn's part of a sweep, a large read or the watches.
     if (replica.machine.unswept_through() || reads.deadline() <= now) send_replies();
-    if (right_of_way.holds()) {
+    if (long_work.is_paused()) {
         reads.answer_granted(now);
     } else {
         if (memory.should_sweep()) replica.machine.sweep();
@@ -105,7 +105,7 @@ void Node::State::turn(Instant now) {
 
     manage_memory(now);
     // No reply waits for a step of a snapshot, but those to requests for a backup.
-    if (!right_of_way.holds()) snapshots.turn(now, alarms.is_trusted());
+    if (!long_work.is_paused()) snapshots.turn(now, alarms.is_trusted());
     counters.client_frames_out += answers.flush();
 }
 
@@ -267,7 +267,13 @@ void Node::turn(Instant now) {
 }
 void Node::turn_ended(Instant now) {
     state_->clients.settle(now);
-    state_->right_of_way.turn_ended(now, state_->counters.writes_applied);
+    state_->long_work.turn_ended(now, state_->counters.writes_applied, state_->ports.replies.pile_up());
+}
+bool Node::should_yield(Instant now) const {
+    return state_->next_long_work() <= now && state_->long_work.may_yield(now);
+}
+void Node::yielded(Instant from, Instant to) {
+    state_->long_work.yielded(from, to);
 }
 
 void Node::change_settings(Instant now, const Config& config) {
@@ -325,16 +331,19 @@ void Node::chunk_read(Instant, const wire::SnapshotChunk& chunk) {
     state_->snapshots.chunk_read(chunk);
 }
 
+// Only a turn that is not paused can tell that there is no long work, such as a snapshot that is due.
+Instant Node::State::next_long_work() const {
+    const bool is_due = memory.should_sweep() || long_work.is_paused();
+    return std::max(is_due ? at_once : std::min(reads.deadline(), snapshots.deadline()),
+                    long_work.next_part(writes.any_pending()));
+}
+
 Instant Node::deadline() const {
     const State& node = *state_;
-    // Only a turn that is not paused can tell that there is no long work, such as a snapshot that is due.
-    const bool is_due = node.memory.should_sweep() || node.right_of_way.holds();
-    const Instant long_work = is_due ? at_once : std::min(node.reads.deadline(), node.snapshots.deadline());
     return std::min({node.replica.core.deadline(), node.membership.members().deadline(),
                      node.member_changes.deadline(), node.health.deadline(), node.bootstrap.deadline(),
-                     std::max(long_work, node.right_of_way.pause_end(node.writes.any_pending())),
-                     node.writes.deadline(), node.logins.deadline(), node.resignation.deadline(),
-                     node.next_expiry, node.memory.deadline(),
+                     node.next_long_work(), node.writes.deadline(), node.logins.deadline(),
+                     node.resignation.deadline(), node.next_expiry, node.memory.deadline(),
                      node.withheld ? node.last_turn + disk_pause : never,
                      node.last_turn + standstill_max(node.config) / 2});
 }

@@ -136,8 +136,11 @@ class Node {
 
     void turn(Instant now);
     // For the latency of the requests that the turn answered. Without it they end with the beginning of the
-    // next turn, and no turn counts as slow (right_of_way.h).
+    // next turn, and no turn counts as slow (scheduling/long_work.h).
     void turn_ended(Instant now);
+    // Whether the next turn follows without a wait, and other threads should have the core first.
+    [[nodiscard]] bool should_yield(Instant now) const;
+    void yielded(Instant from, Instant to);
 
     // Takes request_timeout, disk_free_bytes_min, memory_limit_bytes, memory, history_age_min,
     // machine.history, snapshots, txn_operations_max and settings from there.

@@ -126,6 +126,9 @@ class Replies {
     // large one when all clients together leave too much.
     [[nodiscard]] virtual bool has_room(const Route& /*route*/, std::size_t /*bytes*/) const { return true; }
 
+    // Whether this turn has sent to a client that has much left to read.
+    [[nodiscard]] virtual bool pile_up() const { return false; }
+
     // Whether a reply to this connection was dropped since the last call.
     [[nodiscard]] virtual bool take_loss(const Route& /*route*/) { return false; }
 

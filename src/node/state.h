@@ -15,7 +15,7 @@
 #include "node/node.h"
 #include "node/promises.h"
 #include "node/refusal_log.h"
-#include "node/right_of_way.h"
+#include "node/scheduling/long_work.h"
 #include "node/writes/writes.h"
 #include "wire/access/rules.h"
 
@@ -49,6 +49,7 @@ struct Node::State {
     // node.cc
     void turn(Instant now);
     void send_replies();
+    [[nodiscard]] Instant next_long_work() const;
     void carry_out(Instant now, raft::Ready ready);
     void keep_promises(Instant now, raft::WriteId through);
     void apply(Instant now, const raft::Entry& entry);
@@ -102,7 +103,7 @@ struct Node::State {
 
     RefusalLog client_refusals{"node " + config.name + " refuses a client's request"};
     RefusalLog peer_refusals{"node " + config.name + " drops a frame at its peer port"};
-    RightOfWay right_of_way;
+    LongWork long_work;
     // Durable, but not told to the core while the snapshot queue is long.
     std::optional<raft::WriteId> withheld;
     Instant next_expiry = never;

@@ -115,29 +115,27 @@ TEST(Loop, DoesNotSpin) {
     }
 }
 
-TEST(Loop, RestsWhileItsAnswersPileUp) {
-    bool has_work = false;  // the loop thread's
-    TestNode node({.deadline = [&](Instant now) { return std::exchange(has_work, false) ? now : never; }});
+TEST(Loop, SaysInWhichTurnsItsAnswersPileUp) {
+    TestNode node;
     RawConnection deaf(node.client_port());
     ASSERT_TRUE(deaf.shake_hands("DEALER"));
     ASSERT_TRUE(deaf.send(zmtp_frame("tell me everything", false)));
     ASSERT_TRUE(node.await_record([](const Record& record) { return !record.requests.empty(); }));
     const auto route = node.record().requests[0].route;
-    node.reply(route, std::string(16 << 20, 'x'));
-
-    int rests = 0;
-    for (int i = 0; i < 20; ++i) {
-        std::size_t turn = 0;
+    const auto piles_up_after = [&](std::size_t bytes) {
+        bool piles_up = false;
         node.on_loop([&](Loop& loop) {
-            loop.replies().send(route, std::string(64 << 10, 'x'));
-            has_work = true;
-            turn = loop.stats().turns;
+            loop.replies().send(route, std::string(bytes, 'x'));
+            piles_up = loop.replies().pile_up();
         });
-        ASSERT_TRUE(node.await_record([&](const Record& record) { return record.turns > turn + 1; }));
-        const auto times = node.record().turn_times;
-        if (times.at(turn + 1) - times.at(turn) >= 1ms) ++rests;
-    }
-    EXPECT_GE(rests, 15) << "input, or a look at the connections, may end a few of them";
+        return piles_up;
+    };
+    EXPECT_FALSE(piles_up_after(64 << 10));
+    node.reply(route, std::string(16 << 20, 'x'));
+    EXPECT_TRUE(piles_up_after(64 << 10));
+    const std::uint64_t turns = node.stats().turns;
+    ASSERT_TRUE(node.await_stats([&](const LoopStats& stats) { return stats.turns > turns; }));
+    EXPECT_FALSE(piles_up_after(1)) << "a later turn has sent next to nothing";
 }
 
 TEST(Loop, SaysHowBusyItIs) {

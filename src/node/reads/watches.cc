@@ -241,8 +241,7 @@ void Watches::send(WatchOutbox& outbox, const machine::Machine& machine, Answers
             // It gets none of the events, not even those from before it lost the permission.
         } else if (group.events.empty() && group.position < machine.first_held_event()) {
             refuse_as_compacted(asker, next, compacted, answers);
-            // Only the client's waiting request can still tell that the compacted revisions had no event for
-            // it.
+            // Only its waiting request can still tell the client that it has missed no event.
             if (group.options.no_wait) left.spend(caught_up_.expire(group.range(), asker.route));
         } else if (answers.admit_reply(asker, group.events.bytes())) {
             if (offset > 0) sometimes(Sometimes::watch_reply_split_a_revision);

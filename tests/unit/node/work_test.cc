@@ -1,7 +1,6 @@
 // Large reads and removals take many turns, and other clients are served between them.
 #include <gtest/gtest.h>
 
-#include "node/right_of_way.h"
 #include "unit/node/fake_ports.h"
 
 namespace kvbus::node::testing {
@@ -114,17 +113,22 @@ TEST_F(LargeRequest, PausesForAWriteAfterASlowTurnButNotForLong) {
     EXPECT_TRUE(reads_on(7ms)) << "that turn was quick";
 }
 
-TEST(RightOfWay, IsNotGivenAfterManyWrites) {
-    for (const std::uint64_t writes : {1, 100}) {
-        RightOfWay right_of_way;
-        const Instant end{std::chrono::milliseconds{4}};
-        right_of_way.turn_began({}, true, 0);
-        right_of_way.turn_ended({}, writes);
-        right_of_way.turn_began({}, true, writes);
-        right_of_way.turn_ended(end, writes);
-        right_of_way.turn_began(end, true, writes);
-        EXPECT_EQ(right_of_way.holds(), writes == 1);
-    }
+TEST_F(LargeRequest, YieldsBetweenItsPartsAndRestsWhileRepliesPileUp) {
+    using namespace std::chrono_literals;
+    Node& node = cluster.node(1);
+    const Instant now = cluster.now();
+    EXPECT_FALSE(node.should_yield(now)) << "there is no long work";
+    read_all("reader");
+    node.turn(now);
+    node.turn_ended(now);
+    EXPECT_TRUE(node.should_yield(now));
+    EXPECT_LE(node.deadline(), now);
+
+    cluster.reply_port(1).piles_up = true;
+    node.turn(now);
+    node.turn_ended(now);
+    EXPECT_FALSE(node.should_yield(now));
+    EXPECT_EQ(node.deadline(), now + 1ms);
 }
 
 TEST_F(LargeRequest, ReadsTimesToLive) {
