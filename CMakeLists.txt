@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(kvbus VERSION 0.16.0 LANGUAGES CXX DESCRIPTION "Replicated, strongly consistent key-value store on ZeroMQ")
+project(kvbus VERSION 0.16.1 LANGUAGES CXX DESCRIPTION "Replicated, strongly consistent key-value store on ZeroMQ")
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -52,11 +52,6 @@ endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND (KVBUS_SANITIZE OR CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13))
   # False alarms: in instrumented code, and in newer gcc for the inactive alternatives of a moved std::variant.
   target_compile_options(kvbus_options INTERFACE -Wno-maybe-uninitialized)
-endif()
-
-if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64 AND CMAKE_CXX_COMPILER_ID STREQUAL GNU AND NOT KVBUS_SANITIZE)
-  # gcc would clear and copy a few hundred bytes by `rep stos` and `rep movs`, which start slower than glibc finishes.
-  target_compile_options(kvbus_options INTERFACE $<$<CONFIG:Release>:-mstringop-strategy=libcall>)
 endif()
 
 if(KVBUS_SANITIZE STREQUAL "thread")

@@ -9,17 +9,11 @@ else()
 endif()
 find_library(SODIUM_LIBRARY sodium REQUIRED)
 kvbus_library(base SIMULATED
-  SOURCES background.cc blob.cc check.cc clock.cc error.cc flag_words.cc hash.cc hash_avx2.cc histogram.cc latencies.cc ${log_sources} random.cc resolver.cc
+  SOURCES background.cc blob.cc check.cc clock.cc error.cc flag_words.cc hash.cc histogram.cc latencies.cc ${log_sources} random.cc resolver.cc
           nearest_name.cc own_program.cc saved_text.cc secrets.cc standard_files.cc wake.cc write_within.cc
   DEPENDS Threads::Threads
   PRIVATE_DEPENDS ${log_libraries} ${SODIUM_LIBRARY})
 # Left out of what is installed (src/client/CMakeLists.txt), so they are objects of their own.
 set_source_files_properties(log.cc log_writer.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
-# libxxhash can choose by the processor itself, but programs that link our archive would have to name it.
-if(CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
-  # clang refuses the second flag, and so does clang-tidy, which reads the commands of the debug build.
-  set_source_files_properties(hash_avx2.cc PROPERTIES COMPILE_OPTIONS
-                              "-mavx2;$<$<AND:$<CXX_COMPILER_ID:GNU>,$<NOT:$<CONFIG:Debug>>>:-fpeel-loops>")
-endif()
 # A program that has no use for passwords need not link libsodium.
 set_source_files_properties(secrets.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

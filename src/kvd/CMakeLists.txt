@@ -6,7 +6,7 @@ pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 
 kvbus_library(kvd
   SOURCES audit_log.cc command_line.cc config.cc dev.cc environment.cc freed_memory.cc given_settings.cc
-          heap_prefault.cc huge_pages.cc join.cc keys.cc machine_name.cc node_config.cc process_id.cc recover.cc
+          huge_pages.cc join.cc keys.cc machine_name.cc node_config.cc process_id.cc recover.cc
           reload.cc server.cc supervision.cc memory/process_heap.cc
   DEPENDS kvbus_base kvbus_raft kvbus_machine kvbus_wire kvbus_node kvbus_storage kvbus_bus kvbus_admin
           kvbus_client kvbus_config kvbus_process

@@ -15,7 +15,6 @@
 #include "kvd/audit_log.h"
 #include "kvd/exit_status.h"
 #include "kvd/freed_memory.h"
-#include "kvd/heap_prefault.h"
 #include "kvd/join.h"
 #include "kvd/keys.h"
 #include "kvd/memory/process_heap.h"
@@ -241,9 +240,6 @@ Result<storage::LogStore::Opened> recover(const Config& config, storage::Archive
         };
     }
     const bool is_restored = storage::is_restored(config.data_dir);
-    // A small node cannot afford pages ahead of their use.
-    const std::jthread prefault =
-        config.memory.freed < node::MemoryBudget{}.freed ? std::jthread() : prefault_heap();
     auto opened = storage::LogStore::open(
         options, [archive, &heap](machine::Machine& machine, const raft::Entry& entry) {
             Result<void> applied = node::apply_entry(machine, entry);

@@ -5,13 +5,11 @@ if(KVBUS_SANITIZE)
   set(iterator_checks absl::raw_logging_internal)
 endif()
 
-# The files that a put passes fill the first batch of a unity build, so that gcc inlines between them.
-set(write_path deadlines.cc history.cc history_bounds.cc keys.cc machine.cc sessions.cc writes.cc zone_map.cc)
 kvbus_library(machine SIMULATED
-  SOURCES ${write_path}
-          answers.cc arrange.cc auth.cc auth_change.cc expiry.cc growth.cc image.cc image_builder.cc key_cover.cc
-          key_reads.cc key_removals.cc leases.cc line.cc permissions.cc range_scan.cc skip_revisions.cc transaction.cc
-          transaction_flaw.cc memory/footprint.cc retention/retained_events.cc tokens/tokens_in_use.cc
-          memory/release.cc memory/value_heap.cc verification/digests.cc
+  SOURCES answers.cc arrange.cc auth.cc auth_change.cc deadlines.cc expiry.cc growth.cc history.cc history_bounds.cc
+          image.cc image_builder.cc key_cover.cc key_reads.cc key_removals.cc keys.cc leases.cc line.cc machine.cc
+          permissions.cc range_scan.cc sessions.cc skip_revisions.cc transaction.cc transaction_flaw.cc writes.cc
+          zone_map.cc memory/footprint.cc memory/release.cc memory/value_heap.cc retention/retained_events.cc
+          tokens/tokens_in_use.cc verification/digests.cc
   DEPENDS kvbus_base
   PRIVATE_DEPENDS ${iterator_checks})
