@@ -108,7 +108,8 @@ void Gateway::admit_waiting(Instant now) {
     json_calls.admit_waiting([](Call& call) { call.admit_among_json_calls(); });
     if (const std::vector<RenewalBatch::Send> due = renewals.take_due(now); !due.empty())
         client::send_together(client, [&] { std::ranges::for_each(due, &RenewalBatch::Send::operator()); });
-    if (admission.waiting() == 0) return;
+    if (!gathering.is_over(now, admission.waiting(), admission.under_way()) || admission.waiting() == 0)
+        return;
     client::send_together(client, [&] { admission.admit_waiting([](Call& call) { call.admit(); }); });
 }
 

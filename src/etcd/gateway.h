@@ -17,6 +17,7 @@
 #include "etcd/options.h"
 #include "etcd/replies/reply_budget.h"
 #include "etcd/rpc/admission.h"
+#include "etcd/rpc/gathering.h"
 #include "etcd/rpc/workers.h"
 #include "etcd/tasks.h"
 #include "etcd/watch/feeds.h"
@@ -54,6 +55,7 @@ struct Gateway {
     std::atomic<int> snapshots = 0;  // that are made or sent; any thread
     Admission<Call> admission{admitted_calls_max, admitted_bytes_max};
     ReplyBudget reply_budget{options.reply_memory_max};  // any thread
+    Gathering gathering;
     Admission<Call> json_calls{options.streams_max.value_or(UINT32_MAX), SIZE_MAX};
     LogGate quota_gate{std::chrono::minutes{1}};
     std::vector<std::weak_ptr<Call>> lasting_calls;

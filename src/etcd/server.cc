@@ -124,7 +124,8 @@ class Server {
 
     void wait() {
         std::array<epoll_event, 256> events;
-        const Instant deadline = std::min(next_tick_, gateway_.renewals.deadline());
+        const Instant deadline =
+            std::min({next_tick_, gateway_.gathering.deadline(), gateway_.renewals.deadline()});
         const Duration longest =
             due_.empty() ? std::max(deadline - monotonic_now() + 1ms, Duration{}) : Duration{};
         const int count =

@@ -16,6 +16,7 @@ class Admission {
 
     void add(std::weak_ptr<Waiter> waiter) { waiting_.push_back(std::move(waiter)); }
     [[nodiscard]] std::size_t waiting() const { return waiting_.size(); }
+    [[nodiscard]] std::size_t under_way() const { return calls_; }
     [[nodiscard]] std::size_t calls_max() const { return calls_max_; }
     [[nodiscard]] bool has_room() const { return calls_ < calls_max_ && bytes_ < bytes_max_; }
 
