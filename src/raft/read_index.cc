@@ -8,6 +8,20 @@ namespace {
 
 constexpr std::size_t forwarded_reads_max = 4096;  // more than that were lost, not delayed
 
+// "the leader must have the latest information on which entries are committed": it does once it has
+// committed an entry of its own term (6.4).
+bool knows_commit(const State& state) {
+    const bool has_committed = state.log.term_of(state.commit) == state.term;
+    if (!has_committed) sometimes(Sometimes::read_waits_for_own_term_commit);
+    return has_committed || mutated(Mutant::read_index_without_own_term_commit);
+}
+
+bool forms_quorum_with(const State& state, NodeId other) {
+    return reached_by_quorum(state.membership(), [&](NodeId voter) -> std::uint64_t {
+               return voter == state.config.self || voter == other ? 1 : 0;
+           }) == 1;
+}
+
 }  // namespace
 
 Result<ReadId> start_read(State& state) {
@@ -29,6 +43,9 @@ Result<ReadId> start_read(State& state) {
 
 void handle_read_request(State& state, NodeId from, const ReadRequest& request) {
     if (!state.leadership) return sometimes(Sometimes::read_request_to_no_leader);
+    // The request proves what a reply to a heartbeat would: its sender was in this term after the read began.
+    if (forms_quorum_with(state, from) && knows_commit(state))
+        return state.send_to(from, ReadReply{request.id, state.commit});
     state.leadership->waiting_reads.push_back({from, request.id});
 }
 
@@ -44,12 +61,7 @@ void start_read_round(State& state) {
     LeaderState& leadership = *state.leadership;
     if (leadership.waiting_reads.empty()) return;
     if (leadership.read_round) return sometimes(Sometimes::reads_wait_for_round_under_way);
-    // "the leader must have the latest information on which entries are committed": it does once it has
-    // committed an entry of its own term (6.4).
-    bool knows_commit = state.log.term_of(state.commit) == state.term;
-    if (!knows_commit) sometimes(Sometimes::read_waits_for_own_term_commit);
-    if (mutated(Mutant::read_index_without_own_term_commit)) knows_commit = true;
-    if (!knows_commit) return;
+    if (!knows_commit(state)) return;
     leadership.read_round = {++leadership.round, state.commit, std::exchange(leadership.waiting_reads, {})};
     confirm_reads(state);
 }

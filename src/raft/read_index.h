@@ -1,6 +1,6 @@
 // Linearizable reads without the log (thesis 6.4): the leader notes its commit index, proves with one round
 // of heartbeats that it still leads, and any node may then answer from its own map once it has applied that
-// far.
+// far. A follower that forms a quorum with the leader, as among three voters, needs no round.
 #pragma once
 
 #include "raft/state.h"
