@@ -269,16 +269,28 @@ TEST(ReadIndex, AnAnswerToAnotherReadGrantsNothing) {
 
 // The leader answers a follower's request by the same rule as its own reads.
 TEST(ReadIndex, TheLeaderAnswersAFollowerAfterARound) {
-    Subject leader = leader_with_commit();
+    Subject leader = leader_with_commit(5);
     leader.receive(three, 1, ReadRequest{.id = ReadId{77}});
     EXPECT_TRUE(leader.sent<ReadReply>().empty());
     const std::uint64_t round = newest_round(leader, two);
     ASSERT_NE(round, 0u);
     answer(leader, two, round);
+    answer(leader, three, round);
     const auto reply = leader.only<ReadReply>(three);
     EXPECT_EQ(reply.term, Term{1});
     EXPECT_EQ(reply.body, (ReadReply{.id = ReadId{77}, .index = Index{1}}));
     EXPECT_TRUE(leader.grants().empty()) << "it is not the leader's own read";
+}
+
+TEST(ReadIndex, AmongThreeVotersARequestOfThisTermNeedsNoRound) {
+    Subject leader({.log = {1, 1}});
+    leader.become_leader();
+    leader.acknowledge(two, 3);
+    leader.receive(three, 1, ReadRequest{.id = ReadId{76}});
+    EXPECT_TRUE(leader.sent<ReadReply>().empty()) << "it is of an older term";
+    leader.receive(three, leader.term(), ReadRequest{.id = ReadId{77}});
+    EXPECT_EQ(leader.only<ReadReply>(three).body, (ReadReply{.id = ReadId{77}, .index = Index{3}}));
+    EXPECT_EQ(newest_round(leader, two), 0u);
 }
 
 // … and not before an entry of its own term is committed either.
