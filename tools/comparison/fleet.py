@@ -24,7 +24,8 @@ ROWS = {
 
 
 def measure(side: Side, row: str, flags: Namespace) -> Run:
-    ports = ",".join(str(side.base_port + node) for node in range(NODES))
+    leader = side.leader()  # gets the first connection, so that a single client has the same place on every side
+    ports = ",".join(str(side.base_port + (leader + node) % NODES) for node in range(NODES))
     run = json.loads(output_of(BUILD / "bin/fleetload", "grpc" if isinstance(side, Etcd) else "native", *ROWS[row].split(),
                                f"--ports={ports}", f"--pids={side.pids()}", f"--seconds={flags.seconds / 2}", seconds=flags.seconds))
     if run["errors"]:
