@@ -1,0 +1,14 @@
+// Durations in Go's syntax, as the users of etcd and etcdctl write them: 0, 500ms, 1m30s, 1.5h. Pure.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "base/time.h"
+
+namespace kvbus {
+
+[[nodiscard]] std::optional<Duration> parse_go_duration(
+    std::string_view text);  // none: negative, or no duration
+
+}  // namespace kvbus
