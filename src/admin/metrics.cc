@@ -1,45 +1,34 @@
 #include "admin/metrics.h"
 
 #include <algorithm>
-#include <iterator>
+#include <chrono>
 
 #include <fmt/format.h>
 
+#include "http/exposition.h"
 #include "wire/schema/status.h"
 
 namespace kvbus::admin {
 namespace {
 
-// Label values are names of members, types and versions, of which none needs an escape.
 struct Exposition : wire::Visitor {
-    std::string text;
+    http::Exposition page;
 
-    void describe(const wire::Metric& metric) {
-        fmt::format_to(std::back_inserter(text), "# HELP kvbus_{0} {1}\n# TYPE kvbus_{0} {2}\n", metric.name,
-                       metric.help, metric.type);
+    static std::string full(std::string_view name) { return fmt::format("kvbus_{}", name); }
+
+    void describe(const wire::Metric& metric) { page.describe(full(metric.name), metric.type, metric.help); }
+    void sample(std::string_view name, std::string_view labels, std::uint64_t value) {
+        page.sample(full(name), labels, value);
     }
-    void sample(std::string_view name, std::string_view labels, const auto& value) {
-        fmt::format_to(std::back_inserter(text), "kvbus_{}{} {}\n", name,
-                       labels.empty() ? "" : fmt::format("{{{}}}", labels), value);
+    void sample(std::string_view name, std::string_view labels, std::chrono::microseconds time) {
+        page.seconds(full(name), labels, static_cast<std::uint64_t>(time.count()));
     }
     void single(const wire::Metric& metric, const auto& value, std::string_view labels = {}) {
         describe(metric);
         sample(metric.name, labels, value);
     }
-
     void histogram(std::string_view name, const std::string& labels, const Latencies& latencies) {
-        const std::string separated = labels.empty() ? "" : labels + ",";
-        std::uint64_t count = 0;
-        for (std::size_t bucket = 0; bucket < Latencies::buckets; ++bucket) {
-            count += bucket < latencies.counts.size() ? latencies.counts[bucket] : 0;
-            const std::string bound =
-                bucket + 1 == Latencies::buckets
-                    ? "+Inf"
-                    : fmt::format("{}", static_cast<double>(Latencies::first_us << bucket) / 1e6);
-            sample(fmt::format("{}_bucket", name), fmt::format("{}le=\"{}\"", separated, bound), count);
-        }
-        sample(fmt::format("{}_sum", name), labels, static_cast<double>(latencies.sum_us) / 1e6);
-        sample(fmt::format("{}_count", name), labels, count);
+        page.histogram(full(name), labels, latencies);
     }
 
     void each_peer(const wire::Metric& metric, const std::vector<PeerStatus>& peers, const auto& value_of) {
@@ -50,7 +39,7 @@ struct Exposition : wire::Visitor {
 
     void operator()(std::string_view field, std::uint64_t value, const wire::Metric& metric) {
         if (!field.ends_with("_us") && !field.ends_with("_ms")) return single(metric, value);
-        single(metric, static_cast<double>(value) / (field.ends_with("_us") ? 1e6 : 1e3));
+        single(metric, std::chrono::microseconds(field.ends_with("_us") ? value : value * 1000));
     }
     void operator()(std::string_view /*field*/, Revision revision, const wire::Metric& metric) {
         single(metric, revision.value);
@@ -66,7 +55,7 @@ void add_role(Exposition& out, const wire::NodeStatus& status) {
     out.single(wire::gauge("raft_is_leader", "1 when the node leads."), leads ? 1 : 0);
     out.each_peer(wire::gauge("peer_silence_seconds", "Time since the last message of a member."),
                   status.peers,
-                  [](const PeerStatus& peer) { return static_cast<double>(peer.silence_ms) / 1e3; });
+                  [](const PeerStatus& peer) { return std::chrono::milliseconds(peer.silence_ms); });
     out.each_peer(wire::gauge("peer_runs_twice", "1 when two processes run as that member."), status.peers,
                   [](const PeerStatus& peer) { return peer.runs_twice ? 1 : 0; });
     if (!leads) return;
@@ -101,7 +90,7 @@ std::string metrics_of(const wire::NodeStatus& status, bool is_healthy) {
     add_role(out, status);
     wire::fields(out, status);
     add_histograms(out, status);
-    return std::move(out.text);
+    return std::move(out.page.text);
 }
 
 }  // namespace kvbus::admin

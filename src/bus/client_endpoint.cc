@@ -28,19 +28,19 @@ ClientEndpoint::ClientEndpoint(LoopStats& stats, std::uint64_t queue_bytes_max)
       queue_bytes_max_(queue_bytes_max),
       intake_({.sender_bytes = queue_bytes_max / shares_of_a_queue, .bytes = queue_bytes_max}) {}
 
-Result<void> ClientEndpoint::listen(const zmq::Context& context, const TcpUrl& url,
-                                    const std::string& secret_key, std::size_t frame_bytes_max,
-                                    bool has_zap_handler) {
+Result<void> ClientEndpoint::listen(const zmq::Context& context, const Port& port,
+                                    std::size_t frame_bytes_max, bool has_zap_handler) {
     const Listener::Options options{.name = "client",
                                     .socket = {.type = zmq::Type::router,
                                                .frame_bytes_max = frame_bytes_max,
                                                .sent_max = 1000,
                                                .linger_ms = 200,  // the last answers of a node that stops
-                                               .curve = {secret_key}},
+                                               .curve = {port.secret_key}},
                                     .descriptors_kept = 256,
                                     .counts = {stats_.client_connections, stats_.client_handshakes},
-                                    .has_zap_handler = has_zap_handler};
-    auto listener = Listener::open(context, url, options);
+                                    .has_zap_handler = has_zap_handler,
+                                    .caller = port.caller};
+    auto listener = Listener::open(context, port.url, options);
     if (!listener) return listener.error();
     listener_ = std::move(*listener);
     return {};

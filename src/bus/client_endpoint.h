@@ -21,10 +21,14 @@ namespace kvbus::bus {
 class ClientEndpoint final : public node::Replies {
   public:
     ClientEndpoint(LoopStats& stats, std::uint64_t queue_bytes_max);  // counts into `stats`
-    // Before all else. With a secret key the port speaks CURVE. Errors: in_use, io.
-    [[nodiscard]] Result<void> listen(const zmq::Context& context, const TcpUrl& url,
-                                      const std::string& secret_key, std::size_t frame_bytes_max,
-                                      bool has_zap_handler);
+    struct Port {
+        std::string url;
+        std::string secret_key{};   // with one, the port speaks CURVE
+        std::string_view caller{};  // Listener::Options::caller
+    };
+    // Before all else. Errors: in_use, io.
+    [[nodiscard]] Result<void> listen(const zmq::Context& context, const Port& port,
+                                      std::size_t frame_bytes_max, bool has_zap_handler);
 
     void send(const node::Route& route, std::string body) override;
     [[nodiscard]] bool has_room(const node::Route& route, std::size_t bytes) const override;

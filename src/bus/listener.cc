@@ -13,11 +13,11 @@ constexpr Duration look_interval = std::chrono::milliseconds{100};
 
 }  // namespace
 
-Result<std::unique_ptr<Listener>> Listener::open(const zmq::Context& context, const TcpUrl& url,
+Result<std::unique_ptr<Listener>> Listener::open(const zmq::Context& context, const std::string& url,
                                                  const Options& options, const Listener* beside) {
     zmq::Options of_socket = options.socket;
     if (!of_socket.curve.secret_key.empty()) of_socket.zap_domain = ZapHandler::domain_of(options.port);
-    auto socket = zmq::Socket::listen(context, text_of(url), of_socket, beside ? beside->descriptor_ : -1);
+    auto socket = zmq::Socket::listen(context, url, of_socket, beside ? beside->descriptor_ : -1);
     if (!socket) return socket.error();
     const auto event = socket->next_event();
     KV_CHECK(event && event->kind == zmq::Event::Kind::listening, "libzmq reports it before bind() returns");
@@ -28,6 +28,7 @@ Listener::Listener(zmq::Socket socket, int descriptor, const Options& options)
     : socket_(std::move(socket)),
       descriptor_(descriptor),
       port_(options.port),
+      caller_(options.caller),
       has_keys_(!options.socket.curve.secret_key.empty()),
       has_zap_handler_(options.has_zap_handler),
       connections_(socket_, options.name, options.socket.frame_bytes_max, options.counts),

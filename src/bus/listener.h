@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <string>
 #include <string_view>
 
 #include "base/time.h"
@@ -26,10 +27,12 @@ class Listener {
         int descriptors_kept = 0;  // for all that are not connections of this listener
         Connections::Counts counts;
         bool has_zap_handler = !socket.curve.secret_key.empty();
+        std::string_view caller{};  // at a Unix socket: the key() of all its clients; a literal
     };
     // Listens at `url`, on the port of `beside` if that is given. Errors: in_use, io.
     [[nodiscard]] static Result<std::unique_ptr<Listener>> open(const zmq::Context& context,
-                                                                const TcpUrl& url, const Options& options,
+                                                                const std::string& url,
+                                                                const Options& options,
                                                                 const Listener* beside = nullptr);
 
     void poll_for(PollSet& polled) const;
@@ -44,7 +47,7 @@ class Listener {
             is_drained_ = !part;
             if (!part) return;
             if (!part->more) {
-                user_id_ = has_zap_handler_ ? socket_.user_id() : "";
+                user_id_ = has_zap_handler_ ? socket_.user_id() : caller_;
                 connection_ = connections_.heard(socket_.source(), key(), part->bytes.size());
             }
             on_part(*part);
@@ -53,7 +56,7 @@ class Listener {
 
     // Of the message whose last part on_part() has: its sender's key and host, and the envelope behind them.
     [[nodiscard]] std::string_view key() const {
-        return user_id_.substr(0, has_keys_ ? wire::key_text_bytes : 0);
+        return user_id_.substr(0, has_keys_ ? wire::key_text_bytes : caller_.size());
     }
     [[nodiscard]] node::Route route(std::string_view envelope, bool single);
 
@@ -72,6 +75,7 @@ class Listener {
     zmq::Socket socket_;
     int descriptor_;
     node::Port port_;
+    std::string_view caller_;
     bool has_keys_;
     bool has_zap_handler_;          // without one, libzmq passes on the User-Id that the client itself claims
     std::string_view user_id_;      // see zap_handler.h

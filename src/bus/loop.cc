@@ -45,50 +45,80 @@ struct Source {
     std::function<void()> readable;
 };
 
+// The first one is the main port. The routes of each other one have its caller as their key.
+std::vector<ClientEndpoint::Port> client_ports(const BusOptions& options) {
+    std::vector<ClientEndpoint::Port> ports;
+    if (options.sockets) {
+        for (const std::string_view name : {wire::gateway_socket, wire::root_socket, wire::joiner_socket})
+            ports.push_back({.url = options.sockets->url_of(name), .caller = name});
+        return ports;
+    }
+    ports.push_back({text_of(options.listen_client), options.keys ? options.keys->server_secret_key : ""});
+    if (options.listen_plain) ports.push_back({text_of(*options.listen_plain)});
+    return ports;
+}
+
 }  // namespace
 
 struct Loop::State final : node::Replies {
-    State(const zmq::Context& context, const BusOptions& options)
-        : clients(stats, options.queue_bytes_max), peers(context, options, stats) {}
+    struct ClientPort {
+        std::string_view caller;
+        std::unique_ptr<ClientEndpoint> endpoint;
+    };
+
+    State(const zmq::Context& context, const BusOptions& options) : peers(context, options, stats) {}
 
     [[nodiscard]] Result<void> listen(const zmq::Context& context, const BusOptions& options);
     void send(const node::Route& route, std::string body) override {
-        (is_plain(route) ? *plain : clients).send(route, std::move(body));
+        endpoint_of(route).send(route, std::move(body));
     }
     [[nodiscard]] bool has_room(const node::Route& route, std::size_t bytes) const override {
-        return (is_plain(route) ? *plain : clients).has_room(route, bytes);
+        return endpoint_of(route).has_room(route, bytes);
     }
     [[nodiscard]] bool take_loss(const node::Route& route) override {
-        return (is_plain(route) ? *plain : clients).take_loss(route);
+        return endpoint_of(route).take_loss(route);
     }
     [[nodiscard]] std::vector<node::OpenConnection> connections() const override {
-        std::vector<node::OpenConnection> all = clients.connections();
-        if (plain) std::ranges::move(plain->connections(), std::back_inserter(all));
+        std::vector<node::OpenConnection> all;
+        for (const ClientPort& port : clients)
+            std::ranges::move(port.endpoint->connections(), std::back_inserter(all));
         return all;
     }
     [[nodiscard]] std::string address_of(std::uint32_t connection) const override {
-        return clients.address_of(connection) + (plain ? plain->address_of(connection) : "");
+        std::string address;
+        for (const ClientPort& port : clients)
+            address += port.endpoint->address_of(connection);
+        return address;
     }
     [[nodiscard]] bool close(std::uint32_t connection) override {
-        return clients.close(connection) || (plain && plain->close(connection));
+        return std::ranges::any_of(clients,
+                                   [&](const ClientPort& port) { return port.endpoint->close(connection); });
     }
     void conserve_memory(bool conserves) override {
-        clients.conserve_memory(conserves);
-        if (plain) plain->conserve_memory(conserves);
+        for (const ClientPort& port : clients)
+            port.endpoint->conserve_memory(conserves);
     }
     [[nodiscard]] std::uint64_t buffered_bytes() const override {
-        return clients.buffered_bytes() + (plain ? plain->buffered_bytes() : 0);
+        std::uint64_t bytes = 0;
+        for (const ClientPort& port : clients)
+            bytes += port.endpoint->buffered_bytes();
+        return bytes;
     }
-    [[nodiscard]] bool is_plain(const node::Route& route) const { return plain && route.key_bytes == 0; }
-    [[nodiscard]] bool pile_up() const override { return clients.pile_up() || (plain && plain->pile_up()); }
+    [[nodiscard]] bool pile_up() const override {
+        return std::ranges::any_of(clients, [](const ClientPort& port) { return port.endpoint->pile_up(); });
+    }
+    [[nodiscard]] ClientEndpoint& endpoint_of(const node::Route& route) const {
+        const auto other =
+            std::ranges::find(clients.begin() + 1, clients.end(), route.key(), &ClientPort::caller);
+        return *(other == clients.end() ? clients.front() : *other).endpoint;
+    }
 
     void wait(Instant from, Instant deadline);
     void dispatch(Handler& handler);
 
     LoopStats stats;
-    std::optional<ZapHandler> zap;  // with keys
-    ClientEndpoint clients;
-    std::unique_ptr<ClientEndpoint> plain;  // with keys, if it was asked for
+    std::optional<ZapHandler> zap;    // with keys
+    std::vector<ClientPort> clients;  // see client_ports()
     PeerMesh peers;
     std::vector<Source> sources;
     PollSet polled;
@@ -103,13 +133,15 @@ Result<void> Loop::State::listen(const zmq::Context& context, const BusOptions& 
         if (!handler) return handler.error();
         zap = std::move(*handler);
     }
-    const std::string secret = options.keys ? options.keys->server_secret_key : "";
-    Result<void> listening = clients.listen(context, options.listen_client, secret,
-                                            options.client_frame_bytes_max, zap.has_value());
-    if (listening) listening = peers.listen();
-    if (!listening || !options.listen_plain) return listening;
-    plain = std::make_unique<ClientEndpoint>(stats, options.queue_bytes_max);
-    return plain->listen(context, *options.listen_plain, "", options.client_frame_bytes_max, zap.has_value());
+    for (const ClientEndpoint::Port& port : client_ports(options)) {
+        auto endpoint = std::make_unique<ClientEndpoint>(stats, options.queue_bytes_max);
+        if (Result<void> listening =
+                endpoint->listen(context, port, options.client_frame_bytes_max, zap.has_value());
+            !listening)
+            return listening;
+        clients.push_back({port.caller, std::move(endpoint)});
+    }
+    return peers.listen();
 }
 
 Result<std::unique_ptr<Loop>> Loop::open(const BusOptions& options) {
@@ -166,34 +198,40 @@ void Loop::run(Handler& handler) {
 
 void Loop::State::wait(Instant from, Instant deadline) {
     polled.clear();
-    clients.poll_for(polled);
     peers.poll_for(polled);
     if (zap) {
         zap->poll_for(polled);
         deadline = std::min(deadline, zap->deadline());
     }
-    if (plain) {
-        plain->poll_for(polled);
-        deadline = std::min(deadline, plain->deadline());
+    for (const ClientPort& port : clients) {
+        port.endpoint->poll_for(polled);
+        deadline = std::min(deadline, port.endpoint->deadline());
     }
     for (const Source& source : sources)
         polled.add(source.fd);
-    polled.wait(std::min({deadline, clients.deadline(), peers.deadline()}) - from);
+    polled.wait(std::min(deadline, peers.deadline()) - from);
 }
 
 void Loop::State::dispatch(Handler& handler) {
     peers.turn(now, polled, handler);
-    clients.turn(now, polled, handler);
-    if (plain) plain->turn(now, polled, handler);
+    for (const ClientPort& port : clients)
+        port.endpoint->turn(now, polled, handler);
     if (zap) zap->turn(now, polled, handler);
     for (const Source& source : sources)
         if (polled.is_ready(source.fd)) source.readable();
 }
 
+std::uint64_t Loop::send_failures(NodeId peer) const {
+    return state_->peers.send_failures(peer);
+}
+
 LoopStats Loop::stats() const {
     LoopStats stats = state_->stats;
-    if (state_->plain) stats.plain_connections = state_->plain->connection_count();
-    stats.open_client_connections = state_->clients.connection_count() + stats.plain_connections;
+    for (const State::ClientPort& port : state_->clients) {
+        stats.open_client_connections += port.endpoint->connection_count();
+        const bool is_plain = &port != &state_->clients.front() && port.caller.empty();
+        if (is_plain) stats.plain_connections = port.endpoint->connection_count();
+    }
     stats.busy = state_->gauge.total();
     stats.busy_share = state_->gauge.share();
     return stats;

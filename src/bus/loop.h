@@ -17,6 +17,7 @@
 #include "node/ports.h"
 #include "wire/key_file.h"
 #include "wire/limits.h"
+#include "wire/local/socket_directory.h"
 #include "wire/tcp_url.h"
 
 namespace kvbus::bus {
@@ -34,6 +35,7 @@ struct BusOptions {
     // Of one lane to one peer. Raft's window and the limit on requests in flight stop a sender earlier, so
     // only a peer that does not read loses frames.
     std::uint64_t peer_unsent_bytes_max = 64 << 20;
+    std::optional<wire::SocketDirectory> sockets{};  // in place of all ports
 };
 
 // Counts since open().
@@ -79,6 +81,7 @@ class Loop {
 
     [[nodiscard]] Instant now() const;  // of this turn
     [[nodiscard]] LoopStats stats() const;
+    [[nodiscard]] std::uint64_t send_failures(NodeId peer) const;
 
   private:
     struct State;

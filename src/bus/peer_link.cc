@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "base/random.h"
+#include "bus/local/tunnel_request.h"
 
 namespace kvbus::bus {
 namespace {
@@ -33,7 +34,7 @@ Duration probe_interval(Duration since_end) {
 }  // namespace
 
 PeerLink::PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane lane, const TcpUrl& address,
-                   const zmq::Curve& curve)
+                   const zmq::Curve& curve, std::optional<Tunnel> tunnel)
     : context_(std::move(context)),
       options_{.frame_bytes_max = 1 << 10,  // the peer sends nothing back
                .received_max = 1,
@@ -42,7 +43,8 @@ PeerLink::PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane 
                .io_thread = io_thread,
                .curve = curve},
       peer_(std::move(peer)),
-      url_(text_of(address)),
+      tunnel_(std::move(tunnel)),
+      url_(tunnel_ ? tunnel_->sockets.url_of(tunnel_->route.own_socket()) : text_of(address)),
       own_server_key_(curve.server_key),
       probed_(lane == node::Lane::control ? socket_address(address) : std::nullopt) {}
 
@@ -82,7 +84,7 @@ void PeerLink::connect(Instant now, PeerSockets own, const Handler& handler) {
         std::ranges::remove_copy(handler.cluster_keys(), std::back_inserter(keys), own_server_key_);
         options_.curve.server_key = keys[server_keys_tried_ % keys.size()];
     }
-    const bool pushes = !has_keys && (own == PeerSockets::push_pull) != tries_other_type_;
+    const bool pushes = !has_keys && !tunnel_ && (own == PeerSockets::push_pull) != tries_other_type_;
     options_.type = pushes ? zmq::Type::push : zmq::Type::dealer;
     options_.routing_id = pushes ? "" : std::to_string(random_seed());
     auto socket = zmq::Socket::connect(context_, url_, options_);
@@ -99,6 +101,7 @@ void PeerLink::read_connecting(Instant now) {
     while (const auto event = connecting_ ? connecting_->next_event() : std::nullopt) {
         if (event->kind == Kind::handshake_failed) failure_ = event->failure;
         if (event->kind == Kind::connect_failed) is_refused_ = false;
+        if (event->kind == Kind::connect_failed && tunnel_) request_route(tunnel_->sockets, tunnel_->route);
         if (event->kind == Kind::ended) handshake_failed(now, std::exchange(failure_, {}));
         // A port that has closed may come back with either type, so the tries begin anew.
         if (event->kind == Kind::ended || (event->kind == Kind::connect_failed && tries_other_type_))

@@ -30,15 +30,21 @@
 #include "bus/poll_set.h"
 #include "bus/url.h"
 #include "node/ports.h"
+#include "wire/local/socket_directory.h"
 #include "zmq/socket.h"
 
 namespace kvbus::bus {
 
 class PeerLink {
   public:
-    // The host of `address` is no name. The first turn() connects.
+    struct Tunnel {
+        wire::SocketDirectory sockets;
+        wire::TunnelRoute route;
+    };
+
+    // The host of `address` is no name. With a tunnel, only the probes go there. The first turn() connects.
     PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane lane, const TcpUrl& address,
-             const zmq::Curve& curve);
+             const zmq::Curve& curve, std::optional<Tunnel> tunnel);
 
     [[nodiscard]] bool send(std::string frame, node::Lane lane,
                             std::uint64_t unsent_bytes_max);  // false: dropped
@@ -64,6 +70,7 @@ class PeerLink {
     zmq::Context context_;
     zmq::Options options_;  // of connecting_
     Member peer_;
+    std::optional<Tunnel> tunnel_;
     std::string url_;
     LogGate gate_{std::chrono::minutes{1}};
 

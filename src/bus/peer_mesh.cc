@@ -16,10 +16,13 @@ PeerMesh::PeerMesh(const zmq::Context& context, const BusOptions& options, LoopS
       curve_(options.keys
                  ? zmq::Curve{options.keys->secret_key, options.keys->public_key, options.keys->server_key}
                  : zmq::Curve{}),
+      socket_directory_(options.sockets),
       stats_(stats),
       sockets_(options.peer_sockets),
-      port_(context, options.listen_peer, io_thread_, options.keys ? options.keys->server_secret_key : "",
-            options.queue_bytes_max, stats) {}
+      port_(context,
+            options.sockets ? options.sockets->url_of(wire::peer_socket) : text_of(options.listen_peer),
+            io_thread_, options.keys ? options.keys->server_secret_key : "", options.queue_bytes_max, stats) {
+}
 
 void PeerMesh::send(NodeId to, std::string frame, node::Lane lane) {
     const auto peer = std::ranges::find(peers_, to, [](const Peer& each) { return each.node.id; });
@@ -28,6 +31,12 @@ void PeerMesh::send(NodeId to, std::string frame, node::Lane lane) {
     const bool sent = link != nullptr && link->send(std::move(frame), lane, unsent_bytes_max_);
     ++(sent ? stats_.peer_frames_out : stats_.peer_frames_dropped);
     if (!sent && link != nullptr && link->is_connected()) ++stats_.connected_peer_frames_dropped;
+    if (!sent && peer != peers_.end()) ++peer->send_failures;
+}
+
+std::uint64_t PeerMesh::send_failures(NodeId peer) const {
+    const auto found = std::ranges::find(peers_, peer, [](const Peer& each) { return each.node.id; });
+    return found == peers_.end() ? 0 : found->send_failures;
 }
 
 void PeerMesh::resolve_again(NodeId node) {
@@ -123,10 +132,12 @@ void PeerMesh::take_addresses(Instant now) {
 void PeerMesh::open_links(Peer& peer, const TcpUrl& address) {
     if (address == peer.address) return;
     peer.address = address;
-    peer.control =
-        std::make_unique<PeerLink>(context_, io_thread_, peer.node, node::Lane::control, address, curve_);
-    peer.bulk =
-        std::make_unique<PeerLink>(context_, io_thread_, peer.node, node::Lane::bulk, address, curve_);
+    std::optional<PeerLink::Tunnel> tunnel;
+    if (socket_directory_) tunnel = PeerLink::Tunnel{*socket_directory_, {wire::peer_socket, peer.url}};
+    peer.control = std::make_unique<PeerLink>(context_, io_thread_, peer.node, node::Lane::control, address,
+                                              curve_, tunnel);
+    peer.bulk = std::make_unique<PeerLink>(context_, io_thread_, peer.node, node::Lane::bulk, address, curve_,
+                                           tunnel);
 }
 
 }  // namespace kvbus::bus

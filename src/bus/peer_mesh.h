@@ -40,6 +40,8 @@ class PeerMesh final : public node::Transport {
     void resolve_again(NodeId node) override;
     void send(NodeId to, std::string frame, node::Lane lane) override;
 
+    [[nodiscard]] std::uint64_t send_failures(NodeId peer) const;
+
     // In this order, once per turn.
     void update(Instant now);
     void poll_for(PollSet& polled) const;
@@ -53,6 +55,7 @@ class PeerMesh final : public node::Transport {
         TcpUrl url;
         bool has_name = false;       // rather than an address
         bool is_unanswered = false;  // a connection proves nothing: another node may have accepted it
+        std::uint64_t send_failures = 0;
         Instant next_look_up;
         LogGate gate{std::chrono::minutes{1}};
         TcpUrl address;                           // of the links
@@ -72,6 +75,7 @@ class PeerMesh final : public node::Transport {
     int io_thread_;
     std::uint64_t unsent_bytes_max_;
     zmq::Curve curve_;
+    std::optional<wire::SocketDirectory> socket_directory_;
     LoopStats& stats_;
     PeerSockets sockets_;
     PeerPort port_;

@@ -8,7 +8,7 @@
 
 namespace kvbus::bus {
 
-PeerPort::PeerPort(zmq::Context context, TcpUrl url, int io_thread, std::string secret_key,
+PeerPort::PeerPort(zmq::Context context, std::string url, int io_thread, std::string secret_key,
                    std::size_t queue_bytes_max, LoopStats& stats)
     : context_(std::move(context)),
       url_(std::move(url)),

@@ -19,7 +19,7 @@ namespace kvbus::bus {
 class PeerPort {
   public:
     // Counts into `stats`. Listens from the first use() on.
-    PeerPort(zmq::Context context, TcpUrl url, int io_thread, std::string secret_key,
+    PeerPort(zmq::Context context, std::string url, int io_thread, std::string secret_key,
              std::size_t queue_bytes_max, LoopStats& stats);
 
     // Errors, after which nothing has changed: in_use, io.
@@ -40,7 +40,7 @@ class PeerPort {
     void take(Instant now, Receiver& receiver, zmq::Part part, Handler& handler);
 
     zmq::Context context_;
-    TcpUrl url_;
+    std::string url_;
     int io_thread_;
     std::string secret_key_;  // empty: without keys
     LoopStats& stats_;

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "wire/limits.h"
+#include "wire/local/socket_directory.h"
 #include "wire/tcp_url.h"
 
 namespace kvbus::client {
@@ -19,6 +20,12 @@ std::string printable(std::string_view text) {
 }  // namespace
 
 Result<void> validate_endpoint_url(std::string_view url) {
+    if (url.starts_with(wire::ipc_scheme) && url.substr(wire::ipc_scheme.size()).starts_with('/')) {
+        if (url.size() <= wire::ipc_scheme.size() + wire::socket_path_bytes_max) return {};
+        return Error{Code::invalid_argument, "endpoint \"" + printable(url) +
+                                                 "\": the path of a Unix socket has at most 107 bytes; use a "
+                                                 "symbolic link to its directory"};
+    }
     const auto parsed = wire::tcp_url_of(url);
     if (parsed && parsed->host != "*") return {};
     const bool lacks_brackets = std::ranges::count(url, ':') > 2;  // tcp://::1:4370

@@ -1,4 +1,4 @@
-// The form of an endpoint: tcp://HOST:PORT.
+// The form of an endpoint: tcp://HOST:PORT, or ipc:///PATH for a Unix socket of kvbus-etcd.
 #pragma once
 
 #include <string_view>

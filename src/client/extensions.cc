@@ -38,6 +38,15 @@ Result<wire::NodeStatus> full_status(Client& client, const std::string& endpoint
     return status;
 }
 
+void full_status_async(Client& client, const std::string& endpoint, OnNodeStatus done) {
+    if (const Result<void> valid = validate_endpoint_url(endpoint); !valid) return done(valid.error());
+    OnNodeStatus with_endpoint = [endpoint, done = std::move(done)](Result<wire::NodeStatus> status) {
+        if (status) status->endpoint = endpoint;
+        done(std::move(status));
+    };
+    Client::Impl::of(client).submit(wire::StatusRequest{}, std::move(with_endpoint), {.url = endpoint});
+}
+
 void status_async(Client& client, const std::string& endpoint, Duration timeout, Client::OnStatus done) {
     if (const Result<void> valid = validate_endpoint_url(endpoint); !valid) return done(valid.error());
     Client::Impl::of(client).submit(wire::StatusRequest{}, std::move(done), {endpoint, timeout});

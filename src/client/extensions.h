@@ -30,6 +30,8 @@ void send_together(Client& client, const std::function<void()>& submit);
 
 // Client::status(), with the figures that the public struct lacks.
 [[nodiscard]] Result<wire::NodeStatus> full_status(Client& client, const std::string& endpoint);
+void full_status_async(Client& client, const std::string& endpoint,
+                       std::function<void(Result<wire::NodeStatus>)> done);
 void status_async(Client& client, const std::string& endpoint, Duration timeout, Client::OnStatus done);
 // Has one node return its free memory to the system. The status is that afterwards.
 [[nodiscard]] Result<wire::NodeStatus> defragment(Client& client, const std::string& endpoint);

@@ -123,6 +123,7 @@ Result<void> check_plain_port(const Flags& flags, Config& config) {
 
 Result<void> check_security(const Flags& flags, Config& config) {
     if (auto plain = check_plain_port(flags, config); !plain) return plain;
+    if (auto sockets = check_socket_dir(flags, config); !sockets) return sockets;
     if (flags.require_keys != "true" && flags.require_keys != "false")
         return bad("require-keys", flags.require_keys, "true or false");
     config.replaced_keys = flags.replace_keys;
@@ -134,7 +135,7 @@ Result<void> check_security(const Flags& flags, Config& config) {
     config.audit_file = flags.audit_file;
     if (flags.http_public != "true" && flags.http_public != "false")
         return bad("http-public", flags.http_public, "true or false");
-    config.is_http_public = flags.http_public == "true" || flags.keys.empty() ||
+    config.is_http_public = flags.http_public == "true" || (flags.keys.empty() && !config.sockets) ||
                             (config.listen_http && wire::is_loopback(*config.listen_http));
     return check_keys(flags, config);
 }
@@ -354,7 +355,8 @@ Result<void> derive_identity(const Flags& flags, Config& config) {
 }
 
 Result<void> check_join(const Flags& flags, Config& config) {
-    config.is_founder = !flags.initial_cluster.empty() && flags.join.empty();
+    // As in etcd, the founders that kvbus-etcd names count only for an empty data directory.
+    config.is_founder = !flags.initial_cluster.empty() && flags.join.empty() && !config.sockets;
     if (flags.no_auto_promote != "true" && flags.no_auto_promote != "false")
         return bad("no-auto-promote", flags.no_auto_promote, "true or false");
     config.stays_learner = flags.no_auto_promote == "true";
@@ -411,7 +413,8 @@ Result<Config> check(const Flags& flags) {
 
     if (auto checked = check_security(flags, config); !checked.ok()) return checked.error();
     auto client_url =
-        advertised("advertise-client", flags.advertise_client, flags.listen_client, config.listen_client);
+        advertised("advertise-client", config.sockets ? flags.advertise_peer : flags.advertise_client,
+                   flags.listen_client, config.listen_client);
     if (!client_url.ok()) return client_url.error();
     config.advertise_client = *client_url;
     auto peer_url = advertised("advertise-peer", flags.advertise_peer, flags.listen_peer, config.listen_peer);

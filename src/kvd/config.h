@@ -16,6 +16,7 @@
 #include "config/setting_values.h"
 #include "machine/machine.h"
 #include "node/node.h"
+#include "wire/local/socket_directory.h"
 #include "wire/tcp_url.h"
 
 namespace kvbus::kvd {
@@ -30,7 +31,8 @@ struct Config {
     std::optional<wire::TcpUrl> listen_http;
     bool is_http_public = true;  // the status page and the metrics are served there
     std::optional<wire::TcpUrl> listen_plain;
-    std::string key_file;  // empty: there are no keys
+    std::optional<wire::SocketDirectory> sockets;  // in place of the ports for clients and peers
+    std::string key_file;                          // empty: there are no keys
     std::optional<wire::KeyFile> keys;
     bool requires_keys = false;
     std::string replaced_keys;
@@ -81,6 +83,7 @@ struct Flags {
     std::string listen_http;  // HOST:PORT; default: none
     std::string http_public = "false";
     std::string listen_plain;  // default: none
+    std::string socket_dir;    // default: none
     std::string keys;          // default: kvd/keys.h
     std::string require_keys = "false";
     std::string replace_keys;  // default: none

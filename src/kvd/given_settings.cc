@@ -30,6 +30,8 @@ constexpr FlagText all_flags[] = {
     {"listen-plain", &Flags::listen_plain,
      "With authentication: an additional unauthenticated client URL, which allows everything except user "
      "management (default: off)"},
+    {"socket-dir", &Flags::socket_dir,
+     "Set by kvbus-etcd: use Unix sockets in this private directory, and its tunnel, instead of TCP ports"},
     {"audit", &Flags::audit, "Audit level: off, changes (users, credentials, members and denials) or writes"},
     {"audit-file", &Flags::audit_file,
      "Where the audit log is appended (default: the node's log, at level info)"},

@@ -10,6 +10,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/random.h"
+#include "bus/local/tunnel_request.h"
 #include "wire/announced_member.h"
 
 namespace kvbus::kvd {
@@ -31,14 +32,34 @@ std::string urls_of(const Config& config) {
 }
 
 Error cannot_join(const Config& config, const Error& why) {
+    if (config.sockets)
+        return {why.code,
+                "cannot join the members of --initial-cluster: " +
+                    (why.message.find(wire::ipc_scheme) == std::string::npos
+                         ? why.message
+                         : "none answers at its peer URL; start them, and check the peer certificates")};
     return {why.code, "--join " + urls_of(config) + ": " + why.message};
 }
 
 Client client_of(const Config& config, std::chrono::milliseconds timeout) {
-    return Client({.endpoints = config.join, .timeout = timeout, .keys = config.key_file});
+    if (!config.sockets)
+        return Client({.endpoints = config.join, .timeout = timeout, .keys = config.key_file});
+    ClientOptions options{.endpoints = {}, .timeout = timeout, .stay_on_endpoints = true};
+    for (const std::string& peer_url : config.join) {
+        const wire::TunnelRoute route{wire::joiner_socket, *wire::tcp_url_of(peer_url)};
+        bus::request_route(*config.sockets, route);
+        options.endpoints.push_back(config.sockets->url_of(route.own_socket()));
+    }
+    return Client(options);
 }
 
 Error other_cluster(const Config& config) {
+    if (config.sockets)
+        return cannot_join(
+            config, {Code::wrong_cluster,
+                     config.data_dir.native() +
+                         " belongs to another cluster. To join theirs, delete "
+                         "that directory; to go on with its data, set --initial-cluster-state to new"});
     return cannot_join(config,
                        {Code::wrong_cluster,
                         "that node is of another cluster than the one that " + config.data_dir.native() +
@@ -75,15 +96,29 @@ NodeId announced_id(const Config& config, const MemberList& list) {
     return {};
 }
 
+// Through a tunnel a node cannot add itself. The member that answers may learn of the announcement late.
+Result<MemberList> await_announcement(const Config& config, Client& client) {
+    for (const Instant end = monotonic_now() + one_try; monotonic_now() < end;) {
+        auto members = client.members();
+        if (!members.ok() || announced_id(config, *members)) return members;
+        std::this_thread::sleep_for(pause_between_tries);
+    }
+    return Error{
+        Code::member_not_found,
+        "no new member is announced at this node's peer URL; run 'etcdctl member add' with the URL of "
+        "--initial-advertise-peer-urls. If this member has lost its data, run 'etcdctl member remove' first"};
+}
+
 }  // namespace
 
 Result<wire::Identity> newcomer(const Config& config) {
     log_info("node " + config.name + " asks " + urls_of(config) + " to join");
     Client client = client_of(config, first_answer);
-    auto members = client.members();
+    auto members = config.sockets ? await_announcement(config, client) : client.members();
     // A node that is behind may know neither of an announcement nor that its id was taken. So it catches up
     // for a read, and the answer to a change is the leader's.
-    if (members.ok() && members->header.leader && client.get(config.name, {.count_only = true}).ok())
+    if (!config.sockets && members.ok() && members->header.leader &&
+        client.get(config.name, {.count_only = true}).ok())
         members = client.members();
     if (const NodeId id = members.ok() ? announced_id(config, *members) : NodeId{})
         members = client.change_members(

@@ -51,6 +51,27 @@ Result<void> check_keys(const Flags& flags, Config& config) {
                       "create', and put this node's kvd.key beside the file of --config");
 }
 
+Result<void> check_socket_dir(const Flags& flags, Config& config) {
+    if (flags.socket_dir.empty()) return {};
+    if (!flags.keys.empty() || !flags.listen_plain.empty() || !flags.advertise_client.empty() ||
+        flags.listen_client != Flags{}.listen_client || flags.listen_peer != Flags{}.listen_peer)
+        return wrong_keys(
+            "--socket-dir: a node of kvbus-etcd has no ports and no key file of its own; leave out keys, "
+            "listen-client, advertise-client, listen-peer and listen-plain");
+    using std::filesystem::perms;
+    std::error_code unknown;
+    const auto status = std::filesystem::status(flags.socket_dir, unknown);
+    if (!flags.socket_dir.starts_with('/') ||
+        flags.socket_dir.size() > wire::SocketDirectory::path_bytes_max || !is_directory(status) ||
+        (status.permissions() & (perms::group_all | perms::others_all)) != perms::none)
+        return wrong_keys("--socket-dir: '" + flags.socket_dir +
+                          "' is not a directory with mode 700 and an absolute "
+                          "path of at most " +
+                          std::to_string(wire::SocketDirectory::path_bytes_max) + " bytes");
+    config.sockets = {flags.socket_dir};
+    return {};
+}
+
 std::string open_port_of(const Config& config) {
     const auto unless_loopback = [](const char* flag, const wire::TcpUrl& url) {
         return wire::is_loopback(url) ? "" : flag + (" " + text_of(url));

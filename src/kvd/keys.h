@@ -17,6 +17,9 @@ namespace kvbus::kvd {
 // invalid_argument.
 [[nodiscard]] Result<void> check_keys(const Flags& flags, Config& config);
 
+// The permissions of --socket-dir take the place of keys. Errors: invalid_argument.
+[[nodiscard]] Result<void> check_socket_dir(const Flags& flags, Config& config);
+
 // "--listen-client tcp://10.0.0.1:4370": the first port without keys that other machines can reach; or empty.
 [[nodiscard]] std::string open_port_of(const Config& config);
 

@@ -1,23 +1,17 @@
 #include "kvd/node_config.h"
 
-#include <fstream>
-
 #include <sys/resource.h>
-#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/random.h"
+#include "base/secrets.h"
 #include "kvd/keys.h"
 #include "kvd/machine_name.h"
+#include "process/machine_memory.h"
+#include "wire/auth.h"
 
 namespace kvbus::kvd {
 namespace {
-
-std::uint64_t resident_bytes() {
-    std::uint64_t pages = 0;
-    std::ifstream("/proc/self/statm") >> pages >> pages;  // the second number
-    return pages * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
-}
 
 void add_process_figures(wire::NodeStatus& status, const Process& process) {
     const bus::LoopStats bus = process.bus.stats();
@@ -31,6 +25,8 @@ void add_process_figures(wire::NodeStatus& status, const Process& process) {
     status.plain_connections = bus.plain_connections;
     status.frames_dropped = bus.client_frames_dropped + bus.peer_frames_dropped;
     status.peer_frames_dropped = bus.connected_peer_frames_dropped;
+    for (wire::LinkStatus& link : status.links)
+        link.send_failures = process.bus.send_failures(link.peer);
     status.filesystem_warning = process.filesystem_warning;
     if (process.archive != nullptr)
         status.archive_lag_ms =
@@ -92,6 +88,8 @@ node::Config node_config(const Config& config, const wire::Identity& identity, c
     node.request_bytes_max = config.request_bytes_max;
     node.txn_operations_max = config.txn_operations_max;
     node.keys = config.keys;
+    node.is_behind_tunnel = config.sockets.has_value();
+    if (config.sockets) node.token_key = secret_random(wire::token_key_bytes);
     node.replaced_keys = config.replaced_keys;
     node.plain_url = plain_url(config);
     node.etcd_urls = config.advertise_etcd;

@@ -65,7 +65,12 @@ void complete(storage::DiskThread& disk, node::Node& node) {
     std::_Exit(exit_error);
 }
 
-Error removed(const std::string& name, const std::filesystem::path& data_dir) {
+Error removed(const std::string& name, const std::filesystem::path& data_dir, bool is_under_kvbus_etcd) {
+    if (is_under_kvbus_etcd)
+        return {Code::wrong_cluster,
+                "member " + name + " was removed from its cluster. To bring it back, delete " +
+                    data_dir.native() +
+                    ", run 'etcdctl member add', and start it with --initial-cluster-state existing"};
     return {
         Code::wrong_cluster,
         "node " + name + " was removed from its cluster, which goes on without it. " + data_dir.native() +
@@ -85,7 +90,8 @@ class Served final : public bus::Handler {
           archive_(archive),
           name_(config.name),
           data_dir_(config.data_dir),
-          key_file_(config.key_file) {}
+          key_file_(config.key_file),
+          is_under_kvbus_etcd_(config.sockets.has_value()) {}
 
     void client_frame(Instant now, const node::Route& route, std::string_view body) override {
         end_after_standstill(now);
@@ -178,7 +184,7 @@ class Served final : public bus::Handler {
     }
 
     [[noreturn]] void end_as_removed() const {
-        const Error error = removed(name_, data_dir_);
+        const Error error = removed(name_, data_dir_, is_under_kvbus_etcd_);
         if (const auto marked = storage::write_mark(data_dir_, storage::Mark::removed, error.message);
             !marked.ok())
             log_warn(marked.error().message);
@@ -193,6 +199,7 @@ class Served final : public bus::Handler {
     std::string name_;
     std::filesystem::path data_dir_;
     std::string key_file_;
+    bool is_under_kvbus_etcd_;
     Instant admitted_at_ = monotonic_now();
 };
 
@@ -280,7 +287,7 @@ Error nothing_moved(const Config& config) {
 }
 
 bus::PeerSockets first_peer_sockets(const Config& config, const storage::LogStore::Opened& opened) {
-    if (config.keys) return bus::PeerSockets::dealer_router;
+    if (config.keys || config.sockets) return bus::PeerSockets::dealer_router;
     if (opened.is_new && config.join.empty()) return bus::PeerSockets::tentative;
     const machine::Level level = opened.is_new ? level_to_join(config) : opened.recovered.machine.level();
     return level < machine::level_dealer_router ? bus::PeerSockets::push_pull
@@ -306,6 +313,12 @@ Result<std::unique_ptr<storage::ArchiveWriter>> open_archive(const Config& confi
         {config.archive_dir, config.archive_age, archive_floor(config), config.memory.archive_queue});
     if (!archive.ok()) return Error{archive.error().code, "--archive-dir: " + archive.error().message};
     return archive;
+}
+
+std::string addresses_of(const Config& config) {
+    if (config.sockets) return "at the Unix sockets in " + config.sockets->path;
+    return "to clients on " + text_of(config.listen_client) + " and to nodes on " +
+           text_of(config.listen_peer) + (config.keys ? ", with the keys of " + config.key_file : "");
 }
 
 // What is open before the node begins.
@@ -360,9 +373,7 @@ void run(const Config& config, const CommandLine& line, const Opened& opened) {
         opened.published.is_public = changed->is_http_public;
         if (opened.archive != nullptr) opened.archive->leave_free(archive_floor(*changed));
     });
-    log_info("node " + config.name + " listens to clients on " + text_of(config.listen_client) +
-             " and to nodes on " + text_of(config.listen_peer) +
-             (config.keys ? ", with the keys of " + config.key_file : ""));
+    log_info("node " + config.name + " listens " + addresses_of(config));
     bus.run(served);
     log_info("node " + config.name + " stops");
 }
@@ -383,7 +394,7 @@ Result<void> serve(const Config& config, const CommandLine& line) {
     if (!audit.ok()) return audit.error();
     const auto gone = storage::read_mark(config.data_dir, storage::Mark::removed);
     if (!gone.ok()) return gone.error();
-    if (*gone) return removed(config.name, config.data_dir);
+    if (*gone) return removed(config.name, config.data_dir, config.sockets.has_value());
     const auto archive = open_archive(config);
     ProcessHeap heap(config.memory);
     auto recovered = recover(config, archive.ok() ? archive->get() : nullptr, heap);
@@ -406,7 +417,8 @@ Result<void> serve(const Config& config, const CommandLine& line) {
          .listen_plain = config.listen_plain,
          .client_frame_bytes_max = wire::limits::client_frame_bytes_with(config.request_bytes_max),
          .queue_bytes_max = config.memory.socket_queue,
-         .peer_unsent_bytes_max = config.memory.requests});
+         .peer_unsent_bytes_max = config.memory.requests,
+         .sockets = config.sockets});
     if (!loop.ok()) return given_up(*recovered, loop.error());
     const auto joined = join_if_told(config, *recovered);
     if (!joined.ok() && joined.error().code == Code::member_exists)

@@ -29,6 +29,11 @@ struct Principal {
     return CredentialId{user.value | std::uint64_t{1} << 62};
 }
 
+// The callers at a node's Unix sockets, whom the permissions of those files vouch for. They exist in every
+// state, and are no users.
+constexpr CredentialId local_root{std::uint64_t{1} << 61 | 1};
+constexpr CredentialId local_gateway{std::uint64_t{1} << 61 | 2};
+
 class Auth {
   public:
     explicit Auth(AuthState state = {});

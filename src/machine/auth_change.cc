@@ -168,7 +168,8 @@ class AuthDraft {
     }
 
     Result<void> set_enabled(bool is_enabled) {
-        if (is_enabled && !has_root_with_key(state_))
+        // Without a cluster key the request came through a Unix socket, which always lets local_root in.
+        if (is_enabled && !has_root_with_key(state_) && !state_.cluster_keys.empty())
             return Error{
                 Code::name_not_found,
                 "no user has the role root and a key; 'kvctl user add root' and 'kvctl user grant-role "

@@ -7,7 +7,9 @@
 
 #include "machine/permissions.h"
 #include "node/state.h"
+#include "wire/announced_member.h"
 #include "wire/auth.h"
+#include "wire/local/socket_directory.h"
 
 namespace kvbus::node {
 
@@ -71,8 +73,30 @@ Result<void> Node::State::check_rule(const Asker& asker, const wire::AccessRule&
     return machine::check_root(auth, asker.by, rule.doing);
 }
 
+// Anybody whom the tunnel admits may ask here, so a joining node can only take a place that root has made for
+// it.
+Result<void> Node::State::check_joiner(const wire::Request& request) const {
+    if (std::holds_alternative<wire::MembersRequest>(request.body)) return {};
+    const auto* change = std::get_if<MemberChange>(&request.body);
+    const Member* place = change == nullptr ? nullptr : membership.members().find(change->member);
+    if (place != nullptr && place->peer_url == change->peer_url &&
+        (change->kind == MemberChangeKind::add || change->kind == MemberChangeKind::update) &&
+        (wire::is_announced(*place) || change->name.empty() || change->name == place->name))
+        return {};
+    return Error{
+        Code::permission_denied,
+        "the peer port only admits a node that was announced at its address; run 'etcdctl member add'"};
+}
+
 Result<void> Node::State::check_at_intake(const Asker& asker, const wire::Request& request) const {
     using enum wire::RequestType;
+    if (config.is_behind_tunnel) {
+        // No entry may name a local caller below that level.
+        if (!gate.has_taken_up_keys() && asker.type != wire::RequestType::status && asker.type != members)
+            return Error{Code::unavailable,
+                         "this node is in no cluster yet; a majority of the members must start"};
+        if (asker.route.key() == wire::joiner_socket) return check_joiner(request);
+    }
     if (!asker.is_anonymous && wire::access_rule_of(asker.type).need == wire::Need::keys) return {};
     if (asker.type != auth_change && asker.type != auth && asker.type != login)
         return check_rule(asker, wire::access_rule_of(asker.type));

@@ -7,6 +7,7 @@
 #include "base/overloaded.h"
 #include "base/sometimes.h"
 #include "node/state.h"
+#include "wire/local/socket_directory.h"
 
 namespace kvbus::node {
 namespace {
@@ -42,7 +43,7 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
         ++node.counters.bad_client_frames;
         node.refuse(now, {.route = route, .id = id, .type = type}, why);
     };
-    if (node.config.keys) node.note_arrival(now, route);
+    if (node.config.has_users()) node.note_arrival(now, route);
     State::Caller caller = node.caller_of(route, {});  // of the following requests
     wire::RequestReader reader(body, node.config.request_bytes_max);
     if (reader.done()) return refuse(0, {}, {Code::malformed, "the message has no request in it"});
@@ -64,7 +65,7 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
         Asker asker{.route = route, .id = request.id, .type = type_of(request)};
         if (caller.by) asker.by = *caller.by;
         asker.is_anonymous = caller.is_anonymous;
-        if (node.config.keys) asker.gateways_client = caller.gateways_client;
+        if (node.config.has_users()) asker.gateways_client = caller.gateways_client;
         const auto* addressee = std::get_if<wire::Addressee>(&request.body);
         const auto* bearer = std::get_if<wire::Bearer>(&request.body);
         if (bearer != nullptr && !reader.done()) {
@@ -125,11 +126,15 @@ void Node::State::serve(Instant now, Asker asker, Instant deadline, wire::Reques
         [&](wire::WatchRequest& watch) { reads.serve_watch(std::move(asker), deadline, watch); },
         [&](wire::HoldWatchesRequest& hold) { reads.serve_hold(now, asker, hold); },
         [&](wire::SnapshotRequest& snapshot) {
-            if (config.keys) audit.answered(asker, "snapshot save");
+            if (config.has_users()) audit.answered(asker, "snapshot save");
             reads.serve_snapshot(std::move(asker), deadline, snapshot);
         },
         [&](wire::SnapshotChunkRequest& wanted) { snapshots.serve_chunk(now, asker, wanted.chunk); },
-        [&](MemberChange& change) { member_changes.serve(asker, deadline, change); },
+        [&](MemberChange& change) {
+            if (asker.route.key() == wire::joiner_socket)
+                asker.by = machine::local_root;  // see check_joiner()
+            member_changes.serve(asker, deadline, change);
+        },
         [&](wire::MembersRequest& members) {
             membership.serve(asker);
             if (members.subscribes) membership.subscribe(asker.route);
@@ -179,6 +184,8 @@ void Node::peer_frame(Instant now, std::string_view bytes, std::string_view key)
     const auto* greeting = frame.ok() ? std::get_if<wire::Greeting>(&frame->body) : nullptr;
     if (frame.ok() && flaw.empty()) {
         if (greeting != nullptr && node.config.keys) node.gate.on_greeting(key, *greeting);
+        if (wire::LinkStatus* link = node.peers.link_to(frame->header.from))
+            link->received_bytes += bytes.size();
         return node.deliver(now, frame->header.from, frame->body);
     }
 

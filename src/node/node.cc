@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/latencies.h"
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/sometimes.h"
@@ -267,6 +268,9 @@ void Node::turn(Instant now) {
 }
 void Node::turn_ended(Instant now) {
     state_->clients.settle(now);
+    wire::NodeStatus& counters = state_->counters;
+    if (std::exchange(state_->writes_timed, counters.writes_applied) != counters.writes_applied)
+        record(counters.applies, now - state_->last_turn);
     state_->long_work.turn_ended(now, state_->counters.writes_applied, state_->ports.replies.pile_up());
 }
 bool Node::should_yield(Instant now) const {

@@ -54,6 +54,10 @@ struct Config {
     std::string machine_name;   // for people who look for this process
     std::vector<Member> moved;  // names and peer URLs of members that are elsewhere than the log says
     std::optional<wire::KeyFile> keys;
+    // In place of keys: clients use the sockets of wire/local/socket_directory.h, and a tunnel vouches for
+    // peers.
+    bool is_behind_tunnel = false;
+    std::string token_key;      // behind a tunnel: random, and new for each process
     std::string replaced_keys;  // the fingerprint of other keys in the state, which `keys` may replace
     std::string plain_url;      // advertised to clients without a key, by a node with keys
     std::string etcd_urls;      // advertised to etcd's clients: Member::etcd_urls
@@ -91,6 +95,7 @@ struct Config {
     std::function<void(const raft::Entry&, std::uint64_t state_hash)> archive;
     std::vector<NodeSetting> settings;  // as the process was told them, for operators
 
+    [[nodiscard]] bool has_users() const { return keys || is_behind_tunnel; }
     [[nodiscard]] Instant deadline(Instant now, Duration timeout) const {
         return now + std::min(timeout, request_timeout_max);
     }

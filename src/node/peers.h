@@ -1,5 +1,10 @@
-// Sends messages to other nodes, each in a frame with this node's header. Owned by the loop thread.
+// Sends messages to other nodes, each in a frame with this node's header, and counts the traffic with each
+// member. Owned by the loop thread.
 #pragma once
+
+#include <algorithm>
+#include <span>
+#include <utility>
 
 #include "node/node.h"
 #include "wire/peer_frames.h"
@@ -14,7 +19,24 @@ class Peers {
     void send(NodeId to, const wire::PeerBody& body, Lane lane = Lane::control) {
         ++counters_.peer_frames_out;
         const wire::PeerHeader header{.cluster = config_.cluster, .from = config_.self, .to = to};
-        transport_.send(to, wire::encode_peer_frame(header, body), lane);
+        std::string frame = wire::encode_peer_frame(header, body);
+        if (wire::LinkStatus* link = link_to(to)) link->sent_bytes += frame.size();
+        transport_.send(to, std::move(frame), lane);
+    }
+
+    // Null for a node that is no member.
+    [[nodiscard]] wire::LinkStatus* link_to(NodeId peer) {
+        const auto link = std::ranges::find(counters_.links, peer, &wire::LinkStatus::peer);
+        return link == counters_.links.end() ? nullptr : &*link;
+    }
+
+    void set_members(std::span<const Member> members) {
+        std::erase_if(counters_.links, [&](const wire::LinkStatus& link) {
+            return std::ranges::count(members, link.peer, &Member::id) == 0;
+        });
+        for (const Member& member : members)
+            if (member.id != config_.self && link_to(member.id) == nullptr)
+                counters_.links.push_back({member.id});
     }
 
   private:

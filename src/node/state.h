@@ -36,6 +36,7 @@ struct Node::State {
     [[nodiscard]] Caller caller_of(const Route& route, const wire::Bearer& bearer);
     [[nodiscard]] bool is_gateway(const Route& route) const;
     [[nodiscard]] Result<void> check_rule(const Asker& asker, const wire::AccessRule& rule) const;
+    [[nodiscard]] Result<void> check_joiner(const wire::Request& request) const;
     [[nodiscard]] Result<void> check_at_intake(const Asker& asker, const wire::Request& request) const;
     void sign(const Asker& asker, machine::Command& command);
     [[nodiscard]] std::string_view flaw_of_key(NodeId from, std::string_view key) const;
@@ -81,12 +82,12 @@ struct Node::State {
     Audit audit{config, replica, counters};
     Clients clients{config, ports.replies, traffic, gate, audit, answers};
     Logins logins{config, replica, answers, audit};
-    Membership membership{config, replica, gate, peers, ports.transport, answers};
+    Alarms alarms{config.name, {config.disk_free_bytes_min, config.memory_limit_bytes}};
+    Membership membership{config, replica, gate, logins, alarms, peers, ports.transport, answers};
     MemberChanges member_changes{config, replica, membership, peers, answers, audit};
     Newcomer newcomer;
     Bootstrap bootstrap;
 
-    Alarms alarms{config.name, {config.disk_free_bytes_min, config.memory_limit_bytes}};
     FullDisk full_disk{config, replica, ports.disk, membership.members(), alarms};
     Resignation resignation{config, replica, membership.members()};
     HealthMonitor health;
@@ -109,6 +110,7 @@ struct Node::State {
     Instant next_expiry = never;
     Instant started;
     Instant last_turn = started;
+    std::uint64_t writes_timed = 0;        // counters.writes_applied at the end of the last turn
     Instant last_plain_request = started;  // at the port without keys of a node with keys
 };
 

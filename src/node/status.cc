@@ -95,7 +95,7 @@ bool Node::State::is_serving() const {
 
 bool Node::serving() const {
     if (!state_->bootstrap.is_complete()) return false;
-    return state_->config.keys ? state_->knows_all_keys() : state_->is_serving();
+    return state_->config.has_users() ? state_->knows_all_keys() : state_->is_serving();
 }
 bool Node::is_removed() const {
     return state_->membership.is_removed();

@@ -6,6 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include <unistd.h>
+
 namespace kvbus {
 namespace {
 
@@ -75,6 +77,12 @@ Bytes allowed(const fs::path& root) {
 
 Bytes machine_memory(const fs::path& root) {
     return least(built_in(root), allowed(root));
+}
+
+std::uint64_t resident_bytes() {
+    std::uint64_t pages = 0;
+    std::ifstream("/proc/self/statm") >> pages >> pages;  // the second number
+    return pages * static_cast<std::uint64_t>(sysconf(_SC_PAGESIZE));
 }
 
 }  // namespace kvbus

@@ -11,4 +11,6 @@ namespace kvbus {
 // None: the system does not say. `root` is where /proc and /sys are.
 [[nodiscard]] std::optional<std::uint64_t> machine_memory(const std::filesystem::path& root = "/");
 
+[[nodiscard]] std::uint64_t resident_bytes();  // of this process
+
 }  // namespace kvbus

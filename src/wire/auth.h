@@ -15,6 +15,7 @@ constexpr std::size_t key_text_bytes = 40;  // a key of CURVE, in Z85
 constexpr std::size_t password_salt_bytes = 16;
 constexpr std::size_t password_proof_bytes = 32;  // and its verifier
 constexpr std::size_t token_bytes_max = 256;
+constexpr std::size_t token_key_bytes = 32;
 
 // Of Argon2id, as OWASP's "Password Storage Cheat Sheet" recommends.
 constexpr std::uint32_t password_memory_kib = 19 << 10;

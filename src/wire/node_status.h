@@ -11,6 +11,16 @@
 
 namespace kvbus::wire {
 
+// The traffic with another member, since the node started.
+struct LinkStatus {
+    NodeId peer;
+    std::uint64_t sent_bytes = 0;
+    std::uint64_t received_bytes = 0;
+    std::uint64_t send_failures = 0;  // frames that the connection did not take
+    Latencies round_trips{};          // of greetings
+    std::vector<Alarm> alarms{};      // of the peer, by its last greeting
+};
+
 struct NodeStatus : EndpointStatus {
     std::uint64_t peer_frames_dropped = 0;  // although the peer was connected
     std::uint64_t archive_lag_ms = 0;       // the age of the oldest entry that the archive has not synced
@@ -24,6 +34,8 @@ struct NodeStatus : EndpointStatus {
     std::uint64_t watch_cache_bytes = 0;
     std::uint64_t snapshot_queue_bytes = 0;
     std::uint64_t network_buffer_bytes = 0;
+    Latencies applies{};  // of the event-loop iterations that applied writes
+    std::vector<LinkStatus> links{};
     std::vector<Member> members{};  // for the status page; not on the wire
 };
 

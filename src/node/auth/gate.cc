@@ -6,6 +6,7 @@
 
 #include "base/secrets.h"
 #include "wire/big_endian.h"
+#include "wire/local/socket_directory.h"
 
 namespace kvbus::node {
 namespace {
@@ -20,11 +21,14 @@ std::string_view name_with(const std::vector<NamedKey>& nodes, std::string_view 
 }  // namespace
 
 bool Gate::has_taken_up_keys() const {
+    if (config_.is_behind_tunnel) return replica_.machine.level() >= machine::level_local_callers;
     const std::vector<std::string>& known = auth().state().cluster_keys;
     return config_.keys && std::ranges::find(known, config_.keys->server_key) != known.end();
 }
 
 CredentialId Gate::client_with(std::string_view key) const {
+    if (config_.is_behind_tunnel)
+        return key == wire::root_socket ? machine::local_root : machine::local_gateway;
     return has_taken_up_keys() ? auth().credential_of(key) : CredentialId{};
 }
 

@@ -19,6 +19,10 @@ constexpr std::size_t seal_bytes = 16;
 constexpr Duration token_record_interval = std::chrono::minutes{5};
 static_assert(seal_bytes == wire::password_salt_bytes);
 
+std::string seal_with(std::string_view key, std::string_view purpose, std::string_view text) {
+    return secure_hash(std::string(purpose).append(":").append(text), seal_bytes, key);
+}
+
 Error token_has_ended() {
     return {Code::unauthenticated, "the token has ended, by its age or with its password; log in again"};
 }
@@ -36,6 +40,8 @@ AuthState as_seen_by(const machine::Auth& auth, const machine::Principal& who) {
     AuthState seen{.revision = auth.state().revision, .is_enabled = auth.state().is_enabled};
     if (who.is_root) {
         seen = auth.state();
+    } else if (who.id == machine::local_gateway) {
+        seen.users = {{.id = who.id, .name = std::string(who.name), .roles = {std::string(gateway_role)}}};
     } else {
         seen.users = {*auth.user(who.name)};
         for (const std::string& name : seen.users.front().roles)
@@ -49,7 +55,7 @@ AuthState as_seen_by(const machine::Auth& auth, const machine::Principal& who) {
 }  // namespace
 
 Logins::Logins(const Config& config, const Replica& replica, Answers& answers, Audit& audit)
-    : config_(config), replica_(replica), answers_(answers), audit_(audit) {
+    : config_(config), replica_(replica), answers_(answers), audit_(audit), sealing_key_(config.token_key) {
     if (!config.keys) return;
     // A restored cluster gives the numbers of credentials again, and has another id.
     sealing_key_ =
@@ -57,7 +63,25 @@ Logins::Logins(const Config& config, const Replica& replica, Answers& answers, A
 }
 
 std::string Logins::seal_of(std::string_view purpose, std::string_view text) const {
-    return secure_hash(std::string(purpose).append(":").append(text), seal_bytes, sealing_key_);
+    return seal_with(sealing_key_, purpose, text);
+}
+
+bool Logins::is_sealed(std::string_view claim, std::string_view seal) const {
+    const auto fits = [&](const std::string& key) {
+        return is_same_secret(seal, seal_with(key, "token", claim));
+    };
+    return fits(sealing_key_) || std::ranges::any_of(members_sealing_keys_,
+                                                     [&](const auto& member) { return fits(member.second); });
+}
+
+void Logins::accept_seals_of(NodeId member, const std::string& key) {
+    if (key.size() == wire::token_key_bytes) members_sealing_keys_[member] = key;
+}
+
+void Logins::forget_seals_except(std::span<const Member> members) {
+    std::erase_if(members_sealing_keys_, [&](const auto& known) {
+        return std::ranges::count(members, known.first, &Member::id) == 0;
+    });
 }
 
 // A name without a password gets a salt too, always the same, so the answer tells nobody which names exist.
@@ -182,8 +206,7 @@ Result<CredentialId> Logins::bearer_at_gateway(CredentialId gateway, const wire:
 Result<CredentialId> Logins::unseal(std::string_view token) const {
     const std::string bytes = from_hex(token).value_or("");
     const std::string_view claim = std::string_view(bytes).substr(0, claim_bytes);
-    if (bytes.size() != claim_bytes + seal_bytes ||
-        !is_same_secret(bytes.substr(claim_bytes), seal_of("token", claim)))
+    if (bytes.size() != claim_bytes + seal_bytes || !is_sealed(claim, bytes.substr(claim_bytes)))
         return Error{Code::unauthenticated,
                      "the token is not one of this cluster's present key; log in again"};
     const CredentialId credential{wire::load_big_endian<std::uint64_t>(claim.data())};
@@ -201,6 +224,8 @@ void Logins::answer(const Asker& asker, const wire::AuthRequest& request) {
     const machine::Principal& who = *auth.find(asker.by);
     AuthResult result{.header = {}, .caller = std::string(who.name), .state = as_seen_by(auth, who)};
     if (request.with_cluster_secret) {
+        if (!config_.keys)
+            return answers_.error(asker, Code::unsupported, "a cluster of kvbus-etcd has no key files");
         const Result<void> allowed =
             machine::check_administrator(auth, asker.by, "make the key file of a node");
         if (!allowed) return answers_.error(asker, allowed.error());

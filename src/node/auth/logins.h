@@ -3,13 +3,18 @@
 // A token is a credential, the cluster time of its issue, and a keyed hash of both. Every node can check it.
 // It names the password rather than the user, so it ends with the password.
 //
+// Nodes with keys share the key of that hash. Behind a tunnel each process has its own, and tells the
+// members.
+//
 // Nodes also record the use of a token in the replicated state (machine/tokens/tokens_in_use.h). A recorded
 // token is valid for token_life after its last use, whichever cluster key it was sealed with.
 #pragma once
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <set>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -33,6 +38,12 @@ class Logins {
     // Errors: unauthenticated; unavailable when this node is behind the one that gave the token.
     [[nodiscard]] Result<CredentialId> bearer_of(std::string_view token);
     [[nodiscard]] Result<CredentialId> bearer_at_gateway(CredentialId gateway, const wire::Bearer& bearer);
+
+    // Behind a tunnel.
+    [[nodiscard]] const std::string& sealing_key() const { return sealing_key_; }
+    void accept_seals_of(NodeId member, const std::string& key);
+    void forget_seals_except(std::span<const Member> members);
+
     // The uses of tokens that are to be recorded.
     [[nodiscard]] std::vector<machine::UseToken> take_uses(Instant now);
     [[nodiscard]] Instant deadline() const { return uses_.empty() ? never : at_once; }
@@ -40,6 +51,7 @@ class Logins {
   private:
     [[nodiscard]] machine::TokenDigest digest_of(std::string_view token) const;
     [[nodiscard]] Result<CredentialId> unseal(std::string_view token) const;
+    [[nodiscard]] bool is_sealed(std::string_view claim, std::string_view seal) const;
     void note_use(const machine::UseToken& token);
 
     [[nodiscard]] Result<CredentialId> check_proof(Instant now, const Asker& asker,
@@ -53,6 +65,7 @@ class Logins {
     Answers& answers_;
     Audit& audit_;
     std::string sealing_key_;
+    std::map<NodeId, std::string> members_sealing_keys_;
     GuessLimit guesses_;
     std::vector<machine::UseToken> uses_;
     std::set<machine::TokenDigest> proposed_;  // lately, and perhaps not applied yet

@@ -16,6 +16,23 @@ constexpr std::string_view way_out =
     "compares equal. If the alarm stays, its disk holds the difference: rebuild it from the others, with an "
     "empty data directory, as the runbook says under 'A state that differs'";
 
+std::string_view advice_in_outage(bool disk_is_empty, bool is_under_kvbus_etcd) {
+    if (disk_is_empty && is_under_kvbus_etcd)
+        return "Its data directory is new. If it was a member before, run 'etcdctl member remove' and "
+               "'member add', "
+               "empty the directory, and start it with --initial-cluster-state existing";
+    if (is_under_kvbus_etcd)
+        return "A majority of the members must run, and reach each other at the peer URLs of 'etcdctl member "
+               "list'";
+    if (disk_is_empty)
+        return "Its disk is empty: it votes for nobody who has a log until a leader has sent it one, or "
+               "until "
+               "it hears all members. If it was a member before, remove it and let it join anew "
+               "(RECOVERY.md, Replace a lost or damaged disk)";
+    return "A majority of the members must run and hear each other. If several have new addresses, start "
+           "each with --new-addresses (MEMBERS.md)";
+}
+
 std::string hex(std::uint64_t number) {
     char text[17];
     std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(number));
@@ -109,18 +126,13 @@ void HealthMonitor::log_outage(Instant now, bool disk_is_empty, bool fetches_sna
     const bool gets_nothing = replica_.role.leader && !replica_.leads() && disk_is_empty;
     if (!outage_.is_report_due(now, replica_.role.leader && !gets_nothing)) return;
     if (gets_nothing && fetches_snapshot) return;
-    const std::string advice =
-        disk_is_empty
-            ? "Its disk is empty: it votes for nobody who has a log until a leader has sent it one, or until "
-              "it hears all members. If it was a member before, remove it and let it join anew "
-              "(RECOVERY.md, Replace a lost or damaged disk)"
-            : "A majority of the members must run and hear each other. If several have new addresses, start "
-              "each with --new-addresses (MEMBERS.md)";
+    const std::string advice(advice_in_outage(disk_is_empty, config_.is_behind_tunnel));
     const std::string others = strangers_.names();
-    const std::string calls = others.empty() ? ""
-                                             : "; it is greeted by " + others +
-                                                   " of another cluster: initial-cluster must be the same "
-                                                   "text on all nodes";
+    const std::string calls = others.empty()
+                                  ? ""
+                                  : "; it is greeted by " + others +
+                                        " of another cluster: initial-cluster must be the same "
+                                        "text on all nodes, and all or none must have restored one backup";
     log_warn("node " + config_.name +
              (replica_.role.leader ? " gets nothing from its leader " : " has no leader ") +
              outage_.describe(now, config_.self, members_.list()) + calls + ". " + advice);

@@ -168,7 +168,7 @@ void MemberChanges::answer(Instant now) {
         const auto result = result_of(now, pending);
         if (!result) return false;
         const Asker& asker = pending.asker;
-        if (config_.keys && !asker.forwarded_by) audit_.answered(asker, pending.change, result->code);
+        if (config_.has_users() && !asker.forwarded_by) audit_.answered(asker, pending.change, result->code);
         if (asker.forwarded_by) {
             peers_.send(asker.forwarded_by,
                         wire::ChangeReply{asker.id, result->code, result->message, replica_.applied.index});

@@ -65,6 +65,7 @@ void Members::changed(Instant now, const raft::Membership& membership) {
         if (known == nullptr) continue;
         member.client_url = known->client_url;
         member.etcd_urls = known->etcd_urls;
+        if (known->peer_url.empty()) continue;
         // What it said of itself counts until the log says something new.
         const Member* record = find_in(recorded, member.id);
         const bool is_news = known != &self_ && (record == nullptr || record->peer_url != member.peer_url);

@@ -21,7 +21,7 @@ namespace kvbus::node {
 class Members {
   public:
     // A restarted node whose log names no members can reply only after a greeting, and its vote may be
-    // needed. So greetings are as frequent as elections.
+    // needed. So greetings are as frequent as elections. Without a peer_url in `self`, the log's counts.
     Members(const Member& self, machine::Level self_reads, const raft::Membership& membership,
             Duration election_timeout_min);
 

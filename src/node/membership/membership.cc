@@ -3,23 +3,35 @@
 #include <algorithm>
 #include <string>
 
+#include "base/latencies.h"
 #include "base/sometimes.h"
 #include "base/version.h"
 #include "node/membership/member_plan.h"
 
 namespace kvbus::node {
+namespace {
 
-Membership::Membership(const Config& config, const Replica& replica, const Gate& gate, Peers& peers,
-                       Transport& transport, Answers& answers)
+std::uint64_t stamp_of(Instant now) {
+    return static_cast<std::uint64_t>(to_microseconds(now - Instant{}));
+}
+
+}  // namespace
+
+Membership::Membership(const Config& config, const Replica& replica, const Gate& gate, Logins& logins,
+                       const Alarms& alarms, Peers& peers, Transport& transport, Answers& answers)
     : config_(config),
       replica_(replica),
       gate_(gate),
+      logins_(logins),
+      alarms_(alarms),
       peers_(peers),
       transport_(transport),
       answers_(answers),
-      members_({config.self, config.name, config.peer_url, config.client_url, false, config.etcd_urls},
+      members_({config.self, config.name, config.is_behind_tunnel ? "" : config.peer_url, config.client_url,
+                false, config.etcd_urls},
                config.reads, replica.core.membership(), config.raft.election_timeout_min),
       as_of_(std::max(replica.applied.index, Index{1})) {
+    peers_.set_members(members_.list());
     check_own_removal();
     for (const std::string& name : members_.expect_at(config.moved))
         log_warn("node " + config.name + ": --new-addresses names " + name + ", which is no member");
@@ -29,7 +41,10 @@ Membership::Membership(const Config& config, const Replica& replica, const Gate&
 void Membership::serve(const Asker& asker) const {
     std::vector<Member> members = members_.list();
     std::vector<std::string> cluster_keys;
-    if (!asker.route.key().empty()) {
+    if (config_.is_behind_tunnel) {
+        for (Member& member : members)
+            member.client_url.clear();  // a client reaches only the node on its own machine
+    } else if (!asker.route.key().empty()) {
         cluster_keys = replica_.machine.auth().state().cluster_keys;
     } else if (config_.keys) {
         for (Member& member : members) {
@@ -46,7 +61,7 @@ void Membership::turn(Instant now) {
     subscribers_.turn(now);
     for (const NodeId member : members_.due(now)) {
         if (!unanswered_.insert(member).second) transport_.resolve_again(member);
-        greet(member, true);
+        greet(now, member);
     }
     connect();
 }
@@ -55,29 +70,52 @@ void Membership::connect() {
     if (const auto links = members_.take_links()) transport_.connect(*links);
 }
 
-void Membership::greet(NodeId to, bool reply_wanted) {
+void Membership::greet(Instant now, NodeId to, const wire::Greeting* in_reply_to) {
+    const bool reply_wanted = in_reply_to == nullptr;
     wire::Greeting greeting{config_.name,          config_.client_url,  KVBUS_VERSION,
                             reply_wanted,          config_.peer_url,    config_.reads,
                             config_.session.value, config_.machine_name};
+    if (const Member* self = members_.find(config_.self); self != nullptr && !self->peer_url.empty())
+        greeting.peer_url = self->peer_url;
     greeting.etcd_urls = config_.etcd_urls;
     greeting.state_bytes_max = members_.own_state_bytes_max();
     greeting.memory_limit_bytes = config_.memory_limit_bytes;
+    greeting.stamp_us = reply_wanted ? stamp_of(now) : in_reply_to->stamp_us;
+    for (const Alarm& alarm : alarms_.list(now))
+        greeting.alarms.push_back({.type = alarm.type});
     gate_.add_to(greeting);
+    if (config_.is_behind_tunnel && members_.find(to) != nullptr) greeting.token_key = logins_.sealing_key();
     peers_.send(to, std::move(greeting));
+}
+
+void Membership::note_health(Instant now, NodeId from, const wire::Greeting& greeting) {
+    wire::LinkStatus* link = peers_.link_to(from);
+    if (link == nullptr) return;
+    link->alarms = greeting.alarms;
+    // A reply may be for an earlier process of this node, which had another clock.
+    if (!greeting.reply_wanted && greeting.stamp_us != 0 && greeting.stamp_us <= stamp_of(now))
+        record(link->round_trips, std::chrono::microseconds{stamp_of(now) - greeting.stamp_us});
 }
 
 void Membership::on_greeting(Instant now, NodeId from, const wire::Greeting& greeting) {
     twins_.greeted(now, from, greeting);
     warn_of(now, from, greeting);
+    note_health(now, from, greeting);
+    if (config_.is_behind_tunnel && members_.find(from) != nullptr)
+        logins_.accept_seals_of(from, greeting.token_key);
     if (config_.keys && members_.find(from) != nullptr) plain_urls_[from] = greeting.plain_url;
-    if (!twins_.runs_twice(now, from)) members_.greeted(now, from, greeting);
+    // Under kvbus-etcd only the log moves a member, as in etcd. The leader's log is the newest.
+    wire::Greeting believed = greeting;
+    if (config_.is_behind_tunnel && members_.find(from) != nullptr && from != replica_.role.leader)
+        believed.peer_url.clear();
+    if (!twins_.runs_twice(now, from)) members_.greeted(now, from, believed);
     connect();
     if (!greeting.reply_wanted) {
         unanswered_.erase(from);
         return;
     }
     sometimes(Sometimes::greeting_answered);
-    greet(from, false);
+    greet(now, from, &greeting);
 }
 
 void Membership::warn_of(Instant now, NodeId from, const wire::Greeting& greeting) {
@@ -90,6 +128,8 @@ void Membership::warn_of(Instant now, NodeId from, const wire::Greeting& greetin
 
 void Membership::on_new_members(Instant now) {
     members_.changed(now, replica_.core.membership());
+    peers_.set_members(members_.list());
+    logins_.forget_seals_except(members_.list());
     std::erase_if(plain_urls_, [&](const auto& plain) { return members_.find(plain.first) == nullptr; });
     std::erase_if(unanswered_, [&](NodeId node) { return members_.find(node) == nullptr; });
     std::string names;

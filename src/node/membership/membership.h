@@ -9,6 +9,8 @@
 #include "base/log.h"
 #include "node/answers.h"
 #include "node/auth/gate.h"
+#include "node/auth/logins.h"
+#include "node/health/alarms.h"
 #include "node/membership/members.h"
 #include "node/membership/subscribers.h"
 #include "node/membership/twins.h"
@@ -19,8 +21,8 @@ namespace kvbus::node {
 
 class Membership {
   public:
-    Membership(const Config& config, const Replica& replica, const Gate& gate, Peers& peers,
-               Transport& transport, Answers& answers);
+    Membership(const Config& config, const Replica& replica, const Gate& gate, Logins& logins,
+               const Alarms& alarms, Peers& peers, Transport& transport, Answers& answers);
 
     void serve(const Asker& asker) const;  // answers with the list of members
     void subscribe(const Route& route) { subscribers_.add(route); }
@@ -45,12 +47,15 @@ class Membership {
   private:
     void announce();
     void connect();
-    void greet(NodeId to, bool reply_wanted);
+    void greet(Instant now, NodeId to, const wire::Greeting* in_reply_to = nullptr);
+    void note_health(Instant now, NodeId from, const wire::Greeting& greeting);
     void warn_of(Instant now, NodeId from, const wire::Greeting& greeting);
 
     const Config& config_;
     const Replica& replica_;
     const Gate& gate_;
+    Logins& logins_;
+    const Alarms& alarms_;
     Peers& peers_;
     Transport& transport_;
     Answers& answers_;

@@ -158,10 +158,13 @@ void Writes::propose(Instant now) {
         refuse_unproposed(proposals_.take_unproposed(), *refusal);
 }
 
-// From then on no member can go back to a release that reads less. Whoever can talk to a node with keys
-// reads their level, so its leader need not wait for the word of a member that is down.
+// From then on no member can go back to a release that reads less. Whoever can talk to a node with keys,
+// or through a tunnel, reads the level of that feature, so its leader need not wait for the word of a member
+// that is down.
 void Writes::raise_level(Instant now) {
-    const machine::Level implied = config_.keys ? machine::level_auth : machine::Level{};
+    const machine::Level implied = config_.is_behind_tunnel ? machine::level_local_callers
+                                   : config_.keys           ? machine::level_auth
+                                                            : machine::Level{};
     const std::pair next{replica_.role.term, std::max(implied, members_.read_by_all(now))};
     const machine::Level level = next.second;
     if (level <= replica_.machine.level() || next == level_proposed_) return;
@@ -236,7 +239,7 @@ Instant Writes::release_deadline() const {
 Instant Writes::expiry_deadline() const {
     const machine::Machine& machine = replica_.machine;
     machine::ClusterTime end = machine.next_expiry();
-    if (config_.keys) end = std::min(end, machine.time() + Logins::token_life);
+    if (config_.has_users()) end = std::min(end, machine.time() + Logins::token_life);
     // Without memory no client may write, yet only entries release compacted history and end idle sessions.
     if (alarms_.is_raised(AlarmType::memory)) {
         const bool last_entry_helped = machine.history_bytes() != history_bytes_tried_;

@@ -1,9 +1,11 @@
 // Each frame between nodes: its kind and its fields (PROTOCOL.md, 11).
 #pragma once
 
+#include "wire/auth.h"
 #include "wire/peer_frames.h"
 #include "wire/schema/records.h"
 #include "wire/schema/replies.h"
+#include "wire/schema/status.h"
 
 namespace kvbus::wire {
 
@@ -201,7 +203,9 @@ void fields(auto& io, Of<Greeting> auto& greeting) {
     io("reads_level", greeting.reads);
     io("process", greeting.process);
     io("machine", text(greeting.machine), name_size);
-    const bool has_limits = greeting.state_bytes_max != 0 || greeting.memory_limit_bytes != 0;
+    const bool has_health = greeting.stamp_us != 0 || !greeting.alarms.empty() || !greeting.token_key.empty();
+    const bool has_quota = greeting.memory_limit_bytes != 0 || has_health;
+    const bool has_limits = greeting.state_bytes_max != 0 || has_quota;
     const bool has_tail = !greeting.etcd_urls.empty() || has_limits;
     if (!io.rare(greeting.auth_revision != 0 || !greeting.plain_url.empty() || has_tail)) return;
     io("auth_revision", greeting.auth_revision);
@@ -209,7 +213,11 @@ void fields(auto& io, Of<Greeting> auto& greeting) {
     io("plain_url", text(greeting.plain_url), url_size);
     if (io.rare(has_tail)) io("etcd_urls", text(greeting.etcd_urls), Size{limits::etcd_urls_bytes_max});
     if (io.rare(has_limits)) io("state_bytes_max", greeting.state_bytes_max);
-    if (io.rare(greeting.memory_limit_bytes != 0)) io("memory_limit_bytes", greeting.memory_limit_bytes);
+    if (io.rare(has_quota)) io("memory_limit_bytes", greeting.memory_limit_bytes);
+    if (!io.rare(has_health)) return;
+    io("stamp_us", greeting.stamp_us);
+    io("alarms", list(greeting.alarms, limits::alarms_max));
+    io("token_key", greeting.token_key, Size{token_key_bytes});
 }
 
 template <>

@@ -49,6 +49,15 @@ void fields(auto& io, Of<Alarm> auto& alarm) {
     message_field(io, alarm.message);
 }
 
+void fields(auto& io, Of<LinkStatus> auto& link) {
+    io("peer", link.peer);
+    io("sent_bytes", link.sent_bytes);
+    io("received_bytes", link.received_bytes);
+    io("send_failures", link.send_failures);
+    io("round_trips", link.round_trips);
+    io("alarms", list(link.alarms, limits::alarms_max));
+}
+
 void fields(auto& io, Of<NodeStatus> auto& status) {
     io.optional();
     io("name", text(status.name));
@@ -171,6 +180,8 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
        gauge("snapshot_queue_bytes", "Snapshot chunks that wait for the disk."));
     io("network_buffer_bytes", status.network_buffer_bytes,
        gauge("network_buffer_bytes", "Requests in flight, and replies that clients have not read."));
+    io("applies", status.applies);
+    io("links", list(status.links, limits::members_max, Excess::skipped));
 }
 
 }  // namespace kvbus::wire

@@ -124,7 +124,7 @@ TEST(Replies, OnTheWire) {
         "17 18 19 20 "
         "21 22 23 24 25 26 27 28 29 30 31 32 33 34 35 36 37 38 39 40 41 "
         "[[\"MEMORY\" 42 \"too much\"] [\"CORRUPT\" 43 \"differs\"]] 44 45 true false false 0 0 0 0 \"\" "
-        "0 0 0 0 0 0 [0 []] [] 0 0 0 0 0 0 [] 0 0 \"\" 0 0 0 0 0 0 0 0]]");
+        "0 0 0 0 0 0 [0 []] [] 0 0 0 0 0 0 [] 0 0 \"\" 0 0 0 0 0 0 0 0 [0 []] []]]");
     EXPECT_EQ(oracle::read(
                   members_reply({{NodeId{1}, "n1", "tcp://p", "tcp://c"}, {NodeId{2}, "n2", "tcp://q", ""}})),
               "[1 5 7 0 11 12 13 14 15 [[1 \"n1\" \"tcp://p\" \"tcp://c\" false] [2 \"n2\" \"tcp://q\" \"\" "
