@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/clock.h"
+#include "client/extensions.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -27,7 +28,7 @@ void ClusterView::note(const Header& header) {
     leader_seen_ = monotonic_now();
 }
 
-void ClusterView::note(const EndpointStatus& status) {
+void ClusterView::note(const wire::NodeStatus& status) {
     const bool is_foreign = header_.cluster && status.header.cluster != header_.cluster;
     if (status.endpoint == own_endpoint_) own_node_is_foreign_ = is_foreign;
     if (is_foreign) return;
@@ -57,11 +58,12 @@ void ClusterView::probe_own_node() {
 }
 
 void ClusterView::ask_status(const std::string& endpoint, std::function<void(bool has_answered)> done) {
-    client_.status_async(endpoint,
-                         tasks_.on_loop([this, done = std::move(done)](const Result<EndpointStatus>& status) {
-                             if (status) note(*status);
-                             done(status.ok());
-                         }));
+    client::full_status_async(
+        client_, endpoint,
+        tasks_.on_loop([this, done = std::move(done)](const Result<wire::NodeStatus>& status) {
+            if (status) note(*status);
+            done(status.ok());
+        }));
 }
 
 // The client library chooses the node: the leader, if it can.
@@ -99,7 +101,7 @@ void ClusterView::note_outage(const Error& error) {
     }
 }
 
-const EndpointStatus* ClusterView::own_status() const {
+const wire::NodeStatus* ClusterView::own_status() const {
     return own_status_ && monotonic_now() - own_answered_ < answer_lasts ? &*own_status_ : nullptr;
 }
 

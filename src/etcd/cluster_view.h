@@ -12,6 +12,7 @@
 #include "base/log.h"
 #include "base/time.h"
 #include "etcd/tasks.h"
+#include "wire/node_status.h"
 
 namespace kvbus::etcd {
 
@@ -20,14 +21,14 @@ class ClusterView {
     ClusterView(Client& client, Tasks& tasks, std::string own_endpoint);
 
     void note(const Header& header);
-    void note(const EndpointStatus& status);
+    void note(const wire::NodeStatus& status);
     bool tick(Instant now);  // true: it has asked its own node
 
     // The node is the one beside this kvetcd, which clients take it for; any other until that has answered.
     [[nodiscard]] const Header& header() const { return header_; }
     [[nodiscard]] const std::string& own_endpoint() const { return own_endpoint_; }
 
-    [[nodiscard]] const EndpointStatus* own_status() const;  // null: that node has not answered lately
+    [[nodiscard]] const wire::NodeStatus* own_status() const;  // null: that node has not answered lately
     [[nodiscard]] bool hears_any_node() const;
     [[nodiscard]] bool has_leader() const;
     // Why no node answers; empty while one does.
@@ -48,7 +49,7 @@ class ClusterView {
     Tasks& tasks_;
     std::string own_endpoint_;
     Header header_;
-    std::optional<EndpointStatus> own_status_;
+    std::optional<wire::NodeStatus> own_status_;
     Instant own_answered_{};
     Instant any_answered_{};
     std::uint64_t state_bytes_ = 0;

@@ -15,7 +15,18 @@ namespace {
 
 // A node gives one key three quarters of its 100,000 watches.
 ClientOptions client_options(const Options& options, const std::string& key_file) {
-    return {.endpoints = options.endpoints, .in_flight_max = 16'384, .keys = key_file, .watches_max = 75'000};
+    return {.endpoints = options.endpoints,
+            .in_flight_max = 16'384,
+            .stay_on_endpoints = options.sockets.has_value(),
+            .keys = key_file,
+            .watches_max = 75'000};
+}
+
+std::optional<Client> root_client(const Options& options) {
+    ClientOptions root = client_options(options, options.root_key);
+    root.endpoints = options.root_endpoints;
+    if (!options.sockets && options.root_key.empty()) return std::nullopt;
+    return std::optional<Client>(std::in_place, root);
 }
 
 Result<Header> greet(Client& client, const std::string& key_file) {
@@ -49,17 +60,20 @@ void warn_of_missing_roles(Gateway& gateway) {
 
 }  // namespace
 
-// Who is not root sees no nodes and no other user.
+// Who is not root sees its own user, no other user, and no nodes.
 bool is_of_root(const AuthResult& auth) {
-    return !auth.state.nodes.empty();
+    const auto own = std::ranges::find(auth.state.users, auth.caller, &User::name);
+    return !auth.state.nodes.empty() || own == auth.state.users.end() ||
+           std::ranges::count(own->roles, root_role) > 0;
 }
 
 Gateway::Gateway(const Options& given)
     : options(given),
       client(client_options(options, options.gateway_key)),
+      root(root_client(options)),
       cluster(client, tasks, options.endpoints.front()),
       certificate_users(client, root, tasks, workers) {
-    if (!options.root_key.empty()) root.emplace(client_options(options, options.root_key));
+    if (options.sockets) return;  // there is only the local node
     client::read_locally(client);
     if (root) client::read_locally(*root);
 }
@@ -90,7 +104,7 @@ bool Gateway::has_quota_for(std::size_t bytes) {
 
 void Gateway::tick(Instant now) {
     // Only a reply tells a client that its local node is up to date again.
-    if (cluster.tick(now) && root)
+    if (cluster.tick(now) && root && !options.sockets)
         client::read_serializable(*root, "health", {.count_only = true}, {.url = cluster.own_endpoint()},
                                   [](const Result<GetResult>&) {});
     for (Call* call : timed_calls)

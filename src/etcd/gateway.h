@@ -14,6 +14,7 @@
 #include "etcd/certificates/certificate_users.h"
 #include "etcd/cluster_view.h"
 #include "etcd/leases/renewal_batch.h"
+#include "etcd/monitoring/call_meter.h"
 #include "etcd/options.h"
 #include "etcd/replies/reply_budget.h"
 #include "etcd/rpc/admission.h"
@@ -56,15 +57,17 @@ struct Gateway {
     Admission<Call> admission{admitted_calls_max, admitted_bytes_max};
     ReplyBudget reply_budget{options.reply_memory_max};  // any thread
     Gathering gathering;
+    CallMeter meter;
     Admission<Call> json_calls{options.streams_max.value_or(UINT32_MAX), SIZE_MAX};
     LogGate quota_gate{std::chrono::minutes{1}};
     std::vector<std::weak_ptr<Call>> lasting_calls;
-    std::list<Call*> timed_calls;  // with a deadline
-    Revision told;                 // the highest in any reply; no later read may be older
+    std::list<Call*> timed_calls;   // with a deadline
+    Revision told;                  // the highest in any reply; no later read may be older
+    Revision compacted_on_request;  // the highest that a client of this kvetcd has asked for
     bool is_stopping = false;
     Tasks tasks;
     Client client;               // with the gateway's own key, which has no rights
-    std::optional<Client> root;  // with Options::root_key
+    std::optional<Client> root;  // with Options::root_key or Options::sockets
     ClusterView cluster;
     Workers workers;
     Workers password_workers;

@@ -45,7 +45,7 @@ void warn_if_open(const Options& options) {
         if (!url.has_tls)
             log_warn(text_of(url) +
                      " is open to the network without TLS: keys, values and passwords can be read there");
-        if (options.gateway_key.empty() && (!url.has_tls || options.tls.trusted_ca_file.empty()))
+        if (!options.has_users() && (!url.has_tls || options.tls.trusted_ca_file.empty()))
             log_warn("whoever reaches " + text_of(url) +
                      " may do everything: the cluster has no users, and clients need no certificate");
     }
@@ -102,5 +102,6 @@ int main(int argc, char** argv) {
     }
     if (flags->contains("check-config")) return print("kvetcd: the configuration is good\n");
     set_log_level(options->log_level);
+    set_log_format(options->log_format);
     return run(*options, *tls, std::move(tls_files));
 }

@@ -33,11 +33,16 @@ constexpr Setting settings[] = {
     {"listen-client-urls", "URL,…", "Where etcd's clients connect (default: http://127.0.0.1:2379)"},
     {"advertise-client-urls", "URL,…",
      "URLs for the member list; set them in the file, so that kvd can publish them"},
+    {"listen-metrics-urls", "URL,…",
+     "Further URLs that serve only /metrics and the health checks (default: none)"},
+    {"enable-grpc-gateway", "", "Serve the API by JSON too (default: true)"},
     {"cert-file", "FILE", "The certificate for https, in PEM; TLS files are reloaded when they change"},
     {"key-file", "FILE", "The certificate's private key"},
     {"auto-tls", "", "Without cert-file: sign a certificate at each start, which clients cannot verify"},
     {"trusted-ca-file", "FILE", "Require client certificates from these CAs (mutual TLS)"},
     {"client-cert-auth", "", "Use a client certificate's common name as the user"},
+    {"client-cert-allowed-hostname", "NAME,…",
+     "Accept only client certificates that are valid for one of these hosts"},
     {"client-crl-file", "FILE", "Certificate revocation lists"},
     {"cipher-suites", "NAME,…", "Cipher suites for TLS 1.2 (default: OpenSSL's)"},
     {"tls-min-version", "VERSION", "TLS1.2 or TLS1.3 (default: TLS1.2)"},
@@ -50,6 +55,7 @@ constexpr Setting settings[] = {
      "Concurrent calls on one connection (default: 4096), and by JSON in all (default: any); further ones "
      "wait"},
     {"max-learners", "N", "The maximum number of learners (default: 1)"},
+    {"strict-reconfig-check", "", "Refuse a change of members that would lose the quorum (default: true)"},
     {"quota-backend-bytes", "SIZE",
      "Refuse a put with which the state would take more memory (default: none; see kvd's memory-limit)"},
     {"max-reply-memory", "SIZE",
@@ -64,6 +70,9 @@ constexpr Setting settings[] = {
     {"max-request-bytes", "SIZE", "Must equal the nodes' setting (default: kvd's in the file, or 1572864)",
      true},
     {"log-level", "LEVEL", "debug, info, warn or error (default: kvd's in the file, or info)", true},
+    {"log-format", "FORMAT", "text or json (default: text)", true},
+    {"socket-dir", "DIR", "Set by kvbus-etcd: reach the node by the Unix sockets in this directory", true},
+    {"peer-tls", "", "Set by kvbus-etcd: show peer URLs with https", true},
     {"check-config", "", "Validate settings and certificates, and exit", true},
     {"version", "", "Print the version", true},
     {"help", "", "Print this help", true},
@@ -128,7 +137,7 @@ Result<void> check_etcd_variables(const Flags& flags) {
             continue;
         variable.append(" is set, but kvetcd does not read it; pass --")
             .append(name)
-            .append(", or unset the variable");
+            .append(", unset the variable, or run kvbus-etcd");
         if (name.starts_with("client-") || name == "trusted-ca-file") return wrong(variable);
         log_warn(variable);
     }
@@ -161,7 +170,11 @@ Result<std::pair<Flags, Origins>> with_file(Flags flags) {
                   {"gateway-key",
                    find_credential("kvetcd.key", config.empty() ? "" : config.parent_path() / "kvetcd.key")},
                   {"log-level", "info"},
+                  {"log-format", "text"},
                   {"max-learners", "1"},
+                  {"enable-grpc-gateway", "true"},
+                  {"strict-reconfig-check", "true"},
+                  {"peer-tls", "false"},
                   {"auto-tls", "false"},
                   {"anonymous-discovery", "true"},
                   {"tls-min-version", "TLS1.2"},
@@ -183,6 +196,8 @@ Result<TlsOptions> tls_from(Flags& flags, bool is_used) {
                    .client_crl_file = flags["client-crl-file"],
                    .names_users = flags["client-cert-auth"] == "true"};
     if (!flags["cipher-suites"].empty()) tls.cipher_suites = items_of(flags["cipher-suites"]);
+    if (const std::string& hosts = flags["client-cert-allowed-hostname"]; !hosts.empty())
+        tls.allowed_hosts = items_of(hosts);
     tls.allows_tls_1_2 = flags["tls-min-version"] == "TLS1.2";
     tls.allows_tls_1_3 = flags["tls-max-version"] == "TLS1.3";
     if (!tls.allows_tls_1_2 && !tls.cipher_suites.empty())
@@ -198,6 +213,8 @@ Result<TlsOptions> tls_from(Flags& flags, bool is_used) {
         log_warn("cipher-suites and TLS versions have no effect without an https:// URL");
     if ((tls.names_users || !tls.client_crl_file.empty()) && tls.trusted_ca_file.empty())
         return wrong("client-cert-auth and client-crl-file need a trusted-ca-file");
+    if (!tls.allowed_hosts.empty() && tls.trusted_ca_file.empty())
+        return wrong("client-cert-allowed-hostname: needs a trusted-ca-file");
     return tls;
 }
 
@@ -237,8 +254,27 @@ Result<void> read_bounds(Flags& flags, Options& options) {
     return {};
 }
 
+Result<void> read_member_settings(Flags& flags, Options& options) {
+    options.serves_json = flags["enable-grpc-gateway"] == "true";
+    options.is_reconfiguration_strict = flags["strict-reconfig-check"] == "true";
+    options.has_peer_tls = flags["peer-tls"] == "true";
+    if (!flags["listen-metrics-urls"].empty()) {
+        auto urls = parse_etcd_urls("listen-metrics-urls", flags["listen-metrics-urls"]);
+        if (!urls) return urls.error();
+        options.listen_metrics = std::move(*urls);
+    }
+    options.root_endpoints = options.endpoints;
+    if (flags["socket-dir"].empty()) return {};
+    options.sockets = {flags["socket-dir"]};
+    options.endpoints = {options.sockets->url_of(wire::gateway_socket)};
+    options.root_endpoints = {options.sockets->url_of(wire::root_socket)};
+    options.gateway_key = options.root_key = "";
+    return {};
+}
+
 Result<Options> checked(Flags& flags) {
-    for (const char* name : {"auto-tls", "client-cert-auth", "anonymous-discovery"})
+    for (const char* name : {"auto-tls", "client-cert-auth", "anonymous-discovery", "enable-grpc-gateway",
+                             "strict-reconfig-check", "peer-tls"})
         if (flags[name] != "true" && flags[name] != "false")
             return wrong(name + (": is true or false, not " + flags[name]));
     auto listen = parse_etcd_urls("listen-client-urls", flags["listen-client-urls"]);
@@ -253,12 +289,16 @@ Result<Options> checked(Flags& flags) {
         if (!advertised) return advertised.error();
         options.advertised = std::move(*advertised);
     }
+    if (const Result<void> read = read_member_settings(flags, options); !read) return read.error();
     auto tls = tls_from(flags, options.has_tls());
     if (!tls) return tls.error();
     options.tls = std::move(*tls);
     for (const std::string& endpoint : options.endpoints)
-        if (!wire::tcp_url_of(endpoint))
+        if (!options.sockets && !wire::tcp_url_of(endpoint))
             return wrong("kvbus-endpoints: \"" + endpoint + "\" is no URL such as tcp://127.0.0.1:4370");
+    if (!options.tls.trusted_ca_file.empty() && std::ranges::none_of(options.listen, &EtcdUrl::has_tls))
+        return wrong(
+            "trusted-ca-file: checks no client, since no URL of listen-client-urls begins with https://");
     if (!options.root_key.empty() && options.gateway_key.empty())
         return wrong("root-key: needs a gateway-key beside it");
     const Result<Duration> interval = parse_duration(flags["watch-progress-notify-interval"]);
@@ -269,13 +309,17 @@ Result<Options> checked(Flags& flags) {
     const auto level = parse_log_level(flags["log-level"]);
     if (!level) return wrong("log-level: is debug, info, warn or error, not " + flags["log-level"]);
     options.log_level = *level;
+    if (flags["log-format"] != "text" && flags["log-format"] != "json")
+        return wrong("log-format: is text or json, not " + flags["log-format"]);
+    options.log_format = flags["log-format"] == "json" ? LogFormat::json : LogFormat::text;
     return options;
 }
 
 }  // namespace
 
 bool Options::has_tls() const {
-    return std::ranges::any_of(listen, &EtcdUrl::has_tls);
+    return std::ranges::any_of(listen, &EtcdUrl::has_tls) ||
+           std::ranges::any_of(listen_metrics, &EtcdUrl::has_tls);
 }
 
 Result<Flags> parse_flags(const std::vector<std::string>& words) {

@@ -81,18 +81,12 @@ class Server {
     }
 
     Result<void> listen() {
-        std::string urls;
-        for (const EtcdUrl& url : gateway_.options.listen) {
-            auto listener = http::Listener::open(url.address, "listen-client-urls");
-            if (!listener) return listener.error();
-            for (const int fd : listener->fds()) {
-                has_tls_[fd] = url.has_tls;
-                control(EPOLL_CTL_ADD, fd, EPOLLIN);
-            }
-            listeners_.push_back(std::move(*listener));
-            urls += " " + text_of(url);
-        }
-        log_info("kvetcd " KVBUS_VERSION " serves etcd's clients at" + urls);
+        const auto urls = listen_at(gateway_.options.listen, "listen-client-urls", false);
+        if (!urls) return urls.error();
+        const auto metrics = listen_at(gateway_.options.listen_metrics, "listen-metrics-urls", true);
+        if (!metrics) return metrics.error();
+        log_info("kvetcd " KVBUS_VERSION " serves etcd's clients at" + *urls +
+                 (metrics->empty() ? "" : ", and metrics at" + *metrics));
         sd_notify(0, "READY=1");
         return {};
     }
@@ -108,14 +102,36 @@ class Server {
     }
 
   private:
+    struct Port {
+        bool has_tls = false;
+        bool is_monitoring = false;
+    };
     struct Accepted {
         std::unique_ptr<Connection> connection;
         Instant since;
+        bool is_monitoring = false;
         std::optional<Origin> origin;  // from the first request on
         std::uint32_t events = EPOLLIN | EPOLLRDHUP;
         bool is_due = false;
         bool has_hung_up = false;
     };
+
+    // Returns the URLs for the log.
+    Result<std::string> listen_at(const std::vector<EtcdUrl>& urls, std::string_view setting,
+                                  bool is_monitoring) {
+        std::string texts;
+        for (const EtcdUrl& url : urls) {
+            auto listener = http::Listener::open(url.address, setting);
+            if (!listener) return listener.error();
+            for (const int fd : listener->fds()) {
+                ports_[fd] = {url.has_tls, is_monitoring};
+                control(EPOLL_CTL_ADD, fd, EPOLLIN);
+            }
+            listeners_.push_back(std::move(*listener));
+            texts += " " + text_of(url);
+        }
+        return texts;
+    }
 
     void control(int operation, int fd, std::uint32_t events) const {
         epoll_event event{.events = events, .data = {.fd = fd}};
@@ -140,7 +156,7 @@ class Server {
                 gateway_.tasks.run();
             } else if (fd == signals_) {
                 take_signals();
-            } else if (has_tls_.contains(fd)) {
+            } else if (ports_.contains(fd)) {
                 accept_from(fd);
             }
         }
@@ -161,7 +177,7 @@ class Server {
     // --- connections ---
 
     void listen_for(std::uint32_t events) const {
-        for (const auto& [fd, has_tls] : has_tls_)
+        for (const auto& [fd, port] : ports_)
             control(EPOLL_CTL_MOD, fd, events);
     }
 
@@ -170,7 +186,7 @@ class Server {
             const bool has_room = accepted_.size() < connections_max_;
             const int fd = has_room ? accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC) : -1;
             if (fd >= 0) {
-                add(fd, has_tls_.at(listener));
+                add(fd, ports_.at(listener));
             } else {
                 if (!has_room || errno == EMFILE || errno == ENFILE || errno == ENOMEM) stop_accepting();
                 return;
@@ -187,7 +203,7 @@ class Server {
                      " connections and takes no more; raise the limit on open files");
     }
 
-    void add(int fd, bool has_tls) {
+    void add(int fd, Port port) {
         tune(fd);
         Accepted& accepted = accepted_[fd];
         const Host host{.route =
@@ -196,8 +212,9 @@ class Server {
                             },
                         .wake = [this, fd, &accepted] { make_due(fd, accepted); },
                         .streams_max = gateway_.options.streams_max.value_or(usual_streams_max)};
-        accepted.connection = std::make_unique<Connection>(fd, has_tls ? tls_ : nullptr, host);
+        accepted.connection = std::make_unique<Connection>(fd, port.has_tls ? tls_ : nullptr, host);
         accepted.since = monotonic_now();
+        accepted.is_monitoring = port.is_monitoring;
         control(EPOLL_CTL_ADD, fd, accepted.events);
     }
 
@@ -206,7 +223,8 @@ class Server {
         if (!accepted.origin)
             accepted.origin =
                 Origin{peer_host_of(fd),
-                       tls != nullptr && gateway_.options.tls.names_users ? tls->common_name() : ""};
+                       tls != nullptr && gateway_.options.tls.names_users ? tls->common_name() : "",
+                       accepted.is_monitoring};
         return *accepted.origin;
     }
 
@@ -271,7 +289,7 @@ class Server {
         if (stop_by_ != never) return;
         stop_by_ = monotonic_now() + stop_time_max;
         sd_notify(0, "STOPPING=1");
-        has_tls_.clear();
+        ports_.clear();
         listeners_.clear();
         for (auto& [fd, accepted] : accepted_) {
             accepted.connection->shut_down();
@@ -287,7 +305,7 @@ class Server {
     int epoll_ = epoll_create1(EPOLL_CLOEXEC);
     std::size_t connections_max_ = connections_max();
     std::vector<http::Listener> listeners_;
-    std::map<int, bool> has_tls_;  // by listening socket
+    std::map<int, Port> ports_;  // by listening socket
     std::unordered_map<int, Accepted> accepted_;
     std::vector<int> due_;
     bool is_full_ = false;

@@ -6,6 +6,7 @@
 #include <kvbus/password.h>
 
 #include "base/clock.h"
+#include "etcd/gateway.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -31,16 +32,20 @@ void CertificateUsers::log_in(const std::string& name, OnIdentity done) {
         tell(Result<Identity>(Error{Code::overloaded, "too many logins wait"}));
 }
 
+// Root's view comes first, since the audit log would record a failed login for each certificate without a
+// user.
 Result<CertificateUsers::Identity> CertificateUsers::ask_for(const std::string& name) const {
+    const Result<AuthResult> auth = root_ ? root_->auth() : AuthResult{};
+    if (root_ && auth && is_of_root(*auth)) {
+        const auto user = std::ranges::find(auth->state.users, name, &User::name);
+        if (user == auth->state.users.end()) return Identity{};
+        if (std::ranges::count(user->roles, root_role) > 0) return Identity{.is_root = true};
+    }
     const Result<std::string> token = log_in_by_name(client_, name);
     if (token) return Identity{*token};
     if (token.error().code != Code::unauthenticated) return token.error();
-    if (!root_) return Identity{};
-    const Result<AuthResult> auth = root_->auth();
     if (!auth) return auth.error();
-    const auto user = std::ranges::find(auth->state.users, name, &User::name);
-    return Identity{.is_root =
-                        user != auth->state.users.end() && std::ranges::count(user->roles, root_role) > 0};
+    return Identity{};
 }
 
 void CertificateUsers::logged_in(const std::string& name, const Result<Identity>& identity) {

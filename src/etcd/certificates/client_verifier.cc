@@ -11,6 +11,7 @@
 #include <openssl/x509v3.h>
 
 #include "base/check.h"
+#include "etcd/certificates/names.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -20,7 +21,7 @@ constexpr std::string_view crl_begin_line = "-----BEGIN X509 CRL-----";
 // Owned by a TLS context.
 class ClientVerifier {
   public:
-    static ClientVerifier& install(SSL_CTX* context);
+    static ClientVerifier& install(SSL_CTX* context, const TlsOptions& options);
     [[nodiscard]] static const ClientVerifier* of(
         const SSL_CTX* context);  // null: clients need no certificate
 
@@ -37,7 +38,10 @@ class ClientVerifier {
     static int verify(int is_good, X509_STORE_CTX* check);
     [[nodiscard]] bool revokes(const X509* certificate) const;
     [[nodiscard]] bool is_signed_by_namesake(X509* certificate) const;
+    [[nodiscard]] bool allows(X509* certificate) const;
+    [[nodiscard]] bool fits_purpose(X509* certificate) const;
 
+    TlsOptions options_;
     std::vector<Certificate> authorities_;
     std::vector<RevocationList> lists_;
 };
@@ -50,11 +54,6 @@ int verifier_slot() {
     return slot;
 }
 
-// Go looks at the extended key usage alone, and honours "any".
-bool is_for_clients(X509* certificate) {
-    return (X509_get_extended_key_usage(certificate) & (XKU_SSL_CLIENT | XKU_ANYEKU)) != 0;
-}
-
 bool is_valid_now(const X509* certificate) {
     return X509_cmp_timeframe(nullptr, X509_get0_notBefore(certificate), X509_get0_notAfter(certificate)) ==
            0;
@@ -64,8 +63,9 @@ bool has_subject(const X509* certificate, const X509_NAME* name) {
     return X509_NAME_cmp(X509_get_subject_name(certificate), name) == 0;
 }
 
-ClientVerifier& ClientVerifier::install(SSL_CTX* context) {
+ClientVerifier& ClientVerifier::install(SSL_CTX* context, const TlsOptions& options) {
     auto* verifier = new ClientVerifier;
+    verifier->options_ = options;
     KV_CHECK(SSL_CTX_set_ex_data(context, verifier_slot(), verifier) == 1);
     X509_STORE* store = SSL_CTX_get_cert_store(context);
     X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);  // a trusted authority need not be a root
@@ -157,10 +157,23 @@ bool ClientVerifier::is_signed_by_namesake(X509* certificate) const {
     return std::ranges::any_of(authorities_, [&](const Certificate& owned) {
         X509* authority = owned.get();
         return has_subject(authority, X509_get_issuer_name(certificate)) && X509_check_ca(authority) != 0 &&
-               is_valid_now(authority) && is_for_clients(authority) && !revokes(authority) &&
+               is_valid_now(authority) && fits_purpose(authority) && !revokes(authority) &&
                X509_get_ext_by_NID(authority, NID_name_constraints, -1) < 0 &&
                X509_verify(certificate, X509_get0_pubkey(authority)) == 1;
     });
+}
+
+// Go looks at the extended key usage alone, and honours "any".
+bool ClientVerifier::fits_purpose(X509* certificate) const {
+    const std::uint32_t wanted = options_.is_outgoing ? XKU_SSL_SERVER : XKU_SSL_CLIENT;
+    return (X509_get_extended_key_usage(certificate) & (wanted | XKU_ANYEKU)) != 0;
+}
+
+bool ClientVerifier::allows(X509* certificate) const {
+    if (options_.allowed_names.empty() && options_.allowed_hosts.empty()) return true;
+    return std::ranges::count(options_.allowed_names, common_name_of(certificate)) > 0 ||
+           std::ranges::any_of(options_.allowed_hosts,
+                               [&](const std::string& host) { return names_host(certificate, host); });
 }
 
 // OpenSSL calls this for each flaw that it finds, and for each certificate of the chain.
@@ -171,9 +184,13 @@ int ClientVerifier::verify(int is_good, X509_STORE_CTX* check) {
     X509* certificate = X509_STORE_CTX_get_current_cert(check);
     const int flaw = X509_STORE_CTX_get_error(check);
     const bool is_accepted =
-        is_good == 1 || (flaw == X509_V_ERR_INVALID_PURPOSE && is_for_clients(certificate)) ||
+        is_good == 1 || (flaw == X509_V_ERR_INVALID_PURPOSE && verifier.fits_purpose(certificate)) ||
         (flaw == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT && verifier.is_signed_by_namesake(certificate));
     if (!is_accepted) return 0;
+    if (!verifier.allows(X509_STORE_CTX_get0_cert(check))) {
+        X509_STORE_CTX_set_error(check, X509_V_ERR_APPLICATION_VERIFICATION);
+        return 0;
+    }
     const bool is_revoked = verifier.revokes(certificate);
     X509_STORE_CTX_set_error(check, is_revoked ? X509_V_ERR_CERT_REVOKED : X509_V_OK);
     return is_revoked ? 0 : 1;
@@ -181,9 +198,9 @@ int ClientVerifier::verify(int is_good, X509_STORE_CTX* check) {
 
 }  // namespace
 
-bool verify_clients(SSL_CTX* context, const std::string& crl_file) {
-    ClientVerifier& verifier = ClientVerifier::install(context);
-    return crl_file.empty() || verifier.load_revocation_lists(crl_file);
+bool verify_clients(SSL_CTX* context, const TlsOptions& options) {
+    ClientVerifier& verifier = ClientVerifier::install(context, options);
+    return options.client_crl_file.empty() || verifier.load_revocation_lists(options.client_crl_file);
 }
 
 // A handshake in progress would be judged by the former lists.

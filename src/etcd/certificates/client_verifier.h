@@ -1,4 +1,4 @@
-// Judges client certificates as etcd does, where OpenSSL's rules differ from those of Go. Loop thread.
+// Judges client certificates as etcd does, where OpenSSL's rules differ from those of Go. Any thread.
 #pragma once
 
 #include <string>
@@ -7,9 +7,9 @@
 
 namespace kvbus::etcd {
 
-// Makes the context, which has loaded its trusted authorities, demand a certificate. `crl_file` is empty, or
-// has any number of lists in PEM or DER. False: that file is unusable.
-[[nodiscard]] bool verify_clients(ssl_ctx_st* context, const std::string& crl_file);
+// Makes the context, which has loaded its trusted authorities, demand a certificate of the other side. The
+// CRL file has any number of lists in PEM or DER. False: that file is unusable.
+[[nodiscard]] bool verify_clients(ssl_ctx_st* context, const TlsOptions& options);
 
 // Whether a connection must end now that `context` has replaced the one that accepted it.
 [[nodiscard]] bool is_revoked(const ssl_st* connection, const ssl_ctx_st* context);

@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "etcd/certificates/client_verifier.h"
+#include "etcd/certificates/names.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -79,10 +80,15 @@ Result<void> copy_certificate(SSL_CTX* context, SSL_CTX* from) {
 }
 
 Result<void> use_authorities(SSL_CTX* context, const TlsOptions& options) {
-    if (options.trusted_ca_file.empty()) return {};
+    if (options.trusted_ca_file.empty()) {
+        if (!options.is_outgoing || options.cert_file.empty()) return {};
+        SSL_CTX_set_default_verify_paths(context);
+        SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
+        return {};
+    }
     if (SSL_CTX_load_verify_file(context, options.trusted_ca_file.c_str()) != 1)
         return unusable("trusted-ca-file", options.trusted_ca_file, "certificates in PEM");
-    if (verify_clients(context, options.client_crl_file)) return {};
+    if (verify_clients(context, options)) return {};
     ERR_clear_error();
     return Error{
         Code::invalid_argument,
@@ -109,7 +115,8 @@ Result<void> choose_ciphers(SSL_CTX* context, const std::vector<std::string>& su
 
 Result<TlsContext> make_tls_context(const TlsOptions& options, const TlsContext& certificate_of) {
     ERR_clear_error();
-    const TlsContext owned(SSL_CTX_new(TLS_server_method()), SSL_CTX_free);
+    const TlsContext owned(SSL_CTX_new(options.is_outgoing ? TLS_client_method() : TLS_server_method()),
+                           SSL_CTX_free);
     SSL_CTX* context = owned.get();
     KV_CHECK(context != nullptr);
     SSL_CTX_set_min_proto_version(context, options.allows_tls_1_2 ? TLS1_2_VERSION : TLS1_3_VERSION);
@@ -145,6 +152,17 @@ TlsStream::TlsStream(const TlsContext& context, int fd) : ssl_(SSL_new(context.g
     SSL_set_accept_state(ssl_);
 }
 
+TlsStream::TlsStream(const TlsContext& outgoing, int fd, const std::string& server_host)
+    : ssl_(SSL_new(outgoing.get())) {
+    KV_CHECK(ssl_ != nullptr && SSL_set_fd(ssl_, fd) == 1);
+    SSL_set_hostflags(ssl_, host_check_flags);
+    if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl_), server_host.c_str()) != 1) {
+        KV_CHECK(SSL_set1_host(ssl_, server_host.c_str()) == 1);
+        SSL_set_tlsext_host_name(ssl_, server_host.c_str());
+    }
+    SSL_set_connect_state(ssl_);
+}
+
 TlsStream::~TlsStream() {
     if (has_shaken_hands_ && !is_broken_) SSL_shutdown(ssl_);
     SSL_free(ssl_);
@@ -154,6 +172,7 @@ Transfer TlsStream::read(std::span<char> room) {
     std::size_t bytes = 0;
     ERR_clear_error();
     const int succeeded = SSL_read_ex(ssl_, room.data(), room.size(), &bytes);
+    has_shaken_hands_ = has_shaken_hands_ || succeeded == 1;
     return transfer_of(succeeded, bytes);
 }
 
@@ -165,7 +184,6 @@ Transfer TlsStream::write(std::string_view bytes) {
 }
 
 Transfer TlsStream::transfer_of(int succeeded, std::size_t bytes) {
-    has_shaken_hands_ = has_shaken_hands_ || succeeded == 1;
     if (succeeded == 1) return {bytes};
     const int error = SSL_get_error(ssl_, succeeded);
     if (error == SSL_ERROR_WANT_READ) return {0, Transfer::End::needs_readable};
@@ -174,6 +192,9 @@ Transfer TlsStream::transfer_of(int succeeded, std::size_t bytes) {
     if (error == SSL_ERROR_SSL && !has_shaken_hands_) {
         const long verdict = SSL_get_verify_result(ssl_);
         handshake_failure_ = verdict == X509_V_OK ? openssl_reason() : X509_verify_cert_error_string(verdict);
+        if (verdict == X509_V_ERR_APPLICATION_VERIFICATION)
+            handshake_failure_ =
+                "the certificate has none of the allowed names (*-cert-allowed-cn, -hostname)";
     }
     return {0, Transfer::End::closed};
 }
@@ -184,16 +205,17 @@ bool TlsStream::is_revoked_by(const TlsContext& context) const {
 
 std::string TlsStream::common_name() const {
     const X509* certificate = SSL_get0_peer_certificate(ssl_);
-    if (certificate == nullptr) return "";
-    const X509_NAME* subject = X509_get_subject_name(certificate);
-    const X509_NAME_ENTRY* entry = nullptr;  // the last one counts, as in etcd
-    for (int at = -1; (at = X509_NAME_get_index_by_NID(subject, NID_commonName, at)) >= 0;)
-        entry = X509_NAME_get_entry(subject, at);
-    unsigned char* text = nullptr;
-    const int size = entry == nullptr ? -1 : ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(entry));
-    std::string name = size > 0 ? std::string(text, text + size) : "";
-    OPENSSL_free(text);
-    return name;
+    return certificate == nullptr ? "" : common_name_of(certificate);
+}
+
+std::vector<std::string> TlsStream::hosts() const {
+    const X509* certificate = SSL_get0_peer_certificate(ssl_);
+    return certificate == nullptr ? std::vector<std::string>{} : hosts_of(certificate);
+}
+
+bool TlsStream::is_valid_for(const std::string& host) const {
+    X509* certificate = SSL_get0_peer_certificate(ssl_);
+    return certificate != nullptr && names_host(certificate, host);
 }
 
 }  // namespace kvbus::etcd

@@ -36,11 +36,13 @@ Call::~Call() {
 }
 
 void Call::start() {
+    started_ = monotonic_now();
+    gateway_.meter.started(method_);
     if (head_.has_bad_timeout)
         return finish(
             {GrpcCode::invalid_argument, "grpc-timeout: is a number and a unit, such as 5S or 250m"});
     if (head_.timeout) {
-        deadline_ = monotonic_now() + *head_.timeout;
+        deadline_ = started_ + *head_.timeout;
         among_timed_ = gateway_.timed_calls.insert(gateway_.timed_calls.end(), this);
     }
     if (head_.needs_leader && !gateway_.cluster.has_leader()) return finish(errors::no_leader);
@@ -55,7 +57,7 @@ void Call::start() {
 
 // A cluster without keys has no users. For JSON a certificate names none, as with etcd: it may be a proxy's.
 void Call::identify() {
-    const bool has_users = !gateway_.options.gateway_key.empty();
+    const bool has_users = gateway_.options.has_users();
     if (!has_users || !head_.token.empty() || !head_.is_grpc) certificate_name_.clear();
     if (!has_users) return;
     if (method_.need == wire::Need::nothing) return act_as({});
@@ -220,6 +222,7 @@ void Call::dispatch(std::string_view bytes) {
         head_.is_grpc ? parse_binary(bytes, *request) : parse_json(bytes, *request);
     const std::size_t size = bytes.size();
     reader_.pop();
+    gateway_.meter.received_bytes += size;
     has_request_ = true;
     if (flaw) return finish(*flaw);
     if (handler_) return handler_->request(*request);
@@ -265,6 +268,7 @@ void Call::send_message(const Message& message) {
     if (!is_open()) return;
     const std::string bytes = head_.is_grpc ? grpc_frame_of(message) : json_of(message);
     note_reply_size(bytes.size());
+    gateway_.meter.sent_bytes += bytes.size();
     if (!head_.is_grpc && !method_.has_reply_stream) return responder_->respond(200, Content::json, bytes);
     begin_response();
     head_.is_grpc ? responder_->write(bytes) : responder_->write(R"({"result":)" + bytes + "}\n");
@@ -282,6 +286,7 @@ void Call::send_with_fields(Message& message, std::string_view fields) {
 void Call::send_encoded(std::string_view bytes) {
     if (!is_open()) return;
     begin_response();
+    gateway_.meter.sent_bytes += bytes.size();
     responder_->write(bytes);
 }
 
@@ -302,7 +307,9 @@ Status Call::note_refusal(const Status& status) {
 
 void Call::finish(const Status& status) {
     if (!is_open()) return;
-    send_status(note_refusal(status));
+    const Status told = note_refusal(status);
+    gateway_.meter.ended(method_, told.code, monotonic_now() - started_);
+    send_status(told);
     is_finished_ = true;
     leave_admission();
     release();
@@ -324,6 +331,7 @@ void Call::detach() {
     responder_ = nullptr;
     is_abandoned_ = true;
     if (!was_open) return;
+    gateway_.meter.ended(method_, GrpcCode::canceled, monotonic_now() - started_);
     if (handler_) handler_->abandoned();
     release();
 }

@@ -32,10 +32,11 @@ class Header;
 // Who makes a call, for a method that runs on a worker.
 struct Caller {
     Client& client;
-    Gateway& gateway;  // only its clients, options, reply budget and own endpoint
+    Gateway& gateway;  // only its clients, options, and reply budget
     bool is_anonymous;
     const std::atomic<bool>& is_gone;
     const std::string& host;
+    const std::vector<std::string>& endpoints;  // of `client`; the first is the node beside this kvetcd
 };
 
 class Call final : public Receiver, public std::enable_shared_from_this<Call> {
@@ -57,6 +58,10 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     // token_client().
     [[nodiscard]] Client& client() { return on_stream_ ? *on_stream_ : token_client(); }
     [[nodiscard]] Client& token_client() { return as_caller_ ? *as_caller_ : gateway_.client; }
+    // Of client(). The first is the node beside this kvetcd.
+    [[nodiscard]] const std::vector<std::string>& endpoints() const {
+        return is_root_ ? gateway_.options.root_endpoints : gateway_.options.endpoints;
+    }
     [[nodiscard]] const std::string& host() const { return host_; }
     // Of a stream. Streams with the same one have the same permissions.
     [[nodiscard]] const std::string& credential() const { return credential_; }
@@ -128,7 +133,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
             if (outcome.index() != 0) return call->finish(std::get<Status>(outcome));
             if (call->is_open()) use(std::get<0>(outcome));
         });
-        const Caller caller{client(), gateway_, is_anonymous_, is_abandoned_, host_};
+        const Caller caller{client(), gateway_, is_anonymous_, is_abandoned_, host_, endpoints()};
         auto work = [job = std::move(job), end = std::move(end), caller]() mutable {
             end(caller.is_gone ? decltype(job(caller))(Status(errors::timed_out)) : job(caller));
         };
@@ -182,6 +187,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     Responder* responder_;
     MessageReader reader_;
     std::size_t held_ = 0;  // as the gateway counts it
+    Instant started_{};
     Instant deadline_ = never;
     std::list<Call*>::iterator among_timed_;  // with a deadline
     std::unique_ptr<Client> as_caller_;       // none: the cluster has no users

@@ -132,6 +132,10 @@ const Method* find_method(std::string_view path, std::string_view Method::*among
 
 }  // namespace
 
+std::span<const Method> all_methods() {
+    return methods;
+}
+
 const Method* find_grpc_method(std::string_view path) {
     return find_method(path, &Method::grpc_path);
 }

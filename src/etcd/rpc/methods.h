@@ -2,6 +2,7 @@
 #pragma once
 
 #include <memory>
+#include <span>
 #include <string_view>
 
 #include "base/time.h"
@@ -45,6 +46,7 @@ struct Method {
     }
 };
 
+[[nodiscard]] std::span<const Method> all_methods();
 [[nodiscard]] const Method* find_grpc_method(std::string_view path);
 [[nodiscard]] const Method* find_json_method(std::string_view path);
 

@@ -13,6 +13,7 @@ class Call;
 struct Origin {
     std::string host;
     std::string certificate_name{};  // empty unless the client's certificate names its user
+    bool is_monitoring = false;      // at listen-metrics-urls, which serves no method
     std::shared_ptr<ReadWindow<Call>> reads = std::make_shared<ReadWindow<Call>>();
 };
 

@@ -32,6 +32,7 @@ std::shared_ptr<Receiver> route(Gateway& gateway, RequestHead head, const Origin
                                 Responder& responder) {
     const std::string_view path = std::string_view(head.target).substr(0, head.target.find('?'));
     const Method* method = head.is_grpc ? find_grpc_method(path) : find_json_method(path);
+    if (origin.is_monitoring || (!head.is_grpc && !gateway.options.serves_json)) method = nullptr;
     if (method != nullptr && head.method == "POST" && !head.is_from_web_page) {
         auto call = std::make_shared<Call>(gateway, *method, std::move(head), origin, responder);
         call->start();

@@ -56,7 +56,7 @@ template <class Reply>
 OrStatus<Reply> administer(const Caller& caller,
                            const std::function<OrStatus<Reply>(const Administration&)>& act) {
     Gateway& gateway = caller.gateway;
-    if (gateway.options.gateway_key.empty())
+    if (!gateway.options.has_users())
         return Status{GrpcCode::failed_precondition,
                       "a cluster without keys has no users; 'kvctl keys create --from-cluster' makes some"};
     if (gateway.root) {
@@ -132,7 +132,7 @@ Permission permission_of(const std::string& key, const std::string& range_end, A
 
 OrStatus<pb::AuthStatusReply> auth_status(const Caller& caller, const pb::Empty& /*request*/) {
     pb::AuthStatusReply reply;
-    if (caller.gateway.options.gateway_key.empty()) return reply;
+    if (!caller.gateway.options.has_users()) return reply;
     const Result<AuthResult> auth = caller.gateway.client.auth();
     if (!auth) return status_of(auth.error());
     reply.set_enabled(auth->state.is_enabled);

@@ -11,7 +11,7 @@ namespace kvbus::etcd {
 namespace {
 
 // etcd's clients refuse other schemes than its own.
-pb::MembersReply members_reply(const MemberList& list) {
+pb::MembersReply members_reply(const MemberList& list, const Options& options) {
     pb::MembersReply reply;
     for (const Member& member : list.members) {
         pb::Member& told = *reply.add_members();
@@ -19,7 +19,7 @@ pb::MembersReply members_reply(const MemberList& list) {
         if (!wire::is_announced(member)) told.set_name(member.name);  // else it has not started
         told.set_islearner(member.learner);
         if (const auto peer = wire::tcp_url_of(member.peer_url))
-            told.add_peerurls(text_of(EtcdUrl{false, *peer}));
+            told.add_peerurls(text_of(EtcdUrl{options.has_peer_tls, *peer}));
         if (member.etcd_urls.empty()) continue;
         for (const std::string_view url : list_items(member.etcd_urls))
             told.add_clienturls(std::string(url));
@@ -29,7 +29,7 @@ pb::MembersReply members_reply(const MemberList& list) {
 
 void answer_with_members(Call& call) {
     call.gateway().client.members_async(call.answer_with([&gateway = call.gateway()](const MemberList& list) {
-        pb::MembersReply reply = members_reply(list);
+        pb::MembersReply reply = members_reply(list, gateway.options);
         if (gateway.options.advertised.empty()) return reply;
         for (pb::Member& member : *reply.mutable_members()) {
             if (member.id() != gateway.cluster.header().node.value) continue;
@@ -49,11 +49,12 @@ std::optional<std::string> peer_url_of(const auto& request) {
     return text_of(urls->front().address);
 }
 
-OrStatus<pb::MembersReply> change_member(const Caller& caller, const MemberChange& change) {
+OrStatus<pb::MembersReply> change_member(const Caller& caller, MemberChange change) {
     if (!change.member) return errors::member_not_found;
+    change.is_forced = !caller.gateway.options.is_reconfiguration_strict;
     const Result<MemberList> list = caller.client.change_members(change);
     if (!list) return status_of(list.error());
-    return members_reply(*list);
+    return members_reply(*list, caller.gateway.options);
 }
 
 OrStatus<Member> find_member(const Caller& caller, NodeId id) {
@@ -118,7 +119,7 @@ OrStatus<pb::MembersReply> promote_member(const Caller& caller, const pb::Member
 }
 
 OrStatus<pb::Done> move_leader(const Caller& caller, const pb::MoveLeader& request) {
-    const Result<EndpointStatus> own = caller.client.status(caller.gateway.options.endpoints.front());
+    const Result<EndpointStatus> own = caller.client.status(caller.endpoints.front());
     if (!own) return status_of(own.error());
     if (own->header.leader != own->header.node) return errors::not_leader;
     const OrStatus<Member> target = find_member(caller, NodeId{request.targetid()});

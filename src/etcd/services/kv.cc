@@ -59,8 +59,9 @@ struct SerializableRead {
         ask({.timeout = leader_patience}, [read = *this](Result<Value>& result) {
             if (read.is_current(result)) return read.use(result);
             const ClusterView& cluster = read.call.gateway().cluster;
-            read.ask(cluster.own_status() != nullptr ? client::ReadTarget{.url = cluster.own_endpoint()}
-                                                     : client::ReadTarget{},
+            read.ask(cluster.own_status() != nullptr
+                         ? client::ReadTarget{.url = read.call.endpoints().front()}
+                         : client::ReadTarget{},
                      [read](Result<Value>& second) {
                          read.is_current(second) ? read.use(second) : read.linearizable();
                      });
@@ -169,8 +170,15 @@ void txn(Call& call, pb::Txn& request) {
 
 void compact(Call& call, pb::AtRevision& request) {
     if (request.revision() <= 0) return call.finish(errors::compacted);
-    call.client().compact_async(revision_of(request.revision()), call.answer_with([](const Done& done) {
-        return reply_at<pb::Done>(done.revision);
+    const Revision wanted = revision_of(request.revision());
+    call.client().compact_async(wanted, call.on_result([&call, wanted](const Result<Done>& done) {
+        Gateway& gateway = call.gateway();
+        // Near the quota a node compacts by itself, which must not fail etcd's procedure for NOSPACE.
+        const bool was_automatic = !done && done.error().code == Code::compacted && gateway.options.sockets &&
+                                   wanted > gateway.compacted_on_request;
+        if (!done && !was_automatic) return call.fail(done.error());
+        gateway.compacted_on_request = std::max(gateway.compacted_on_request, wanted);
+        call.answer(reply_at<pb::Done>(done ? done->revision : Revision{}));
     }));
 }
 

@@ -43,7 +43,7 @@ void compute_proof(Call& call, const pb::User& user, const PasswordHash& recipe)
 }  // namespace
 
 void authenticate(Call& call, pb::User& request) {
-    if (call.gateway().options.gateway_key.empty()) return call.finish(errors::auth_is_off);
+    if (!call.gateway().options.has_users()) return call.finish(errors::auth_is_off);
     const Client::OnAuth done = call.on_result([&call, user = std::move(request)](Result<AuthResult>& auth) {
         if (!auth) return call.fail(auth.error());
         if (!auth->state.is_enabled) return call.finish(errors::auth_is_off);

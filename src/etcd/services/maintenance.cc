@@ -39,12 +39,12 @@ pb::StatusReply status_reply(const EndpointStatus& status, std::uint64_t quota_b
 template <class Use>
 void ask_own_node(Call& call, Client& client, Use use) {
     ClusterView& cluster = call.gateway().cluster;
-    client.status_async(cluster.own_endpoint(),
-                        call.on_result([&call, &cluster, use](Result<EndpointStatus>& status) {
-                            if (!status) return call.fail(status.error());
-                            cluster.note(*status);
-                            use(*status);
-                        }));
+    client::full_status_async(client, cluster.own_endpoint(),
+                              call.on_result([&call, &cluster, use](Result<wire::NodeStatus>& status) {
+                                  if (!status) return call.fail(status.error());
+                                  cluster.note(*status);
+                                  use(*status);
+                              }));
 }
 
 // Asks all members at once. One that does not answer soon has no alarms to tell.
@@ -65,6 +65,16 @@ struct AlarmList {
                 }));
         }
         if (members.empty()) list->answer();
+    }
+
+    // Under kvbus-etcd the other members are out of reach, and tell their alarms to the own node.
+    void answer_from(const wire::NodeStatus& own) {
+        by_node[own.header.node] = own.alarms;
+        for (const wire::LinkStatus& link : own.links) {
+            const auto peer = std::ranges::find(own.peers, link.peer, &PeerStatus::id);
+            if (peer != own.peers.end() && !peer->is_silent()) by_node[link.peer] = link.alarms;
+        }
+        answer();
     }
 
     void answer() {
@@ -138,13 +148,16 @@ void alarm(Call& call, pb::AlarmRequest& request) {
             call.answer(pb::AlarmsReply{});
         });
     const auto list = std::make_shared<AlarmList>(AlarmList{call, request.alarm()});
+    if (call.gateway().options.sockets)
+        return ask_own_node(call, call.gateway().client,
+                            [list](const wire::NodeStatus& own) { list->answer_from(own); });
     call.gateway().client.members_async(call.on_result([list](const Result<MemberList>& members) {
         members ? AlarmList::ask(list, members->members) : list->call.fail(members.error());
     }));
 }
 
 OrStatus<pb::Done> defragment(const Caller& caller, const pb::Empty& /*request*/) {
-    const auto done = client::defragment(caller.client, caller.gateway.cluster.own_endpoint());
+    const auto done = client::defragment(caller.client, caller.endpoints.front());
     // A node of an older release has nothing to defragment.
     if (!done && done.error().code != Code::unsupported) return status_of(done.error());
     return pb::Done{};

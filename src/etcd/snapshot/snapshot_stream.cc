@@ -68,7 +68,7 @@ class SnapshotSource {
     }
 
     std::optional<Status> download(const Caller& caller, const std::string& path) {
-        BackupOptions options{.endpoints = caller.gateway.options.endpoints,
+        BackupOptions options{.endpoints = caller.endpoints,
                               .cancelled = [&] { return caller.is_gone.load(); }};
         if (const Result<MemberList> list = caller.client.members()) {
             for (const Member& member : list->members)

@@ -1,0 +1,43 @@
+// Counts and times the calls of each method, by gRPC and JSON alike. Owned by the loop thread.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <vector>
+
+#include "base/latencies.h"
+#include "etcd/http/status.h"
+#include "etcd/rpc/methods.h"
+
+namespace kvbus::etcd {
+
+struct MethodFigures {
+    static constexpr std::size_t codes = 17;
+
+    std::uint64_t started = 0;
+    std::array<std::uint64_t, codes> handled{};  // by GrpcCode
+    Latencies durations;                         // of a method without streams
+};
+
+class CallMeter {
+  public:
+    void started(const Method& method) { ++figures_[index_of(method)].started; }
+    void ended(const Method& method, GrpcCode code, Duration time) {
+        MethodFigures& figures = figures_[index_of(method)];
+        ++figures.handled.at(static_cast<std::size_t>(code));
+        if (!method.has_reply_stream) record(figures.durations, time);
+    }
+    [[nodiscard]] const MethodFigures& of(const Method& method) const { return figures_[index_of(method)]; }
+
+    std::uint64_t received_bytes = 0;  // of messages
+    std::uint64_t sent_bytes = 0;
+
+  private:
+    [[nodiscard]] static std::size_t index_of(const Method& method) {
+        return static_cast<std::size_t>(&method - all_methods().data());
+    }
+
+    std::vector<MethodFigures> figures_{all_methods().size()};
+};
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,79 @@
+#include "etcd/monitoring/health.h"
+
+#include <algorithm>
+
+namespace kvbus::etcd {
+namespace {
+
+constexpr std::string_view no_leader = "RAFT NO LEADER";
+
+struct Check {
+    std::string_view name;
+    std::string_view failure;  // empty: it passes
+    bool is_optional = false;  // only run by its own path
+};
+
+bool has_parameter(std::string_view query, std::string_view parameter) {
+    return ("&" + std::string(query) + "&").find("&" + std::string(parameter) + "&") != std::string::npos;
+}
+
+bool excludes(std::string_view query, std::string_view name) {
+    return has_parameter(query, "exclude=" + std::string(name));
+}
+
+Check local_read(const Condition& condition) {
+    return {"serializable_read", condition.is_cut_off ? "no node answers; see kvetcd's log" : ""};
+}
+
+std::vector<Check> readiness_checks(const Condition& condition) {
+    return {{"data_corruption", std::ranges::count(condition.alarms, "CORRUPT") > 0 ? "ALARM CORRUPT" : ""},
+            local_read(condition),
+            {"linearizable_read", condition.has_leader ? "" : no_leader},
+            {"non_learner", condition.is_learner ? "this member is a learner" : "",
+             condition.is_ready_as_learner}};
+}
+
+// `subpath` is empty, or names one check: "/non_learner".
+std::optional<Page> page_of(std::vector<Check> checks, std::string_view subpath, std::string_view query) {
+    std::erase_if(checks, [&](const Check& check) {
+        return subpath.empty() ? check.is_optional || excludes(query, check.name)
+                               : subpath != "/" + std::string(check.name);
+    });
+    if (checks.empty() && !subpath.empty()) return std::nullopt;
+    std::string lines;
+    for (const Check& check : checks) {
+        const bool passes = check.failure.empty();
+        lines.append(passes ? "[+]" : "[-]").append(check.name).append(passes ? " ok" : " failed: ");
+        lines.append(check.failure).append("\n");
+    }
+    if (!std::ranges::all_of(checks, &std::string_view::empty, &Check::failure))
+        return Page{503, Content::text, lines};
+    const bool is_verbose =
+        has_parameter(query, "verbose") || ("&" + std::string(query)).find("&verbose=") != std::string::npos;
+    return Page{200, Content::text, (is_verbose ? lines : "") + "ok\n"};
+}
+
+// In etcd's words; empty when all is well.
+std::string reason_of(const Condition& condition, std::string_view query) {
+    for (const std::string_view alarm : condition.alarms)
+        if (!excludes(query, alarm)) return "ALARM " + std::string(alarm);
+    const bool serves =
+        condition.has_leader || (has_parameter(query, "serializable=true") && condition.hears_any_node);
+    return std::string(serves ? "" : no_leader);
+}
+
+}  // namespace
+
+std::optional<Page> health_page(std::string_view path, std::string_view query, const Condition& condition) {
+    constexpr std::string_view livez = "/livez", readyz = "/readyz";
+    if (path.starts_with(livez)) return page_of({local_read(condition)}, path.substr(livez.size()), query);
+    if (path.starts_with(readyz))
+        return page_of(readiness_checks(condition), path.substr(readyz.size()), query);
+    if (path != "/health") return std::nullopt;
+    const std::string reason = reason_of(condition, query);
+    return Page{reason.empty() ? 200 : 503, Content::json,
+                std::string(R"({"health":")") + (reason.empty() ? "true" : "false") + R"(","reason":")" +
+                    reason + "\"}"};
+}
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,27 @@
+// The pages /health, /livez and /readyz, with the checks and options of etcd 3.6. Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "etcd/http/page.h"
+
+namespace kvbus::etcd {
+
+struct Condition {
+    std::vector<std::string_view> alarms{};  // of the own node, by etcd's names
+    bool is_cut_off = false;                 // asking the nodes has failed
+    bool hears_any_node = true;              // lately
+    bool has_leader = true;
+    bool is_learner = false;
+    // A learner serves everything, so beside a plain kvd only /readyz/non_learner asks for a voter.
+    bool is_ready_as_learner = true;
+};
+
+// None for any other path.
+[[nodiscard]] std::optional<Page> health_page(std::string_view path, std::string_view query,
+                                              const Condition& condition);
+
+}  // namespace kvbus::etcd

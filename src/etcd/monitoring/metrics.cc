@@ -1,0 +1,176 @@
+#include "etcd/monitoring/metrics.h"
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+
+#include <fmt/format.h>
+
+#include "etcd/version.h"
+#include "http/exposition.h"
+
+namespace kvbus::etcd {
+namespace {
+
+using http::Exposition;
+
+constexpr std::array<std::string_view, MethodFigures::codes> code_names{
+    "OK",       "Canceled",       "Unknown",          "InvalidArgument",   "DeadlineExceeded",
+    "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
+    "Aborted",  "OutOfRange",     "Unimplemented",    "Internal",          "Unavailable",
+    "DataLoss", "Unauthenticated"};
+
+constexpr std::string_view writing_methods[] = {"KV/Put",     "KV/DeleteRange",   "KV/Txn",
+                                                "KV/Compact", "Lease/LeaseGrant", "Lease/LeaseRevoke"};
+
+void add_gauge(Exposition& page, std::string_view name, std::string_view help, std::uint64_t value,
+               std::string_view labels = {}) {
+    page.describe(name, "gauge", help);
+    page.sample(name, labels, value);
+}
+
+void add_counter(Exposition& page, std::string_view name, std::string_view help, std::uint64_t value) {
+    page.describe(name, "counter", help);
+    page.sample(name, {}, value);
+}
+
+std::string labels_of(const Method& method) {
+    const std::size_t slash = method.grpc_path.rfind('/');
+    const char* type = method.has_request_stream ? "bidi_stream"
+                       : method.has_reply_stream ? "server_stream"
+                                                 : "unary";
+    return fmt::format(R"(grpc_method="{}",grpc_service="{}",grpc_type="{}")",
+                       method.grpc_path.substr(slash + 1), method.grpc_path.substr(1, slash - 1), type);
+}
+
+// Counters appear at zero, so that rate() sees their first increment.
+void add_methods(Exposition& page, const CallMeter& calls) {
+    constexpr std::string_view started = "grpc_server_started_total", handled = "grpc_server_handled_total",
+                               durations = "grpc_server_handling_seconds";
+    page.describe(started, "counter", "Calls that began, by gRPC or JSON.");
+    for (const Method& method : all_methods())
+        page.sample(started, labels_of(method), calls.of(method).started);
+    page.describe(handled, "counter", "Calls that ended, by their status code.");
+    for (const Method& method : all_methods()) {
+        const std::string labels = labels_of(method);
+        for (std::size_t code = 0; code < code_names.size(); ++code)
+            page.sample(handled, fmt::format(R"(grpc_code="{}",{})", code_names[code], labels),
+                        calls.of(method).handled[code]);
+    }
+    page.describe(durations, "histogram", "Latency of unary calls.");
+    for (const Method& method : all_methods())
+        if (count_of(calls.of(method).durations) > 0)
+            page.histogram(durations, labels_of(method), calls.of(method).durations);
+}
+
+std::uint64_t failed_writes(const CallMeter& calls) {
+    std::uint64_t failed = 0;
+    for (const Method& method : all_methods()) {
+        if (std::ranges::count(writing_methods, method.name()) == 0) continue;
+        for (const GrpcCode code : {GrpcCode::unavailable, GrpcCode::deadline_exceeded})
+            failed += calls.of(method).handled[static_cast<std::size_t>(code)];
+    }
+    return failed;
+}
+
+void add_gateway(Exposition& page, const Measurements& measured) {
+    add_gauge(page, "etcd_server_has_leader", "1 while the cluster has a leader.",
+              measured.has_leader ? 1 : 0);
+    add_gauge(page, "etcd_server_version", "The version of etcd's API.", 1,
+              fmt::format(R"(server_version="{}")", etcd_version));
+    add_gauge(page, "etcd_debugging_mvcc_watcher_total", "Watches of this kvetcd's clients.",
+              measured.watches);
+    add_counter(page, "etcd_server_proposals_failed_total",
+                "Writes and transactions that were unavailable or timed out.", failed_writes(measured.calls));
+    add_counter(page, "etcd_network_client_grpc_received_bytes_total", "Size of clients' requests.",
+                measured.calls.received_bytes);
+    add_counter(page, "etcd_network_client_grpc_sent_bytes_total", "Size of replies to clients.",
+                measured.calls.sent_bytes);
+    add_methods(page, measured.calls);
+}
+
+void add_raft(Exposition& page, const wire::NodeStatus& node) {
+    add_gauge(page, "etcd_server_id", "The member id of this node.", 1,
+              fmt::format(R"(server_id="{:x}")", node.header.node.value));
+    add_gauge(page, "etcd_server_is_leader", "1 while this node leads.",
+              node.header.leader == node.header.node ? 1 : 0);
+    add_gauge(page, "etcd_server_is_learner", "1 while this node is a learner.", node.is_learner ? 1 : 0);
+    add_counter(page, "etcd_server_leader_changes_seen_total",
+                "Changes of the leader that the node has seen.", node.leader_changes);
+    add_gauge(page, "etcd_server_proposals_committed_total", "The last log index that is committed.",
+              node.commit);
+    add_gauge(page, "etcd_server_proposals_applied_total", "The last log index that is applied.",
+              node.applied);
+    add_gauge(page, "etcd_server_proposals_pending", "Requests that wait for a quorum.",
+              node.requests_under_way);
+}
+
+// The state is in memory, so memory is what the quota limits and what defragmentation frees.
+void add_store(Exposition& page, const wire::NodeStatus& node, std::uint64_t gateway_quota) {
+    add_gauge(page, "etcd_debugging_mvcc_keys_total", "Keys in the store.", node.keys);
+    add_gauge(page, "etcd_debugging_mvcc_current_revision", "The last revision that the node has.",
+              node.header.revision.value);
+    add_gauge(page, "etcd_debugging_mvcc_compact_revision", "The first revision that can be read.",
+              node.compacted.value);
+    add_gauge(page, "etcd_mvcc_db_total_size_in_bytes",
+              "Memory of the state, with what defragmentation would free.",
+              node.memory_bytes + node.fragmented_bytes);
+    add_gauge(page, "etcd_mvcc_db_total_size_in_use_in_bytes", "Memory of the state.", node.memory_bytes);
+    const auto [lower, higher] = std::minmax(gateway_quota, node.memory_limit_bytes);
+    if (higher > 0)
+        add_gauge(page, "etcd_server_quota_backend_bytes",
+                  "The lower of memory-limit and quota-backend-bytes.", lower > 0 ? lower : higher);
+    constexpr std::string_view syncs = "etcd_disk_wal_fsync_duration_seconds",
+                               commits = "etcd_disk_backend_commit_duration_seconds";
+    page.describe(syncs, "histogram", "Latency of WAL syncs (fsync).");
+    page.histogram(syncs, {}, node.syncs);
+    page.describe(commits, "histogram", "Time to apply a batch of writes to the state, which is in memory.");
+    page.histogram(commits, {}, node.applies);
+}
+
+void add_links(Exposition& page, const std::vector<wire::LinkStatus>& links) {
+    const auto label = [](std::string_view name, const wire::LinkStatus& link) {
+        return fmt::format(R"({}="{:x}")", name, link.peer.value);
+    };
+    const auto add = [&](std::string_view name, std::string_view help, std::string_view direction,
+                         std::uint64_t wire::LinkStatus::*figure) {
+        page.describe(name, "counter", help);
+        for (const wire::LinkStatus& link : links)
+            page.sample(name, label(direction, link), link.*figure);
+    };
+    add("etcd_network_peer_sent_bytes_total", "Size of messages to a member.", "To",
+        &wire::LinkStatus::sent_bytes);
+    add("etcd_network_peer_received_bytes_total", "Size of messages from a member.", "From",
+        &wire::LinkStatus::received_bytes);
+    add("etcd_network_peer_sent_failures_total",
+        "Messages to a member that was not connected or did not read.", "To",
+        &wire::LinkStatus::send_failures);
+    constexpr std::string_view round_trips = "etcd_network_peer_round_trip_time_seconds";
+    page.describe(round_trips, "histogram", "Round trips to a member, measured once a second.");
+    for (const wire::LinkStatus& link : links)
+        page.histogram(round_trips, label("To", link), link.round_trips);
+}
+
+void add_processes(Exposition& page, const Measurements& measured) {
+    add_gauge(page, "process_resident_memory_bytes", "Resident memory of kvd and kvetcd together.",
+              measured.resident_bytes + measured.node->rss_bytes);
+    constexpr std::string_view cpu = "process_cpu_seconds_total";
+    page.describe(cpu, "counter", "CPU time of kvd and kvetcd together.");
+    page.seconds(cpu, {}, measured.cpu_us + measured.node->cpu_us);
+}
+
+}  // namespace
+
+std::string metrics_page(const Measurements& measured) {
+    Exposition page;
+    add_gateway(page, measured);
+    if (measured.node != nullptr) {
+        add_raft(page, *measured.node);
+        add_store(page, *measured.node, measured.quota_bytes);
+        add_links(page, measured.node->links);
+        add_processes(page, measured);
+    }
+    return std::move(page.text);
+}
+
+}  // namespace kvbus::etcd

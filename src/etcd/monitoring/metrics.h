@@ -1,0 +1,25 @@
+// The page /metrics, under the names that etcd's alerts and dashboards use. Pure.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "etcd/monitoring/call_meter.h"
+#include "wire/node_status.h"
+
+namespace kvbus::etcd {
+
+struct Measurements {
+    const CallMeter& calls;
+    const wire::NodeStatus* node = nullptr;  // null while the node does not answer
+    bool has_leader = false;
+    std::uint64_t watches = 0;
+    std::uint64_t quota_bytes = 0;  // kvetcd's own; 0: none
+    // Of kvetcd's process.
+    std::uint64_t resident_bytes = 0;
+    std::uint64_t cpu_us = 0;
+};
+
+[[nodiscard]] std::string metrics_page(const Measurements& measured);
+
+}  // namespace kvbus::etcd
