@@ -13,10 +13,12 @@ from collections.abc import Iterator
 from pathlib import Path
 
 PAGES = {"kvd": (8, "a node of a kvbus cluster"), "kvetcd": (8, "serve the API of etcd from a kvbus cluster"),
+         "kvbus-etcd": (8, "run a kvbus member from etcd's configuration"),
          "kvctl": (1, "command-line client of kvbus"), "kvbench": (1, "benchmark a kvbus cluster"),
          "kvlab": (1, "interactive Raft sandbox"), "kvsim": (1, "simulate kvbus clusters under faults"),
          "kvd.toml": (5, "configuration of a kvbus node")}
 NOT_IN_THE_FILE = {"help", "version", "config", "check-config"}
+KVETCD_FLAGS_ONLY = {"log-level", "log-format", "socket-dir", "peer-tls"}
 
 
 @dataclasses.dataclass
@@ -124,7 +126,7 @@ class Manual:
             if flag is None:
                 raise ValueError(f"{program} --help has no flag in {term!r}")
             key, default = flag[1], flag[2] or flag[3]
-            if key not in NOT_IN_THE_FILE and (program, key) != ("kvetcd", "log-level"):
+            if key not in NOT_IN_THE_FILE and not (program == "kvetcd" and key in KVETCD_FLAGS_ONLY):
                 yield from listed([[f'{key} = "{default}"' if default else key, meaning]])
 
     def configuration(self) -> Iterator[str]:

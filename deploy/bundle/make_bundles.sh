@@ -15,7 +15,7 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 cd "$scratch"
 
-shared_libraries() { ldd "$build"/bin/{kvd,kvetcd,kvctl,kvbench} | sed -nE 's|^\t(\S+ => )?(/.*) \(0x\w+\)$|\2|p' | sort -u; }
+shared_libraries() { ldd "$build"/bin/{kvd,kvetcd,kvbus-etcd,kvctl,kvbench} | sed -nE 's|^\t(\S+ => )?(/.*) \(0x\w+\)$|\2|p' | sort -u; }
 
 # package_of FILE: Debian 12 lists some files of /usr/lib under /lib.
 package_of() {
@@ -62,6 +62,10 @@ make_layer() {
     mkdir -p rootfs/{dev,proc,sys,etc/kvbus,var/lib} volume/var/lib/kvbus
     mkdir -m 1777 rootfs/tmp rootfs/var/tmp
     cp -a "$1" rootfs/usr
+    # Manifests for etcd's image run `etcd` or /usr/local/bin/etcd.
+    mkdir -p rootfs/usr/local/bin
+    ln -s kvbus-etcd rootfs/usr/bin/etcd
+    ln -s ../../bin/kvbus-etcd rootfs/usr/local/bin/etcd
     mapfile -t system < <(shared_libraries | grep -E "$glibc")
     cp -L --parents -t rootfs "${system[@]}"
     add_licenses rootfs/usr "${system[@]}"

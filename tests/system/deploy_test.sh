@@ -21,6 +21,7 @@ install_stage() { DESTDIR=$stage cmake --install "$build" --prefix /usr >"$scrat
 test_install() {
     local expected='
 /usr/bin/kvbench
+/usr/bin/kvbus-etcd
 /usr/bin/kvctl
 /usr/bin/kvd
 /usr/bin/kvetcd
@@ -57,6 +58,7 @@ LIBDIR/pkgconfig/kvbus.pc
 /usr/share/man/man1/kvbench.1.gz
 /usr/share/man/man1/kvctl.1.gz
 /usr/share/man/man5/kvd.toml.5.gz
+/usr/share/man/man8/kvbus-etcd.8.gz
 /usr/share/man/man8/kvd.8.gz
 /usr/share/man/man8/kvetcd.8.gz
 /usr/share/doc/kvbus/BACKUP.md
@@ -64,6 +66,9 @@ LIBDIR/pkgconfig/kvbus.pc
 /usr/share/doc/kvbus/CONFIGURATION.md
 /usr/share/doc/kvbus/ETCD.md
 /usr/share/doc/kvbus/INSTALL.md
+/usr/share/doc/kvbus/KUBERNETES.md
+/usr/share/doc/kvbus/KVBUS-ETCD.md
+/usr/share/doc/kvbus/examples/statefulset.yaml
 /usr/share/doc/kvbus/LICENSE
 /usr/share/doc/kvbus/LIMITS.md
 /usr/share/doc/kvbus/PROTOCOL.md
@@ -97,7 +102,7 @@ LIBDIR/pkgconfig/kvbus.pc
         fail 'the installed files (>) are not those expected (<)'
     (cd "$(dirname "$0")" && KVBUS_TEST_PAGES=$stage python3 -B -m unittest manual.reference_test.Links) || fail 'an installed page has a dead link'
     local program
-    for program in kvd kvetcd kvctl kvbench; do
+    for program in kvd kvetcd kvbus-etcd kvctl kvbench; do
         "$stage/usr/bin/$program" --version >/dev/null || fail "$program --version fails"
     done
 }
@@ -174,10 +179,10 @@ test_units() {
         fail "systemd-sysusers does not accept the users: $complaints"
 }
 
-# flags: the settings that kvd knows, one a line, "NAME=DEFAULT" or "NAME".
+# flags: the settings that a file can give kvd, one a line, "NAME=DEFAULT" or "NAME".
 flags() {
     "$build/bin/kvd" --help | sed -E 's/ TEXT \[([^ ]*)\]/ TEXT=\1/' | grep -oE '^ +(-[a-z],)?--[a-z-]+( TEXT(=[^ ]*)?)?' | sed -E 's/^ +(-[a-z],)?--//; s/ TEXT//' |
-        grep -vE '^(help|version|config|check-config)$'
+        grep -vE '^(help|version|config|check-config|socket-dir)$'
 }
 
 test_config() {

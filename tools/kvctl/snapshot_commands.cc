@@ -99,7 +99,7 @@ Finish restore(const Globals& globals, const RestoreFlags& flags) {
     return done_with(globals,
                      std::to_string(header.key_count) + " keys at revision " +
                          std::to_string(header.revision.value) + " restored to " + flags.data_dir +
-                         "; restore the same for each node, then start them with kvd",
+                         "; restore the same for each node, then start them with kvd or kvbus-etcd",
                      wire::info_of(*restored));
 }
 

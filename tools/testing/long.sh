@@ -40,6 +40,9 @@ long_proofs=(
     'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_api.clients_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_api.churn_test'
     'env -C ../tests/system KVBUS_TEST_KEYS=100000 /usr/bin/python3 -B -m unittest etcd_api.moving_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_member.kubeadm_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_member.debian_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_member.mixin_test'
     'env KVBUS_TEST_REQUESTS=50000 ctest -V -R differential_test'
     '../tools/compare --gateway'
     '../tools/compare --fleet'
@@ -66,7 +69,8 @@ long_tests() {
     [[ ! ${chosen[*]} =~ --kernel|enforced_limit ]] || install_packages user-mode-linux e2fsprogs
     [[ ${chosen[*]} != *arm64* ]] || install_packages lintian
     [[ ! ${chosen[*]} =~ browser|page_test ]] || install_packages chromium chromium-driver python3-selenium
-    [[ ${chosen[*]} != *systemd* ]] || install_packages debootstrap systemd-container
+    [[ ! ${chosen[*]} =~ systemd|debian_test ]] || install_packages debootstrap systemd-container
+    [[ ${chosen[*]} != *etcd_member* ]] || install_packages python3-yaml jsonnet
     if [[ ${chosen[*]} == *etcd* ]]; then
         install_packages "${packages_of_etcds_tests[@]}" python3-etcd3 python3-etcd3gw patroni postgresql
         tools/comparison/prepare etcdctl

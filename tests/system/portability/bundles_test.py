@@ -59,3 +59,7 @@ class Bundles(SecureCase):
             self.stop_all()
         (volume,) = config["Volumes"]
         self.assertEqual(Path(f"{self.dir}/root{volume}/n1.kvbus/CURRENT").stat().st_uid, int(user))
+
+        self.spawn("etcd", [*inside, "/usr/local/bin/etcd", f"--listen-client-urls=http://127.0.0.1:{port}",
+                            f"--listen-peer-urls=http://127.0.0.1:{port + 1}"], "ready to serve")
+        self.sh(f"curl -f 127.0.0.1:{port}/readyz")

@@ -37,6 +37,8 @@ Finish top(const Globals& globals, const TopFlags& flags) {
     if (globals.print.demanded && is_for_programs(globals.print.format))
         return fail(exit_arguments,
                     "top is for people; programs use kvctl endpoint status -w json, or /metrics");
+    if (const Result<void> possible = check_reaches_members(globals); !possible)
+        return fail(possible.error());
     const auto first = connect_for_long(globals).members();
     if (!first) return fail(first.error());
     std::vector<Member> members = first->members;

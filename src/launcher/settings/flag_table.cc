@@ -1,0 +1,189 @@
+#include "launcher/settings/flag_table.h"
+
+#include <algorithm>
+
+namespace kvbus::launcher {
+namespace {
+
+constexpr bool protective = true, ordinary = false;
+
+// clang-format off
+constexpr FlagGroup groups[] = {
+    {Effect::mapped, ordinary, "config-file",
+     "a YAML file, which replaces all other flags and variables"},
+    {Effect::mapped, ordinary, "name",
+     "up to 64 letters, digits, dots, dashes and underscores; a member keeps its first name"},
+    {Effect::mapped, ordinary, "data-dir",
+     "the node keeps its data in the subdirectory kvbus"},
+    {Effect::mapped, ordinary, "listen-client-urls advertise-client-urls listen-metrics-urls listen-peer-urls",
+     "http and https URLs; a port has one scheme"},
+    {Effect::mapped, ordinary, "listen-client-http-urls",
+     "further client URLs; each one serves both gRPC and JSON"},
+    {Effect::mapped, ordinary, "initial-advertise-peer-urls",
+     "for the first start; a member has one peer URL, the first in alphabetical order"},
+    {Effect::mapped, ordinary, "initial-cluster initial-cluster-state initial-cluster-token",
+     "for the first start"},
+    {Effect::mapped, ordinary, "force-new-cluster?",
+     "the cluster gets a new id, and the former data stays in the subdirectory kvbus.former"},
+    {Effect::mapped, ordinary,
+     "heartbeat-interval# election-timeout# max-txn-ops# max-concurrent-streams# max-learners# "
+     "watch-progress-notify-interval~ strict-reconfig-check? enable-grpc-gateway?",
+     "as in etcd"},
+    {Effect::mapped, ordinary, "max-request-bytes#",
+     "up to 10 MiB"},
+    {Effect::mapped, ordinary, "quota-backend-bytes#",
+     "limits the state in memory; by default, and at most, 75 % of the machine's or container's memory"},
+    {Effect::mapped, ordinary, "auto-compaction-mode auto-compaction-retention",
+     "history is also compacted near the quota, or without a quota at 2 GiB"},
+    {Effect::mapped, ordinary, "log-level log-format log-outputs",
+     "one output: stderr, stdout or a file. The default format is text"},
+    {Effect::mapped, protective,
+     "cert-file key-file trusted-ca-file client-cert-auth? client-crl-file client-cert-allowed-hostname auto-tls? "
+     "cipher-suites tls-min-version tls-max-version",
+     "as in etcd; they need an https URL"},
+    {Effect::mapped, protective,
+     "peer-cert-file peer-key-file peer-client-cert-file peer-client-key-file peer-trusted-ca-file "
+     "peer-client-cert-auth? peer-crl-file peer-cert-allowed-cn peer-cert-allowed-hostname "
+     "peer-skip-client-san-verification? peer-auto-tls?",
+     "as in etcd; they need https in all peer URLs"},
+
+    {Effect::none, ordinary, "snapshot-count# snapshot-catchup-entries# max-snapshots# max-wals#",
+     "kvbus snapshots and trims its log by size"},
+    {Effect::none, ordinary,
+     "backend-bbolt-freelist-type backend-batch-interval~ backend-batch-limit# bootstrap-defrag-threshold-megabytes# "
+     "compaction-batch-limit# compaction-sleep-interval~ txn-mode-write-with-shared-buffer? "
+     "stop-grpc-service-on-defrag? memory-mlock?",
+     "kvbus has no bbolt file"},
+    {Effect::none, ordinary,
+     "initial-corrupt-check? corrupt-check-time~ compact-hash-check-enabled? compact-hash-check-time~",
+     "each start verifies the stored data, and members compare their hashes every second"},
+    {Effect::none, ordinary,
+     "pre-vote? initial-election-tick-advance? enable-lease-checkpoint? enable-lease-checkpoint-persist? feature-gates",
+     "kvbus always uses pre-vote, stores the deadlines of leases, and has no feature gates"},
+    {Effect::none, ordinary,
+     "grpc-keepalive-min-time~ grpc-keepalive-interval~ grpc-keepalive-timeout~ raft-read-timeout~ "
+     "raft-write-timeout~ socket-reuse-port? socket-reuse-address?",
+     "TCP keep-alives detect dead connections, and a restart can always reuse its ports"},
+    {Effect::none, ordinary, "client-cert-file client-key-file",
+     "etcd uses them to connect to itself, which kvbus does not do"},
+    {Effect::none, ordinary,
+     "metrics logger enable-pprof? warning-apply-duration~ warning-unary-request-duration~ "
+     "enable-distributed-tracing? distributed-tracing-address distributed-tracing-service-name "
+     "distributed-tracing-instance-id distributed-tracing-sampling-rate#",
+     "the metrics always include latency histograms; there is no profiler and no tracing"},
+    {Effect::none, ordinary,
+     "v2-deprecation downgrade-check-time~ log-rotation-config-json proxy-failure-wait# proxy-refresh-interval# "
+     "proxy-dial-timeout# proxy-write-timeout# proxy-read-timeout# discovery-fallback discovery-proxy "
+     "discovery-srv-name discovery-token discovery-dial-timeout~ discovery-request-timeout~ "
+     "discovery-keepalive-time~ discovery-keepalive-timeout~ discovery-insecure-transport? "
+     "discovery-insecure-skip-tls-verify? discovery-cert discovery-key discovery-cacert discovery-user "
+     "discovery-password",
+     "options of features that kvbus lacks"},
+
+    {Effect::refused, protective, "wal-dir",
+     "the WAL is in the data directory; put data-dir on the fast disk"},
+    {Effect::refused, protective, "unsafe-no-fsync?=false",
+     "kvbus always syncs; for tests, put data-dir on a tmpfs"},
+    {Effect::refused, protective, "auth-token=simple",
+     "there are no JWTs; the built-in tokens are valid at every member too, so remove the setting"},
+    {Effect::refused, protective, "auth-token-ttl#=43200",
+     "a token expires 12 hours after its last use; remove the setting, and change a password to end its tokens"},
+    {Effect::refused, protective, "bcrypt-cost#=4|5|6|7|8|9|10",
+     "passwords are hashed with Argon2id at a fixed cost; remove the setting"},
+    {Effect::refused, protective, "self-signed-cert-validity#=1",
+     "self-signed certificates are new at each start, and never stored; remove the setting"},
+    {Effect::refused, protective, "cors=* host-whitelist=*",
+     "all requests of web pages are rejected; remove the setting, and put a proxy in front for browsers"},
+    {Effect::refused, ordinary, "discovery discovery-srv discovery-endpoints",
+     "there is no discovery; list the members in initial-cluster"},
+    {Effect::refused, ordinary, "enable-v2?=false enable-v2v3 proxy=off",
+     "only the v3 API is served; move the clients to it, and remove the setting"},
+    {Effect::refused, ordinary, "enable-log-rotation?=false",
+     "log to the journal, or rotate the file with logrotate's copytruncate"},
+};
+// clang-format on
+
+std::vector<std::string_view> split_at(char separator, std::string_view text) {
+    std::vector<std::string_view> parts;
+    while (!text.empty()) {
+        parts.push_back(text.substr(0, text.find(separator)));
+        text.remove_prefix(std::min(text.size(), parts.back().size() + 1));
+    }
+    return parts;
+}
+
+Flag parse_entry(std::string_view entry, const FlagGroup& group) {
+    const std::string_view typed = entry.substr(0, entry.find('='));
+    const std::size_t mark = std::string_view("?#~").find(typed.back());
+    constexpr Type marked[] = {Type::boolean, Type::number, Type::duration};
+    const bool is_text = mark == std::string_view::npos;
+    return {.name = is_text ? typed : typed.substr(0, typed.size() - 1),
+            .type = is_text ? Type::text : marked[mark],
+            .harmless_values = split_at('|', entry.substr(std::min(entry.size(), typed.size() + 1))),
+            .group = &group};
+}
+
+std::string wrapped(std::string_view text, std::string_view indent) {
+    constexpr std::size_t width = 100;
+    std::string lines, line;
+    for (const std::string_view word : split_at(' ', text)) {
+        if (!line.empty() && indent.size() + line.size() + word.size() >= width) {
+            lines.append(indent).append(line).append("\n");
+            line.clear();
+        }
+        line.append(line.empty() ? "" : " ").append(word);
+    }
+    return lines.append(indent).append(line).append("\n");
+}
+
+}  // namespace
+
+std::span<const FlagGroup> flag_groups() {
+    return groups;
+}
+
+std::vector<Flag> flags_of(const FlagGroup& group) {
+    std::vector<Flag> flags;
+    for (const std::string_view entry : split_at(' ', group.flags))
+        flags.push_back(parse_entry(entry, group));
+    return flags;
+}
+
+std::vector<std::string_view> flag_names() {
+    std::vector<std::string_view> names;
+    for (const FlagGroup& group : groups)
+        for (const Flag& flag : flags_of(group))
+            names.push_back(flag.name);
+    return names;
+}
+
+std::optional<Flag> find_flag(std::string_view name) {
+    constexpr std::string_view experimental = "experimental-";
+    if (name.starts_with(experimental)) name.remove_prefix(experimental.size());
+    for (const FlagGroup& group : groups)
+        for (const Flag& flag : flags_of(group))
+            if (flag.name == name) return flag;
+    return std::nullopt;
+}
+
+std::string_view name_of(Effect effect) {
+    return effect == Effect::mapped ? "mapped" : effect == Effect::none ? "no effect" : "refused";
+}
+
+std::string flags_help() {
+    constexpr std::string_view headings[] = {"Mapped flags:", "Flags without effect:", "Refused flags:"};
+    std::string help;
+    std::optional<Effect> section;
+    for (const FlagGroup& group : groups) {
+        if (section != group.effect)
+            help.append("\n").append(headings[static_cast<std::size_t>(group.effect)]).append("\n");
+        section = group.effect;
+        std::string names;
+        for (const Flag& flag : flags_of(group))
+            names.append(names.empty() ? "--" : ", --").append(flag.name);
+        help += wrapped(names, "  ") + wrapped(group.note, "      ");
+    }
+    return help;
+}
+
+}  // namespace kvbus::launcher

@@ -1,0 +1,49 @@
+// Each flag of etcd 3.5 and 3.6, and what kvbus-etcd does with it. `--help` prints this table, and a test
+// compares deploy/KVBUS-ETCD.md with it. Pure.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace kvbus::launcher {
+
+enum class Type : std::uint8_t { text, boolean, number, duration };
+
+enum class Effect : std::uint8_t {
+    mapped,
+    none,     // logged once
+    refused,  // unless its value asks for nothing
+};
+
+// Flags with one explanation.
+struct FlagGroup {
+    Effect effect;
+    bool is_protective;  // about security or durability, and so never ignored
+    // With spaces between them. A name may end in a type (`?` boolean, `#` number, `~` duration), and then in
+    // `=` and the values that are not refused, with `|` between them. An empty value never is.
+    std::string_view flags;
+    std::string_view note;
+};
+
+struct Flag {
+    std::string_view name;
+    Type type = Type::text;
+    std::vector<std::string_view> harmless_values{};
+    const FlagGroup* group = nullptr;
+};
+
+[[nodiscard]] std::span<const FlagGroup> flag_groups();
+[[nodiscard]] std::vector<Flag> flags_of(const FlagGroup& group);
+[[nodiscard]] std::vector<std::string_view> flag_names();
+
+// Takes each name with or without "experimental-".
+[[nodiscard]] std::optional<Flag> find_flag(std::string_view name);
+
+[[nodiscard]] std::string_view name_of(Effect effect);
+[[nodiscard]] std::string flags_help();
+
+}  // namespace kvbus::launcher

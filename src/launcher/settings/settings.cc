@@ -1,0 +1,194 @@
+#include "launcher/settings/settings.h"
+
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+#include "base/nearest_name.h"
+#include "config/config_file.h"
+#include "launcher/settings/values.h"
+#include "launcher/settings/yaml_file.h"
+
+namespace kvbus::launcher {
+namespace {
+
+constexpr std::string_view variable_prefix = "ETCD_";
+
+Error bad_usage(const std::string& message) {
+    return {Code::invalid_argument, message};
+}
+
+Error stray_word(const std::string& word) {
+    if (word == "gateway" || word == "grpc-proxy")
+        return bad_usage("there is no command '" + word + "'; etcd's own works in front of kvbus");
+    const bool is_boolean = canonical_value(Type::boolean, word).ok();
+    return bad_usage("'" + word + "' is not a flag" +
+                     (is_boolean ? "; a switch takes its value after an equals sign" : ""));
+}
+
+struct Variable {
+    std::string name;
+    std::string value;
+};
+
+// `docker run --env-file` passes each line on as it is, with its byte order mark, `export`, quotes and line
+// end.
+std::optional<Variable> etcd_variable_in(std::string_view entry) {
+    constexpr std::string_view exported = "export ";
+    const std::size_t equals = entry.find('=');
+    std::string_view name = trimmed(entry.substr(0, equals));
+    if (name.starts_with(exported)) name = trimmed(name.substr(exported.size()));
+    if (equals == entry.npos || !name.starts_with(variable_prefix)) return std::nullopt;
+    std::string_view value = trimmed(entry.substr(equals + 1));
+    if (value.size() >= 2 && value.front() == value.back() && (value.front() == '"' || value.front() == '\''))
+        value = value.substr(1, value.size() - 2);
+    return Variable{std::string(name), std::string(value)};
+}
+
+std::string flag_name_of(const Variable& variable) {
+    std::string name = variable.name.substr(variable_prefix.size());
+    std::ranges::transform(name, name.begin(),
+                           [](unsigned char c) { return c == '_' ? '-' : std::tolower(c); });
+    return name;
+}
+
+// Kubernetes defines variables like ETCD_SERVICE_HOST by itself, so an unknown one is only a warning.
+Result<void> note_unknown(EtcdSettings& settings, const Variable& variable) {
+    const std::string name = flag_name_of(variable);
+    const auto meant = nearest_name(name, flag_names());
+    const std::string message = variable.name + " is not a setting of etcd";
+    if (meant && find_flag(*meant)->group->is_protective && !meant->starts_with(name))
+        return bad_usage(message + "; correct it to the variable of --" + std::string(*meant) +
+                         ", or unset it");
+    settings.warnings.push_back(message + ", and is ignored");
+    return {};
+}
+
+Result<void> add_variable(EtcdSettings& settings, const Variable& variable, bool may_be_shadowed) {
+    if (variable.value.empty()) return {};
+    const auto flag = find_flag(flag_name_of(variable));
+    if (!flag) return note_unknown(settings, variable);
+    if (variable.value.find(" #") != std::string::npos || variable.value.find("\t#") != std::string::npos)
+        return bad_usage(variable.name + ": a comment has become part of the value '" + variable.value +
+                         "'; move the comment to its own line");
+    if (variable.value.find_first_of("\"\r\n") != std::string::npos && flag->group->effect != Effect::none)
+        return bad_usage(variable.name +
+                         ": the value has a stray quote or line end; check the quotes of its line");
+    const auto given = settings.by_flag.find(flag->name);
+    if (given == settings.by_flag.end()) return settings.set(*flag, variable.value, variable.name);
+    const auto value = canonical_value(flag->type, variable.value);
+    if (may_be_shadowed || (value && *value == given->second.value)) return {};
+    return bad_usage(variable.name + " and " + given->second.origin +
+                     " give different values; remove one of them");
+}
+
+// As in etcd, a file replaces all else.
+Result<EtcdSettings> replace_by_file(const EtcdSettings& given) {
+    const std::string path = given.text("config-file");
+    const Result<std::string> bytes = read_config_file(path);
+    if (!bytes) return given.error("config-file", bytes.error().message);
+    Result<EtcdSettings> file = parse_yaml_settings(*bytes, path);
+    if (!file) return file;
+    for (const auto& [name, setting] : given.by_flag) {
+        const Flag flag = *find_flag(name);
+        const std::string usual = flag.type == Type::boolean ? "false" : "";
+        if (name == "config-file" || file->text(name, usual) == setting.value) continue;
+        if (flag.group->is_protective && std::ranges::count(flag.harmless_values, setting.value) == 0)
+            return given.error(name,
+                               "would be ignored, because " + path +
+                                   " replaces all flags and variables; move it into that file, or remove it");
+        file->warnings.push_back(setting.origin + " is ignored, because " + path +
+                                 " replaces all flags and variables");
+    }
+    return file;
+}
+
+Result<void> check_refusals(const EtcdSettings& settings) {
+    for (const auto& [name, setting] : settings.by_flag) {
+        const Flag flag = *find_flag(name);
+        if (flag.group->effect == Effect::refused &&
+            std::ranges::count(flag.harmless_values, setting.value) == 0)
+            return settings.error(name, "is not supported: " + std::string(flag.group->note));
+    }
+    return {};
+}
+
+}  // namespace
+
+Result<void> EtcdSettings::set(const Flag& flag, std::string_view value, const std::string& origin) {
+    Result<std::string> canonical = canonical_value(flag.type, trimmed(value));
+    if (!canonical) return bad_usage(origin + ": " + canonical.error().message);
+    by_flag.erase(std::string(flag.name));
+    if (!canonical->empty()) by_flag.emplace(flag.name, Setting{std::move(*canonical), origin});
+    return {};
+}
+
+std::string EtcdSettings::text(std::string_view flag, std::string_view otherwise) const {
+    const auto found = by_flag.find(flag);
+    return found == by_flag.end() ? std::string(otherwise) : found->second.value;
+}
+
+Error EtcdSettings::error(std::string_view flag, const std::string& message) const {
+    const auto found = by_flag.find(flag);
+    return bad_usage((found == by_flag.end() ? "--" + std::string(flag) : found->second.origin) + ": " +
+                     message);
+}
+
+// Go's rules: one or two dashes, a switch takes no separate word, and the last value counts.
+Result<EtcdSettings> parse_command_line(const std::vector<std::string>& words) {
+    EtcdSettings settings;
+    for (auto word = words.begin(); word != words.end(); ++word) {
+        if (*word == "--" && word + 1 == words.end()) break;
+        if (!word->starts_with('-')) return stray_word(*word);
+        const std::string_view dashless = std::string_view(*word).substr(word->starts_with("--") ? 2 : 1);
+        const std::size_t equals = dashless.find('=');
+        const std::string name(trimmed(dashless.substr(0, equals)));
+        if (name == "h" || name == "help" || name == "version") {
+            (name == "version" ? settings.wants_version : settings.wants_help) = true;
+            continue;
+        }
+        const auto flag = find_flag(name);
+        if (!flag) return bad_usage("unknown flag --" + name + suggestion(name, flag_names()));
+        std::string_view value = "true";
+        if (equals != dashless.npos) {
+            value = dashless.substr(equals + 1);
+        } else if (flag->type != Type::boolean) {
+            // An unset shell variable would else make the next flag this one's value.
+            if (++word == words.end() || word->starts_with("--"))
+                return bad_usage("--" + name + " needs a value");
+            value = *word;
+        }
+        if (const Result<void> taken = settings.set(*flag, value, "--" + name); !taken) return taken.error();
+    }
+    return settings;
+}
+
+Result<EtcdSettings> complete_settings(EtcdSettings flags, const std::vector<std::string>& environment) {
+    const bool names_file = flags.has("config-file");
+    for (const std::string& entry : environment) {
+        const auto variable = etcd_variable_in(entry);
+        if (!variable) continue;
+        if (const Result<void> added = add_variable(flags, *variable, names_file); !added)
+            return added.error();
+    }
+    Result<EtcdSettings> settings =
+        flags.has("config-file") ? replace_by_file(flags) : Result<EtcdSettings>(flags);
+    if (!settings) return settings;
+    if (const Result<void> supported = check_refusals(*settings); !supported) return supported.error();
+    return settings;
+}
+
+std::vector<std::string> notes_on_ignored_flags(const EtcdSettings& settings) {
+    std::vector<std::string> notes;
+    for (const FlagGroup& group : flag_groups()) {
+        std::string names;
+        for (const Flag& flag : flags_of(group))
+            if (group.effect == Effect::none && settings.has(flag.name))
+                names.append(names.empty() ? "" : ", ").append(flag.name);
+        if (!names.empty())
+            notes.push_back("without effect: " + names + " (" + std::string(group.note) + ")");
+    }
+    return notes;
+}
+
+}  // namespace kvbus::launcher

@@ -1,0 +1,48 @@
+// etcd's settings as the user gave them: by flags and ETCD_* variables, or by a YAML file. Pure, but for
+// reading that file.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <kvbus/error.h>
+
+#include "launcher/settings/flag_table.h"
+
+namespace kvbus::launcher {
+
+struct Setting {
+    std::string value;   // canonical: values.h
+    std::string origin;  // "--name", "ETCD_NAME" or "etcd.yml:3: name"
+};
+
+struct EtcdSettings {
+    std::map<std::string, Setting, std::less<>> by_flag;  // none with an empty value
+    std::vector<std::string> warnings;
+    bool wants_help = false;
+    bool wants_version = false;
+
+    // Errors: invalid_argument, with the origin.
+    [[nodiscard]] Result<void> set(const Flag& flag, std::string_view value, const std::string& origin);
+
+    [[nodiscard]] bool has(std::string_view flag) const { return by_flag.contains(flag); }
+    [[nodiscard]] std::string text(std::string_view flag, std::string_view otherwise = {}) const;
+    [[nodiscard]] bool is_on(std::string_view flag) const { return text(flag) == "true"; }
+    // Begins with the flag's origin.
+    [[nodiscard]] Error error(std::string_view flag, const std::string& message) const;
+};
+
+// `words` lacks the program's name. Errors: invalid_argument.
+[[nodiscard]] Result<EtcdSettings> parse_command_line(const std::vector<std::string>& words);
+
+// Adds the variables (NAME=VALUE), or takes the file instead, and refuses what the table refuses. Errors:
+// invalid_argument, io.
+[[nodiscard]] Result<EtcdSettings> complete_settings(EtcdSettings flags,
+                                                     const std::vector<std::string>& environment);
+
+// One line for each group of given flags that has no effect.
+[[nodiscard]] std::vector<std::string> notes_on_ignored_flags(const EtcdSettings& settings);
+
+}  // namespace kvbus::launcher

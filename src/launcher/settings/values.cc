@@ -1,0 +1,69 @@
+#include "launcher/settings/values.h"
+
+#include <algorithm>
+#include <cctype>
+#include <cstdint>
+
+#include "config/go_duration.h"
+#include "config/setting_values.h"
+
+namespace kvbus::launcher {
+namespace {
+
+Error is_not(std::string_view text, std::string_view wanted) {
+    return {Code::invalid_argument, "'" + std::string(text) + "' is not " + std::string(wanted)};
+}
+
+// Go's words, and those of YAML 1.1.
+Result<std::string> canonical_boolean(std::string_view text) {
+    std::string word(text);
+    std::ranges::transform(word, word.begin(), [](unsigned char letter) { return std::tolower(letter); });
+    for (const std::string_view yes : {"true", "t", "1", "yes", "y", "on"})
+        if (word == yes) return std::string("true");
+    for (const std::string_view no : {"false", "f", "0", "no", "n", "off"})
+        if (word == no) return std::string("false");
+    return is_not(text, "true or false");
+}
+
+// Helm prints large numbers as 8.589934592e+09, which etcd's YAML reader takes.
+Result<std::string> canonical_number(std::string_view text) {
+    constexpr double exact_max = 9e15;
+    const std::string_view digits = text.substr(text.starts_with('+') ? 1 : 0);
+    if (const auto whole = leading_number<std::int64_t>(digits); whole && whole->second.empty()) {
+        const bool is_octal_to_go = digits.starts_with('0') && whole->first > 7;
+        if (is_octal_to_go) return is_not(text, "a decimal number; remove the leading zero");
+        return std::to_string(whole->first);
+    }
+    const auto real = leading_number<double>(digits);
+    if (real && real->second.empty() && real->first >= 0 && real->first < exact_max) {
+        const auto whole = static_cast<std::int64_t>(real->first);
+        if (static_cast<double>(whole) == real->first) return std::to_string(whole);
+    }
+    return is_not(text, "a whole number without a unit");
+}
+
+}  // namespace
+
+Result<std::string> canonical_value(Type type, std::string_view text) {
+    if (text.empty()) return std::string();
+    if (type == Type::boolean) return canonical_boolean(text);
+    if (type == Type::number) return canonical_number(text);
+    if (type == Type::duration && !parse_go_duration(text))
+        return is_not(text, "a duration such as 5s or 1m30s");
+    for (const std::string_view quote : {"“", "”", "‘", "’"})
+        if (text.starts_with(quote)) return is_not(text, "in plain quotes; replace the curly ones");
+    return std::string(text);
+}
+
+std::string_view trimmed(std::string_view text) {
+    for (std::size_t before = 0; before != text.size();) {
+        before = text.size();
+        for (const std::string_view blank : {" ", "\t", "\r", "\n", "\u00A0", "\uFEFF", "\u200B"}) {
+            if (text.starts_with(blank)) text.remove_prefix(blank.size());
+            if (text.ends_with(blank)) text.remove_suffix(blank.size());
+        }
+    }
+    return text;
+}
+
+}  // namespace kvbus::launcher

@@ -1,0 +1,20 @@
+// The values of etcd's flags, in Go's syntax. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include <kvbus/error.h>
+
+#include "launcher/settings/flag_table.h"
+
+namespace kvbus::launcher {
+
+// A boolean becomes "true" or "false", a number loses its plus sign, and an empty text stays empty. Errors:
+// invalid_argument, with the value and what is expected.
+[[nodiscard]] Result<std::string> canonical_value(Type type, std::string_view text);
+
+// Without the spaces and line ends around it, also the invisible ones of Unicode.
+[[nodiscard]] std::string_view trimmed(std::string_view text);
+
+}  // namespace kvbus::launcher

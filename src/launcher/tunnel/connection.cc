@@ -1,0 +1,104 @@
+#include "launcher/tunnel/connection.h"
+
+#include <utility>
+
+#include "base/clock.h"
+#include "launcher/tunnel/sockets.h"
+
+namespace kvbus::launcher {
+namespace {
+
+constexpr Duration handshake_timeout =
+    std::chrono::seconds{3};  // that of libzmq, which waits behind the tunnel
+constexpr Duration warning_interval = std::chrono::seconds{30};
+constexpr std::size_t topics_max = 256;
+constexpr std::string_view line_prefix = "kvbus ";
+constexpr std::string_view consent = "kvbus ok";
+constexpr std::string_view not_yet = "kvbus starting";
+constexpr std::string_view no_mixing = "etcd and kvbus cannot be members of one cluster";
+
+std::string tls_failure_of(const Stream& stream) {
+    const bool has_failed = stream.tls && !stream.tls->handshake_failure().empty();
+    return has_failed ? "the TLS handshake failed: " + stream.tls->handshake_failure() : "";
+}
+
+}  // namespace
+
+void Connector::carry_out(Descriptor from_node, const wire::TunnelRoute& route) {
+    const std::string member =
+        "the member at " + text_of(route.node).substr(std::string_view("tcp://").size());
+    Result<Descriptor> connected = connect_tcp(route.node);
+    if (!connected)
+        return warn(member + " is down", member + " is unreachable: " + connected.error().message);
+    tune_for_peer(*connected);
+    Stream node{std::move(from_node)}, peer{std::move(*connected)};
+    const etcd::TlsContext context = tls_ ? tls_->context(true) : nullptr;
+    if (context) peer.tls.emplace(context, peer.socket.fd(), route.node.host);
+    const Result<void> greeted = greet(peer, route.socket);
+    if (greeted) return relay_while_trusted(node, peer, context, true);
+    if (!greeted.error().message.empty())
+        warn(member, "no connection to " + member + ": " + greeted.error().message);
+}
+
+Result<void> Connector::greet(Stream& peer, std::string_view socket) {
+    const Instant deadline = monotonic_now() + handshake_timeout;
+    const bool is_sent = peer.write_all(std::string(line_prefix).append(socket).append("\n"), deadline);
+    const std::optional<std::string> answer = is_sent ? peer.read_line(deadline) : std::nullopt;
+    if (answer == consent) return {};
+    if (answer == not_yet) return Error{Code::unavailable, ""};
+    if (const std::string failure = tls_failure_of(peer); !failure.empty())
+        return Error{Code::io, failure + (failure.find("alert") == failure.npos
+                                              ? ""
+                                              : "; that member's log says why it refuses this one")};
+    if (answer) return Error{Code::io, "it is no kvbus-etcd; " + std::string(no_mixing)};
+    return Error{Code::io, tls_ ? "it has refused this member; see its log"
+                                : "it has stopped, or expects https; see its log"};
+}
+
+void Connector::carry_in(Descriptor from_peer, const std::function<void()>& on_settled) {
+    tune_for_peer(from_peer);
+    const std::string address = remote_address_of(from_peer);
+    Stream peer{std::move(from_peer)};
+    const etcd::TlsContext context = tls_ ? tls_->context(false) : nullptr;
+    if (context) peer.tls.emplace(context, peer.socket.fd());
+    const Result<std::string_view> socket = admit(peer, address);
+    on_settled();
+    if (!socket && !socket.error().message.empty())
+        warn(socket.error().message, "the peer port refuses " + address + ": " + socket.error().message);
+    if (!socket) return;
+    Result<Descriptor> connected = connect_unix(sockets_.path_of(*socket));
+    const std::string answer = std::string(connected ? consent : not_yet) + "\n";
+    if (!peer.write_all(answer, monotonic_now() + handshake_timeout) || !connected) return;
+    Stream node{std::move(*connected)};
+    relay_while_trusted(node, peer, context, false);
+}
+
+// Nodes probe each other's ports by connecting and closing, so silence is no cause for a warning.
+Result<std::string_view> Connector::admit(Stream& peer, const std::string& address) {
+    const std::optional<std::string> line = peer.read_line(monotonic_now() + handshake_timeout);
+    if (!line) return Error{Code::io, tls_failure_of(peer)};
+    if (peer.tls && !tls_->fits_address(*peer.tls, address))
+        return Error{Code::permission_denied,
+                     "its certificate does not name that address; add the address to the certificate, "
+                     "or set peer-skip-client-san-verification"};
+    for (const std::string_view socket : {wire::peer_socket, wire::joiner_socket})
+        if (*line == std::string(line_prefix).append(socket)) return socket;
+    return Error{Code::io, "it is no kvbus-etcd, or uses another scheme; " + std::string(no_mixing)};
+}
+
+void Connector::relay_while_trusted(Stream& node, Stream& peer, etcd::TlsContext accepted_by,
+                                    bool is_outgoing) {
+    relay(node, peer, [&] {
+        if (!tls_) return true;
+        const etcd::TlsContext before = std::exchange(accepted_by, tls_->context(is_outgoing));
+        return accepted_by == before || !peer.tls->is_revoked_by(accepted_by);
+    });
+}
+
+void Connector::warn(const std::string& topic, const std::string& line) {
+    const std::lock_guard lock(mutex_);
+    if (gates_.size() > topics_max) gates_.clear();
+    if (gates_.try_emplace(topic, warning_interval).first->second.pass(monotonic_now())) log_warn(line);
+}
+
+}  // namespace kvbus::launcher

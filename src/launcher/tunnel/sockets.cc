@@ -1,0 +1,119 @@
+#include "launcher/tunnel/sockets.h"
+
+#include <array>
+#include <memory>
+
+#include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <sys/socket.h>
+#include <sys/un.h>
+
+#include "wire/local/socket_directory.h"
+
+namespace kvbus::launcher {
+namespace {
+
+constexpr int socket_flags = SOCK_NONBLOCK | SOCK_CLOEXEC;
+constexpr int connect_timeout_ms = 1000;
+
+using Addresses = std::unique_ptr<addrinfo, decltype(&freeaddrinfo)>;
+
+Addresses look_up(const std::string& host, std::uint16_t port = 0) {
+    const addrinfo hints{.ai_flags = AI_NUMERICSERV, .ai_socktype = SOCK_STREAM};
+    addrinfo* found = nullptr;
+    if (getaddrinfo(host.c_str(), std::to_string(port).c_str(), &hints, &found) != 0) found = nullptr;
+    return {found, freeaddrinfo};
+}
+
+std::string host_text(const sockaddr* address, socklen_t size, int flags) {
+    constexpr std::string_view mapped = "::ffff:";
+    std::array<char, NI_MAXHOST> text{};
+    if (getnameinfo(address, size, text.data(), text.size(), nullptr, 0, flags) != 0) return {};
+    const std::string host = text.data();
+    return host.starts_with(mapped) && host.find('.') != host.npos ? host.substr(mapped.size()) : host;
+}
+
+sockaddr_un unix_address(const std::string& path) {
+    sockaddr_un address{.sun_family = AF_UNIX};
+    path.copy(address.sun_path, wire::socket_path_bytes_max);
+    return address;
+}
+
+// Sets errno.
+bool connects(const Descriptor& socket, const addrinfo& address) {
+    if (connect(socket.fd(), address.ai_addr, address.ai_addrlen) == 0) return true;
+    if (errno != EINPROGRESS) return false;
+    pollfd writable{socket.fd(), POLLOUT, 0};
+    int error = ETIMEDOUT;
+    socklen_t size = sizeof error;
+    if (poll(&writable, 1, connect_timeout_ms) == 1)
+        getsockopt(socket.fd(), SOL_SOCKET, SO_ERROR, &error, &size);
+    errno = error;
+    return error == 0;
+}
+
+}  // namespace
+
+Result<Descriptor> bind_unix(const std::string& path, int type) {
+    const sockaddr_un address = unix_address(path);
+    Descriptor bound(socket(AF_UNIX, type | socket_flags, 0));
+    if (bound && bind(bound.fd(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 &&
+        (type != SOCK_STREAM || listen(bound.fd(), SOMAXCONN) == 0))
+        return bound;
+    return Error{Code::io, system_failure("create the Unix socket " + path).message +
+                               "; the data directory needs a local filesystem"};
+}
+
+Result<Descriptor> connect_unix(const std::string& path) {
+    const sockaddr_un address = unix_address(path);
+    Descriptor connected(socket(AF_UNIX, SOCK_STREAM | socket_flags, 0));
+    if (connected &&
+        connect(connected.fd(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0)
+        return connected;
+    return system_failure("connect to " + path);
+}
+
+Result<Descriptor> connect_tcp(const wire::TcpUrl& url) {
+    const Addresses addresses = look_up(url.host, url.port);
+    Error failure{Code::io, "its name does not resolve"};
+    for (const addrinfo* address = addresses.get(); address != nullptr; address = address->ai_next) {
+        Descriptor connected(socket(address->ai_family, SOCK_STREAM | socket_flags, 0));
+        if (connected && connects(connected, *address)) return connected;
+        failure = system_failure("connect");
+    }
+    return failure;
+}
+
+void tune_for_peer(const Descriptor& socket) {
+    constexpr std::array<int, 3> options[] = {{IPPROTO_TCP, TCP_NODELAY, 1},
+                                              {SOL_SOCKET, SO_KEEPALIVE, 1},
+                                              {IPPROTO_TCP, TCP_KEEPIDLE, 15},
+                                              {IPPROTO_TCP, TCP_KEEPINTVL, 5},
+                                              {IPPROTO_TCP, TCP_USER_TIMEOUT, 5000}};
+    for (const auto& [level, name, value] : options)
+        setsockopt(socket.fd(), level, name, &value, sizeof value);
+}
+
+std::string remote_address_of(const Descriptor& socket) {
+    sockaddr_storage address{};
+    socklen_t size = sizeof address;
+    auto* const any = reinterpret_cast<sockaddr*>(&address);
+    return getpeername(socket.fd(), any, &size) == 0 ? host_text(any, size, NI_NUMERICHOST) : "";
+}
+
+std::vector<std::string> addresses_of(const std::string& host) {
+    const Addresses found = look_up(host);
+    std::vector<std::string> addresses;
+    for (const addrinfo* address = found.get(); address != nullptr; address = address->ai_next)
+        addresses.push_back(host_text(address->ai_addr, address->ai_addrlen, NI_NUMERICHOST));
+    return addresses;
+}
+
+std::string reverse_name_of(const std::string& address) {
+    const Addresses found = look_up(address);
+    return found ? host_text(found->ai_addr, found->ai_addrlen, NI_NAMEREQD) : "";
+}
+
+}  // namespace kvbus::launcher

@@ -1,0 +1,28 @@
+// The sockets of the tunnel, which never block once they exist, and its name look-ups, which do. Any thread.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include <kvbus/error.h>
+
+#include "launcher/descriptor.h"
+#include "wire/tcp_url.h"
+
+namespace kvbus::launcher {
+
+// Errors of all: io.
+[[nodiscard]] Result<Descriptor> bind_unix(const std::string& path,
+                                           int type);  // a stream socket also listens
+[[nodiscard]] Result<Descriptor> connect_unix(const std::string& path);
+[[nodiscard]] Result<Descriptor> connect_tcp(const wire::TcpUrl& url);  // waits a second for each address
+
+// No delay, and a dead host is noticed as soon as on kvd's own connections.
+void tune_for_peer(const Descriptor& socket);
+
+// Numeric addresses. Empty: there is none.
+[[nodiscard]] std::string remote_address_of(const Descriptor& socket);
+[[nodiscard]] std::vector<std::string> addresses_of(const std::string& host);
+[[nodiscard]] std::string reverse_name_of(const std::string& address);
+
+}  // namespace kvbus::launcher

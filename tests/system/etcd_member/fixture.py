@@ -1,0 +1,73 @@
+"""Members that kvbus-etcd runs from etcd's flags."""
+import json
+import re
+from pathlib import Path
+
+from etcd_api.fixture import EtcdCase
+from harness.cluster import KVD, wait_for
+from harness.ports import reserve_ports
+from operating.fixture import fetch
+
+KVBUS_ETCD = KVD.with_name("kvbus-etcd")
+READY = "ready to serve client requests"
+
+
+class MemberCase(EtcdCase):
+    """Member NAME has the directory NAME.etcd, and from ports[NAME] on its ports for clients, peers and metrics."""
+    peer_scheme = "http"
+
+    def setUp(self):
+        super().setUp()
+        self.needs_etcd()
+        self.env["ETCDCTL_COMMAND_TIMEOUT"] = self.env["ETCDCTL_DIAL_TIMEOUT"] = "30s"
+
+    def port_of(self, name):
+        if name not in self.ports:
+            self.ports[name] = reserve_ports(3)
+        return self.ports[name]
+
+    def peer_url(self, name):
+        return f"{self.peer_scheme}://127.0.0.1:{self.port_of(name) + 1}"
+
+    def flags_of(self, name):
+        port = self.port_of(name)
+        return [f"--name={name}", f"--listen-client-urls=http://127.0.0.1:{port}", f"--listen-peer-urls={self.peer_url(name)}",
+                f"--listen-metrics-urls=http://127.0.0.1:{port + 2}"]
+
+    def first_start(self, name, names):
+        return [f"--initial-advertise-peer-urls={self.peer_url(name)}",
+                "--initial-cluster=" + ",".join(f"{each}={self.peer_url(each)}" for each in names)]
+
+    def run_member(self, name, *flags, wait=True, prefix=()):
+        return self.spawn(name, [*prefix, KVBUS_ETCD, *self.flags_of(name), *flags], READY * wait)
+
+    def bootstrap(self, names, *flags, absent=()):
+        for name in names:
+            self.run_member(name, *self.first_start(name, [*names, *absent]), *flags, wait=False)
+        for name in names:
+            self.wait_for_log(name, READY)
+
+    def ctl(self, name, command):
+        return self.sh(f"etcdctl --endpoints 127.0.0.1:{self.ports[name]} {command}").strip()
+
+    def ctl_fails(self, name, command, text):
+        self.says(f"etcdctl --endpoints 127.0.0.1:{self.ports[name]} {command}", 1, text)
+
+    def members(self, name):
+        return {member.get("name", ""): member for member in json.loads(self.ctl(name, "member list -w json"))["members"]}
+
+    def page(self, name, path):
+        return fetch(f"http://127.0.0.1:{self.ports[name] + 2}{path}")
+
+    def metric(self, name, sample):
+        """The sum of the samples that match this pattern."""
+        return sum(map(float, re.findall(rf"(?m)^{sample} (\S+)$", self.page(name, "/metrics")[1])))
+
+    def await_metric(self, name, sample, holds):
+        wait_for(lambda: holds(self.metric(name, sample)), lambda: f"{sample}, now {self.metric(name, sample)}{self.logs()}")
+
+    def programs_of(self, name):
+        """The pid of kvd and of kvetcd, by name."""
+        pid = self.nodes[name].pid
+        children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
+        return {Path(f"/proc/{child}/comm").read_text().strip(): int(child) for child in children}

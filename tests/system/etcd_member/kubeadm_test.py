@@ -1,0 +1,123 @@
+"""Three members run from kubeadm's manifests and certificates, each on an emulated host. There is no kubelet."""
+import json
+import os
+import re
+import socket
+import unittest
+
+import yaml
+
+from etcd_api.fixture import EtcdCase
+from etcd_member.certificates import Issuer
+from etcd_member.fixture import KVBUS_ETCD, READY
+from etcd_member.kubernetes import kubernetes_program
+from harness.cluster import PATIENCE, wait_for
+from security.namespaces import Namespaces, can_make_namespaces
+
+HOSTS = (1, 2, 3)
+PROBES = ("startupProbe", "livenessProbe", "readinessProbe")
+
+
+@unittest.skipUnless(os.geteuid() == 0 and can_make_namespaces(), "emulated hosts need root and network namespaces")
+class Kubeadm(Issuer, EtcdCase):
+    def setUp(self):
+        super().setUp()
+        self.needs_etcd()
+        self.kubeadm, self.apiserver = map(kubernetes_program, ("kubeadm", "kube-apiserver"))
+        self.network = self.enterContext(Namespaces(len(HOSTS)))
+        (self.dir / "bin").mkdir()
+        (self.dir / "bin/etcd").symlink_to(KVBUS_ETCD)
+        self.env["PATH"] = f"{self.dir}/bin:{self.env['PATH']}"
+        self.containers = {}
+
+    def on(self, host, command):
+        return " ".join([*self.network.on(host), command])
+
+    def ctl(self, host, command, client="cp1/pki/apiserver-etcd-client"):
+        return (f"etcdctl --endpoints https://10.0.0.{host}:2379 --cacert cp1/pki/etcd/ca.crt --cert {client}.crt --key {client}.key "
+                f"--dial-timeout 5s {command}")
+
+    def prepare(self, host):
+        """Runs kubeadm's phases, and returns the container of the manifest."""
+        home = self.dir / f"cp{host}"
+        (home / "pki/etcd").mkdir(parents=True)
+        version = self.sh(f"{self.kubeadm} version -o short").strip()
+        (home / "kubeadm.yml").write_text(yaml.safe_dump_all([
+            {"apiVersion": "kubeadm.k8s.io/v1beta4", "kind": "InitConfiguration", "localAPIEndpoint": {"advertiseAddress": f"10.0.0.{host}"},
+             "nodeRegistration": {"name": f"cp{host}", "criSocket": f"unix://{home}/no-runtime"}},
+            {"apiVersion": "kubeadm.k8s.io/v1beta4", "kind": "ClusterConfiguration", "kubernetesVersion": version,
+             "certificatesDir": f"{home}/pki", "etcd": {"local": {"dataDir": f"{home}/data"}}}]))
+        if host > 1:
+            self.sh(f"cp cp1/pki/etcd/ca.* {home}/pki/etcd")
+        phases = [f"certs {name}" for name in ("etcd-ca", "etcd-server", "etcd-peer", "etcd-healthcheck-client", "apiserver-etcd-client")]
+        # kubeadm always writes the manifest below /etc/kubernetes.
+        script = (f"mkdir {home}/upper {home}/work; mount -t overlay overlay -o lowerdir=/etc,upperdir={home}/upper,workdir={home}/work /etc;" +
+                  "".join(f"{self.kubeadm} init phase {phase} --config {home}/kubeadm.yml;" for phase in (*phases, "etcd local")))
+        self.sh(self.on(host, f"unshare --mount sh -ec '{script}'"))
+        return yaml.safe_load((home / "upper/kubernetes/manifests/etcd.yaml").read_text())["spec"]["containers"][0]
+
+    def start_pod(self, host, wait=True):
+        self.spawn(f"cp{host}", [*self.network.on(host), *self.containers[host]["command"]], READY * wait)
+
+    def passes(self, host, probe):
+        container = self.containers[host]
+        get = container[probe]["httpGet"]
+        port = next((each["containerPort"] for each in container.get("ports", ()) if each["name"] == get["port"]), get["port"])
+        return self.attempt(self.on(host, f"curl -fs '{get['scheme']}://{get['host']}:{port}{get['path']}'")).returncode == 0
+
+    def join(self, host):
+        """As `kubeadm join` does: add a learner, put the members of the reply into the manifest, start it, and promote it."""
+        added = json.loads(self.sh(self.ctl(1, f"member add cp{host} --learner --peer-urls https://10.0.0.{host}:2380 -w json")))
+        members = ",".join(f"{member.get('name', f'cp{host}')}={member['peerURLs'][0]}" for member in added["members"])
+        command = self.containers[host]["command"]
+        command[:] = [*(word for word in command if not word.startswith("--initial-cluster=")),
+                      f"--initial-cluster={members}", "--initial-cluster-state=existing"]
+        self.start_pod(host, wait=False)
+        self.eventually(self.ctl(1, f"member promote {added['member']['ID']:x}"))
+
+    def test_three_members_serve_kubernetes_and_no_stranger(self):
+        self.containers = {host: self.prepare(host) for host in HOSTS}
+        print(" ".join(self.containers[1]["command"]))
+        self.start_pod(1)
+        self.join(2)
+        self.join(3)
+        wait_for(lambda: all(self.passes(host, probe) for host in HOSTS for probe in PROBES), self.logs)
+        members = json.loads(self.sh(self.ctl(3, "member list -w json")))["members"]
+        self.assertEqual([(member["name"], member["peerURLs"], member["clientURLs"], member.get("isLearner")) for member in members],
+                         [(f"cp{host}", [f"https://10.0.0.{host}:2380"], [f"https://10.0.0.{host}:2379"], None) for host in HOSTS])
+        self.keep_strangers_out()
+        self.serve_an_apiserver()
+
+    def keep_strangers_out(self):
+        self.issue("ca", issuer=None, subject="etcd-ca")
+        self.issue("foreign", hosts="IP:10.0.0.254", subject="kube-apiserver-etcd-client")
+        for host in HOSTS:
+            self.assertEqual(sorted(re.findall(r"(\S+:\d+) ", self.sh(self.on(host, "ss -Hltun")))),
+                             [f"10.0.0.{host}:2379", f"10.0.0.{host}:2380", "127.0.0.1:2379", "127.0.0.1:2381"])
+            self.assertNotEqual(self.attempt(self.ctl(host, "--command-timeout 1s member list", client="foreign")).returncode, 0)
+            for port in (2379, 2380):
+                for certificate in ("", "-cert foreign.crt -key foreign.key"):
+                    done = self.attempt(f"openssl s_client -quiet -connect 10.0.0.{host}:{port} {certificate}", b"kvbus joiner\n")
+                    self.assertEqual((done.stdout, b"alert" in done.stderr), (b"", True), done)
+                with socket.create_connection((f"10.0.0.{host}", port), PATIENCE) as plain:
+                    plain.sendall(b"\xff" + bytes(8) + b"\x7f\x03\x01NULL")  # ZeroMQ's greeting
+                    self.assertIn(plain.recv(1), (b"", b"\x15"))  # nothing, or a TLS alert
+            self.assertIn("Not Found", self.sh(self.on(host, "curl -s 127.0.0.1:2381/v3/kv/range -d '{\"key\":\"YQ==\"}'")))
+
+    def serve_an_apiserver(self):
+        self.issue("api", hosts="IP:10.0.0.254")
+        (self.dir / "tokens").write_text("token,admin,1,system:masters\n")
+        self.background("apiserver", f"{self.apiserver} --etcd-servers {','.join(f'https://10.0.0.{host}:2379' for host in HOSTS)} "
+                        "--etcd-cafile cp1/pki/etcd/ca.crt --etcd-certfile cp1/pki/apiserver-etcd-client.crt "
+                        "--etcd-keyfile cp1/pki/apiserver-etcd-client.key --bind-address 10.0.0.254 --advertise-address 10.0.0.254 "
+                        "--tls-cert-file api.crt --tls-private-key-file api.key --token-auth-file tokens --service-account-key-file api.crt "
+                        "--service-account-signing-key-file api.key --service-account-issuer https://issuer.invalid "
+                        "--service-cluster-ip-range 10.96.0.0/24")
+        api = "curl -fs --cacert ca.crt -H 'Authorization: Bearer token' -H 'Content-Type: application/json' https://10.0.0.254:6443"
+        maps = f"{api}/api/v1/namespaces/default/configmaps"
+        self.eventually(f"{api}/readyz && {api}/api/v1/namespaces/default")
+        for host in HOSTS:
+            self.kill(f"cp{host}")
+            self.eventually(f"""{maps} -d '{{"metadata":{{"name":"without-{host}"}}}}' || {maps}/without-{host}""")
+            self.start_pod(host)
+        self.assertEqual([item["metadata"]["name"] for item in json.loads(self.sh(maps))["items"]], [f"without-{host}" for host in HOSTS])

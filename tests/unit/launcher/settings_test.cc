@@ -1,0 +1,92 @@
+#include <fstream>
+#include <set>
+
+#include <gmock/gmock.h>
+
+#include "given.h"
+
+namespace kvbus::launcher {
+namespace {
+
+using testing::HasSubstr;
+using testing::StartsWith;
+
+TEST(EtcdCommandLine, FollowsTheRulesOfGo) {
+    EXPECT_EQ(shown(given("-name a --name=b --auto-tls --pre-vote=F --data-dir= --max-wals +5 --")),
+              "auto-tls=true max-wals=5 name=b pre-vote=false");
+    EXPECT_EQ(shown(given("--experimental-watch-progress-notify-interval 1m30s")),
+              "watch-progress-notify-interval=1m30s");
+}
+
+TEST(EtcdCommandLine, NamesEachSlip) {
+    for (const auto& [line, message] : std::initializer_list<std::pair<const char*, const char*>>{
+             {"--client-cert-auth true", "after an equals sign"},
+             {"--client-cert-auht", "did you mean 'client-cert-auth'"},
+             {"--data-dir --name=a", "--data-dir needs a value"},
+             {"--heartbeat-interval 100ms", "--heartbeat-interval: '100ms' is not a whole number"},
+             {"--heartbeat-interval 0100", "leading zero"},
+             {"--corrupt-check-time 5", "not a duration"},
+             {"grpc-proxy start", "etcd's own works in front"}})
+        EXPECT_THAT(shown(given(line)), HasSubstr(message));
+}
+
+TEST(EtcdVariables, ReadAlikeHoweverTheirFileWasSaved) {
+    for (const char* entry : {"ETCD_NAME=a", "ETCD_NAME=a\r", "\uFEFFETCD_NAME=a", "ETCD_NAME=\"a\"\r",
+                              "ETCD_NAME='a'", "export ETCD_NAME=a", "ETCD_NAME = a ", "ETCD_NAME=a\u00A0"})
+        EXPECT_EQ(shown(given("", {entry, "PATH=/bin", "ETCD_WAL_DIR=", "ETCDCTL_API=3"})), "name=a")
+            << entry;
+}
+
+TEST(EtcdVariables, AreRefusedWhenAmbiguous) {
+    for (const char* entry :
+         {"ETCD_DATA_DIR=/data # the SSD", "ETCD_DATA_DIR=\"/data", "ETCD_DATA_DIR=“/data”"})
+        EXPECT_THAT(shown(given("", {entry})), StartsWith("error: ETCD_DATA_DIR: ")) << entry;
+    EXPECT_THAT(shown(given("--name a", {"ETCD_NAME=b"})),
+                HasSubstr("ETCD_NAME and --name give different values"));
+    EXPECT_EQ(shown(given("--name a", {"ETCD_NAME=a"})), "name=a");
+}
+
+TEST(EtcdVariables, AMisspeltProtectionStopsTheStartAndThoseOfKubernetesDoNot) {
+    EXPECT_THAT(shown(given("", {"ETCD_CLIENT_CERT_AUHT=true"})), HasSubstr("--client-cert-auth"));
+    const auto settings = given("", {"ETCD_SERVICE_HOST=10.0.0.1", "ETCD_PORT=tcp://10.0.0.1:2379",
+                                     "ETCD_CLIENT_PORT=1", "ETCD_PEER_PORT=2", "ETCD_VERSION=3.5"});
+    ASSERT_EQ(shown(settings), "");
+    EXPECT_EQ(settings->warnings.size(), 5U);
+}
+
+TEST(FlagTable, RefusesUnlessTheValueAsksForNothing) {
+    EXPECT_EQ(shown(given("--unsafe-no-fsync=false --proxy off --cors * --wal-dir=")),
+              "cors=* proxy=off unsafe-no-fsync=false");
+    for (const char* line :
+         {"--unsafe-no-fsync", "--wal-dir /wal", "--auth-token jwt,ttl=1s", "--bcrypt-cost 14",
+          "--host-whitelist a", "--discovery-srv example.com", "--enable-v2"})
+        EXPECT_THAT(shown(given(line)), HasSubstr(": is not supported: ")) << line;
+}
+
+TEST(FlagTable, IgnoresNoProtectionAndLogsEachIgnoredFlagOnce) {
+    std::set<std::string_view> names;
+    for (const FlagGroup& group : flag_groups()) {
+        EXPECT_FALSE(group.is_protective && group.effect == Effect::none) << group.flags;
+        for (const Flag& flag : flags_of(group))
+            EXPECT_TRUE(names.insert(flag.name).second) << flag.name;
+    }
+    EXPECT_THAT(notes_on_ignored_flags(*given("--name a --max-wals 1 --max-wals 2 --snapshot-count 3")),
+                testing::ElementsAre(StartsWith("without effect: snapshot-count, max-wals (")));
+}
+
+TEST(FlagTable, IsTheTableOfTheManual) {
+    std::string wanted = "| flags | | note |\n|---|---|---|\n";
+    for (const FlagGroup& group : flag_groups()) {
+        std::string names;
+        for (const Flag& flag : flags_of(group))
+            names.append(names.empty() ? "`" : ", `").append(flag.name).append("`");
+        wanted += "| " + names + " | " + std::string(name_of(group.effect)) + " | " +
+                  std::string(group.note) + " |\n";
+    }
+    const std::string page =
+        (std::ostringstream() << std::ifstream(KVBUS_SOURCE_DIR "/deploy/KVBUS-ETCD.md").rdbuf()).str();
+    EXPECT_TRUE((page + "\n").find(wanted + "\n") != std::string::npos) << "the page must have:\n" << wanted;
+}
+
+}  // namespace
+}  // namespace kvbus::launcher
