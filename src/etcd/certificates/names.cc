@@ -3,6 +3,7 @@
 #include <array>
 
 #include <arpa/inet.h>
+#include <openssl/x509v3.h>
 
 namespace kvbus::etcd {
 namespace {
@@ -25,6 +26,11 @@ std::string address_text(const ASN1_OCTET_STRING* address) {
 }
 
 }  // namespace
+
+// Only subject alternative names are hosts, and a wildcard is a whole label.
+unsigned host_check_flags() {
+    return X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS;
+}
 
 std::string common_name_of(const X509* certificate) {
     const X509_NAME* subject = X509_get_subject_name(certificate);
@@ -53,7 +59,7 @@ bool names_host(X509* certificate, const std::string& host) {
     if (as_address != no_address) return as_address == 1;
     // To OpenSSL, a leading dot means any subdomain.
     return !host.empty() && !host.starts_with('.') &&
-           X509_check_host(certificate, host.data(), host.size(), host_check_flags, nullptr) == 1;
+           X509_check_host(certificate, host.data(), host.size(), host_check_flags(), nullptr) == 1;
 }
 
 }  // namespace kvbus::etcd

@@ -4,16 +4,13 @@
 #include <string>
 #include <vector>
 
-#include <openssl/x509v3.h>
+struct x509_st;
 
 namespace kvbus::etcd {
 
-// Only subject alternative names are hosts, and a wildcard is a whole label.
-constexpr unsigned host_check_flags =
-    X509_CHECK_FLAG_NEVER_CHECK_SUBJECT | X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS;
-
-[[nodiscard]] std::string common_name_of(const X509* certificate);  // the last one; empty if it has none
-[[nodiscard]] std::vector<std::string> hosts_of(const X509* certificate);
-[[nodiscard]] bool names_host(X509* certificate, const std::string& host);  // a DNS name or an IP address
+[[nodiscard]] unsigned host_check_flags();                             // for OpenSSL
+[[nodiscard]] std::string common_name_of(const x509_st* certificate);  // the last one; empty if it has none
+[[nodiscard]] std::vector<std::string> hosts_of(const x509_st* certificate);
+[[nodiscard]] bool names_host(x509_st* certificate, const std::string& host);  // a DNS name or an IP address
 
 }  // namespace kvbus::etcd

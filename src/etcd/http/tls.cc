@@ -155,7 +155,7 @@ TlsStream::TlsStream(const TlsContext& context, int fd) : ssl_(SSL_new(context.g
 TlsStream::TlsStream(const TlsContext& outgoing, int fd, const std::string& server_host)
     : ssl_(SSL_new(outgoing.get())) {
     KV_CHECK(ssl_ != nullptr && SSL_set_fd(ssl_, fd) == 1);
-    SSL_set_hostflags(ssl_, host_check_flags);
+    SSL_set_hostflags(ssl_, host_check_flags());
     if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl_), server_host.c_str()) != 1) {
         KV_CHECK(SSL_set1_host(ssl_, server_host.c_str()) == 1);
         SSL_set_tlsext_host_name(ssl_, server_host.c_str());
