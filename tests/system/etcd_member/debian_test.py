@@ -25,6 +25,7 @@ class DebiansUnit(unittest.TestCase):
         subprocess.run(["apt-get", "-qq", "download", "etcd-server", "etcd-client"], cwd=packages, check=True, stderr=subprocess.DEVNULL)
         machine = Machine(self)
         machine.fetch_dependencies(*packages.glob("*.deb"))
+        (machine.root / "etc/hosts").write_text("127.0.0.1 localhost\n")
         machine.boot()
         machine.sh(f"apt-get install -y --no-install-recommends ./*.deb; echo '{DEFAULTS}' >> /etc/default/etcd; systemctl restart etcd")
         machine.sh(f"{CTL} put key value; systemctl stop etcd")
