@@ -87,7 +87,6 @@ class Server {
         if (!metrics) return metrics.error();
         log_info("kvetcd " KVBUS_VERSION " serves etcd's clients at" + *urls +
                  (metrics->empty() ? "" : ", and metrics at" + *metrics));
-        sd_notify(0, "READY=1");
         return {};
     }
 
@@ -166,6 +165,9 @@ class Server {
         const Instant now = monotonic_now();
         next_tick_ = now + tick_interval;
         gateway_.tick(now);
+        // kvbus-etcd tells of a member that serves, which includes the calls that require a leader.
+        const bool is_ready = !gateway_.options.sockets || gateway_.cluster.has_leader();
+        if (is_ready && !std::exchange(has_told_ready_, true)) sd_notify(0, "READY=1");
         if (gateway_.cluster.fatal_error()) stop();
         if (tls_ && tls_files_.has_settled_change(now)) reload();
         std::erase_if(accepted_, [&](const auto& each) {
@@ -309,6 +311,7 @@ class Server {
     std::unordered_map<int, Accepted> accepted_;
     std::vector<int> due_;
     bool is_full_ = false;
+    bool has_told_ready_ = false;
     Instant next_tick_{};
     Instant stop_by_ = never;
     LogGate full_gate_{1min};

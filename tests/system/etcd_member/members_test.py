@@ -15,6 +15,7 @@ class Members(MemberCase):
 
     def test_a_majority_bootstraps_with_all_features_and_restarts_without_the_initial_flags(self):
         self.bootstrap(["m1", "m2"], absent=["m3"])
+        self.assertEqual([self.page(name, "/readyz")[0] for name in ("m1", "m2")], [200, 200])
         self.put("large", "v" * 1_400_000, node="m2")
         self.run_member("m3", *self.first_start("m3", ["m1", "m2", "m3"]))
         self.stop_all()
