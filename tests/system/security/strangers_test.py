@@ -7,6 +7,7 @@ import socket
 import subprocess
 import tomllib
 import unittest
+import uuid
 from pathlib import Path
 
 import msgpack
@@ -65,7 +66,8 @@ class StrangersCase(SecureCase):
                 key[name].encode() for name in ("public-key", "secret-key", "server-key"))
         if identity:
             dealer.routing_id = identity
-        events = dealer.get_monitor_socket(zmq.EVENT_DISCONNECTED)
+        # The default address has the descriptor in it, which is reused before libzmq releases that address.
+        events = dealer.get_monitor_socket(zmq.EVENT_DISCONNECTED, f"inproc://monitor-{uuid.uuid4()}")
         if not monitored:
             dealer.disable_monitor()  # libzmq's I/O thread waits for ever with an event that nobody can take
         events.rcvtimeo = PATIENCE * 1000
