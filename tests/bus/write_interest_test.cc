@@ -62,7 +62,7 @@ class WriteInterestTest : public testing::Test {
         }
     }
     static void drain(Pair pair) {
-        for (std::array<char, 4096> bytes{}; read(pair.far, bytes.data(), bytes.size()) > 0;) {
+        for (std::array<char, 4096> bytes{}; ::read(pair.far, bytes.data(), bytes.size()) > 0;) {
         }
     }
 
