@@ -312,9 +312,10 @@ void Keys::begin_image(ImageSink& sink) {
     history_.begin_image(sink);
 }
 
+// The history goes first: a compaction forces out all that it releases untold, faster than a disk takes it.
 void Keys::continue_image(std::size_t& parts) {
-    if (telling_.running()) tell_bases(parts);
     history_.continue_image(parts);
+    if (telling_.running()) tell_bases(parts);
 }
 
 void Keys::end_image() {

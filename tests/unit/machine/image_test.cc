@@ -80,6 +80,21 @@ TEST_F(Image, TellsBasesAndChanges) {
               std::vector<std::string>{"b=1 3/3/1"});
 }
 
+TEST_F(Image, TellsTheHistoryFirstSoThatALaterCompactionForcesNothingOut) {
+    Machine machine = of_bases({"a", "b", "c", "d", "e"});
+    machine.apply(put("e", "2"));
+    machine.apply(put("e", "3"));
+    begin(machine);
+    machine.continue_image(2);
+    const std::vector<std::string> before = told_.parts();
+    machine.apply(compact(machine.revision().value));
+    machine.advance({});
+    EXPECT_EQ(machine.history_bytes(), 0U);
+    EXPECT_EQ(told_.parts(), before);
+    finish(machine);
+    EXPECT_EQ(built().key_count(), 5U);
+}
+
 TEST_F(Image, TellsWhatIsCompactedAndNotReleased) {
     Machine machine(limits);
     for (int i = 0; i < 10; ++i)
