@@ -58,6 +58,11 @@ Result<wire::NodeStatus> defragment(Client& client, const std::string& endpoint)
     return Client::Impl::of(client).ask<wire::NodeStatus>(wire::DefragmentRequest{}, {endpoint, timeout});
 }
 
+Result<Done> migrate(Client& client, machine::MigrationStep step) {
+    return Client::Impl::of(client).ask<Done>(machine::without_session(
+        machine::Migrate{std::make_shared<const machine::MigrationStep>(std::move(step))}));
+}
+
 Result<AuthResult> auth(Client& client, const wire::AuthRequest& request) {
     return Client::Impl::of(client).ask<AuthResult>(request);
 }

@@ -34,6 +34,12 @@ struct Principal {
 constexpr CredentialId local_root{std::uint64_t{1} << 61 | 1};
 constexpr CredentialId local_gateway{std::uint64_t{1} << 61 | 2};
 
+// A password that came from etcd keeps its bcrypt hash: `passes` is the cost, and `verifier` the last 31
+// characters of the hash's text.
+[[nodiscard]] inline bool is_bcrypt(const PasswordHash& password) {
+    return !password.salt.empty() && password.memory_kib == 0;
+}
+
 class Auth {
   public:
     explicit Auth(AuthState state = {});

@@ -17,6 +17,7 @@
 
 #include "base/ids.h"
 #include "machine/level.h"
+#include "machine/migration/step.h"
 
 namespace kvbus::machine {
 
@@ -167,10 +168,17 @@ struct UseToken {
     CredentialId user;
 };
 
+// One step of a live migration from etcd.
+struct Migrate {
+    static constexpr Level level = level_migration;
+    std::shared_ptr<const MigrationStep> step =
+        std::make_shared<const MigrationStep>();  // too large for a Change
+};
+
 // Each names the level that a cluster needs for it. That of a Put or a Txn depends on its content:
 // level_of().
 using Change = std::variant<Put, Delete, Append, Increment, Txn, LeaseGrant, LeaseRevoke, LeaseKeepAlive,
-                            Compact, Campaign, ChangeAuth, UseToken, LeaseCheckpoint>;
+                            Compact, Campaign, ChangeAuth, UseToken, LeaseCheckpoint, Migrate>;
 
 struct Command {
     ClientId client;            // none: no session, a retry is applied again

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "base/overloaded.h"
+#include "machine/auth.h"
 #include "machine/machine.h"
 
 namespace kvbus::machine {
@@ -77,7 +78,8 @@ Extent extent_of(const auto& put_or_txn) {
     return extent;
 }
 
-Level level_of_names(const AuthChange& change) {
+Level level_of_users(const AuthChange& change) {
+    if (is_bcrypt(change.password)) return level_migration;
     return (change.name + change.role).find(':') == std::string::npos ? ChangeAuth::level
                                                                       : level_access_control;
 }
@@ -104,7 +106,7 @@ bool only_reads(const Txn& txn) {
 Level level_of(const Change& change) {
     return std::visit(Overloaded{[](const Put& put) { return extent_of(put).level(); },
                                  [](const Txn& txn) { return extent_of(txn).level(); },
-                                 [](const ChangeAuth& command) { return level_of_names(*command.change); },
+                                 [](const ChangeAuth& command) { return level_of_users(*command.change); },
                                  []<class Other>(const Other&) { return Other::level; }},
                       change);
 }
@@ -123,6 +125,7 @@ bool may_grow(const Change& change) {
                    [](const ChangeAuth&) { return false; }, [](const UseToken&) { return false; },
                    [](const LeaseRevoke&) { return false; }, [](const LeaseKeepAlive&) { return false; },
                    [](const LeaseCheckpoint&) { return false; }, [](const Txn& txn) { return may_grow(txn); },
+                   [](const Migrate& command) { return !command.step->records.empty(); },
                    [](const auto&) { return true; }},
         change);
 }

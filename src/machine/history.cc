@@ -29,7 +29,7 @@ Event event_of(const Key& key, const Value& value) {
 }  // namespace
 
 void History::add(Key& key, Value* value) {
-    KV_CHECK(value->mod_revision > compacted_ && value->mod_revision >= newest(), "a change out of order");
+    KV_CHECK(value->mod_revision >= compacted_ && value->mod_revision >= newest(), "a change out of order");
     const bool was_live = key.is_live();
     if (was_live) bytes_ += key.newest->bytes_held();  // else a tombstone, which counts already
     if (value->is_tombstone()) bytes_ += value->bytes_held() + key.bytes_held();

@@ -22,7 +22,7 @@ namespace kvbus::machine {
 
 class History {
   public:
-    // Makes `value` the newest of the key, which it takes over. Revisions never fall, and are above
+    // Makes `value` the newest of the key, which it takes over. Revisions never fall, and are not below
     // compacted().
     void add(Key& key, Value* value);
     // The same of a value whose own change is no longer held; it is the first of the key.

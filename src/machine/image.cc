@@ -9,6 +9,7 @@ ImageHeader Machine::begin_image(ImageSink& sink) {
     KV_CHECK(continue_image(0), "one image at a time");
     Contents& contents = state_->contents;
     if (auth().state().revision != 0) sink.auth(auth().state(), tokens().all());
+    if (migration().phase != MigrationPhase::none) sink.migration(migration());
     contents.keys.begin_image(sink);
     contents.leases.begin_image(sink);
     contents.deadlines.begin_image(sink);

@@ -48,6 +48,7 @@ class ImageSink {
     virtual void lease(LeaseId lease, std::chrono::milliseconds ttl, ClusterTime deadline, CredentialId owner,
                        bool is_delegated) = 0;
     virtual void auth(const AuthState& state, std::vector<TokenUse> tokens) = 0;  // unless its revision is 0
+    virtual void migration(const Migration& migration) = 0;  // unless there never was one
     virtual void deadline(std::string_view key, ClusterTime deadline) = 0;
     virtual void session(const ImageSession& session) = 0;
     // Of the session told last, in the order of their sequences.
@@ -70,6 +71,7 @@ class ImageBuilder {
     [[nodiscard]] Result<void> lease(LeaseId lease, std::chrono::milliseconds ttl, ClusterTime deadline,
                                      CredentialId owner = {}, bool is_delegated = false);
     [[nodiscard]] Result<void> auth(AuthState state, const std::vector<TokenUse>& tokens = {});
+    [[nodiscard]] Result<void> migration(const Migration& migration);
     [[nodiscard]] Result<void> deadline(std::string_view key, ClusterTime deadline);
     [[nodiscard]] Result<void> session(const ImageSession& session);
     [[nodiscard]] Result<void> outcome(Sequence sequence, const Outcome& outcome);

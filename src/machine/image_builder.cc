@@ -28,16 +28,6 @@ Error damaged(ClientId client, std::string_view reason) {
 bool is_removal(const Record& record) {
     return record.version == 0;
 }
-// What a record must be whatever came before it.
-bool makes_sense(const Record& record) {
-    if (!record.mod_revision) return false;
-    if (is_removal(record)) return record.value.empty() && !record.create_revision && !record.lease;
-    return record.create_revision && record.create_revision <= record.mod_revision &&
-           record.version <= record.mod_revision.value;
-}
-
-// Far beyond any that was ever reached, and far from the end of what can be counted.
-constexpr Revision revision_max{std::uint64_t{1} << 62};
 
 bool in_order(const ImageHeader& header) {
     if (header.revision > revision_max) return false;
@@ -111,7 +101,11 @@ Result<void> ImageBuilder::change(const Record& record) {
         if (keys.remove(record.key, {}, record.mod_revision) == 1) return {};
         return damaged("change", record, "what it removed was not there");
     }
-    const Key& key = keys.put(record.key, record.value, record.lease, record.mod_revision);
+    // A migration loads compacted records without the changes that led to them.
+    const bool may_be_loaded =
+        state.to.migration.phase != MigrationPhase::none && record.mod_revision <= state.header.compacted;
+    const Key& key = may_be_loaded ? keys.put_verbatim(record)
+                                   : keys.put(record.key, record.value, record.lease, record.mod_revision);
     const Value& value = *key.newest;
     if (value.create_revision != record.create_revision || value.version != record.version)
         return damaged("change", record, "it does not follow from what the key was before");
@@ -148,6 +142,13 @@ Result<void> ImageBuilder::auth(AuthState state, const std::vector<TokenUse>& to
     state_->to.auth = Auth(std::move(state));
     for (const TokenUse& use : tokens)
         state_->to.tokens.record(use);
+    return {};
+}
+
+Result<void> ImageBuilder::migration(const Migration& migration) {
+    if (migration.phase == MigrationPhase::none || state_->to.migration.phase != MigrationPhase::none)
+        return damaged("its migration makes no sense");
+    state_->to.migration = migration;
     return {};
 }
 

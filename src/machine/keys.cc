@@ -120,11 +120,12 @@ void Keys::prefetch(std::span<const std::string_view> keys, Access access) const
 
 // --- changes ---
 
-const Key& Keys::put(std::string_view name, std::string_view content, LeaseId lease, Revision revision) {
-    const Probe probe{name, hash_bytes(name)};
-    Value* value = history_.heap().make(content);
-    value->create_revision = value->mod_revision = revision;
-    value->lease = lease;
+template <bool is_verbatim>
+inline const Key& Keys::put_record(const Record& record) {
+    const Probe probe{record.key, hash_bytes(record.key)};
+    Value* value = history_.heap().make(record.value);
+    value->create_revision = value->mod_revision = record.mod_revision;
+    value->lease = record.lease;
     Key* key = find(probe);
     if (!removals_.empty() && key != nullptr && key->is_live()) [[unlikely]]
         add_early_tombstone(*key);
@@ -138,12 +139,24 @@ const Key& Keys::put(std::string_view name, std::string_view content, LeaseId le
         sometimes(Sometimes::removed_key_put_again);
         set_live(key, true);
     }
-    value->hash = hash_of(probe.hash, content, *value);
+    if constexpr (is_verbatim) {
+        value->create_revision = record.create_revision;
+        value->version = record.version;
+    }
+    value->hash = hash_of(probe.hash, record.value, *value);
     add_change(*key, value);
     live_ += Tally::of(*key, *value);
     if (zones_.zone_of(*key).keys > zone_keys_max_) [[unlikely]]
         cut_into_zones(zones_.span_of(*key));
     return *key;
+}
+
+const Key& Keys::put(std::string_view name, std::string_view content, LeaseId lease, Revision revision) {
+    return put_record<false>({.key = name, .value = content, .mod_revision = revision, .lease = lease});
+}
+
+const Key& Keys::put_verbatim(const Record& record) {
+    return put_record<true>(record);
 }
 
 void Keys::add_to_hash(std::string_view name, std::uint64_t hash) {

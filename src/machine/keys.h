@@ -53,10 +53,12 @@ class Keys {
     // The live record of a key.
     [[nodiscard]] std::optional<Record> find(std::string_view key) const;
 
-    // Revisions of changes never fall, and are above compacted(). Several changes may share one. `value` may
-    // be a part of a record of these keys.
-    // Returns the key as it is now.
+    // Revisions of changes never fall, and are above compacted(); a migration may add to that revision
+    // itself. Several changes may share one. `value` may be a part of a record of these keys. Returns the key
+    // as it is now.
     const Key& put(std::string_view key, std::string_view value, LeaseId lease, Revision revision);
+    // The same with the record's own create revision and version, whatever the key was before.
+    const Key& put_verbatim(const Record& record);
     // Removes live keys; `on_removed` is told of each just before it goes, in byte order, and must not change
     // anything here. Returns their number.
     std::uint64_t remove(std::string_view key, std::string_view range_end, Revision revision,
@@ -189,6 +191,8 @@ class Keys {
     bool is_decided(const ZoneMap::Piece& piece, Decides decides) const;
     void cut_into_zones(KeySpan zone);
 
+    template <bool is_verbatim>
+    const Key& put_record(const Record& record);
     Key* add_key(const Probe& probe);
     void release_compacted(std::size_t events_max);
     void forget_key(Key* key);

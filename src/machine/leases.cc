@@ -71,6 +71,14 @@ void Leases::set_deadline(LeaseId id, ClusterTime deadline, bool is_delegated) {
     hash_ += hash_of(id, lease);
 }
 
+void Leases::set_ttl(LeaseId id, std::chrono::milliseconds ttl) {
+    Lease& lease = at(id);
+    tell_once(id, lease);
+    hash_ -= hash_of(id, lease);
+    lease.ttl = ttl;
+    hash_ += hash_of(id, lease);
+}
+
 Lease Leases::end(LeaseId id) {
     Lease lease = std::move(at(id));
     tell_once(id, lease);

@@ -44,6 +44,7 @@ class Leases {
     void give(LeaseId id, CredentialId owner);  // right after it was granted or restored
     void keep_alive(LeaseId id, ClusterTime now, bool delegates);
     void set_deadline(LeaseId id, ClusterTime deadline, bool is_delegated);
+    void set_ttl(LeaseId id, std::chrono::milliseconds ttl);
     Lease end(LeaseId id);  // what it was; its keys are the caller's to remove
     void attach(LeaseId id, std::string_view key);
     void detach(LeaseId id, std::string_view key);

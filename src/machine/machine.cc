@@ -11,6 +11,7 @@
 #include "machine/expiry.h"
 #include "machine/line.h"
 #include "machine/machine_state.h"
+#include "machine/migration/migration.h"
 #include "machine/mix.h"
 #include "machine/permissions.h"
 #include "machine/range_scan.h"
@@ -147,7 +148,17 @@ Outcome Machine::State::write(const UseToken& token) {
     return {Code::ok, contents.revision, 0};
 }
 
+template <>
+Outcome Machine::State::write(const Migrate& command) {
+    if (const Result<void> fits = check(contents, migration, *command.step); !fits)
+        return refuse(fits.error().code);
+    machine::apply(contents, migration, *command.step);
+    return {Code::ok, contents.revision, 0};
+}
+
 Outcome Machine::State::write(const Command& command) {
+    if (is_in_progress(migration.phase) && !check_during_migration(command.operation)) [[unlikely]]
+        return refuse(Code::permission_denied);
     if (command.by && !check_command(auth, contents, command)) return refuse(Code::permission_denied);
     if (const auto* put = std::get_if<Put>(&command.operation)) return write(*put);  // spares a move
     Outcome outcome =
@@ -247,7 +258,16 @@ Outcome Machine::apply(const Command& command) {
 }
 
 Result<void> Machine::check_permission(const Command& command) const {
-    return check_command(state_->auth, state_->contents, command);
+    const Result<void> allowed = check_command(state_->auth, state_->contents, command);
+    return allowed && is_in_progress(migration().phase) ? check_during_migration(command.operation) : allowed;
+}
+
+const Migration& Machine::migration() const {
+    return state_->migration;
+}
+
+Result<void> Machine::check_step(const MigrationStep& step) const {
+    return check(state_->contents, state_->migration, step);
 }
 
 Result<void> Machine::check_lease_keys(CredentialId by, LeaseId lease) const {
@@ -408,7 +428,7 @@ std::uint64_t Machine::keys_visited() const {
 std::uint64_t Machine::state_hash() const {
     const Contents& contents = state_->contents;
     return contents.keys.content_hash() + hash_of_revision(contents.revision) + contents.leases.hash() +
-           state_->auth.hash();
+           state_->auth.hash() + hash_of(state_->migration);
 }
 
 std::uint64_t Machine::replica_hash() const {

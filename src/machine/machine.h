@@ -4,8 +4,8 @@
 //
 // Always true: the hash index and the ordered index hold the same records; compacted() <= revision(), and
 // revision() >= every mod_revision; a key with a lease is among that lease's keys, and the other way round;
-// state_hash() depends on the live keys, the leases, the deadlines of keys, the users and the revision only,
-// not on the way there.
+// state_hash() depends on the live keys, the leases, the deadlines of keys, the users, a migration and the
+// revision only, not on the way there.
 #pragma once
 
 #include <algorithm>
@@ -76,15 +76,6 @@ class TokensInUse;  // machine/tokens/tokens_in_use.h
 struct ImageHeader;
 class RangeScan;  // machine/range_scan.h
 
-// A record, live or of the past. Valid until the next change of the machine.
-struct Record {
-    std::string_view key;
-    std::string_view value;
-    Revision create_revision;
-    Revision mod_revision;
-    std::uint64_t version = 0;
-    LeaseId lease{};
-};
 [[nodiscard]] KeyValue owned(const Record& record);
 // Starts to bring its key and the beginning of its value into the cache.
 [[gnu::always_inline]] inline void prefetch(const Record& record) {
@@ -175,13 +166,16 @@ class Machine {
     void change_members(std::span<const std::string> names);
 
     Outcome apply(const Command& command);
-    // Errors: permission_denied, with which apply() would refuse the command.
+    // Errors: permission_denied, with which apply() would refuse the command; also during a migration.
     [[nodiscard]] Result<void> check_permission(const Command& command) const;
     [[nodiscard]] Result<void> check_lease_keys(CredentialId by,
                                                 LeaseId lease) const;    // that they may be read
     [[nodiscard]] Result<void> check_all_leases(CredentialId by) const;  // the same of each lease
     [[nodiscard]] const Auth& auth() const;
     [[nodiscard]] const TokensInUse& tokens() const;
+    [[nodiscard]] const Migration& migration() const;
+    // Errors: those with which apply() would refuse the step (machine/migration/migration.h).
+    [[nodiscard]] Result<void> check_step(const MigrationStep& step) const;
 
     // Does one part of the work that large removals have left. It changes no answer, hash or figure, so each
     // node sweeps at its own pace.

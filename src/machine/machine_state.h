@@ -59,6 +59,7 @@ struct Machine::State {
     Contents contents;
     Auth auth;
     TokensInUse tokens;
+    Migration migration;
     Sessions sessions;
     HistoryBounds history_bounds;
     MemoryLimits memory_limits;

@@ -98,6 +98,10 @@ struct CommandCheck {
 
     Result<void> operator()(const Compact& /*compact*/) const { return check_root(auth, by, "compact"); }
 
+    Result<void> operator()(const Migrate& /*command*/) const {
+        return check_administrator(auth, by, "migrate from etcd");
+    }
+
     // Both branches: which one is taken would tell what the comparisons came to.
     Result<void> operator()(const Txn& txn) const {
         for (const Compare& compare : txn.compares)

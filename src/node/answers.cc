@@ -89,6 +89,11 @@ std::string explain_write(Code code, const machine::Machine& machine, const mach
         const auto next = machine::changed(machine.auth(), *auth->change);
         return next ? "" : next.error().message;
     }
+    if (const auto* migrate = std::get_if<machine::Migrate>(&command.operation);
+        migrate && machine::is_evaluated(code)) {
+        const Result<void> fits = machine.check_step(*migrate->step);
+        return fits ? "" : fits.error().message;
+    }
     if (code != Code::future_revision && code != Code::compacted) return {};
     const auto* compaction = std::get_if<machine::Compact>(&command.operation);
     return compaction == nullptr ? std::string{} : explain_revision(code, machine, compaction->revision);

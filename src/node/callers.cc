@@ -37,13 +37,8 @@ void Node::State::note_arrival(Instant now, const Route& route) {
     counters.plain_client = route.host();
 }
 
-bool Node::State::is_gateway(const Route& route) const {
-    const machine::Principal* who = replica.machine.auth().find(gate.client_with(route.key()));
-    return who != nullptr && (who->is_gateway || who->is_root);
-}
-
 Node::State::Caller Node::State::caller_of(const Route& route, const wire::Bearer& bearer) {
-    const bool names_host = !bearer.host.empty() && is_gateway(route);
+    const bool names_host = !bearer.host.empty() && gate.is_gateway(route.key());
     return {credential_of(route, bearer), bearer.is_anonymous,
             names_host ? Blob::copy_of(bearer.host) : Blob{}};
 }
@@ -54,8 +49,8 @@ Result<CredentialId> Node::State::credential_of(const Route& route, const wire::
     if (route.key().empty()) return Error{Code::unauthenticated, "a token needs a connection with a key"};
     if (const CredentialId own = gate.client_with(route.key())) {
         if (token.empty()) return own;
-        return !bearer.host.empty() && is_gateway(route) ? logins.bearer_at_gateway(own, bearer)
-                                                         : logins.bearer_of(token);
+        return !bearer.host.empty() && gate.is_gateway(route.key()) ? logins.bearer_at_gateway(own, bearer)
+                                                                    : logins.bearer_of(token);
     }
     if (!knows_all_keys()) return Error{Code::unavailable, "this node does not know the client's key yet"};
     return Error{Code::unauthenticated, "the client's key was removed; ask root for a new one"};
@@ -68,7 +63,8 @@ Result<void> Node::State::check_rule(const Asker& asker, const wire::AccessRule&
     if (asker.is_anonymous && auth.state().is_enabled && rule.need != wire::Need::nothing)
         return Error{Code::permission_denied,
                      "a client without a user may not " + std::string(rule.doing) + "; log in"};
-    const bool is_checked_when_applied = asker.type == wire::RequestType::compact;
+    const bool is_checked_when_applied =
+        asker.type == wire::RequestType::compact || asker.type == wire::RequestType::migrate;
     if (rule.need != wire::Need::root || is_checked_when_applied) return {};
     return machine::check_root(auth, asker.by, rule.doing);
 }

@@ -34,7 +34,6 @@ struct Node::State {
     void note_arrival(Instant now, const Route& route);
     [[nodiscard]] Result<CredentialId> credential_of(const Route& route, const wire::Bearer& bearer);
     [[nodiscard]] Caller caller_of(const Route& route, const wire::Bearer& bearer);
-    [[nodiscard]] bool is_gateway(const Route& route) const;
     [[nodiscard]] Result<void> check_rule(const Asker& asker, const wire::AccessRule& rule) const;
     [[nodiscard]] Result<void> check_joiner(const wire::Request& request) const;
     [[nodiscard]] Result<void> check_at_intake(const Asker& asker, const wire::Request& request) const;
@@ -81,7 +80,7 @@ struct Node::State {
     Gate gate{config, replica};
     Audit audit{config, replica, counters};
     Clients clients{config, ports.replies, traffic, gate, audit, answers};
-    Logins logins{config, replica, answers, audit};
+    Logins logins{config, replica, gate, answers, audit};
     Alarms alarms{config.name, {config.disk_free_bytes_min, config.memory_limit_bytes}};
     Membership membership{config, replica, gate, logins, alarms, peers, ports.transport, answers};
     MemberChanges member_changes{config, replica, membership, peers, answers, audit};

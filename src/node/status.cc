@@ -50,6 +50,8 @@ wire::NodeStatus Node::State::status(Instant now) const {
     status.history_bytes = machine.history_bytes();
     status.compacted = machine.compacted();
     status.leases = machine.lease_count();
+    status.migration_phase = static_cast<std::uint64_t>(machine.migration().phase);
+    status.migration_source = machine.migration().source;
     status.memory_bytes = machine.memory_bytes();
     status.level = machine.level().value;
     memory.add_figures(status);

@@ -4,6 +4,7 @@
 #include <array>
 #include <string>
 
+#include "machine/auth.h"
 #include "machine/key_span.h"
 #include "machine/permissions.h"
 #include "wire/limits.h"
@@ -122,7 +123,10 @@ bool has_password(const User& user) {
 std::optional<Error> check_password_recipe(const PasswordHash& password) {
     const bool is_right = password.salt.size() == password_salt_bytes && password.memory_kib >= 8 &&
                           password.memory_kib <= 1 << 20 && password.passes >= 1 && password.passes <= 16;
-    if (is_right || password == PasswordHash{}) return std::nullopt;
+    const bool is_right_bcrypt = machine::is_bcrypt(password) &&
+                                 password.salt.size() == password_salt_bytes &&
+                                 password.passes >= bcrypt_cost_min && password.passes <= bcrypt_cost_max;
+    if (is_right || is_right_bcrypt || password == PasswordHash{}) return std::nullopt;
     return impossible("password: must have a salt of 16 bytes, 8 KiB to 1 GiB of memory, and 1 to 16 passes");
 }
 
@@ -143,8 +147,10 @@ std::optional<Error> check_auth_change(const AuthChange& change) {
     if (!change.root_key.empty() && !is_key_text(change.root_key))
         return impossible("root_key: must be the 40 characters of Z85 that a key file has");
     if (auto flaw = check_password_recipe(change.password)) return flaw;
-    if (!change.password.salt.empty() && change.password.verifier.size() != password_proof_bytes)
-        return impossible("password: its verifier must have 32 bytes");
+    const std::size_t verifier_bytes =
+        machine::is_bcrypt(change.password) ? bcrypt_verifier_bytes : password_proof_bytes;
+    if (!change.password.salt.empty() && change.password.verifier.size() != verifier_bytes)
+        return impossible("password: its verifier must have " + std::to_string(verifier_bytes) + " bytes");
     if ((fields & range_field) == 0) return check_nodes(change.nodes);
     return check_permission(change.permission, change.kind == AuthChangeKind::grant_permission);
 }

@@ -21,6 +21,11 @@ constexpr std::size_t token_key_bytes = 32;
 constexpr std::uint32_t password_memory_kib = 19 << 10;
 constexpr std::uint32_t password_passes = 2;
 
+// Of a password that came from etcd (machine::is_bcrypt). At the highest cost a login takes seconds.
+constexpr std::uint32_t bcrypt_cost_min = 4;
+constexpr std::uint32_t bcrypt_cost_max = 17;
+constexpr std::size_t bcrypt_verifier_bytes = 31;
+
 [[nodiscard]] bool is_key_text(std::string_view text);
 // 1 to 256 bytes of text, without a blank at either end or an ASCII control character.
 [[nodiscard]] bool is_user_name(std::string_view name);

@@ -61,6 +61,7 @@ enum class RequestType : std::uint8_t {
     defragment = 29,
     lease_checkpoint = 30,
     hold_watches = 31,
+    migrate = 32,
 };
 constexpr RequestType unknown_type{};  // in a reply to a request whose type could not be read
 
@@ -317,8 +318,9 @@ struct MembersReply {
 };
 
 struct LoginReply {
-    std::string token;      // empty when the request had no proof
-    PasswordHash recipe{};  // without its verifier
+    std::string token;              // empty when the request had no proof
+    PasswordHash recipe{};          // without its verifier
+    std::uint32_t bcrypt_cost = 0;  // for gateways: the proof is bcrypt's hash, with this cost and that salt
 };
 
 struct LeaseStatusReply {

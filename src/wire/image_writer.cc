@@ -51,6 +51,10 @@ void ImageWriter::auth(const AuthState& state, std::vector<machine::TokenUse> to
     add(ImageAuth{state, std::move(tokens)});
 }
 
+void ImageWriter::migration(const machine::Migration& migration) {
+    add(migration);
+}
+
 void ImageWriter::deadline(std::string_view key, machine::ClusterTime deadline) {
     add(ImageDeadline{key, deadline});
 }

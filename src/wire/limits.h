@@ -36,7 +36,8 @@ constexpr std::size_t txn_depth_max = 128;  // transactions in each other
 constexpr std::size_t txn_operations_max = 128;
 // All of them in one transaction, nested ones included: what a reader takes.
 constexpr std::size_t txn_parts_max = 16'384;
-constexpr std::size_t part_growth_max = 16;  // bytes by which one is longer in the log than in a request
+constexpr std::size_t part_growth_max = 16;       // bytes by which one is longer in the log than in a request
+constexpr std::size_t migrated_items_max = 4096;  // records, or leases, in one step of a migration
 constexpr std::int64_t ttl_ms_max = std::int64_t{10 * 365} * 24 * 3600 * 1000;  // ten years
 
 constexpr std::size_t name_of_line_bytes_max = 4 << 10;  // what is campaigned for

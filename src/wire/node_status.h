@@ -9,6 +9,8 @@
 #include <kvbus/status.h>
 #include <kvbus/types.h>
 
+#include "machine/migration/step.h"
+
 namespace kvbus::wire {
 
 // The traffic with another member, since the node started.
@@ -36,7 +38,13 @@ struct NodeStatus : EndpointStatus {
     std::uint64_t network_buffer_bytes = 0;
     Latencies applies{};  // of the event-loop iterations that applied writes
     std::vector<LinkStatus> links{};
+    std::uint64_t migration_phase = 0;
+    std::uint64_t migration_source = 0;
     std::vector<Member> members{};  // for the status page; not on the wire
+
+    [[nodiscard]] machine::MigrationPhase migration() const {
+        return static_cast<machine::MigrationPhase>(migration_phase);
+    }
 };
 
 }  // namespace kvbus::wire

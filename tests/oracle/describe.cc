@@ -79,6 +79,9 @@ std::string operation_text(const machine::LeaseCheckpoint& checkpoint) {
     return "checkpoint lease " + number(checkpoint.lease.value) + " until " +
            std::to_string(checkpoint.deadline.count()) + "ns";
 }
+std::string operation_text(const machine::Migrate& command) {
+    return "migration step " + std::to_string(static_cast<int>(command.step->kind));
+}
 std::string operation_text(const machine::UseToken& token) {
     return "use a token of user " + number(token.user.value);
 }

@@ -155,6 +155,8 @@ class ReferenceMachine {
         return refusal(auth_.change(*command.change));
     }
     machine::Outcome write(const machine::UseToken&) { return refusal(Code::ok); }
+    // Not modelled: unit/machine/migration_test.cc compares a migrated machine with its source.
+    machine::Outcome write(const machine::Migrate&) { return refusal(Code::unsupported); }
     machine::Outcome write(const machine::Compact& compact);
     machine::Outcome write(const machine::Campaign& campaign);
     [[nodiscard]] machine::Outcome refusal(Code code) const { return {code, revision_, 0, nullptr}; }

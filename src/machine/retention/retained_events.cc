@@ -37,7 +37,7 @@ void RetainedEvents::limit(std::size_t bytes) {
 
 void RetainedEvents::drop_oldest() {
     const Copy& oldest = copies_.front();
-    first_ = {oldest.position.revision, oldest.position.offset + 1};
+    first_ = std::max(first_, EventPosition{oldest.position.revision, oldest.position.offset + 1});
     bytes_ -= oldest.bytes();
     copies_.pop_front();
 }

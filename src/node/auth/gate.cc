@@ -32,6 +32,11 @@ CredentialId Gate::client_with(std::string_view key) const {
     return has_taken_up_keys() ? auth().credential_of(key) : CredentialId{};
 }
 
+bool Gate::is_gateway(std::string_view key) const {
+    const machine::Principal* who = auth().find(client_with(key));
+    return who != nullptr && (who->is_gateway || who->is_root);
+}
+
 std::string_view Gate::known_node_with(std::string_view key) const {
     if (!config_.keys) return {};
     const wire::KeyFile& file = *config_.keys;

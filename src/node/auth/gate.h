@@ -31,7 +31,8 @@ class Gate {
     Gate(const Config& config, const Replica& replica) : config_(config), replica_(replica) {}
 
     [[nodiscard]] bool has_taken_up_keys() const;
-    [[nodiscard]] CredentialId client_with(std::string_view key) const;    // none: it is not let in
+    [[nodiscard]] CredentialId client_with(std::string_view key) const;  // none: it is not let in
+    [[nodiscard]] bool is_gateway(std::string_view key) const;  // or root, who may do what a gateway does
     [[nodiscard]] std::string_view node_with(std::string_view key) const;  // its name; empty: not let in
 
     // Each user has sessions of its own, so that a kept outcome reaches nobody else.

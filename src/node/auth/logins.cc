@@ -35,6 +35,20 @@ bool predates_enabling(const machine::Machine& machine, std::string_view token) 
                enabled->time;
 }
 
+// Without the verifier. Released clients refuse a reply with any recipe but one of Argon2id.
+PasswordHash recipe_of(const PasswordHash& password) {
+    if (machine::is_bcrypt(password))
+        return {password.salt, wire::password_memory_kib, wire::password_passes};
+    return {password.salt, password.memory_kib, password.passes};
+}
+
+// The proof of a bcrypt password is its stored hash, which every backup contains. So only a gateway, which
+// has computed that hash from the password, may present it.
+bool proves(const std::string& proof, const PasswordHash& password, bool is_of_gateway) {
+    if (machine::is_bcrypt(password)) return is_of_gateway && is_same_secret(proof, password.verifier);
+    return is_same_secret(secure_hash(proof, wire::password_proof_bytes), password.verifier);
+}
+
 // Without the verifiers. A user that is not root sees itself and its roles.
 AuthState as_seen_by(const machine::Auth& auth, const machine::Principal& who) {
     AuthState seen{.revision = auth.state().revision, .is_enabled = auth.state().is_enabled};
@@ -48,14 +62,19 @@ AuthState as_seen_by(const machine::Auth& auth, const machine::Principal& who) {
             if (const Role* role = auth.role(name)) seen.roles.push_back(*role);
     }
     for (User& user : seen.users)
-        user.password.verifier.clear();
+        user.password = recipe_of(user.password);
     return seen;
 }
 
 }  // namespace
 
-Logins::Logins(const Config& config, const Replica& replica, Answers& answers, Audit& audit)
-    : config_(config), replica_(replica), answers_(answers), audit_(audit), sealing_key_(config.token_key) {
+Logins::Logins(const Config& config, const Replica& replica, const Gate& gate, Answers& answers, Audit& audit)
+    : config_(config),
+      replica_(replica),
+      gate_(gate),
+      answers_(answers),
+      audit_(audit),
+      sealing_key_(config.token_key) {
     if (!config.keys) return;
     // A restored cluster gives the numbers of credentials again, and has another id.
     sealing_key_ =
@@ -85,11 +104,12 @@ void Logins::forget_seals_except(std::span<const Member> members) {
 }
 
 // A name without a password gets a salt too, always the same, so the answer tells nobody which names exist.
-PasswordHash Logins::recipe_for(const std::string& name) const {
+wire::LoginReply Logins::recipe_for(const Asker& asker, const std::string& name) const {
     const User* user = replica_.machine.auth().user(name);
     if (user == nullptr || !wire::has_password(*user))
-        return {seal_of("salt", name), wire::password_memory_kib, wire::password_passes};
-    return {user->password.salt, user->password.memory_kib, user->password.passes};
+        return {.recipe = {seal_of("salt", name), wire::password_memory_kib, wire::password_passes}};
+    const bool takes_bcrypt = machine::is_bcrypt(user->password) && gate_.is_gateway(asker.route.key());
+    return {.recipe = recipe_of(user->password), .bcrypt_cost = takes_bcrypt ? user->password.passes : 0};
 }
 
 Result<CredentialId> Logins::check_proof(Instant now, const Asker& asker, const wire::LoginRequest& request) {
@@ -102,9 +122,9 @@ Result<CredentialId> Logins::check_proof(Instant now, const Asker& asker, const 
     if (!guesses_.allows(now, sender, password))
         return Error{Code::overloaded,
                      "there were too many wrong passwords for that user; try again in a second"};
-    const std::string verifier = secure_hash(request.proof, wire::password_proof_bytes);
     const User* user = replica_.machine.auth().user(request.name);
-    if (user != nullptr && user->password_id && is_same_secret(verifier, user->password.verifier)) {
+    if (user != nullptr && user->password_id &&
+        proves(request.proof, user->password, gate_.is_gateway(asker.route.key()))) {
         guesses_.note_right(sender);
         return user->password_id;
     }
@@ -128,8 +148,7 @@ Result<CredentialId> Logins::check_gateway(CredentialId by, const std::string& n
 
 void Logins::answer(Instant now, const Asker& asker, const wire::LoginRequest& request) {
     if (request.proof.empty() && !request.by_name)
-        return answers_.reply(asker, wire::append_login_reply,
-                              wire::LoginReply{{}, recipe_for(request.name)});
+        return answers_.reply(asker, wire::append_login_reply, recipe_for(asker, request.name));
     const auto credential =
         request.by_name ? check_gateway(asker.by, request.name) : check_proof(now, asker, request);
     if (!credential) return answers_.error(asker, credential.error());

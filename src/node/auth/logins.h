@@ -21,6 +21,7 @@
 
 #include "node/answers.h"
 #include "node/auth/audit.h"
+#include "node/auth/gate.h"
 #include "node/auth/guess_limit.h"
 
 namespace kvbus::node {
@@ -29,7 +30,7 @@ class Logins {
   public:
     static constexpr Duration token_life = std::chrono::hours{12};
 
-    Logins(const Config& config, const Replica& replica, Answers& answers, Audit& audit);
+    Logins(const Config& config, const Replica& replica, const Gate& gate, Answers& answers, Audit& audit);
 
     // Of a client with a key, once the state is as recent as a linearizable read needs it.
     void answer(Instant now, const Asker& asker, const wire::LoginRequest& request);
@@ -57,11 +58,12 @@ class Logins {
     [[nodiscard]] Result<CredentialId> check_proof(Instant now, const Asker& asker,
                                                    const wire::LoginRequest& request);
     [[nodiscard]] Result<CredentialId> check_gateway(CredentialId by, const std::string& name) const;
-    [[nodiscard]] PasswordHash recipe_for(const std::string& name) const;
+    [[nodiscard]] wire::LoginReply recipe_for(const Asker& asker, const std::string& name) const;
     [[nodiscard]] std::string seal_of(std::string_view purpose, std::string_view text) const;
 
     const Config& config_;
     const Replica& replica_;
+    const Gate& gate_;
     Answers& answers_;
     Audit& audit_;
     std::string sealing_key_;

@@ -65,6 +65,7 @@ inline constexpr AccessRule access_rules[] = {
     {Need::root, {}, "Maintenance/HashKV", "hash the data"},
     {Need::root, RequestType::snapshot, "Maintenance/Snapshot", "take a backup"},
     {Need::root, RequestType::snapshot_chunk, "", "take a backup"},
+    {Need::root, RequestType::migrate, "", "migrate from etcd"},
     {Need::root, RequestType::connections, "", "see or close connections"},
     {Need::root, RequestType::settings, "", "see the settings"},
     {Need::nothing, RequestType::login, "Auth/Authenticate", "log in"},

@@ -32,7 +32,7 @@ struct ImageAuth {
     std::vector<machine::TokenUse> tokens{};
 };
 using ImagePart = std::variant<ImageBase, ImageChange, ImageLease, ImageDeadline, machine::ImageSession,
-                               ImageOutcome, ImageAuth>;
+                               ImageOutcome, ImageAuth, machine::Migration>;
 
 template <class Part>
 constexpr SnapshotSection section_of =
@@ -89,6 +89,16 @@ inline constexpr Kind kind_of<ImageAuth>{7, "auth"};
 void fields(auto& io, Of<ImageAuth> auto& part) {
     io("state", part.state);
     if (io.rare(!part.tokens.empty())) io("tokens", list(part.tokens, machine::TokensInUse::count_max));
+}
+
+template <>
+inline constexpr Kind kind_of<machine::Migration>{8, "migration"};
+void fields(auto& io, Of<machine::Migration> auto& part) {
+    io("phase", part.phase,
+       UpTo<machine::MigrationPhase::finished>{"be 1 following, 2 verified or 3 finished"});
+    io("source", part.source);
+    io("run", part.run);
+    io("events", part.events);
 }
 
 }  // namespace kvbus::wire

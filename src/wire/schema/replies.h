@@ -28,19 +28,6 @@ void error_fields(auto& io, auto& message, auto& first_revision) {
     if (io.rare(first_revision != 0)) io("first_revision", first_revision);
 }
 
-void fields(auto& io, Of<machine::Record, RecordWithTtl, KeyValue> auto& record) {
-    io("key", record.key);
-    io("value", record.value);
-    io("create_revision", record.create_revision);
-    io("mod_revision", record.mod_revision);
-    io("version", record.version);
-    io.optional();
-    io("lease", record.lease);
-    if constexpr (requires { record.ttl; }) {
-        if (io.rare(record.ttl.count() != 0)) io("ttl_ms", record.ttl);
-    }
-}
-
 // --- answers: in a reply, in the answer of a transaction, and in a kept or forwarded outcome ---------------
 
 template <>
@@ -188,6 +175,7 @@ void fields(auto& io, Of<AuthResult> auto& result) {
 void fields(auto& io, Of<LoginReply> auto& reply) {
     io("token", text(reply.token), Size{token_bytes_max});
     io("recipe", reply.recipe);
+    if (io.rare(reply.bcrypt_cost != 0)) io("bcrypt_cost", reply.bcrypt_cost);
 }
 
 void fields(auto& io, Of<SnapshotReply> auto& reply) {

@@ -54,6 +54,19 @@ void key_range_fields(auto& io, auto& range) {
     io("range_end", range.range_end, range_end_size);
 }
 
+void fields(auto& io, Of<machine::Record, RecordWithTtl, KeyValue> auto& record) {
+    io("key", record.key);
+    io("value", record.value);
+    io("create_revision", record.create_revision);
+    io("mod_revision", record.mod_revision);
+    io("version", record.version);
+    io.optional();
+    io("lease", record.lease);
+    if constexpr (requires { record.ttl; }) {
+        if (io.rare(record.ttl.count() != 0)) io("ttl_ms", record.ttl);
+    }
+}
+
 // --- writes ------------------------------------------------------------------------------------------------
 
 template <>
@@ -172,6 +185,31 @@ void fields(auto& io, Of<machine::UseToken> auto& token) {
     io("digest_low", token.digest.second);
     io("credential", token.credential);
     io("user", token.user);
+}
+
+void fields(auto& io, Of<machine::MigratedLease> auto& lease) {
+    io("lease", lease.lease, names_a_lease);
+    io("ttl_ms", lease.ttl, TimeToLive{});
+}
+
+template <>
+inline constexpr AnsweredBy<void> kind_of<machine::Migrate>{RequestType::migrate, "migrate"};
+void fields(auto& io, Of<machine::Migrate> auto& command) {
+    auto& step = content(command.step);
+    io("step", step.kind,
+       UpTo<machine::MigrationStepKind::finish>{
+           "be 0 begin, 1 load, 2 replay, 3 set leases, 4 verify or 5 finish"});
+    io("source", step.source);
+    io("run", step.run);
+    io("revision", step.revision);
+    io("offset", step.offset);
+    io("records", list(step.records, limits::migrated_items_max));
+    io("leases", list(step.leases, limits::migrated_items_max));
+    const auto has_valid_size = [](const machine::Record& record) {
+        return key_size.holds(record.key) && value_size.holds(record.value);
+    };
+    io.require(std::ranges::all_of(step.records, has_valid_size),
+               "records: a key or value has an impossible size");
 }
 
 // --- reads -------------------------------------------------------------------------------------------------

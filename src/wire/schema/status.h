@@ -182,6 +182,10 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
        gauge("network_buffer_bytes", "Requests in flight, and replies that clients have not read."));
     io("applies", status.applies);
     io("links", list(status.links, limits::members_max, Excess::skipped));
+    io("migration_phase", status.migration_phase,
+       gauge("migration_phase",
+             "Of a live migration from etcd. 0: none; 1: following; 2: verified; 3: finished."));
+    io("migration_source", status.migration_source);
 }
 
 }  // namespace kvbus::wire

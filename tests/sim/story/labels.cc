@@ -59,6 +59,7 @@ std::string change_label(const machine::Change& change) {
                    [](const machine::LeaseCheckpoint& checkpoint) {
                        return fmt::format("checkpoint lease {}", checkpoint.lease.value);
                    },
+                   [](const machine::Migrate&) { return std::string("migrate"); },
                    [](const machine::UseToken&) { return std::string("use a token"); },
                    [](const machine::ChangeAuth&) { return std::string("change users"); },
                    [](const machine::Campaign& campaign) { return "lock " + shortened(campaign.name); }},

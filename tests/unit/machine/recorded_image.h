@@ -31,6 +31,9 @@ class RecordedImage final : public ImageSink {
         add("auth " + std::to_string(state.revision),
             [=](ImageBuilder& to) { return to.auth(state, tokens); });
     }
+    void migration(const Migration& migration) override {
+        add("migration", [=](ImageBuilder& to) { return to.migration(migration); });
+    }
     void deadline(std::string_view key, ClusterTime deadline) override {
         add("deadline " + std::string(key) + " " + std::to_string(deadline.count()),
             [key = std::string(key), deadline](ImageBuilder& to) { return to.deadline(key, deadline); });

@@ -90,6 +90,8 @@ class AccessMatrix : public NodeWithUsers {
                 {"r", wire::ConnectionsRequest{}},
                 {"r", wire::SettingsRequest{}},
                 {"r", wire::DefragmentRequest{}},
+                {"r", without_session(Migrate{
+                          std::make_shared<const MigrationStep>(MigrationStep{MigrationStepKind::verify})})},
                 {"", without_session(LeaseCheckpoint{guarded_lease})},
                 {"", without_session(UseToken{{1, 2}, CredentialId{1}, CredentialId{1}})}};
     }

@@ -150,6 +150,23 @@ TEST_F(NodeWithUsers, GuessingIsSlowAndTellsNoNames) {
     EXPECT_NE(token_of({"alice", "right"}), "");
 }
 
+TEST_F(NodeWithUsers, OnlyAGatewayMayPresentABcryptHash) {
+    const std::string hash(31, 'h');
+    change({.kind = set_password, .name = "alice", .password = {std::string(16, 's'), 0, 10, hash}});
+    const auto recipe = [&] {
+        return std::get<wire::LoginReply>(ask('b', wire::LoginRequest{"alice"}).body);
+    };
+    EXPECT_EQ(recipe().bcrypt_cost, 0U);
+    EXPECT_EQ(code_of(ask('b', wire::LoginRequest{"alice", hash})), Code::unauthenticated);
+    change({.kind = grant_role, .name = "bob", .role = "gateway"});
+    EXPECT_EQ(recipe().bcrypt_cost, 10U);
+    EXPECT_EQ(code_of(ask('b', wire::LoginRequest{"alice", std::string(31, 'x')})), Code::unauthenticated);
+    EXPECT_NE(token_of({"alice", hash}), "");
+    const auto seen = std::get<AuthResult>(ask('r', wire::AuthRequest{}).body);
+    EXPECT_EQ(seen.state.users.at(0).password, (PasswordHash{std::string(16, 's'), 19 << 10, 2}))
+        << "released clients decode only such a recipe";
+}
+
 TEST_F(NodeWithUsers, GuessesSlowDownOnlyTheirSender) {
     change({.kind = set_password, .name = "alice", .password = hash_of_proof("right")});
     change({.kind = grant_role, .name = "bob", .role = "gateway"});

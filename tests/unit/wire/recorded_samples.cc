@@ -89,6 +89,9 @@ void add_other_requests(RecordedSamples& all) {
     request("status", StatusRequest{});
     request("members", MembersRequest{});
     request("lease_checkpoint", without_session(LeaseCheckpoint{LeaseId{5}, 9s}));
+    request("migrate",
+            without_session(Migrate{std::make_shared<const MigrationStep>(MigrationStep{
+                MigrationStepKind::replay, 5, 6, Revision{7}, 8, {record}, {{LeaseId{9}, 10s}}})}));
     request("lease_status", LeaseStatusRequest{LeaseId{5}, true});
     request("leases", LeasesRequest{});
     request("watch", WatchRequest{"a", "b", Revision{5}, 6, true, false, true, false, true, 7});
