@@ -3,32 +3,22 @@ import http.client
 import ssl
 
 from deployment.fixture import ROOT_KEY, DeploymentCase
+from harness.certificates import AUTHORITY, Issuer
 from harness.cluster import PATIENCE, wait_for
 
 TLS = 'cert-file = "live/server.crt"\nkey-file = "live/server.key"\ntrusted-ca-file = "trusted.pem"\n'
-AUTHORITY = "basicConstraints=CA:true"
 
 
-class Certificates(DeploymentCase):
+class Certificates(Issuer, DeploymentCase):
     def setUp(self):
         super().setUp()
         self.issue("ca", issuer=None, extensions=AUTHORITY)
         self.issue_server("first")
         self.sh("ln -s first live; cp ca.crt trusted.pem")
 
-    def issue(self, name, subject=None, issuer="ca", extensions="", days=2):
-        signer = f"-CA {issuer}.crt -CAkey {issuer}.key" if issuer else f"-key {name}.key"
-        self.sh(f"openssl req -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj '{subject or '/CN=' + name}' -keyout {name}.key -out csr;"
-                f"openssl x509 -req -in csr {signer} -days {days} -extfile <(echo '{extensions}') -out {name}.crt")
-
     def issue_server(self, folder, **options):
         (self.dir / folder).mkdir()
         self.issue(f"{folder}/server", f"/CN={folder}", extensions="subjectAltName=IP:127.0.0.1", **options)
-
-    def revoke(self, *names):
-        (self.dir / "ca.cnf").write_text("[ca]\ndefault_ca=own\n[own]\ndatabase=index\ndefault_md=sha256\ndefault_crl_days=2\n")
-        authority = "openssl ca -config ca.cnf -cert ca.crt -keyfile ca.key"
-        self.sh("touch index;" + "".join(f"{authority} -revoke {name}.crt;" for name in names) + f"{authority} -gencrl -out crl.pem")
 
     def connect_as(self, name):
         context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)

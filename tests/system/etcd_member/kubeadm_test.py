@@ -8,9 +8,9 @@ import unittest
 import yaml
 
 from etcd_api.fixture import EtcdCase
-from etcd_member.certificates import Issuer
 from etcd_member.fixture import KVBUS_ETCD, READY
 from etcd_member.kubernetes import kubernetes_program
+from harness.certificates import Issuer
 from harness.cluster import PATIENCE, wait_for
 from security.namespaces import Namespaces, can_make_namespaces
 
@@ -89,8 +89,8 @@ class Kubeadm(Issuer, EtcdCase):
         self.serve_an_apiserver()
 
     def keep_strangers_out(self):
-        self.issue("ca", issuer=None, subject="etcd-ca")
-        self.issue("foreign", hosts="IP:10.0.0.254", subject="kube-apiserver-etcd-client")
+        self.issue_authority("ca", common_name="etcd-ca")
+        self.issue_host("foreign", hosts="IP:10.0.0.254", common_name="kube-apiserver-etcd-client")
         for host in HOSTS:
             self.assertEqual(sorted(re.findall(r"(\S+:\d+) ", self.sh(self.on(host, "ss -Hltun")))),
                              [f"10.0.0.{host}:2379", f"10.0.0.{host}:2380", "127.0.0.1:2379", "127.0.0.1:2381"])
@@ -105,7 +105,7 @@ class Kubeadm(Issuer, EtcdCase):
             self.assertIn("Not Found", self.sh(self.on(host, "curl -s 127.0.0.1:2381/v3/kv/range -d '{\"key\":\"YQ==\"}'")))
 
     def serve_an_apiserver(self):
-        self.issue("api", hosts="IP:10.0.0.254")
+        self.issue_host("api", hosts="IP:10.0.0.254")
         (self.dir / "tokens").write_text("token,admin,1,system:masters\n")
         self.background("apiserver", f"{self.apiserver} --etcd-servers {','.join(f'https://10.0.0.{host}:2379' for host in HOSTS)} "
                         "--etcd-cafile cp1/pki/etcd/ca.crt --etcd-certfile cp1/pki/apiserver-etcd-client.crt "

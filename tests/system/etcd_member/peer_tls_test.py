@@ -4,8 +4,8 @@ import socket
 import ssl
 import threading
 
-from etcd_member.certificates import Issuer
 from etcd_member.fixture import READY, MemberCase
+from harness.certificates import Issuer
 from harness.cluster import PATIENCE
 from harness.ports import reserve_ports
 
@@ -15,9 +15,9 @@ class PeerTls(Issuer, MemberCase):
 
     def setUp(self):
         super().setUp()
-        self.issue("ca", issuer=None)
+        self.issue_authority("ca")
         for name in ("m1", "m2", "m3"):
-            self.issue(name)
+            self.issue_host(name)
 
     def flags_of(self, name):
         return [*super().flags_of(name), f"--peer-cert-file={name}.crt", f"--peer-key-file={name}.key", "--peer-trusted-ca-file=ca.crt"]
@@ -36,12 +36,12 @@ class PeerTls(Issuer, MemberCase):
             return False
 
     def test_which_certificates_get_in(self):
-        self.issue("other-ca", issuer=None)
-        self.issue("foreign", issuer="other-ca", subject="m2")
-        self.issue("unlisted")
-        self.issue("elsewhere", hosts="IP:192.0.2.1", subject="m2")
-        self.issue("by-name", hosts="DNS:localhost", subject="m2")
-        self.issue("server-only", usage="serverAuth", subject="m2")
+        self.issue_authority("other-ca")
+        self.issue_host("foreign", issuer="other-ca", common_name="m2")
+        self.issue_host("unlisted")
+        self.issue_host("elsewhere", hosts="IP:192.0.2.1", common_name="m2")
+        self.issue_host("by-name", hosts="DNS:localhost", common_name="m2")
+        self.issue_host("server-only", usage="serverAuth", common_name="m2")
         self.bootstrap(["m1"], "--peer-cert-allowed-cn=m1,m2")
         names = ["m2", "by-name", None, "foreign", "unlisted", "elsewhere", "server-only"]
         self.assertEqual([name for name in names if self.admits(name)], ["m2", "by-name"])
@@ -52,10 +52,10 @@ class PeerTls(Issuer, MemberCase):
         self.assertEqual([name for name in names if self.admits(name)], ["elsewhere"])
 
     def test_a_member_talks_only_to_a_server_with_the_right_certificate(self):
-        self.issue("other-ca", issuer=None)
+        self.issue_authority("other-ca")
         for options, reason in (({"issuer": "other-ca"}, "local issuer"), ({"hosts": "IP:192.0.2.1"}, "IP address mismatch"),
                                 ({"usage": "clientAuth"}, "purpose")):
-            self.issue("m2", **options)
+            self.issue_host("m2", **options)
             for name in ("m2", "m1"):
                 self.run_member(name, *self.first_start(name, ["m1", "m2"]), wait=False)
             self.wait_for_log("m1", reason)
@@ -81,7 +81,7 @@ class PeerTls(Issuer, MemberCase):
         self.revoke("m3")
         self.await_metric("m3", "etcd_server_has_leader", lambda has: not has)
         self.eventually(f"etcdctl --endpoints 127.0.0.1:{self.ports['m1']} put key value")
-        self.issue("m3")
+        self.issue_host("m3")
         self.await_metric("m3", "etcd_server_has_leader", bool)
         self.assertEqual(self.ctl("m3", "get key"), "key\nvalue")
 

@@ -1,7 +1,7 @@
 """Users and roles work as in etcd, without key files."""
 from etcd_api.fixture import b64
-from etcd_member.certificates import Issuer
 from etcd_member.fixture import KVBUS_ETCD, READY, MemberCase
+from harness.certificates import Issuer
 from harness.cluster import wait_for
 
 SETUP = ("user add root:secret", "user grant-role root root", "role add app", "role grant-permission app --prefix readwrite app/",
@@ -51,10 +51,10 @@ class Users(Issuer, MemberCase):
         self.ctl("m1", "get app/key")
 
     def test_a_certificate_may_do_everything_until_authentication_is_on_and_then_names_its_user(self):
-        self.issue("ca", issuer=None)
+        self.issue_authority("ca")
         for name in ("server", "root", "alice"):
-            self.issue(name)
-        self.issue("outsider", hosts="DNS:elsewhere", subject="root")
+            self.issue_host(name)
+        self.issue_host("outsider", hosts="DNS:elsewhere", common_name="root")
         url = f"https://127.0.0.1:{self.port_of('m1')}"
         self.run_member("m1", f"--listen-client-urls={url}", "--cert-file=server.crt", "--key-file=server.key", "--trusted-ca-file=ca.crt",
                         "--client-cert-auth", "--client-cert-allowed-hostname=127.0.0.1")
