@@ -5,7 +5,7 @@ find_program(python python3 PATHS /usr/bin NO_DEFAULT_PATH NO_CMAKE_FIND_ROOT_PA
 find_program(python python3 REQUIRED)
 
 install(TARGETS kvd RUNTIME COMPONENT server)
-install(TARGETS kvetcd kvbus-etcd RUNTIME COMPONENT etcd)
+install(TARGETS kvetcd kvbus-etcd kvbus-migrate RUNTIME COMPONENT etcd)
 install(TARGETS kvctl kvbench RUNTIME COMPONENT tools)
 install(TARGETS kvlab kvsim RUNTIME COMPONENT lab EXCLUDE_FROM_ALL)
 
@@ -48,6 +48,7 @@ install_manual(written_for_product kvd 8 kvd COMPONENT server)
 install_manual(written_for_product kvd.toml 5 "kvd;kvetcd" COMPONENT server)
 install_manual(written_for_product kvetcd 8 kvetcd COMPONENT etcd)
 install_manual(written_for_product kvbus-etcd 8 kvbus-etcd COMPONENT etcd)
+install_manual(written_for_product kvbus-migrate 8 kvbus-migrate COMPONENT etcd)
 install_manual(written_for_product kvctl 1 kvctl COMPONENT tools)
 install_manual(written_for_product kvbench 1 kvbench COMPONENT tools)
 install_manual(written_for_lab kvlab 1 kvlab COMPONENT lab EXCLUDE_FROM_ALL)
@@ -67,7 +68,7 @@ endforeach()
 
 # All that `cmake --install` takes, and all that cpack does.
 add_custom_target(product ALL DEPENDS ${written_for_product})
-add_dependencies(product kvd kvetcd kvbus-etcd kvctl kvbench kvbus)
+add_dependencies(product kvd kvetcd kvbus-etcd kvbus-migrate kvctl kvbench kvbus)
 add_custom_target(packaged DEPENDS ${written_for_lab})
 add_dependencies(packaged product kvlab kvbus_shared)
 

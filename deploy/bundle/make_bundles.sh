@@ -15,7 +15,7 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 cd "$scratch"
 
-shared_libraries() { ldd "$build"/bin/{kvd,kvetcd,kvbus-etcd,kvctl,kvbench} | sed -nE 's|^\t(\S+ => )?(/.*) \(0x\w+\)$|\2|p' | sort -u; }
+shared_libraries() { ldd "$build"/bin/{kvd,kvetcd,kvbus-etcd,kvbus-migrate,kvctl,kvbench} | sed -nE 's|^\t(\S+ => )?(/.*) \(0x\w+\)$|\2|p' | sort -u; }
 
 # package_of FILE: Debian 12 lists some files of /usr/lib under /lib.
 package_of() {

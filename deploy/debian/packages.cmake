@@ -58,8 +58,8 @@ set(CPACK_DEBIAN_NODE_PACKAGE_DEPENDS "kvbus-client ${same}, ${sysusers}")
 debian_package(COMMANDS kvbus-client "The command line kvctl with completion for bash, zsh and fish, and the load
 generator kvbench." COMPONENTS tools)
 debian_package(GATEWAY kvbus-etcd "The gateway kvetcd, which serves the API of etcd by gRPC and by JSON, so that
-programs made for etcd run on kvbus, and kvbus-etcd, which starts a member from
-etcd's configuration." COMPONENTS etcd USERS kvetcd.conf UNITS kvetcd.service)
+programs made for etcd run on kvbus; kvbus-etcd, which starts a member from
+etcd's configuration; and kvbus-migrate, which moves a running etcd." COMPONENTS etcd USERS kvetcd.conf UNITS kvetcd.service)
 set(CPACK_DEBIAN_GATEWAY_PACKAGE_RECOMMENDS "kvbus-server ${same}")
 debian_package(SANDBOX kvbus-lab "The sandbox kvlab, a page that shows Raft at work, and the simulator kvsim
 that it runs." COMPONENTS lab)

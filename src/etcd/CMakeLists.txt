@@ -4,6 +4,7 @@ find_path(BEAST_INCLUDE_DIR boost/beast/http/parser.hpp REQUIRED)
 find_package(OpenSSL 3 REQUIRED)
 find_package(Protobuf REQUIRED)
 find_package(PkgConfig REQUIRED)
+pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libcrypt)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 
@@ -33,16 +34,17 @@ kvbus_library(etcd_tls
 
 kvbus_library(etcd
   SOURCES cluster_view.cc gateway.cc options.cc pages.cc server.cc certificates/certificate_users.cc
-          monitoring/health.cc monitoring/metrics.cc http/connection.cc rpc/call.cc
+          monitoring/health.cc monitoring/metrics.cc http/connection.cc ports.cc rpc/call.cc
           rpc/codec.cc rpc/errors.cc rpc/methods.cc rpc/router.cc rpc/workers.cc services/auth.cc services/cluster.cc
           services/election.cc services/kv.cc services/lease.cc services/login.cc services/maintenance.cc
           services/observer.cc services/translation.cc snapshot/snapshot_file.cc snapshot/snapshot_stream.cc
+          snapshot/user_buckets.cc
           watch/encoded_events.cc watch/feeds.cc watch/relayed_watch.cc watch/watch_cursor.cc watch/watch_stream.cc
           replies/reply_budget.cc replies/large_reply.cc replies/sending.cc replies/spare_mappings.cc
           ranges/paged_calls.cc ranges/pager.cc ranges/range_reader.cc ranges/range_stream.cc ranges/reply_filler.cc
   DEPENDS kvbus_etcd_http kvbus_etcd_messages kvbus_etcd_tls kvbus_bolt kvbus_client_extensions kvbus_config kvbus_process
-          kvbus_listener
-  PRIVATE_DEPENDS CLI11::CLI11 fmt::fmt OpenSSL::SSL PkgConfig::SYSTEMD)
+          kvbus_listener kvbus_net
+  PRIVATE_DEPENDS CLI11::CLI11 fmt::fmt OpenSSL::SSL PkgConfig::CRYPT PkgConfig::SYSTEMD)
 set_target_properties(kvbus_etcd PROPERTIES UNITY_BUILD_BATCH_SIZE 15)
 set_source_files_properties(options.cc PROPERTIES COMPILE_OPTIONS "${quick_to_compile}")
 

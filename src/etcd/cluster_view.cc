@@ -34,6 +34,8 @@ void ClusterView::note(const wire::NodeStatus& status) {
     if (is_foreign) return;
     note(status.header);
     if (status.header.leader) state_bytes_ = status.memory_bytes;
+    migration_ = std::max(migration_, status.migration());
+    has_data_ = has_data_ || status.header.revision > Revision{1};
     note_answer();
     if (status.endpoint != own_endpoint_) return;
     own_status_ = status;
@@ -43,7 +45,8 @@ void ClusterView::note(const wire::NodeStatus& status) {
 
 bool ClusterView::tick(Instant now) {
     if (now < next_probes_) return false;
-    next_probes_ = now + probe_interval;
+    // Clients wait for the end of a cutover, so each tick asks for it.
+    next_probes_ = machine::is_in_progress(migration_) ? now : now + probe_interval;
     if (asks_own_node_ || own_status() == nullptr || !own_status_->header.leader) probe_other_node();
     probe_own_node();
     return true;

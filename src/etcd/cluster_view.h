@@ -36,6 +36,9 @@ class ClusterView {
     // Only a new start can help: the nodes are of another cluster now, or refuse this kvetcd's key.
     [[nodiscard]] const std::optional<Error>& fatal_error() const { return fatal_error_; }
     [[nodiscard]] Duration time_without_leader(Instant now) const { return now - leader_seen_; }
+    // The furthest that any node has reported.
+    [[nodiscard]] machine::MigrationPhase migration() const { return migration_; }
+    [[nodiscard]] bool has_data() const { return has_data_; }                 // by the same reports
     [[nodiscard]] std::uint64_t state_bytes() const { return state_bytes_; }  // in a node's memory
 
   private:
@@ -53,6 +56,8 @@ class ClusterView {
     Instant own_answered_{};
     Instant any_answered_{};
     std::uint64_t state_bytes_ = 0;
+    machine::MigrationPhase migration_ = machine::MigrationPhase::none;
+    bool has_data_ = false;
     Instant leader_seen_{};
     Instant next_probes_{};
     bool asks_own_node_ = false;

@@ -44,6 +44,15 @@ Result<Header> greet(Client& client, const std::string& key_file) {
             "user add kvetcd' and 'kvctl user grant-role kvetcd gateway'"};
 }
 
+// Before the ports open. The node that has just answered is the one that is known to be up.
+void note_migration(Gateway& gateway, const MemberList& list) {
+    const auto node = std::ranges::find(list.members, list.header.node, &Member::id);
+    const bool is_other = node != list.members.end() && !node->client_url.empty() && !gateway.options.sockets;
+    const auto status =
+        client::full_status(gateway.client, is_other ? node->client_url : gateway.cluster.own_endpoint());
+    if (status) gateway.cluster.note(*status);
+}
+
 void warn_of_missing_roles(Gateway& gateway) {
     if (gateway.options.gateway_key.empty()) return;
     const auto own = client::auth(gateway.client, {.serializable = true});
@@ -84,6 +93,7 @@ Result<void> Gateway::await_cluster() {
         const Result<Header> header = greet(client, options.gateway_key);
         if (header) {
             cluster.note(*header);
+            if (const Result<MemberList> list = client.members()) note_migration(*this, *list);
             warn_of_missing_roles(*this);
             return {};
         }
@@ -93,8 +103,14 @@ Result<void> Gateway::await_cluster() {
     }
 }
 
+bool Gateway::is_migrating() const {
+    if (cluster.migration() != machine::MigrationPhase::none) return is_in_progress(cluster.migration());
+    return options.awaits_migration && !cluster.has_data();
+}
+
 bool Gateway::has_quota_for(std::size_t bytes) {
     if (options.quota_bytes == 0 || cluster.state_bytes() + bytes <= options.quota_bytes) return true;
+    refused_bytes = bytes;
     if (quota_gate.pass(monotonic_now()))
         log_warn("kvetcd refuses a put of " + std::to_string(bytes) + " bytes: the state takes " +
                  std::to_string(cluster.state_bytes()) + " of " + std::to_string(options.quota_bytes) +
@@ -102,7 +118,13 @@ bool Gateway::has_quota_for(std::size_t bytes) {
     return false;
 }
 
+std::vector<Alarm> Gateway::alarms_with(std::vector<Alarm> of_node) const {
+    if (refused_bytes > 0 && of_node.empty()) of_node.push_back({.type = "NOSPACE"});
+    return of_node;
+}
+
 void Gateway::tick(Instant now) {
+    if (cluster.state_bytes() + refused_bytes <= options.quota_bytes) refused_bytes = 0;
     // Only a reply tells a client that its local node is up to date again.
     if (cluster.tick(now) && root && !options.sockets)
         client::read_serializable(*root, "health", {.count_only = true}, {.url = cluster.own_endpoint()},

@@ -42,8 +42,14 @@ struct Gateway {
     // waiting helps: a key file is no good, or the gateway's key would make each stranger root.
     [[nodiscard]] Result<void> await_cluster();
 
+    // Whether the cluster follows an etcd, or is empty and meant to.
+    [[nodiscard]] bool is_migrating() const;
+
     // For a write that adds so many bytes. The log says so when there is none.
     [[nodiscard]] bool has_quota_for(std::size_t bytes);
+
+    // Those of its own node, and NOSPACE while the last write that was refused for the quota would still be.
+    [[nodiscard]] std::vector<Alarm> alarms_with(std::vector<Alarm> of_node) const;
 
     void tick(Instant now);
     void admit_waiting(Instant now);
@@ -60,6 +66,7 @@ struct Gateway {
     CallMeter meter;
     Admission<Call> json_calls{options.streams_max.value_or(UINT32_MAX), SIZE_MAX};
     LogGate quota_gate{std::chrono::minutes{1}};
+    std::size_t refused_bytes = 0;  // of that write; 0: none, or the alarm was disarmed
     std::vector<std::weak_ptr<Call>> lasting_calls;
     std::list<Call*> timed_calls;   // with a deadline
     Revision told;                  // the highest in any reply; no later read may be older

@@ -39,15 +39,19 @@ Result<TlsContext> read_files(const Options& options) {
     return options.has_tls() ? make_tls_context(options.tls) : TlsContext{};
 }
 
-void warn_if_open(const Options& options) {
+void warn_if_open(Gateway& gateway) {
+    const Options& options = gateway.options;
+    const auto auth =
+        options.has_users() ? client::auth(gateway.client, {.serializable = true}) : AuthResult{};
+    const bool is_open = auth && !auth->state.is_enabled && !gateway.is_migrating();
     for (const EtcdUrl& url : options.listen) {
         if (wire::is_loopback(url.address)) continue;
         if (!url.has_tls)
             log_warn(text_of(url) +
                      " is open to the network without TLS: keys, values and passwords can be read there");
-        if (!options.has_users() && (!url.has_tls || options.tls.trusted_ca_file.empty()))
+        if (is_open && (!url.has_tls || options.tls.trusted_ca_file.empty()))
             log_warn("whoever reaches " + text_of(url) +
-                     " may do everything: the cluster has no users, and clients need no certificate");
+                     " may do everything: authentication is off, and clients need no certificate");
     }
 }
 
@@ -62,12 +66,12 @@ int run(const Options& options, const TlsContext& tls, FileWatch tls_files) {
     raise_open_files_limit();
     reserve_descriptor_table();
     write_log_aside();
-    warn_if_open(options);
     Gateway gateway(options);
     {
         const ExitOnSignal while_waiting;
         if (const Result<void> ready = gateway.await_cluster(); !ready)
             return fail(ready.error(), exit_configuration);
+        warn_if_open(gateway);
     }
     const Result<void> served =
         serve(gateway, tls, std::move(tls_files), signalfd(-1, &handled, SFD_NONBLOCK | SFD_CLOEXEC));

@@ -60,6 +60,8 @@ constexpr Setting settings[] = {
      "Refuse a put with which the state would take more memory (default: none; see kvd's memory-limit)"},
     {"max-reply-memory", "SIZE",
      "Memory for all replies above 1 MiB together (default: 25% of the machine's or cgroup's memory)"},
+    {"await-migration", "",
+     "Keep the client ports closed while the cluster is empty, so that etcd can still use them"},
     {"kvbus-endpoints", "URL,…", "The node beside this kvetcd, then any others (default: that of the file)"},
     {"gateway-key", "FILE",
      "Key file of a user with the role gateway (default: the credential kvetcd.key, or that file beside "
@@ -175,6 +177,7 @@ Result<std::pair<Flags, Origins>> with_file(Flags flags) {
                   {"enable-grpc-gateway", "true"},
                   {"strict-reconfig-check", "true"},
                   {"peer-tls", "false"},
+                  {"await-migration", "false"},
                   {"auto-tls", "false"},
                   {"anonymous-discovery", "true"},
                   {"tls-min-version", "TLS1.2"},
@@ -257,6 +260,7 @@ Result<void> read_bounds(Flags& flags, Options& options) {
 Result<void> read_member_settings(Flags& flags, Options& options) {
     options.serves_json = flags["enable-grpc-gateway"] == "true";
     options.is_reconfiguration_strict = flags["strict-reconfig-check"] == "true";
+    options.awaits_migration = flags["await-migration"] == "true";
     options.has_peer_tls = flags["peer-tls"] == "true";
     if (!flags["listen-metrics-urls"].empty()) {
         auto urls = parse_etcd_urls("listen-metrics-urls", flags["listen-metrics-urls"]);
@@ -274,7 +278,7 @@ Result<void> read_member_settings(Flags& flags, Options& options) {
 
 Result<Options> checked(Flags& flags) {
     for (const char* name : {"auto-tls", "client-cert-auth", "anonymous-discovery", "enable-grpc-gateway",
-                             "strict-reconfig-check", "peer-tls"})
+                             "strict-reconfig-check", "peer-tls", "await-migration"})
         if (flags[name] != "true" && flags[name] != "false")
             return wrong(name + (": is true or false, not " + flags[name]));
     auto listen = parse_etcd_urls("listen-client-urls", flags["listen-client-urls"]);

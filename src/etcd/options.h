@@ -26,7 +26,8 @@ struct Options {
     bool has_anonymous_discovery = true;
     bool serves_json = true;
     bool is_reconfiguration_strict = true;  // a change of members may not risk the quorum
-    bool has_peer_tls = false;              // peer URLs are shown with https
+    bool awaits_migration = false;
+    bool has_peer_tls = false;  // peer URLs are shown with https
     TlsOptions tls;
     std::vector<std::string> endpoints;       // of kvbus; the first is the node beside this kvetcd
     std::vector<std::string> root_endpoints;  // the same for the root client

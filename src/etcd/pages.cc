@@ -13,10 +13,11 @@ Condition condition_of(const Gateway& gateway) {
     Condition condition{.is_cut_off = !cluster.outage().empty(),
                         .hears_any_node = cluster.hears_any_node(),
                         .has_leader = cluster.has_leader(),
+                        .is_migrating = gateway.is_migrating(),
                         .is_ready_as_learner = !gateway.options.sockets};
     if (const EndpointStatus* own = cluster.own_status()) {
         condition.is_learner = own->is_learner;
-        for (const Alarm& alarm : own->alarms)
+        for (const Alarm& alarm : gateway.alarms_with(own->alarms))
             condition.alarms.push_back(etcd_name_of(alarm));
     }
     return condition;

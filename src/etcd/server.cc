@@ -4,11 +4,9 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
-#include <map>
 #include <unordered_map>
 #include <utility>
 
-#include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/epoll.h>
@@ -21,10 +19,10 @@
 #include "base/check.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "base/version.h"
 #include "etcd/http/connection.h"
+#include "etcd/ports.h"
 #include "etcd/rpc/router.h"
-#include "http/listener.h"
+#include "net/sockets.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -48,19 +46,6 @@ void tune(int fd) {
     set(IPPROTO_TCP, TCP_USER_TIMEOUT, 80'000);
 }
 
-std::string peer_host_of(int fd) {
-    sockaddr_storage address{};
-    socklen_t size = sizeof address;
-    auto* const any = reinterpret_cast<sockaddr*>(&address);
-    std::array<char, wire::limits::name_bytes_max> text{};
-    if (getpeername(fd, any, &size) != 0 ||
-        getnameinfo(any, size, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) != 0)
-        return "unknown";
-    constexpr std::string_view mapped = "::ffff:";
-    const std::string host = text.data();
-    return host.starts_with(mapped) && host.find('.') != host.npos ? host.substr(mapped.size()) : host;
-}
-
 std::size_t connections_max() {
     rlimit files{};
     getrlimit(RLIMIT_NOFILE, &files);
@@ -80,17 +65,8 @@ class Server {
         close(epoll_);
     }
 
-    Result<void> listen() {
-        const auto urls = listen_at(gateway_.options.listen, "listen-client-urls", false);
-        if (!urls) return urls.error();
-        const auto metrics = listen_at(gateway_.options.listen_metrics, "listen-metrics-urls", true);
-        if (!metrics) return metrics.error();
-        log_info("kvetcd " KVBUS_VERSION " serves etcd's clients at" + *urls +
-                 (metrics->empty() ? "" : ", and metrics at" + *metrics));
-        return {};
-    }
-
-    void run() {
+    Result<void> run() {
+        if (Result<void> listening = ports_.update(gateway_.is_migrating()); !listening) return listening;
         while (monotonic_now() < stop_by_ && (stop_by_ == never || !accepted_.empty())) {
             if (monotonic_now() >= next_tick_) tick();
             wait();
@@ -98,13 +74,11 @@ class Server {
                 give_turn(fd);
             gateway_.admit_waiting(monotonic_now());
         }
+        if (const auto& fatal = gateway_.cluster.fatal_error()) return *fatal;
+        return listening_;
     }
 
   private:
-    struct Port {
-        bool has_tls = false;
-        bool is_monitoring = false;
-    };
     struct Accepted {
         std::unique_ptr<Connection> connection;
         Instant since;
@@ -114,23 +88,6 @@ class Server {
         bool is_due = false;
         bool has_hung_up = false;
     };
-
-    // Returns the URLs for the log.
-    Result<std::string> listen_at(const std::vector<EtcdUrl>& urls, std::string_view setting,
-                                  bool is_monitoring) {
-        std::string texts;
-        for (const EtcdUrl& url : urls) {
-            auto listener = http::Listener::open(url.address, setting);
-            if (!listener) return listener.error();
-            for (const int fd : listener->fds()) {
-                ports_[fd] = {url.has_tls, is_monitoring};
-                control(EPOLL_CTL_ADD, fd, EPOLLIN);
-            }
-            listeners_.push_back(std::move(*listener));
-            texts += " " + text_of(url);
-        }
-        return texts;
-    }
 
     void control(int operation, int fd, std::uint32_t events) const {
         epoll_event event{.events = events, .data = {.fd = fd}};
@@ -155,8 +112,8 @@ class Server {
                 gateway_.tasks.run();
             } else if (fd == signals_) {
                 take_signals();
-            } else if (ports_.contains(fd)) {
-                accept_from(fd);
+            } else if (const Port* port = ports_.find(fd)) {
+                accept_from(fd, *port);
             }
         }
     }
@@ -165,12 +122,15 @@ class Server {
         const Instant now = monotonic_now();
         next_tick_ = now + tick_interval;
         gateway_.tick(now);
+        const bool is_migrating = gateway_.is_migrating();
+        if (stop_by_ == never) listening_ = ports_.update(is_migrating);
         // kvbus-etcd tells of a member that serves, which includes the calls that require a leader.
         const bool is_ready = !gateway_.options.sockets || gateway_.cluster.has_leader();
         if (is_ready && !std::exchange(has_told_ready_, true)) sd_notify(0, "READY=1");
-        if (gateway_.cluster.fatal_error()) stop();
+        if (gateway_.cluster.fatal_error() || !listening_) stop();
         if (tls_ && tls_files_.has_settled_change(now)) reload();
         std::erase_if(accepted_, [&](const auto& each) {
+            if (is_migrating && !each.second.is_monitoring) return true;
             return now - each.second.since > silence_max && !each.second.connection->has_spoken();
         });
         if (std::exchange(is_full_, false)) listen_for(EPOLLIN);
@@ -179,16 +139,15 @@ class Server {
     // --- connections ---
 
     void listen_for(std::uint32_t events) const {
-        for (const auto& [fd, port] : ports_)
-            control(EPOLL_CTL_MOD, fd, events);
+        ports_.for_each_socket([&](int fd) { control(EPOLL_CTL_MOD, fd, events); });
     }
 
-    void accept_from(int listener) {
+    void accept_from(int listener, const Port& port) {
         for (int count = 0; count < 64; ++count) {
             const bool has_room = accepted_.size() < connections_max_;
             const int fd = has_room ? accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC) : -1;
             if (fd >= 0) {
-                add(fd, ports_.at(listener));
+                add(fd, port);
             } else {
                 if (!has_room || errno == EMFILE || errno == ENFILE || errno == ENOMEM) stop_accepting();
                 return;
@@ -205,7 +164,7 @@ class Server {
                      " connections and takes no more; raise the limit on open files");
     }
 
-    void add(int fd, Port port) {
+    void add(int fd, const Port& port) {
         tune(fd);
         Accepted& accepted = accepted_[fd];
         const Host host{.route =
@@ -214,7 +173,7 @@ class Server {
                             },
                         .wake = [this, fd, &accepted] { make_due(fd, accepted); },
                         .streams_max = gateway_.options.streams_max.value_or(usual_streams_max)};
-        accepted.connection = std::make_unique<Connection>(fd, port.has_tls ? tls_ : nullptr, host);
+        accepted.connection = std::make_unique<Connection>(fd, port.url.has_tls ? tls_ : nullptr, host);
         accepted.since = monotonic_now();
         accepted.is_monitoring = port.is_monitoring;
         control(EPOLL_CTL_ADD, fd, accepted.events);
@@ -222,11 +181,11 @@ class Server {
 
     const Origin& origin_of(int fd, Accepted& accepted) const {
         const TlsStream* tls = accepted.connection->tls();
-        if (!accepted.origin)
-            accepted.origin =
-                Origin{peer_host_of(fd),
-                       tls != nullptr && gateway_.options.tls.names_users ? tls->common_name() : "",
-                       accepted.is_monitoring};
+        if (accepted.origin) return *accepted.origin;
+        const std::string host = remote_address_of(fd);
+        accepted.origin = Origin{host.empty() ? "unknown" : host.substr(0, wire::limits::name_bytes_max),
+                                 tls != nullptr && gateway_.options.tls.names_users ? tls->common_name() : "",
+                                 accepted.is_monitoring};
         return *accepted.origin;
     }
 
@@ -291,8 +250,7 @@ class Server {
         if (stop_by_ != never) return;
         stop_by_ = monotonic_now() + stop_time_max;
         sd_notify(0, "STOPPING=1");
-        ports_.clear();
-        listeners_.clear();
+        ports_.close_all();
         for (auto& [fd, accepted] : accepted_) {
             accepted.connection->shut_down();
             make_due(fd, accepted);
@@ -306,8 +264,8 @@ class Server {
     int signals_;
     int epoll_ = epoll_create1(EPOLL_CLOEXEC);
     std::size_t connections_max_ = connections_max();
-    std::vector<http::Listener> listeners_;
-    std::map<int, Port> ports_;  // by listening socket
+    Ports ports_{gateway_.options, [this](int fd) { control(EPOLL_CTL_ADD, fd, EPOLLIN); }};
+    Result<void> listening_;
     std::unordered_map<int, Accepted> accepted_;
     std::vector<int> due_;
     bool is_full_ = false;
@@ -321,11 +279,7 @@ class Server {
 }  // namespace
 
 Result<void> serve(Gateway& gateway, TlsContext tls, FileWatch tls_files, int signals) {
-    Server server(gateway, std::move(tls), std::move(tls_files), signals);
-    if (Result<void> listening = server.listen(); !listening) return listening;
-    server.run();
-    if (const auto& fatal = gateway.cluster.fatal_error()) return *fatal;
-    return {};
+    return Server(gateway, std::move(tls), std::move(tls_files), signals).run();
 }
 
 }  // namespace kvbus::etcd

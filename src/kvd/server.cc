@@ -24,6 +24,7 @@
 #include "machine/auth.h"
 #include "node/apply.h"
 #include "node/node.h"
+#include "process/exit_removed.h"
 #include "process/signals.h"
 #include "storage/disk_thread.h"
 #include "storage/filesystem/suitability.h"
@@ -177,10 +178,10 @@ class Served final : public bus::Handler {
                               std::string(node_.foreign_keys()) + "\"");
     }
 
-    [[noreturn]] static void end_for_configuration(const std::string& why) {
+    [[noreturn]] static void end_for_configuration(const std::string& why, int status = exit_configuration) {
         log_error(why);
         finish_log();
-        std::_Exit(exit_configuration);
+        std::_Exit(status);
     }
 
     [[noreturn]] void end_as_removed() const {
@@ -188,7 +189,7 @@ class Served final : public bus::Handler {
         if (const auto marked = storage::write_mark(data_dir_, storage::Mark::removed, error.message);
             !marked.ok())
             log_warn(marked.error().message);
-        end_for_configuration(error.message);
+        end_for_configuration(error.message, is_under_kvbus_etcd_ ? exit_removed : exit_configuration);
     }
 
     node::Node& node_;

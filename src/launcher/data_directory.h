@@ -13,7 +13,7 @@
 
 #include <kvbus/error.h>
 
-#include "launcher/descriptor.h"
+#include "net/descriptor.h"
 #include "wire/local/socket_directory.h"
 
 namespace kvbus::launcher {

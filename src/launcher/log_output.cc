@@ -3,7 +3,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#include "launcher/descriptor.h"
+#include "net/descriptor.h"
 
 namespace kvbus::launcher {
 

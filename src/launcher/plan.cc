@@ -244,7 +244,9 @@ class Planner {
 
     Result<void> add_members() {
         const std::string given = settings_.text("name", usual_name),
-                          state = settings_.text("initial-cluster-state", "new");
+                          asked = settings_.text("initial-cluster-state", "new");
+        const std::string state = asked == "migration" ? "new" : asked;
+        if (asked == "migration") to_gateway("await-migration", "true");
         const std::string name = plan_.name =
             circumstances_.former_name.empty() ? given : circumstances_.former_name;
         if (name != given)
@@ -258,7 +260,7 @@ class Planner {
             return settings_.error(
                 "name", "'" + name + "' is not 1 to 64 letters, digits, dots, dashes and underscores");
         if (state != "new" && state != "existing")
-            return settings_.error("initial-cluster-state", "must be new or existing");
+            return settings_.error("initial-cluster-state", "must be new, existing or migration");
         to_node("name", name);
         to_node("initial-cluster-token", settings_.text("initial-cluster-token", "etcd-cluster"));
         if (settings_.is_on("force-new-cluster") && circumstances_.has_started_before) return {};

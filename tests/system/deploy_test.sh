@@ -22,6 +22,7 @@ test_install() {
     local expected='
 /usr/bin/kvbench
 /usr/bin/kvbus-etcd
+/usr/bin/kvbus-migrate
 /usr/bin/kvctl
 /usr/bin/kvd
 /usr/bin/kvetcd
@@ -59,6 +60,7 @@ LIBDIR/pkgconfig/kvbus.pc
 /usr/share/man/man1/kvctl.1.gz
 /usr/share/man/man5/kvd.toml.5.gz
 /usr/share/man/man8/kvbus-etcd.8.gz
+/usr/share/man/man8/kvbus-migrate.8.gz
 /usr/share/man/man8/kvd.8.gz
 /usr/share/man/man8/kvetcd.8.gz
 /usr/share/doc/kvbus/BACKUP.md
@@ -71,6 +73,7 @@ LIBDIR/pkgconfig/kvbus.pc
 /usr/share/doc/kvbus/examples/statefulset.yaml
 /usr/share/doc/kvbus/LICENSE
 /usr/share/doc/kvbus/LIMITS.md
+/usr/share/doc/kvbus/MIGRATION.md
 /usr/share/doc/kvbus/PROTOCOL.md
 /usr/share/doc/kvbus/README.md
 /usr/share/doc/kvbus/SECURITY.md
@@ -102,7 +105,7 @@ LIBDIR/pkgconfig/kvbus.pc
         fail 'the installed files (>) are not those expected (<)'
     (cd "$(dirname "$0")" && KVBUS_TEST_PAGES=$stage python3 -B -m unittest manual.reference_test.Links) || fail 'an installed page has a dead link'
     local program
-    for program in kvd kvetcd kvbus-etcd kvctl kvbench; do
+    for program in kvd kvetcd kvbus-etcd kvbus-migrate kvctl kvbench; do
         "$stage/usr/bin/$program" --version >/dev/null || fail "$program --version fails"
     done
 }

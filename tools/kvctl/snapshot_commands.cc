@@ -1,10 +1,10 @@
 #include <cstdio>
 #include <filesystem>
 
+#include "bolt/mapped_file.h"
 #include "kvctl/add_command.h"
 #include "kvctl/backup/backup_files.h"
 #include "kvctl/backup/etcd_snapshot.h"
-#include "kvctl/backup/mapped_file.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
 #include "kvctl/input.h"
@@ -109,6 +109,7 @@ struct ConvertFlags {
     std::string from;
     FileFlags to;
     bool skips_hash_check = false;
+    bool is_without_users = false;
 };
 
 void add_convert_flags(CLI::App& app, ConvertFlags& flags) {
@@ -116,6 +117,8 @@ void add_convert_flags(CLI::App& app, ConvertFlags& flags) {
     add_save_flags(app, flags.to);
     add_switch(app, "--skip-hash-check", flags.skips_hash_check,
                "Accept member/snap/db of an etcd that was stopped cleanly");
+    add_switch(app, "--without-users", flags.is_without_users,
+               "Leave out users and roles, so that authentication is off");
 }
 
 Finish convert(const Globals& globals, const ConvertFlags& flags) {
@@ -125,7 +128,7 @@ Finish convert(const Globals& globals, const ConvertFlags& flags) {
     if (std::filesystem::equivalent(flags.from, flags.to.file, ignored))
         return fail(exit_input,
                     "FILE: " + flags.to.file + " is the etcd snapshot itself; give the backup another name");
-    const MappedFile mapped(flags.from);
+    const bolt::MappedFile mapped(flags.from);
     const bool is_overwritten = std::filesystem::equivalent(flags.from, flags.to.file + ".part", ignored);
     const bool needs_copy = mapped.bytes().empty() || is_overwritten;
     const Result<std::string> copy = needs_copy ? read_to_end(*in, flags.from) : std::string();
@@ -135,8 +138,8 @@ Finish convert(const Globals& globals, const ConvertFlags& flags) {
         progress.set_stage(what, total);
         progress.at(count);
     };
-    const auto converted =
-        convert_etcd_snapshot(needs_copy ? std::string_view(*copy) : mapped.bytes(), {.progress = report});
+    const auto converted = convert_etcd_snapshot(needs_copy ? std::string_view(*copy) : mapped.bytes(),
+                                                 {.progress = report, .with_users = !flags.is_without_users});
     if (!converted.ok()) return fail_on(flags.from, converted.error());
     if (!converted->had_hash && !flags.skips_hash_check)
         write_warning(
@@ -147,15 +150,21 @@ Finish convert(const Globals& globals, const ConvertFlags& flags) {
             write_backup(flags.to.file, flags.to.overwrite, converted->head, converted->image);
         !written)
         return fail_to_write(flags.to.file, flags.to.overwrite, written.error());
-    if (converted->users > 0)
-        std::fprintf(stderr,
-                     "etcd's %ju users and their roles are left out; 'kvctl user add' makes them anew\n",
-                     std::uintmax_t{converted->users});
+    if (converted->users.is_enabled)
+        write_warning(
+            "etcd has authentication on. Restore the backup for kvbus-etcd, or for nodes with key files; "
+            "other "
+            "nodes ignore users, and let every client do everything");
+    const std::string users = converted->users.revision == 0
+                                  ? ""
+                                  : ", with " + std::to_string(converted->users.users.size()) +
+                                        " users and " + std::to_string(converted->users.roles.size()) +
+                                        " roles,";
     const machine::ImageHeader& header = converted->head.manifest.header;
     return done_with(globals,
                      std::to_string(header.key_count) + " keys and " + std::to_string(converted->leases) +
-                         " leases at revision " + std::to_string(header.revision.value) + " written to " +
-                         flags.to.file + "; 'kvctl snapshot restore' takes it",
+                         " leases at revision " + std::to_string(header.revision.value) + users +
+                         " written to " + flags.to.file + "; 'kvctl snapshot restore' takes it",
                      wire::info_of(converted->head));
 }
 
@@ -195,8 +204,9 @@ void add_snapshot_commands(CLI::App& app, Command& chosen) {
     add_archive_commands(group, chosen);
     add_command(group, chosen,
                 {"convert", "Converts an etcd snapshot into a backup",
-                 "The backup has the keys with their MVCC history, and the leases with their full TTLs.\n"
-                 "Users and roles are left out. The conversion usually needs less than 300 MiB of memory, "
+                 "The backup has the keys with their MVCC history, the leases with their full TTLs, and the "
+                 "users and roles with their passwords.\n"
+                 "The conversion usually needs less than 300 MiB of memory, "
                  "whatever the file's size; a pipe is also read into memory whole.\n\n"
                  "Example: kvctl snapshot convert etcd.db backup.kvb"},
                 add_convert_flags, convert);

@@ -43,6 +43,11 @@ long_proofs=(
     'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_member.kubeadm_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_member.debian_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_member.mixin_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_member.large_cluster_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest migration.kubernetes_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest migration.patroni_test'
+    '../tests/etcd/kubernetes_storage/run.py .'
+    '../tests/etcd/end_to_end/run.py .'
     'env KVBUS_TEST_REQUESTS=50000 ctest -V -R differential_test'
     '../tools/compare --gateway'
     '../tools/compare --fleet'
@@ -71,7 +76,8 @@ long_tests() {
     [[ ! ${chosen[*]} =~ browser|page_test ]] || install_packages chromium chromium-driver python3-selenium
     [[ ! ${chosen[*]} =~ systemd|debian_test ]] || install_packages debootstrap systemd-container
     [[ ${chosen[*]} != *etcd_member* ]] || install_packages python3-yaml jsonnet
-    if [[ ${chosen[*]} == *etcd* ]]; then
+    [[ ! ${chosen[*]} =~ kubernetes_storage|end_to_end ]] || install_packages xz-utils debian-archive-keyring
+    if [[ ${chosen[*]} =~ etcd|migration ]]; then
         install_packages "${packages_of_etcds_tests[@]}" python3-etcd3 python3-etcd3gw patroni postgresql
         tools/comparison/prepare etcdctl
     fi

@@ -48,7 +48,7 @@ shard_asan_system() {
         "ASAN_OPTIONS=$ASAN_OPTIONS:log_path=$work/sanitizer:verify_asan_link_order=0:handle_abort=1:quarantine_size_mb=16"
         "UBSAN_OPTIONS=abort_on_error=1:log_path=$work/sanitizer")
     install_packages "${packages_of_system_tests[@]}"
-    build_with_tests asan kvd kvetcd kvbus-etcd
+    build_with_tests asan kvd kvetcd kvbus-etcd kvbus-migrate
     build_with_tests release tests_system-core tests_system
     run_ctest build -L "$(any_of system-core system)" -E "$(any_of "${left_out[@]}")"
     run_command no_sanitizer_reports

@@ -6,6 +6,7 @@ namespace kvbus::etcd {
 namespace {
 
 constexpr std::string_view no_leader = "RAFT NO LEADER";
+constexpr std::string_view migrating = "MIGRATION IN PROGRESS";
 
 struct Check {
     std::string_view name;
@@ -30,7 +31,8 @@ std::vector<Check> readiness_checks(const Condition& condition) {
             local_read(condition),
             {"linearizable_read", condition.has_leader ? "" : no_leader},
             {"non_learner", condition.is_learner ? "this member is a learner" : "",
-             condition.is_ready_as_learner}};
+             condition.is_ready_as_learner},
+            {"migration", condition.is_migrating ? migrating : "", !condition.is_migrating}};
 }
 
 // `subpath` is empty, or names one check: "/non_learner".
@@ -57,6 +59,7 @@ std::optional<Page> page_of(std::vector<Check> checks, std::string_view subpath,
 std::string reason_of(const Condition& condition, std::string_view query) {
     for (const std::string_view alarm : condition.alarms)
         if (!excludes(query, alarm)) return "ALARM " + std::string(alarm);
+    if (condition.is_migrating && !excludes(query, "migration")) return std::string(migrating);
     const bool serves =
         condition.has_leader || (has_parameter(query, "serializable=true") && condition.hears_any_node);
     return std::string(serves ? "" : no_leader);

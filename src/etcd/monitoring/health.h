@@ -16,6 +16,7 @@ struct Condition {
     bool hears_any_node = true;              // lately
     bool has_leader = true;
     bool is_learner = false;
+    bool is_migrating = false;  // the client ports are closed
     // A learner serves everything, so beside a plain kvd only /readyz/non_learner asks for a voter.
     bool is_ready_as_learner = true;
 };

@@ -53,6 +53,7 @@ constexpr KnownError too_many_learners{failed_precondition,
                                        "etcdserver: too many learner members in cluster"};
 constexpr KnownError too_few_members{failed_precondition,
                                      "etcdserver: re-configuration failed due to not enough started members"};
+constexpr KnownError unhealthy{unavailable, "etcdserver: unhealthy cluster"};
 constexpr KnownError not_leader{failed_precondition, "etcdserver: not leader"};
 constexpr KnownError bad_transferee{failed_precondition, "etcdserver: bad leader transferee"};
 

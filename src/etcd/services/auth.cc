@@ -6,18 +6,23 @@
 #include <functional>
 #include <set>
 
+#include <openssl/evp.h>
+
 #include <kvbus/password.h>
 
+#include "bolt/etcd/passwords.h"
+#include "bolt/etcd/users.h"
 #include "client/extensions.h"
 #include "etcd/services/services.h"
+#include "etcd/services/translation.h"
+#include "machine/auth.h"
 
 namespace kvbus::etcd {
 namespace {
 
 using Kind = AuthChangeKind;
 
-// Scripts for etcd add the role root, which is built in here. This role has no rights, and says that one has.
-constexpr std::string_view root_was_added = "root.added";
+using bolt::permission_of, bolt::root_was_added;
 
 // The users and roles as the caller sees them, and the client through which it changes them.
 struct Administration {
@@ -114,18 +119,23 @@ OrStatus<pb::Done> change_user(const Caller& caller, const AuthChange& change) {
     });
 }
 
-// An empty password lets nobody in, so it is none.
-Result<PasswordHash> hash_of_password(const auto& request) {
-    if (!request.hashedpassword().empty())
-        return Error{Code::invalid_argument,
-                     "hashedPassword: bcrypt hashes are not supported; send the password"};
-    if (request.password().empty()) return PasswordHash{};
-    return hash_password(request.password());
+Result<PasswordHash> hash_in_base64(const std::string& encoded) {
+    std::string text(encoded.size(), '\0');
+    const int size = EVP_DecodeBlock(reinterpret_cast<unsigned char*>(text.data()),
+                                     reinterpret_cast<const unsigned char*>(encoded.data()),
+                                     static_cast<int>(encoded.size()));
+    const auto hash = size > 0 ? bolt::parse_password_hash(text.substr(0, text.find('\0'))) : std::nullopt;
+    if (hash && machine::is_bcrypt(*hash)) return *hash;
+    return Error{Code::invalid_argument,
+                 "hashedPassword: must be a bcrypt hash in base64, with a cost of at most " +
+                     std::to_string(wire::bcrypt_cost_max) + "; or send the password"};
 }
 
-// etcdctl names all keys by an empty prefix.
-Permission permission_of(const std::string& key, const std::string& range_end, Access access = Access::read) {
-    return {access, key.empty() && !range_end.empty() ? std::string(1, '\0') : key, range_end};
+// An empty password lets nobody in, so it is none.
+Result<PasswordHash> hash_of_password(const auto& request) {
+    if (!request.hashedpassword().empty()) return hash_in_base64(request.hashedpassword());
+    if (request.password().empty()) return PasswordHash{};
+    return hash_password(request.password());
 }
 
 }  // namespace
@@ -225,12 +235,8 @@ OrStatus<pb::PermissionsReply> get_role(const Caller& caller, const pb::RoleRang
             const Role* role = users.role(request.role());
             if (role == nullptr && is_of_root(users.auth) && users.has_role(request.role())) return reply;
             if (role == nullptr) return users.unless_hidden(errors::role_not_found);
-            for (const Permission& permission : role->permissions) {
-                pb::Permission& told = *reply.add_perm();
-                told.set_permtype(static_cast<pb::Permission::Type>(static_cast<int>(permission.access) - 1));
-                told.set_key(permission.key);
-                told.set_range_end(permission.range_end);
-            }
+            for (const Permission& permission : role->permissions)
+                *reply.add_perm() = message_of(permission);
             return reply;
         });
 }

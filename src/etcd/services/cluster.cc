@@ -57,6 +57,16 @@ OrStatus<pb::MembersReply> change_member(const Caller& caller, MemberChange chan
     return members_reply(*list, caller.gateway.options);
 }
 
+// etcd's rule: the voters that answer must be a majority even with one more voter, unless there is only one.
+bool can_spare_a_vote(const EndpointStatus& own) {
+    std::size_t voters = own.is_learner ? 0 : 1, answering = voters;
+    for (const PeerStatus& peer : own.peers) {
+        voters += peer.is_learner ? 0 : 1;
+        answering += peer.is_learner || peer.is_silent() ? 0 : 1;
+    }
+    return voters == 1 || answering > (voters + 1) / 2;
+}
+
 OrStatus<Member> find_member(const Caller& caller, NodeId id) {
     const Result<MemberList> list = caller.client.members();
     if (!list) return status_of(list.error());
@@ -86,6 +96,11 @@ OrStatus<pb::MemberAddReply> add_member(const Caller& caller, const pb::MemberAd
     if (request.islearner() &&
         std::ranges::count(before->members, true, &Member::learner) >= caller.gateway.options.learners_max)
         return errors::too_many_learners;
+    if (caller.gateway.options.sockets && caller.gateway.options.is_reconfiguration_strict) {
+        const Result<EndpointStatus> own = caller.client.status(caller.endpoints.front());
+        if (!own) return status_of(own.error());
+        if (!can_spare_a_vote(*own)) return errors::unhealthy;
+    }
     const NodeId id{random_seed() | 1};
     const auto added = change_member(caller, {.kind = MemberChangeKind::add,
                                               .member = id,

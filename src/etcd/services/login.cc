@@ -1,7 +1,11 @@
 // The method Authenticate. Only the hashing of the password takes a worker, so a login that a node delays for
 // too many wrong passwords holds up no other.
+#include <memory>
 #include <string>
 
+#include <crypt.h>
+
+#include "bolt/etcd/passwords.h"
 #include "client/extensions.h"
 #include "etcd/rpc/errors.h"
 #include "etcd/services/services.h"
@@ -30,9 +34,24 @@ void send_proof(Call& call, const std::string& name, const std::string& proof) {
     });
 }
 
-void compute_proof(Call& call, const pb::User& user, const PasswordHash& recipe) {
-    const auto compute = [password = user.password(), recipe](const Caller&) -> OrStatus<std::string> {
-        const Result<std::string> proof = client::proof_of(password, recipe);
+// Go's bcrypt reads 72 bytes of a password, and computes the variant 2b whatever the hash says.
+OrStatus<std::string> bcrypt_proof_of(const std::string& password, const wire::LoginReply& asked) {
+    constexpr std::size_t password_bytes_max = 72;
+    if (password.find('\0') != password.npos) return errors::wrong_password;
+    const std::string setting = bolt::bcrypt_setting('b', asked.bcrypt_cost, asked.recipe.salt);
+    const auto scratch = std::make_unique<crypt_data>();
+    const char* hash = crypt_rn(password.substr(0, password_bytes_max).c_str(), setting.c_str(),
+                                scratch.get(), sizeof(crypt_data));
+    if (hash == nullptr)
+        return Status{GrpcCode::internal,
+                      "this system's libcrypt has no bcrypt; set the user's password again"};
+    return std::string(hash).substr(setting.size());
+}
+
+void compute_proof(Call& call, const pb::User& user, const wire::LoginReply& asked) {
+    const auto compute = [password = user.password(), asked](const Caller&) -> OrStatus<std::string> {
+        if (asked.bcrypt_cost != 0) return bcrypt_proof_of(password, asked);
+        const Result<std::string> proof = client::proof_of(password, asked.recipe);
         if (!proof) return status_of(proof.error());
         return *proof;
     };
@@ -48,9 +67,8 @@ void authenticate(Call& call, pb::User& request) {
         if (!auth) return call.fail(auth.error());
         if (!auth->state.is_enabled) return call.finish(errors::auth_is_off);
         if (user.password().empty()) return call.finish(errors::wrong_password);
-        ask_to_log_in(call, {user.name()}, [&call, user](const wire::LoginReply& asked) {
-            compute_proof(call, user, asked.recipe);
-        });
+        ask_to_log_in(call, {user.name()},
+                      [&call, user](const wire::LoginReply& asked) { compute_proof(call, user, asked); });
     });
     client::auth_async(call.gateway().client, {}, done);
 }

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <map>
 #include <memory>
+#include <utility>
 #include <vector>
 
 #include "client/extensions.h"
@@ -43,6 +44,7 @@ void ask_own_node(Call& call, Client& client, Use use) {
                               call.on_result([&call, &cluster, use](Result<wire::NodeStatus>& status) {
                                   if (!status) return call.fail(status.error());
                                   cluster.note(*status);
+                                  status->alarms = call.gateway().alarms_with(std::move(status->alarms));
                                   use(*status);
                               }));
 }
@@ -59,8 +61,10 @@ struct AlarmList {
                 member.id == gateway.cluster.header().node && gateway.cluster.own_status() != nullptr;
             client::status_async(
                 gateway.client, is_own ? gateway.cluster.own_endpoint() : member.client_url, patience,
-                list->call.on_result([list, node = member.id](const Result<EndpointStatus>& status) {
-                    if (status && status->header.node == node) list->by_node[node] = status->alarms;
+                list->call.on_result([list, is_own, node = member.id](const Result<EndpointStatus>& status) {
+                    if (status && status->header.node == node)
+                        list->by_node[node] =
+                            is_own ? list->call.gateway().alarms_with(status->alarms) : status->alarms;
                     if (--list->unanswered == 0) list->answer();
                 }));
         }
@@ -139,13 +143,18 @@ void hash(Call& call, pb::AtRevision& request) {
                  });
 }
 
-// An alarm goes with its cause, so there is never one that DEACTIVATE could report as taken away.
+// A node's alarm goes with its cause, so DEACTIVATE only ends that of this kvetcd's own quota.
 void alarm(Call& call, pb::AlarmRequest& request) {
     if (request.action() != pb::AlarmRequest::GET)
         return call.authorize("Maintenance/Alarm:change", [&call, action = request.action()] {
             if (action == pb::AlarmRequest::ACTIVATE)
                 return call.finish({GrpcCode::unimplemented, "only a node raises an alarm"});
-            call.answer(pb::AlarmsReply{});
+            pb::AlarmsReply ended;
+            if (std::exchange(call.gateway().refused_bytes, 0) > 0) {
+                ended.add_alarms()->set_memberid(call.gateway().cluster.header().node.value);
+                ended.mutable_alarms(0)->set_alarm(pb::Alarm::NOSPACE);
+            }
+            call.answer(ended);
         });
     const auto list = std::make_shared<AlarmList>(AlarmList{call, request.alarm()});
     if (call.gateway().options.sockets)

@@ -190,6 +190,14 @@ pb::KeyValue message_of(KeyValue& kv) {
     return message;
 }
 
+pb::Permission message_of(const Permission& permission) {
+    pb::Permission message;
+    message.set_permtype(static_cast<pb::Permission::Type>(static_cast<int>(permission.access) - 1));
+    message.set_key(permission.key);
+    message.set_range_end(permission.range_end);
+    return message;
+}
+
 pb::RangeReply reply_of(GetResult& result) {
     auto reply = reply_at<pb::RangeReply>(result.header.revision);
     for (KeyValue& kv : result.kvs)

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <optional>
 
+#include <kvbus/auth.h>
 #include <kvbus/operations.h>
 
 #include "etcd/etcd.pb.h"
@@ -37,6 +38,7 @@ template <class Tag>
 
 // Their headers have the revision alone.
 [[nodiscard]] pb::KeyValue message_of(KeyValue& kv);
+[[nodiscard]] pb::Permission message_of(const Permission& permission);
 [[nodiscard]] pb::RangeReply reply_of(GetResult& result);
 [[nodiscard]] pb::PutReply reply_of(PutResult& result);
 [[nodiscard]] pb::DeleteReply reply_of(RemoveResult& result);

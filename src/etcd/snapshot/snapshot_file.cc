@@ -16,6 +16,7 @@
 #include "base/overloaded.h"
 #include "bolt/writer.h"
 #include "etcd/services/translation.h"
+#include "etcd/snapshot/user_buckets.h"
 #include "wire/backup.h"
 #include "wire/big_endian.h"
 #include "wire/image_parts.h"
@@ -50,6 +51,7 @@ struct StoreContents {
     std::vector<machine::Record> records;
     std::map<LeaseId, std::int64_t> leases;                      // with their seconds
     std::map<std::string_view, machine::ClusterTime> deadlines;  // of keys without a lease
+    AuthState users;
 
     Result<void> read(std::string_view backup) {
         ViewBuffer buffer(backup);
@@ -77,7 +79,9 @@ struct StoreContents {
             },
             [&](const wire::ImageChange& change) { records.push_back(change.record); },
             [&](const wire::ImageLease& lease) { leases[lease.lease] = whole_seconds(lease.ttl); },
-            [&](const wire::ImageDeadline& key) { deadlines[key.key] = key.deadline; }, [](const auto&) {}};
+            [&](const wire::ImageAuth& auth) { users = auth.state; },
+            [&](const wire::ImageDeadline& key) { deadlines[key.key] = key.deadline; },
+            [](const auto&) {}};
         return wire::for_each_image_part(section, chunk, [&](const auto& part) {
             keep(part);
             return Result<void>{};
@@ -124,10 +128,11 @@ std::vector<bolt::Bucket> buckets_of(const StoreContents& contents) {
     for (const char* name : {"finishedCompactRev", "scheduledCompactRev"})
         if (contents.header.compacted) meta.push_back({name, revision_key(contents.header.compacted, 0)});
     const auto record = [&contents](std::size_t number) { return item_of_record(contents.records, number); };
+    UserBuckets users = user_buckets_of(contents.users);
     return {{"alarm"},
-            {"auth"},
-            {"authRoles"},
-            {"authUsers"},
+            bucket_of("auth", std::move(users.auth)),
+            bucket_of("authRoles", std::move(users.roles)),
+            bucket_of("authUsers", std::move(users.users)),
             {"cluster"},
             {"key", contents.records.size(), record},
             bucket_of("lease", std::move(leases)),
@@ -161,6 +166,10 @@ Result<SnapshotFile> SnapshotFile::of(std::string_view backup) {
 
 Revision SnapshotFile::revision() const {
     return state_->contents.header.revision;
+}
+
+const AuthState& SnapshotFile::users() const {
+    return state_->contents.users;
 }
 
 std::uint64_t SnapshotFile::bytes_left() const {

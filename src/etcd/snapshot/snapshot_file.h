@@ -1,5 +1,5 @@
 // A backup of kvbus as a snapshot of etcd: a bbolt file, and behind it its SHA-256. It has the keys with
-// their past, and the leases; no users and no members. Pure.
+// their MVCC history, the leases, and the users and roles; no members. Pure.
 #pragma once
 
 #include <cstddef>
@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include <kvbus/auth.h>
 #include <kvbus/error.h>
 #include <kvbus/types.h>
 
@@ -21,6 +22,7 @@ class SnapshotFile {
     ~SnapshotFile();
 
     [[nodiscard]] Revision revision() const;
+    [[nodiscard]] const AuthState& users() const;
     [[nodiscard]] std::uint64_t bytes_left() const;  // without the hash
     // About so many bytes. The hash comes alone, as etcd sends it; after it there is nothing.
     [[nodiscard]] std::string next(std::size_t bytes);

@@ -17,6 +17,7 @@
 #include "etcd/services/services.h"
 #include "etcd/services/translation.h"
 #include "etcd/snapshot/snapshot_file.h"
+#include "etcd/snapshot/user_buckets.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -63,6 +64,9 @@ class SnapshotSource {
         if (failure) return failure;
         Result<SnapshotFile> file = SnapshotFile::of(backup_);
         if (!file) return status_of(file.error());
+        if (const std::size_t count = passwords_foreign_to_etcd(file->users()); count > 0)
+            log_info("this snapshot has " + std::to_string(count) +
+                     " passwords that only kvbus can check; before restoring it into etcd, see MIGRATION.md");
         file_.emplace(std::move(*file));
         return std::nullopt;
     }

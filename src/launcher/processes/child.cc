@@ -10,7 +10,7 @@
 #include <sys/wait.h>
 
 #include "base/own_program.h"
-#include "launcher/descriptor.h"
+#include "net/descriptor.h"
 
 namespace kvbus::launcher {
 namespace {

@@ -12,6 +12,7 @@
 #include <systemd/sd-daemon.h>
 
 #include "base/log.h"
+#include "process/exit_removed.h"
 
 namespace kvbus::launcher {
 namespace {
@@ -104,7 +105,8 @@ void Supervisor::reap() {
         // A program that has only just started has no handler for SIGTERM yet.
         const bool has_obeyed =
             part.is_told_to_stop && (status == 0 || (WIFSIGNALED(status) && WTERMSIG(status) == SIGTERM));
-        if (!has_obeyed && failure_ == 0) {
+        const bool was_removed = &part == &node_ && status == W_EXITCODE(exit_removed, 0);
+        if (!has_obeyed && !was_removed && failure_ == 0) {
             log_error(part.child.name + " " + ending_of(status) + ", so this member stops");
             failure_ = status == 0 ? W_EXITCODE(1, 0) : status;
         }

@@ -11,8 +11,8 @@
 
 #include <kvbus/error.h>
 
-#include "launcher/descriptor.h"
 #include "launcher/processes/child.h"
+#include "net/descriptor.h"
 #include "process/signals.h"
 
 namespace kvbus::launcher {

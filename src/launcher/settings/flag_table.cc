@@ -22,7 +22,7 @@ constexpr FlagGroup groups[] = {
     {Effect::mapped, ordinary, "initial-advertise-peer-urls",
      "for the first start; a member has one peer URL, the first in alphabetical order"},
     {Effect::mapped, ordinary, "initial-cluster initial-cluster-state initial-cluster-token",
-     "for the first start"},
+     "for the first start. The state migration is as new, and keeps the client ports closed until a live migration has finished"},
     {Effect::mapped, ordinary, "force-new-cluster?",
      "the cluster gets a new id, and the former data stays in the subdirectory kvbus.former"},
     {Effect::mapped, ordinary,

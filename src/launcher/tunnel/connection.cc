@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/clock.h"
-#include "launcher/tunnel/sockets.h"
+#include "net/sockets.h"
 
 namespace kvbus::launcher {
 namespace {
@@ -57,7 +57,7 @@ Result<void> Connector::greet(Stream& peer, std::string_view socket) {
 
 void Connector::carry_in(Descriptor from_peer, const std::function<void()>& on_settled) {
     tune_for_peer(from_peer);
-    const std::string address = remote_address_of(from_peer);
+    const std::string address = remote_address_of(from_peer.fd());
     Stream peer{std::move(from_peer)};
     const etcd::TlsContext context = tls_ ? tls_->context(false) : nullptr;
     if (context) peer.tls.emplace(context, peer.socket.fd());

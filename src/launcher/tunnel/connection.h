@@ -14,9 +14,9 @@
 #include <string>
 
 #include "base/log.h"
-#include "launcher/descriptor.h"
 #include "launcher/tunnel/peer_tls.h"
 #include "launcher/tunnel/relay.h"
+#include "net/descriptor.h"
 #include "wire/local/socket_directory.h"
 
 namespace kvbus::launcher {

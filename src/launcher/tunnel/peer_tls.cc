@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
-#include "launcher/tunnel/sockets.h"
+#include "net/sockets.h"
 
 namespace kvbus::launcher {
 namespace {

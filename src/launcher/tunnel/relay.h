@@ -10,7 +10,7 @@
 
 #include "base/time.h"
 #include "etcd/http/tls.h"
-#include "launcher/descriptor.h"
+#include "net/descriptor.h"
 
 namespace kvbus::launcher {
 

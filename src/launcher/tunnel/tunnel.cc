@@ -15,7 +15,7 @@
 #include "base/wake.h"
 #include "http/listener.h"
 #include "launcher/tunnel/connection.h"
-#include "launcher/tunnel/sockets.h"
+#include "net/sockets.h"
 #include "wire/limits.h"
 
 namespace kvbus::launcher {

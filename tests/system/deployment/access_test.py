@@ -3,8 +3,10 @@ import http.client
 import json
 import re
 import signal
+import subprocess
 
 from deployment.fixture import ROOT_KEY, DeploymentCase
+from etcd_api.fixture import b64
 from etcd_api.grpc_client import PATHS, TYPES, as_dict
 from harness.cluster import PATIENCE, wait_for
 
@@ -98,6 +100,9 @@ class Access(DeploymentCase):
         self.assertIn("no password user", root.attempt("UserChangePassword", name="system:apiserver", password="pw"))
         self.assertIn("authentication failed", root.attempt("Authenticate", name="system:apiserver", password="pw"))
         self.assertIn("send the password", root.attempt("UserChangePassword", name="root", hashedPassword="JDJh"))
+        hashed = subprocess.run(["perl", "-e", "print crypt('new', '$2b$04$' . 'u' x 22)"], capture_output=True, check=True).stdout
+        root.UserAdd(name="hashed", hashedPassword=b64(hashed))
+        self.assertIn("token", root.Authenticate(name="hashed", password="new"))
         self.assertIn("control character", root.attempt("UserAdd", name="a\u009b"))
 
     def test_tokens_are_ignored_while_authentication_is_off_and_end_when_it_is_enabled(self):

@@ -80,8 +80,14 @@ class Keys(EtcdCase):
         for path, body in {"kv/put": second, "kv/txn": {"failure": [{"request_txn": {"success": [{"request_put": second}]}}]}}.items():
             self.assertEqual(self.refusal(path, body), (429, 8, "etcdserver: mvcc: database space exceeded"))
         wait_for(lambda: "(quota-backend-bytes); remove keys and compact" in self.log("n1.etcd"), self.logs)
+        def alarms(action="GET"):
+            return [alarm["alarm"] for alarm in self.call("maintenance/alarm", {"action": action}).get("alarms", [])]
+        self.assertEqual((alarms(), alarms("DEACTIVATE"), alarms()), (["NOSPACE"], ["NOSPACE"], []))
+        self.refusal("kv/put", second)
+        self.assertIn("alarm:NOSPACE", self.call("maintenance/status", {})["errors"][0])
         removal = self.call("kv/txn", {"success": [{"request_delete_range": {"key": b64("a")}}]})
         self.call("kv/compaction", {"revision": removal["header"]["revision"]})
+        wait_for(lambda: not alarms(), self.logs)
         wait_for(lambda: self.open("kv/put", second).status == 200, self.logs)
 
     def test_numbers_below_zero(self):

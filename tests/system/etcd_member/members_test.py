@@ -13,6 +13,9 @@ class Members(MemberCase):
         printed = self.ctl("m1", f"member add {name} --peer-urls {self.peer_url(name)} {' '.join(options)}")
         return ["env", *(line.replace('"', "") for line in printed.splitlines() if line.startswith("ETCD_"))]
 
+    def peers_of(self, name):
+        return json.loads(self.sh(f"kvctl --endpoints ipc://{self.dir}/{name}.etcd/kvbus.run/root endpoint status -w json"))[0]["Status"]["peers"]
+
     def test_a_majority_bootstraps_with_all_features_and_restarts_without_the_initial_flags(self):
         self.bootstrap(["m1", "m2"], absent=["m3"])
         self.assertEqual([self.page(name, "/readyz")[0] for name in ("m1", "m2")], [200, 200])
@@ -45,8 +48,14 @@ class Members(MemberCase):
         self.run_member("m3", prefix=self.add("m3"))
         wait_for(lambda: "isLearner" not in self.members("m1")["m3"], self.logs)
         self.ctl("m1", f"member remove {number}")
-        self.assertNotEqual(member.wait(PATIENCE), 0)
+        self.assertEqual(member.wait(PATIENCE), 0)
+        self.assertIn("was removed from its cluster", self.log("m2"))
         self.put("key", "new", node="m3")
+
+    def test_no_member_is_added_while_the_quorum_has_no_spare_vote(self):
+        self.bootstrap(["m1", "m2"], absent=["m3"])
+        wait_for(lambda: any(peer["silence_ms"] > 3000 for peer in self.peers_of("m1")), self.logs)
+        self.ctl_fails("m1", f"member add m4 --learner --peer-urls {self.peer_url('m4')}", "unhealthy cluster")
 
     def test_only_member_update_moves_a_member(self):
         names = ["m1", "m2", "m3"]

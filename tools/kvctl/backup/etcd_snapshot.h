@@ -17,7 +17,7 @@ struct ConvertedSnapshot {
     ImageSource image;      // reads the snapshot's bytes, which outlive it
     bool had_hash = false;  // false: a copy of member/snap/db
     std::uint64_t leases = 0;
-    std::uint64_t users = 0;  // that are left out: their passwords are hashed in another way
+    AuthState users{};
 };
 
 struct ConversionOptions {
@@ -26,10 +26,11 @@ struct ConversionOptions {
         [](auto...) {};
     // About the memory for the keys that are checked together. Above 0; the result does not depend on it.
     std::uint64_t partition_bytes = 256 << 20;
+    bool with_users = true;
 };
 
 // Also takes the file member/snap/db of an etcd that is stopped.
-// Errors: damaged; unsupported (a key or a value is longer than kvbus takes).
+// Errors: damaged; unsupported (kvbus cannot take a key, a value, a user or a role).
 [[nodiscard]] Result<ConvertedSnapshot> convert_etcd_snapshot(std::string_view bytes,
                                                               const ConversionOptions& options = {});
 

@@ -10,7 +10,7 @@
 
 #include <kvbus/error.h>
 
-namespace kvbus::launcher {
+namespace kvbus {
 
 class Descriptor {
   public:
@@ -36,4 +36,4 @@ class Descriptor {
     return {Code::io, "cannot " + doing + ": " + std::generic_category().message(errno)};
 }
 
-}  // namespace kvbus::launcher
+}  // namespace kvbus

@@ -8,13 +8,13 @@
 
 #include "wire/snapshot.h"
 
-namespace kvbus::kvctl {
+namespace kvbus::bolt {
 
 // A key of the bucket "key", or a compacted revision in "meta".
-[[nodiscard]] Result<Revision> decode_etcd_revision(std::string_view place);
+[[nodiscard]] Result<Revision> decode_revision(std::string_view place);
 
 // An item of the bucket "key", with views into it. Errors: also unsupported (it is too long for kvbus).
-[[nodiscard]] Result<machine::Record> decode_etcd_change(std::string_view place, std::string_view message);
+[[nodiscard]] Result<machine::Record> decode_change(std::string_view place, std::string_view message);
 
 struct EtcdLease {
     LeaseId id;
@@ -22,6 +22,6 @@ struct EtcdLease {
     machine::ClusterTime deadline{};
 };
 // A value of the bucket "lease".
-[[nodiscard]] Result<EtcdLease> decode_etcd_lease(std::string_view message);
+[[nodiscard]] Result<EtcdLease> decode_lease(std::string_view message);
 
-}  // namespace kvbus::kvctl
+}  // namespace kvbus::bolt

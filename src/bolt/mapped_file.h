@@ -4,11 +4,12 @@
 #include <string>
 #include <string_view>
 
-namespace kvbus::kvctl {
+namespace kvbus::bolt {
 
 class MappedFile {
   public:
     explicit MappedFile(const std::string& path);
+    explicit MappedFile(int fd);  // which stays the caller's
     MappedFile(const MappedFile&) = delete;
     MappedFile& operator=(const MappedFile&) = delete;
     ~MappedFile();
@@ -20,4 +21,4 @@ class MappedFile {
     std::string_view bytes_;
 };
 
-}  // namespace kvbus::kvctl
+}  // namespace kvbus::bolt

@@ -1,4 +1,4 @@
-// The sockets of the tunnel, which never block once they exist, and its name look-ups, which do. Any thread.
+// Sockets, which never block once they exist, and name look-ups, which do. Any thread.
 #pragma once
 
 #include <string>
@@ -6,10 +6,10 @@
 
 #include <kvbus/error.h>
 
-#include "launcher/descriptor.h"
+#include "net/descriptor.h"
 #include "wire/tcp_url.h"
 
-namespace kvbus::launcher {
+namespace kvbus {
 
 // Errors of all: io.
 [[nodiscard]] Result<Descriptor> bind_unix(const std::string& path,
@@ -21,8 +21,8 @@ namespace kvbus::launcher {
 void tune_for_peer(const Descriptor& socket);
 
 // Numeric addresses. Empty: there is none.
-[[nodiscard]] std::string remote_address_of(const Descriptor& socket);
+[[nodiscard]] std::string remote_address_of(int socket);
 [[nodiscard]] std::vector<std::string> addresses_of(const std::string& host);
 [[nodiscard]] std::string reverse_name_of(const std::string& address);
 
-}  // namespace kvbus::launcher
+}  // namespace kvbus

@@ -1,64 +1,27 @@
-#include "kvctl/backup/etcd_records.h"
+#include "bolt/etcd/records.h"
 
 #include <algorithm>
-#include <array>
-#include <optional>
 #include <string>
 
+#include "bolt/etcd/protobuf.h"
 #include "wire/big_endian.h"
 #include "wire/limits.h"
 
-namespace kvbus::kvctl {
+namespace kvbus::bolt {
 namespace {
 
 constexpr std::size_t revision_key_bytes = 17;  // the revision, '_', the place in it; then 't' for a removal
 
-Error damaged_record() {
-    return {Code::damaged, "a record of the snapshot makes no sense; save it again"};
-}
-
-// The first fields of a protobuf message that has numbers and bytes only, as etcd's records do.
-struct ProtobufFields {
-    std::array<std::uint64_t, 7> numbers{};
-    std::array<std::string_view, 7> bytes{};
-};
-
-std::optional<std::uint64_t> take_varint(std::string_view& rest) {
-    std::uint64_t number = 0;
-    for (int shift = 0; shift < 64 && !rest.empty(); shift += 7) {
-        const auto byte = static_cast<unsigned char>(rest.front());
-        rest.remove_prefix(1);
-        number |= std::uint64_t{byte & 0x7fU} << shift;
-        if (byte < 0x80) return number;
-    }
-    return std::nullopt;
-}
-
-Result<ProtobufFields> fields_in(std::string_view rest) {
-    ProtobufFields fields;
-    while (!rest.empty()) {
-        const auto tag = take_varint(rest), number = take_varint(rest);
-        if (!tag || !number || (*tag % 8 != 0 && (*tag % 8 != 2 || *number > rest.size())))
-            return damaged_record();
-        const std::string_view bytes = rest.substr(0, *tag % 8 == 2 ? *number : 0);
-        rest.remove_prefix(bytes.size());
-        if (*tag / 8 >= fields.numbers.size()) continue;
-        fields.numbers[*tag / 8] = *number;
-        fields.bytes[*tag / 8] = bytes;
-    }
-    return fields;
-}
-
 }  // namespace
 
-Result<Revision> decode_etcd_revision(std::string_view place) {
+Result<Revision> decode_revision(std::string_view place) {
     if (place.size() < revision_key_bytes) return damaged_record();
     return Revision{wire::load_big_endian<std::uint64_t>(place.data())};
 }
 
-Result<machine::Record> decode_etcd_change(std::string_view place, std::string_view message) {
+Result<machine::Record> decode_change(std::string_view place, std::string_view message) {
     const Result<ProtobufFields> fields = fields_in(message);
-    const Result<Revision> revision = decode_etcd_revision(place);
+    const Result<Revision> revision = decode_revision(place);
     if (!fields || !revision) return damaged_record();
     machine::Record record{.key = fields->bytes[1], .mod_revision = *revision};
     if (record.key.size() > wire::limits::key_bytes_max ||
@@ -76,7 +39,7 @@ Result<machine::Record> decode_etcd_change(std::string_view place, std::string_v
 }
 
 // As at a start of etcd, a lease has its whole time again, unless etcd has noted what was left.
-Result<EtcdLease> decode_etcd_lease(std::string_view message) {
+Result<EtcdLease> decode_lease(std::string_view message) {
     const auto time_of = [](std::uint64_t seconds) {
         return std::chrono::seconds{std::min<std::uint64_t>(seconds, wire::limits::ttl_ms_max / 1000)};
     };
@@ -86,4 +49,4 @@ Result<EtcdLease> decode_etcd_lease(std::string_view message) {
     return EtcdLease{LeaseId{fields->numbers[1]}, time_of(ttl), time_of(left != 0 ? left : ttl)};
 }
 
-}  // namespace kvbus::kvctl
+}  // namespace kvbus::bolt

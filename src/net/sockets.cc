@@ -1,4 +1,4 @@
-#include "launcher/tunnel/sockets.h"
+#include "net/sockets.h"
 
 #include <array>
 #include <memory>
@@ -12,7 +12,7 @@
 
 #include "wire/local/socket_directory.h"
 
-namespace kvbus::launcher {
+namespace kvbus {
 namespace {
 
 constexpr int socket_flags = SOCK_NONBLOCK | SOCK_CLOEXEC;
@@ -96,11 +96,11 @@ void tune_for_peer(const Descriptor& socket) {
         setsockopt(socket.fd(), level, name, &value, sizeof value);
 }
 
-std::string remote_address_of(const Descriptor& socket) {
+std::string remote_address_of(int socket) {
     sockaddr_storage address{};
     socklen_t size = sizeof address;
     auto* const any = reinterpret_cast<sockaddr*>(&address);
-    return getpeername(socket.fd(), any, &size) == 0 ? host_text(any, size, NI_NUMERICHOST) : "";
+    return getpeername(socket, any, &size) == 0 ? host_text(any, size, NI_NUMERICHOST) : "";
 }
 
 std::vector<std::string> addresses_of(const std::string& host) {
@@ -116,4 +116,4 @@ std::string reverse_name_of(const std::string& address) {
     return found ? host_text(found->ai_addr, found->ai_addrlen, NI_NAMEREQD) : "";
 }
 
-}  // namespace kvbus::launcher
+}  // namespace kvbus

@@ -1,0 +1,56 @@
+#include "bolt/etcd/protobuf.h"
+
+namespace kvbus::bolt {
+namespace {
+
+struct Field {
+    std::uint64_t id;
+    std::uint64_t number;
+    std::string_view bytes;
+};
+
+std::optional<std::uint64_t> take_varint(std::string_view& rest) {
+    std::uint64_t number = 0;
+    for (int shift = 0; shift < 64 && !rest.empty(); shift += 7) {
+        const auto byte = static_cast<unsigned char>(rest.front());
+        rest.remove_prefix(1);
+        number |= std::uint64_t{byte & 0x7fU} << shift;
+        if (byte < 0x80) return number;
+    }
+    return std::nullopt;
+}
+
+std::optional<Field> take_field(std::string_view& rest) {
+    const auto tag = take_varint(rest), number = take_varint(rest);
+    if (!tag || !number || (*tag % 8 != 0 && (*tag % 8 != 2 || *number > rest.size()))) return std::nullopt;
+    const std::string_view bytes = rest.substr(0, *tag % 8 == 2 ? *number : 0);
+    rest.remove_prefix(bytes.size());
+    return Field{*tag / 8, *number, bytes};
+}
+
+}  // namespace
+
+Error damaged_record() {
+    return {Code::damaged, "a record of the snapshot makes no sense; save it again"};
+}
+
+Result<ProtobufFields> fields_in(std::string_view message) {
+    ProtobufFields fields;
+    while (!message.empty()) {
+        const std::optional<Field> field = take_field(message);
+        if (!field) return damaged_record();
+        if (field->id >= fields.numbers.size()) continue;
+        fields.numbers[field->id] = field->number;
+        fields.bytes[field->id] = field->bytes;
+    }
+    return fields;
+}
+
+std::vector<std::string_view> repeated_in(std::string_view message, std::uint64_t field) {
+    std::vector<std::string_view> values;
+    while (const std::optional<Field> next = take_field(message))
+        if (next->id == field) values.push_back(next->bytes);
+    return values;
+}
+
+}  // namespace kvbus::bolt

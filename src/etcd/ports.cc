@@ -1,0 +1,70 @@
+#include "etcd/ports.h"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "base/clock.h"
+#include "base/version.h"
+
+namespace kvbus::etcd {
+
+Ports::Ports(const Options& options, std::function<void(int fd)> on_open) : on_open_(std::move(on_open)) {
+    for (const EtcdUrl& url : options.listen)
+        ports_.push_back({url, false});
+    for (const EtcdUrl& url : options.listen_metrics)
+        ports_.push_back({url, true});
+}
+
+Result<void> Ports::update(bool is_migrating) {
+    if (is_migrating && !is_migrating_) {
+        log_info("kvetcd keeps its client ports closed until kvbus-migrate has finished the cutover");
+        has_migrated_ = true;
+        has_logged_urls_ = false;
+    }
+    is_migrating_ = is_migrating;
+    bool serves = !is_migrating && !ports_.empty();
+    for (Port& port : ports_) {
+        if (is_migrating && !port.is_monitoring) {
+            port.listener.reset();
+        } else if (const Result<void> opened = open(port); !opened) {
+            if (!has_migrated_ || opened.error().code != Code::in_use) return opened;
+            serves = serves && port.is_monitoring;
+            if (!is_migrating && in_use_gate_.pass(monotonic_now()))
+                log_warn("kvetcd waits until " + text_of(port.url) +
+                         " is free; stop the etcd that listens there");
+        }
+    }
+    if (serves && !std::exchange(has_logged_urls_, true)) log_urls();
+    return {};
+}
+
+Result<void> Ports::open(Port& port) {
+    if (port.listener) return {};
+    auto listener = http::Listener::open(port.url.address,
+                                         port.is_monitoring ? "listen-metrics-urls" : "listen-client-urls");
+    if (!listener) return listener.error();
+    std::ranges::for_each(port.listener.emplace(std::move(*listener)).fds(), on_open_);
+    return {};
+}
+
+void Ports::log_urls() const {
+    std::string clients, metrics;
+    for (const Port& port : ports_)
+        (port.is_monitoring ? metrics : clients) += " " + text_of(port.url);
+    log_info("kvetcd " KVBUS_VERSION " serves etcd's clients at" + clients +
+             (metrics.empty() ? "" : ", and metrics at" + metrics));
+}
+
+const Port* Ports::find(int fd) const {
+    for (const Port& port : ports_)
+        if (port.listener && std::ranges::count(port.listener->fds(), fd) > 0) return &port;
+    return nullptr;
+}
+
+void Ports::for_each_socket(const std::function<void(int fd)>& visit) const {
+    for (const Port& port : ports_)
+        if (port.listener) std::ranges::for_each(port.listener->fds(), visit);
+}
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,196 @@
+#include "migration/cutover.h"
+
+#include <fmt/format.h>
+
+#include "base/clock.h"
+#include "base/log.h"
+#include "bolt/etcd/users.h"
+#include "migration/comparison.h"
+#include "migration/fence.h"
+#include "migration/interruption.h"
+#include "migration/leases.h"
+#include "migration/snapshot/download.h"
+#include "migration/stopping.h"
+#include "migration/users.h"
+
+namespace kvbus::migration {
+namespace {
+
+// The round under the fence has less to do than the one before it, which must have taken at most this long.
+constexpr Duration last_round_max = std::chrono::seconds{1};
+constexpr int rounds_max = 30;
+constexpr int lift_attempts = 5;
+
+// It changes with each change of users or roles. etcd 3.4 does not tell it.
+Result<std::uint64_t> auth_revision_of(Source& source) {
+    const auto status = source.call<pb::AuthStatusReply>("Auth/AuthStatus", pb::Empty());
+    if (status) return status->authrevision() * 2 + (status->enabled() ? 1 : 0);
+    return status.error().code == Code::unsupported ? Result<std::uint64_t>(0) : status.error();
+}
+
+// Only a snapshot has the passwords.
+Result<AuthState> users_of(Source& source) {
+    const auto users = source.call<pb::UsersReply>("Auth/UserList", pb::Empty());
+    if (!users) return users.error();
+    const auto roles = source.call<pb::RolesReply>("Auth/RoleList", pb::Empty());
+    if (!roles) return roles.error();
+    if (users->users().empty() && roles->roles().empty()) return AuthState{};
+    const Result<Snapshot> snapshot = download_snapshot(source);
+    if (!snapshot) return snapshot.error();
+    return bolt::read_users(snapshot->contents.file);
+}
+
+class Cutover {
+  public:
+    Cutover(const Options& options, Source& source, Target& target, Follower& follower)
+        : options_(options), source_(source), target_(target), follower_(follower) {}
+
+    Result<void> run() {
+        if (Result<void> prepared = prepare(); !prepared) return prepared;
+        Result<EtcdStop> stop = EtcdStop::prepare(options_, source_);
+        if (!stop) return stop.error();
+        if (Result<void> converged = converge(); !converged) return converged;
+
+        log_info("blocking writes in etcd; if this command is killed now, run it again");
+        const Instant fenced = monotonic_now();
+        Result<void> done = raise_fence(source_, fence_);
+        if (done) done = verify();
+        if (done) done = stop->await(target_.revision());
+        if (!done) return undo(done.error());
+        if (Result<void> opened = open_kvbus(options_, target_, source_.cluster()); !opened) return opened;
+        log_info(fmt::format("writes were blocked for {} ms", to_milliseconds(monotonic_now() - fenced)));
+        stop->await_command();
+        return {};
+    }
+
+  private:
+    // All that takes time in proportion to the data happens while etcd serves.
+    Result<void> prepare() {
+        const Result<std::uint64_t> auth_revision = auth_revision_of(source_);
+        if (!auth_revision) return auth_revision.error();
+        auth_revision_ = *auth_revision;
+        const Result<AuthState> users = users_of(source_);
+        if (!users) return users.error();
+        if (users->is_enabled && options_.stop_command.empty())
+            return Error{
+                Code::invalid_argument,
+                "etcd has authentication on, so the cutover needs --stop-etcd: while its writes are blocked, "
+                "etcd 3.5 lets any client change users, and that time must be short"};
+        Result<void> done = copy_users(target_, *users);
+        if (done) done = catch_up();
+        if (!done) return done;
+        log_info(fmt::format("comparing all keys at revision {}", target_.revision().value));
+        (void)follower_.take_touched();
+        return compare_all_keys(source_, target_);
+    }
+
+    Result<void> converge() {
+        for (int round = 0; round < rounds_max; ++round) {
+            const Instant begun = monotonic_now();
+            if (Result<void> done = compare_changes(); !done) return done;
+            if (monotonic_now() - begun > last_round_max) continue;
+            Result<void> same = check_users();
+            if (!same && same.error().code == Code::compare_failed)
+                return Error{Code::unavailable, same.error().message};
+            return same;
+        }
+        return Error{Code::internal, "etcd changes too fast for a short cutover; try again under less load"};
+    }
+
+    Result<void> catch_up() {
+        const Result<Revision> revision = source_.revision();
+        return revision ? follower_.catch_up(*revision) : revision.error();
+    }
+
+    Result<void> compare_changes() {
+        if (Result<void> caught_up = catch_up(); !caught_up) return caught_up;
+        const Touched touched = follower_.take_touched();
+        if (Result<void> copied = leases_.copy(touched.leases); !copied) return copied;
+        return compare_keys(source_, target_, touched.keys);
+    }
+
+    Result<void> check_users() {
+        const Result<std::uint64_t> now = auth_revision_of(source_);
+        if (!now) return now.error();
+        if (*now == auth_revision_) return {};
+        return Error{Code::compare_failed, "etcd's users or roles have changed during the cutover"};
+    }
+
+    Result<void> verify() {
+        if (Result<void> same = compare_changes(); !same) return same;
+        const Result<std::uint64_t> keys = compare_counts(source_, target_);
+        if (!keys) return keys.error();
+        const Result<std::size_t> leases = leases_.compare();
+        if (!leases) return leases.error();
+        Result<void> done = check_users();
+        if (done) done = check_writes_are_blocked(source_);
+        if (!done) return done;
+        const Result<Revision> revision = source_.revision();
+        if (!revision) return revision.error();
+        if (*revision != target_.revision())
+            return Error{Code::compare_failed,
+                         "etcd has taken a write during the cutover; does a job disarm its alarms?"};
+        if (done = target_.verify(); !done) return done;
+        log_info(fmt::format("etcd and kvbus are equal at revision {}: {} keys and {} leases",
+                             revision->value, *keys, *leases));
+        return {};
+    }
+
+    // The copy must not count as verified once etcd takes writes, and may while etcd cannot be reached.
+    Error undo(const Error& cause) {
+        for (int attempt = 0; attempt < lift_attempts; ++attempt) {
+            Result<Source> source = Source::connect(options_, attempt);
+            if (source && source->cluster() == source_.cluster()) {
+                (void)target_.keep_following();
+                if (lift_fence(*source, fence_)) return undone(cause, *source);
+            }
+            (void)pause_for(std::chrono::milliseconds{300});
+        }
+        return {Code::internal,
+                cause.message +
+                    ". Neither side takes writes now. Start etcd's members again, and then run "
+                    "the command again, or stay with etcd by 'etcdctl alarm disarm'"};
+    }
+
+    Error undone(const Error& cause, Source& source) const {
+        if (const auto now = auth_revision_of(source); now && *now != auth_revision_)
+            log_warn(
+                "etcd's users or roles were changed while it checked no permission for that; review them");
+        return {Code::internal, cause.message +
+                                    ". The cutover is undone: etcd takes writes, and kvbus stays closed. Run "
+                                    "the command again to resume"};
+    }
+
+    const Options& options_;
+    Source& source_;
+    Target& target_;
+    Follower& follower_;
+    const FenceId fence_ = fence_of_run(target_.run());
+    LeaseCopier leases_{source_, target_};
+    std::uint64_t auth_revision_ = 0;
+};
+
+}  // namespace
+
+Result<void> cut_over(const Options& options, Source& source, Target& target, Follower& follower) {
+    return Cutover(options, source, target, follower).run();
+}
+
+Result<void> open_kvbus(const Options& options, Target& target, std::uint64_t source) {
+    for (const Instant deadline = monotonic_now() + options.timeout;;) {
+        const Result<void> finished = target.finish(source);
+        if (finished) break;
+        const Result<wire::NodeStatus> status = target.status();
+        if (status && status->migration() == machine::MigrationPhase::finished) break;
+        if (!is_transient(finished.error()) || monotonic_now() > deadline ||
+            !pause_for(std::chrono::milliseconds{200}))
+            return Error{Code::internal,
+                         finished.error().message +
+                             ". etcd is stopped, and kvbus may still be closed. Leave etcd stopped, and "
+                             "run the command again with --open-without-etcd instead of --cutover"};
+    }
+    log_info("kvbus is open; the migration is finished");
+    return {};
+}
+
+}  // namespace kvbus::migration

@@ -1,0 +1,202 @@
+#include "migration/grpc/connection.h"
+
+#include <array>
+#include <map>
+#include <utility>
+#include <vector>
+
+#include <nghttp2/nghttp2.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "wire/big_endian.h"
+
+namespace kvbus::migration {
+namespace {
+
+constexpr std::size_t prefix_bytes = 5;  // of a message: a flag for compression, and its length
+constexpr std::int32_t window_bytes = 16 << 20;
+
+struct OpenCall {
+    std::string unsent;
+    std::string received{};
+    std::size_t taken = 0;  // of `received`
+    std::string status{};
+    std::string status_text{};
+    bool is_closed = false;
+
+    std::optional<std::string> take_message() {
+        const std::string_view rest = std::string_view(received).substr(taken);
+        if (rest.size() >= prefix_bytes) {
+            const std::size_t size = wire::load_big_endian<std::uint32_t>(rest.data() + 1);
+            if (rest.size() - prefix_bytes >= size) {
+                taken += prefix_bytes + size;
+                return std::string(rest.substr(prefix_bytes, size));
+            }
+        }
+        received.erase(0, std::exchange(taken, 0));
+        return std::nullopt;
+    }
+};
+
+// By gRPC's status codes.
+Error error_of(const OpenCall& call) {
+    const auto says = [&](std::string_view text) { return call.status_text.find(text) != std::string::npos; };
+    if (call.status.empty()) return {Code::connection, "the call ended without a gRPC status"};
+    Code code = Code::internal;
+    if (call.status == "1" || call.status == "4" || call.status == "14" || says("too many requests"))
+        code = Code::unavailable;
+    if (call.status == "7" || says("permission denied") || says("user name is empty") ||
+        says("user not found"))
+        code = Code::permission_denied;
+    if (call.status == "12") code = Code::unsupported;
+    if (call.status == "15") code = Code::damaged;
+    if (call.status == "16" || says("invalid auth token") || says("revision of auth store is old"))
+        code = Code::unauthenticated;
+    if (says("has been compacted")) code = Code::compacted;
+    return {code, call.status_text};
+}
+
+nghttp2_nv field_of(std::string_view name, std::string_view value) {
+    const auto bytes = [](std::string_view text) {
+        return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));  // nghttp2 copies them
+    };
+    return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
+}
+
+}  // namespace
+
+struct Connection::State {
+    Transport transport;
+    EtcdUrl url;
+    std::unique_ptr<nghttp2_session, decltype(&nghttp2_session_del)> session{nullptr, nghttp2_session_del};
+    std::map<CallId, OpenCall> calls{};
+    std::string output{};
+
+    static OpenCall& call_of(void* state, CallId id) { return static_cast<State*>(state)->calls[id]; }
+
+    static int on_header(nghttp2_session* /*session*/, const nghttp2_frame* frame, const std::uint8_t* name,
+                         std::size_t name_size, const std::uint8_t* value, std::size_t value_size,
+                         std::uint8_t /*flags*/, void* state) {
+        const std::string_view field(reinterpret_cast<const char*>(name), name_size);
+        OpenCall& call = call_of(state, frame->hd.stream_id);
+        if (field == "grpc-status") call.status.assign(value, value + value_size);
+        if (field == "grpc-message") call.status_text.assign(value, value + value_size);
+        return 0;
+    }
+
+    static int on_data(nghttp2_session* /*session*/, std::uint8_t /*flags*/, CallId id,
+                       const std::uint8_t* data, std::size_t size, void* state) {
+        call_of(state, id).received.append(reinterpret_cast<const char*>(data), size);
+        return 0;
+    }
+
+    static int on_close(nghttp2_session* /*session*/, CallId id, std::uint32_t /*error*/, void* state) {
+        call_of(state, id).is_closed = true;
+        return 0;
+    }
+
+    static ssize_t give_request(nghttp2_session* /*session*/, CallId id, std::uint8_t* buffer,
+                                std::size_t size, std::uint32_t* flags, nghttp2_data_source* /*source*/,
+                                void* state) {
+        std::string& unsent = call_of(state, id).unsent;
+        const std::size_t given = unsent.copy(reinterpret_cast<char*>(buffer), size);
+        if (unsent.erase(0, given).empty()) *flags |= NGHTTP2_DATA_FLAG_EOF;
+        return static_cast<ssize_t>(given);
+    }
+
+    void begin_session() {
+        nghttp2_session_callbacks* callbacks = nullptr;
+        nghttp2_session* made = nullptr;
+        KV_CHECK(nghttp2_session_callbacks_new(&callbacks) == 0, "out of memory");
+        nghttp2_session_callbacks_set_on_header_callback(callbacks, on_header);
+        nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
+        nghttp2_session_callbacks_set_on_stream_close_callback(callbacks, on_close);
+        KV_CHECK(nghttp2_session_client_new(&made, callbacks, this) == 0, "out of memory");
+        nghttp2_session_callbacks_del(callbacks);
+        session.reset(made);
+        const nghttp2_settings_entry window{NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, window_bytes};
+        nghttp2_submit_settings(made, NGHTTP2_FLAG_NONE, &window, 1);
+        nghttp2_session_set_local_window_size(made, NGHTTP2_FLAG_NONE, 0, window_bytes);
+    }
+
+    Result<void> send() {
+        const std::uint8_t* frames = nullptr;
+        for (ssize_t size = 0; (size = nghttp2_session_mem_send(session.get(), &frames)) > 0;)
+            output.append(frames, frames + size);
+        while (!output.empty()) {
+            const Result<std::size_t> written = transport.write(output);
+            if (!written) return written.error();
+            if (*written == 0) break;
+            output.erase(0, *written);
+        }
+        return {};
+    }
+
+    // False: nothing has arrived.
+    Result<bool> receive() {
+        std::array<char, 64 << 10> buffer;
+        const Result<std::size_t> size = transport.read(buffer);
+        if (!size) return size.error();
+        if (nghttp2_session_mem_recv(session.get(), reinterpret_cast<std::uint8_t*>(buffer.data()), *size) <
+                0 ||
+            (*size == 0 && nghttp2_session_want_read(session.get()) == 0))
+            return Error{Code::connection, "the connection has ended, or the port does not serve gRPC"};
+        return *size > 0;
+    }
+};
+
+Connection::Connection(std::unique_ptr<State> state) : state_(std::move(state)) {}
+Connection::Connection(Connection&&) noexcept = default;
+Connection& Connection::operator=(Connection&&) noexcept = default;
+Connection::~Connection() = default;
+
+Result<Connection> Connection::open(const EtcdUrl& url, const TlsContext& tls, Instant deadline) {
+    Result<Transport> transport = Transport::open(url, tls, deadline);
+    if (!transport) return transport.error();
+    auto state = std::make_unique<State>(State{std::move(*transport), url});
+    state->begin_session();
+    return Connection(std::move(state));
+}
+
+CallId Connection::start(std::string_view method, std::string_view request, const std::string& token,
+                         bool needs_leader) {
+    const std::string path = "/etcdserverpb." + std::string(method), url = text_of(state_->url);
+    std::vector fields{field_of(":method", "POST"),
+                       field_of(":scheme", state_->url.has_tls ? "https" : "http"),
+                       field_of(":authority", std::string_view(url).substr(url.find("//") + 2)),
+                       field_of(":path", path),
+                       field_of("content-type", "application/grpc"),
+                       field_of("te", "trailers")};
+    if (!token.empty()) fields.push_back(field_of("token", token));
+    if (needs_leader) fields.push_back(field_of("hasleader", "true"));
+    const nghttp2_data_provider body{{}, State::give_request};
+    const CallId id =
+        nghttp2_submit_request(state_->session.get(), nullptr, fields.data(), fields.size(), &body, nullptr);
+    std::string message(prefix_bytes, '\0');
+    wire::store_big_endian(message.data() + 1, static_cast<std::uint32_t>(request.size()));
+    state_->calls[id] = {.unsent = message.append(request), .is_closed = id < 0};
+    return id;
+}
+
+Result<std::optional<std::string>> Connection::next(CallId id, Instant deadline) {
+    for (OpenCall& call = state_->calls.at(id);;) {
+        if (std::optional<std::string> message = call.take_message()) return message;
+        if (call.is_closed) {
+            const OpenCall ended = std::move(state_->calls.extract(id).mapped());
+            if (ended.status == "0" && ended.received.empty()) return std::optional<std::string>();
+            return error_of(ended);
+        }
+        // A server that refuses a certificate closes the connection, and its reason is still to be read.
+        const Result<void> sent = state_->send();
+        const Result<bool> has_arrived = state_->receive();
+        if (!has_arrived) return has_arrived.error();
+        if (*has_arrived || call.is_closed) continue;
+        if (!sent) return sent.error();
+        if (monotonic_now() >= deadline) return Error{Code::timeout, "it did not answer in time"};
+        if (Result<void> waited = state_->transport.wait(!state_->output.empty(), deadline); !waited)
+            return waited.error();
+    }
+}
+
+}  // namespace kvbus::migration

@@ -1,0 +1,121 @@
+#include "migration/grpc/transport.h"
+
+#include <algorithm>
+#include <array>
+
+#include <openssl/err.h>
+#include <openssl/ssl.h>
+#include <openssl/x509v3.h>
+#include <poll.h>
+
+#include "base/check.h"
+#include "base/clock.h"
+#include "migration/interruption.h"
+#include "net/sockets.h"
+
+namespace kvbus::migration {
+namespace {
+
+constexpr std::array<unsigned char, 3> http2_protocol{2, 'h', '2'};
+constexpr Duration wait_max = std::chrono::milliseconds{200};  // a signal may go to another thread
+
+// Empty if OpenSSL has none.
+std::string take_tls_reason() {
+    const unsigned long error = ERR_get_error();
+    ERR_clear_error();
+    if (ERR_SYSTEM_ERROR(error)) return std::generic_category().message(ERR_GET_REASON(error));
+    const char* reason = ERR_reason_error_string(error);
+    return reason != nullptr ? reason : "";
+}
+
+Error bad_file(std::string_view flag, const std::string& path) {
+    return {Code::invalid_argument, std::string(flag) + ": cannot use " + path + " (" + take_tls_reason() +
+                                        "); name a readable PEM file"};
+}
+
+}  // namespace
+
+Result<TlsContext> make_tls_context(const TlsFiles& files) {
+    TlsContext context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
+    SSL_CTX* const tls = context.get();
+    KV_CHECK(tls != nullptr, "out of memory");
+    SSL_CTX_set_verify(tls, SSL_VERIFY_PEER, nullptr);
+    SSL_CTX_set_mode(tls, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
+    SSL_CTX_set_options(tls, SSL_OP_IGNORE_UNEXPECTED_EOF);
+    SSL_CTX_set_alpn_protos(tls, http2_protocol.data(), http2_protocol.size());
+    if (files.ca.empty()) SSL_CTX_set_default_verify_paths(tls);
+    if (!files.ca.empty() && SSL_CTX_load_verify_file(tls, files.ca.c_str()) != 1)
+        return bad_file("--cacert", files.ca);
+    if (files.certificate.empty()) return context;
+    if (SSL_CTX_use_certificate_chain_file(tls, files.certificate.c_str()) != 1)
+        return bad_file("--cert", files.certificate);
+    if (SSL_CTX_use_PrivateKey_file(tls, files.key.c_str(), SSL_FILETYPE_PEM) != 1)
+        return bad_file("--key", files.key);
+    return context;
+}
+
+void Transport::FreeChain::operator()(bio_st* chain) const {
+    BIO_free_all(chain);
+}
+
+Transport::Transport(Descriptor socket)
+    : socket_(std::move(socket)), chain_(BIO_new_socket(socket_.fd(), BIO_NOCLOSE)) {}
+
+Result<Transport> Transport::open(const EtcdUrl& url, const TlsContext& tls, Instant deadline) {
+    Result<Descriptor> socket = connect_tcp(url.address);
+    if (!socket) return Error{Code::connection, socket.error().message};
+    tune_for_peer(*socket);
+    Transport transport(std::move(*socket));
+    const Result<void> ready =
+        url.has_tls ? transport.shake_hands(url.address.host, tls, deadline) : Result<void>{};
+    if (!ready) return ready.error();
+    return transport;
+}
+
+Result<void> Transport::shake_hands(const std::string& host, const TlsContext& tls, Instant deadline) {
+    chain_.reset(BIO_push(BIO_new_ssl(tls.get(), 1), chain_.release()));
+    SSL* ssl = nullptr;
+    BIO_get_ssl(chain_.get(), &ssl);
+    if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host.c_str()) != 1) {
+        SSL_set1_host(ssl, host.c_str());
+        SSL_set_tlsext_host_name(ssl, host.c_str());
+    }
+    for (ERR_clear_error(); monotonic_now() < deadline;) {
+        const Result<std::size_t> done = outcome_of(BIO_do_handshake(chain_.get()));
+        if (const long verdict = SSL_get_verify_result(ssl); verdict != X509_V_OK)
+            return Error{Code::unauthenticated, std::string("its certificate is not trusted (") +
+                                                    X509_verify_cert_error_string(verdict) +
+                                                    "); check --cacert and the host in --from"};
+        if (!done) return done.error();
+        if (*done > 0) return {};
+        if (Result<void> waited = wait(BIO_should_write(chain_.get()) != 0, deadline); !waited) return waited;
+    }
+    return Error{Code::connection, "the TLS handshake timed out"};
+}
+
+Result<std::size_t> Transport::read(std::span<char> buffer) {
+    return outcome_of(BIO_read(chain_.get(), buffer.data(), static_cast<int>(buffer.size())));
+}
+
+Result<std::size_t> Transport::write(std::string_view bytes) {
+    return outcome_of(BIO_write(chain_.get(), bytes.data(), static_cast<int>(bytes.size())));
+}
+
+Result<std::size_t> Transport::outcome_of(long count) const {
+    if (count > 0) return static_cast<std::size_t>(count);
+    if (BIO_should_retry(chain_.get()) != 0) return std::size_t{0};
+    const std::string reason = take_tls_reason();
+    if (reason.find("certificate") != reason.npos || reason.find("unknown ca") != reason.npos)
+        return Error{Code::unauthenticated,
+                     "it refuses this client (" + reason + "); check --cert and --key"};
+    return Error{Code::connection, "the connection was closed" + (reason.empty() ? "" : " (" + reason + ")")};
+}
+
+Result<void> Transport::wait(bool to_write, Instant deadline) const {
+    pollfd ready{socket_.fd(), static_cast<short>(to_write ? POLLIN | POLLOUT : POLLIN), 0};
+    const Duration left = std::clamp<Duration>(deadline - monotonic_now(), {}, wait_max);
+    poll(&ready, 1, static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(left).count()));
+    return check_interruption();
+}
+
+}  // namespace kvbus::migration

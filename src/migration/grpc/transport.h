@@ -1,0 +1,52 @@
+// A TCP connection to etcd, with or without TLS, that never blocks once it is open. One thread.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include <kvbus/error.h>
+
+#include "base/time.h"
+#include "config/etcd_urls.h"
+#include "net/descriptor.h"
+
+struct bio_st;
+struct ssl_ctx_st;
+
+namespace kvbus::migration {
+
+struct TlsFiles {
+    std::string ca;  // empty: the system's
+    std::string certificate;
+    std::string key;
+};
+using TlsContext = std::shared_ptr<ssl_ctx_st>;
+[[nodiscard]] Result<TlsContext> make_tls_context(const TlsFiles& files);  // Errors: invalid_argument
+
+// Errors: connection; unauthenticated, when either side refuses the other's certificate.
+class Transport {
+  public:
+    [[nodiscard]] static Result<Transport> open(const EtcdUrl& url, const TlsContext& tls, Instant deadline);
+
+    // Both return the number of bytes; 0 when the socket is not ready.
+    [[nodiscard]] Result<std::size_t> read(std::span<char> buffer);
+    [[nodiscard]] Result<std::size_t> write(std::string_view bytes);
+    // Until the socket is ready, the deadline has passed, or a moment. Errors: closed (interruption.h).
+    [[nodiscard]] Result<void> wait(bool to_write, Instant deadline) const;
+
+  private:
+    struct FreeChain {
+        void operator()(bio_st* chain) const;
+    };
+    explicit Transport(Descriptor socket);
+    [[nodiscard]] Result<void> shake_hands(const std::string& host, const TlsContext& tls, Instant deadline);
+    [[nodiscard]] Result<std::size_t> outcome_of(long count) const;
+
+    Descriptor socket_;
+    std::unique_ptr<bio_st, FreeChain> chain_;
+};
+
+}  // namespace kvbus::migration

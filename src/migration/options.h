@@ -1,0 +1,33 @@
+// The command line of kvbus-migrate.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include <kvbus/client.h>
+
+#include "base/time.h"
+#include "config/etcd_urls.h"
+#include "migration/grpc/transport.h"
+
+namespace kvbus::migration {
+
+enum class Mode : std::uint8_t { follow, dry_run, cutover, open_without_etcd };
+
+struct Options {
+    std::string text_to_print{};  // for --help and --version; nothing else is set then
+    Mode mode = Mode::follow;
+    std::vector<EtcdUrl> from{};
+    TlsContext tls{};
+    std::string user{};
+    std::string password{};
+    ClientOptions to{};
+    std::string stop_command{};
+    Duration timeout{};
+};
+
+// Also reads the files that the flags name. Errors: invalid_argument.
+[[nodiscard]] Result<Options> parse_options(const std::vector<std::string>& words);
+
+}  // namespace kvbus::migration

@@ -1,0 +1,66 @@
+#include "migration/snapshot/download.h"
+
+#include <cstdlib>
+#include <string>
+
+#include <fcntl.h>
+
+#include "migration/interruption.h"
+#include "migration/progress.h"
+#include "net/descriptor.h"
+
+namespace kvbus::migration {
+namespace {
+
+constexpr Duration snapshot_silence_max = std::chrono::minutes{1};
+
+Error no_temporary_file(const std::string& directory) {
+    return {Code::io, system_failure("keep etcd's snapshot in " + directory).message +
+                          "; set TMPDIR to a directory with free space for etcd's database"};
+}
+
+bool write_all(const Descriptor& file, std::string_view bytes) {
+    while (!bytes.empty()) {
+        const ssize_t written = write(file.fd(), bytes.data(), bytes.size());
+        if (written < 0) return false;
+        bytes.remove_prefix(written);
+    }
+    return true;
+}
+
+Result<void> receive_snapshot(Source& source, const Descriptor& file, const std::string& directory) {
+    if (const Result<Revision> is_current = source.revision(); !is_current) return is_current.error();
+    const CallId stream = source.open_stream("Maintenance/Snapshot", pb::Empty());
+    Progress progress("MiB of etcd's snapshot received");
+    pb::SnapshotReply piece;
+    for (std::uint64_t received = 0;;) {
+        const Result<bool> has_more = source.read(stream, piece, monotonic_now() + snapshot_silence_max);
+        if (!has_more) return has_more.error();
+        if (!*has_more) return {};
+        if (!write_all(file, piece.blob())) return no_temporary_file(directory);
+        received += piece.blob().size();
+        progress.at(received >> 20, (received + piece.remaining_bytes()) >> 20);
+        if (Result<void> goes_on = check_interruption(); !goes_on) return goes_on;
+    }
+}
+
+}  // namespace
+
+Result<Snapshot> download_snapshot(Source& source) {
+    const char* chosen = std::getenv("TMPDIR");
+    const std::string directory = chosen != nullptr && *chosen != '\0' ? chosen : "/var/tmp";
+    std::string path = directory + "/kvbus-migrate.XXXXXX";
+    const Descriptor file(mkostemp(path.data(), O_CLOEXEC));
+    if (!file || unlink(path.c_str()) != 0) return no_temporary_file(directory);
+    if (const Result<void> received = receive_snapshot(source, file, directory); !received)
+        return received.error();
+    auto mapped = std::make_unique<bolt::MappedFile>(file.fd());
+    Progress progress("MiB of etcd's snapshot verified");
+    auto contents = bolt::EtcdSnapshot::open(mapped->bytes(), [&](std::uint64_t done, std::uint64_t total) {
+        progress.at(done >> 20, total >> 20);
+    });
+    if (!contents) return Error{contents.error().code, "etcd's snapshot: " + contents.error().message};
+    return Snapshot{std::move(mapped), std::move(*contents)};
+}
+
+}  // namespace kvbus::migration

@@ -1,0 +1,1 @@
+kvbus_library(net SOURCES sockets.cc DEPENDS kvbus_wire)

@@ -1,0 +1,102 @@
+"""A kube-apiserver under steady writes moves from three members of etcd 3.5 to kvbus, with mutual TLS as under kubeadm."""
+import http.client
+import itertools
+import json
+import re
+import ssl
+import threading
+import time
+
+from etcd_member.kubernetes import kubernetes_program
+from harness.certificates import Issuer
+from harness.cluster import BOUNDS_SPEED, PATIENCE, wait_for
+from harness.ports import reserve_ports
+from migration.fixture import MigrationCase, reference_etcd
+
+MAPS = "/api/v1/namespaces/default/configmaps"
+HEADERS = {"Authorization": "Bearer token", "Content-Type": "application/json"}
+FLAGS = ("--cert-file=server.crt", "--key-file=server.key", "--trusted-ca-file=ca.crt", "--client-cert-auth",
+         "--experimental-watch-progress-notify-interval=5s")
+WRITERS = 4
+SECRETS = 500  # of 100 KB
+
+
+class Kubernetes(Issuer, MigrationCase):
+    scheme = "https"
+
+    def api(self, path, body=None):
+        connection = http.client.HTTPSConnection("127.0.0.1", self.api_port, timeout=3 * PATIENCE, context=self.trust)
+        connection.request("POST" if body else "GET", path, body and json.dumps(body), HEADERS | {"Connection": "close"})
+        return connection.getresponse()
+
+    def start_apiserver(self):
+        self.api_port, self.trust = reserve_ports(1), ssl.create_default_context(cafile=self.dir / "ca.crt")
+        (self.dir / "tokens").write_text("token,admin,1,system:masters\n")
+        self.background("apiserver", f"{kubernetes_program('kube-apiserver')} --etcd-servers {','.join(map(self.url, self.names))} "
+                        "--etcd-cafile ca.crt --etcd-certfile client.crt --etcd-keyfile client.key --etcd-compaction-interval 1m "
+                        f"--bind-address 127.0.0.1 --secure-port {self.api_port} --advertise-address 127.0.0.1 --endpoint-reconciler-type none "
+                        "--tls-cert-file server.crt --tls-private-key-file server.key --token-auth-file tokens --service-account-key-file server.crt "
+                        "--service-account-signing-key-file server.key --service-account-issuer https://issuer.invalid "
+                        "--service-cluster-ip-range 10.96.0.0/24")
+        self.eventually(f"for path in readyz api/v1/namespaces/default; do curl -fs --cacert ca.crt -H 'Authorization: Bearer token' "
+                        f"https://127.0.0.1:{self.api_port}/$path; done")
+
+    def write_steadily(self, writer):
+        for number in itertools.takewhile(lambda _: not self.is_over, itertools.count()):
+            with self.api(MAPS, {"metadata": {"name": f"w{writer}-{number}"}, "data": {"text": "v" * 2000}}) as response:
+                reply = json.load(response)
+            if response.status == 201:
+                self.acknowledged[reply["metadata"]["name"]] = reply["metadata"]["resourceVersion"]
+                self.times.append(time.monotonic())
+            time.sleep(0.02)
+
+    def watch_maps(self, response):
+        for event in map(json.loads, response):
+            self.events.append((event["type"], *map(event["object"]["metadata"].get, ("name", "resourceVersion"))))
+
+    def cache_fills(self):
+        samples = re.findall(r"(?m)^apiserver_watch_cache_initializations_total(\S+) (\d+)$", self.api("/metrics").read().decode())
+        self.assertGreater(len(samples), 40)
+        return dict(samples)
+
+    def writes_go_on_for(self, seconds):
+        end = time.monotonic() + seconds
+        wait_for(lambda: self.times and self.times[-1] > end, self.logs)
+
+    def test_no_write_is_lost_and_no_cache_relists(self):
+        self.env["PATH"] = f"{reference_etcd()}:{self.env['PATH']}"
+        self.issue_authority("ca")
+        self.issue_host("server")
+        self.issue_host("client", common_name="kube-apiserver-etcd-client")
+        self.start_etcd(3, *FLAGS)
+        self.start_apiserver()
+        for number in range(SECRETS):
+            secret = {"metadata": {"name": f"s{number}"}, "stringData": {"text": "s" * 100_000}}
+            with self.api("/api/v1/namespaces/default/secrets", secret) as response:
+                self.assertEqual(response.status, 201)
+        self.start_kvbus(*FLAGS)
+
+        self.acknowledged, self.times, self.events, self.is_over = {}, [], [], False
+        threading.Thread(target=self.watch_maps, args=[self.api(f"{MAPS}?watch=1")], daemon=True).start()
+        writers = [threading.Thread(target=self.write_steadily, args=[number], daemon=True) for number in range(WRITERS)]
+        for writer in writers:
+            writer.start()
+        self.writes_go_on_for(10)
+        fills = self.cache_fills()
+        print(self.cut_over("--cacert ca.crt --cert client.crt --key client.key", signal="TERM"))
+        for _ in range(7):  # through the next compaction
+            self.writes_go_on_for(10)
+        self.is_over = True
+        for writer in writers:
+            writer.join()
+
+        stored = {item["metadata"]["name"]: item["metadata"]["resourceVersion"] for item in json.load(self.api(MAPS))["items"]}
+        self.assertEqual(self.acknowledged.items() - stored.items(), set())
+        wait_for(lambda: len(self.events) >= len(stored), self.logs)
+        self.assertTrue(self.events == [("ADDED", *item) for item in sorted(stored.items(), key=lambda item: int(item[1]))])
+        counted = self.sh(self.natively("get /registry/configmaps/default/ --prefix --count-only -w json"))
+        self.assertEqual(json.loads(counted)["count"], len(stored))
+        self.assertEqual(self.cache_fills(), fills)
+        pause = max(later - earlier for earlier, later in itertools.pairwise(sorted(self.times)))
+        print(f"{len(self.acknowledged)} acknowledged writes, none lost; 0 of {len(fills)} watch caches relisted; longest pause {pause:.2f} s")
+        self.assertTrue(pause < 5 or not BOUNDS_SPEED)
