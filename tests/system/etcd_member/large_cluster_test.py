@@ -14,7 +14,7 @@ from pathlib import Path
 from statistics import median
 
 from etcd_member.fixture import READY, MemberCase
-from harness.cluster import BOUNDS_SPEED, BUILD, PATIENCE
+from harness.cluster import BOUNDS_SPEED, BUILD, PATIENCE, wait_for
 
 SCALE = float(os.environ.get("KVBUS_TEST_SCALE", 1))
 MINUTE = 60 * SCALE
@@ -140,12 +140,16 @@ class LargeCluster(MemberCase):
     def verify_data(self):
         self.nodes["go"].stdin.close()
         revision = int(self.answer())
-        hashes = {}
-        for name in NAMES:
-            self.await_metric(name, "etcd_debugging_mvcc_current_revision", lambda current: current >= revision)
-            hashes[name] = json.loads(self.ctl(name, f"endpoint hashkv --rev {revision} -w json"))[0]["HashKV"]["hash"]
-        print(f"{self.log('go')}hashes at revision {revision}: {hashes}", flush=True)
-        self.assertEqual(len(set(hashes.values())), 1)
+        replies = []
+
+        def are_at_one_revision():  # a member hashes only its present revision, and events still expire
+            replies[:] = [json.loads(self.ctl(name, "endpoint hashkv -w json"))[0]["HashKV"] for name in NAMES]
+            revisions = {reply["header"]["revision"] for reply in replies}
+            return len(revisions) == 1 and min(revisions) >= revision
+        wait_for(are_at_one_revision, lambda: f"one revision in {replies}")
+        hashes = [reply["hash"] for reply in replies]
+        print(f"{self.log('go')}hashes at revision {replies[0]['header']['revision']}: {hashes}", flush=True)
+        self.assertEqual(len(set(hashes)), 1)
 
     def test_no_event_is_lost_and_memory_is_level(self):
         self.env["KVD_MEMORY_BUDGET"] = BUDGET
