@@ -152,6 +152,7 @@ inline const Key& Keys::put_record(const Record& record) {
 }
 
 const Key& Keys::put(std::string_view name, std::string_view content, LeaseId lease, Revision revision) {
+    KV_CHECK(revision > history_.compacted(), "a change out of order");  // only a copy may be at it
     return put_record<false>({.key = name, .value = content, .mod_revision = revision, .lease = lease});
 }
 

@@ -95,10 +95,11 @@ TEST(LargeValues, TakeAStepOfAnImageEach) {
     machine.apply(command(Compact{Revision{3}}));  // two bases and two changes
     RecordedImage image;
     (void)machine.begin_image(image);
-    int steps = 1;
-    while (!machine.continue_image(256))
-        ++steps;
-    EXPECT_EQ(steps, 4);
+    for (std::size_t steps = 1; steps <= 4; ++steps) {
+        machine.continue_image(256);
+        EXPECT_EQ(image.parts().size(), steps);
+    }
+    EXPECT_TRUE(machine.continue_image(256));
 }
 
 TEST(LargeValues, FillAMebibyteInAThousandPartsOfAnImage) {
@@ -107,7 +108,7 @@ TEST(LargeValues, FillAMebibyteInAThousandPartsOfAnImage) {
         machine.apply(put(std::to_string(i), std::string(128 << 10, 'v')));
     RecordedImage image;
     (void)machine.begin_image(image);
-    EXPECT_FALSE(machine.continue_image(64 + 1024));  // the keys count too
+    EXPECT_FALSE(machine.continue_image(1024));
     EXPECT_EQ(image.parts().size(), 8U);
 }
 

@@ -63,7 +63,7 @@ TEST(Snapshots, OnTheWire) {
     EXPECT_EQ(snapshot.chunks[0].name, (ChunkName{7, SnapshotSection::state, 0}));
     EXPECT_EQ(snapshot.chunks[1].name, (ChunkName{7, SnapshotSection::changes, 0}));
     EXPECT_EQ(oracle::read(snapshot.chunks[0].bytes),
-              "[1 ['older' '1' 3 3 1 0]] [1 ['gone' '' 0 5 0 0]] [1 ['old' '1' 2 2 1 0]] "
+              "[1 ['gone' '' 0 5 0 0]] [1 ['old' '1' 2 2 1 0]] [1 ['older' '1' 3 3 1 0]] "
               "[3 5 9000 9000001000] [4 'timed' 3000001000] "
               "[5 70 1000 2] [6 [2 0 11 0 \"\" [1 [['old' '4' 2 10 3 0]]]]] [6 [3 23 11 0 \"\"]] "
               "[5 71 1000 9] [6 [9 0 12 0 \"\" [16 'line/5' 12]]]");
