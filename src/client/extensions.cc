@@ -58,6 +58,12 @@ Result<wire::NodeStatus> defragment(Client& client, const std::string& endpoint)
     return Client::Impl::of(client).ask<wire::NodeStatus>(wire::DefragmentRequest{}, {endpoint, timeout});
 }
 
+Result<wire::Timeline> timeline(Client& client, const std::string& endpoint) {
+    if (const Result<void> valid = validate_endpoint_url(endpoint); !valid) return valid.error();
+    constexpr Duration timeout = std::chrono::seconds{1};  // the other members can tell the same
+    return Client::Impl::of(client).ask<wire::Timeline>(wire::TimelineRequest{}, {endpoint, timeout});
+}
+
 Result<Done> migrate(Client& client, machine::MigrationStep step) {
     return Client::Impl::of(client).ask<Done>(machine::without_session(
         machine::Migrate{std::make_shared<const machine::MigrationStep>(std::move(step))}));

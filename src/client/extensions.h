@@ -36,6 +36,8 @@ void status_async(Client& client, const std::string& endpoint, Duration timeout,
 // Has one node return its free memory to the system. The status is that afterwards.
 [[nodiscard]] Result<wire::NodeStatus> defragment(Client& client, const std::string& endpoint);
 
+[[nodiscard]] Result<wire::Timeline> timeline(Client& client, const std::string& endpoint);
+
 [[nodiscard]] Result<Done> migrate(Client& client, machine::MigrationStep step);
 
 [[nodiscard]] Result<AuthResult> auth(Client& client, const wire::AuthRequest& request);

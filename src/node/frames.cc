@@ -144,6 +144,11 @@ void Node::State::serve(Instant now, Asker asker, Instant deadline, wire::Reques
         [&](wire::SettingsRequest&) {
             answers.reply(asker, wire::append_settings_reply, SettingList{.settings = config.settings});
         },
+        [&](wire::TimelineRequest&) {
+            const wire::Timeline timeline = revision_times.timeline(now);
+            answers.large_reply(asker, timeline.spans.size() * sizeof(wire::RevisionSpan),
+                                wire::append_timeline_reply, timeline);
+        },
         [&](wire::DefragmentRequest&) { memory.serve_defragment(std::move(asker), deadline); },
         [&](wire::UsageRequest& usage) { reads.serve_read(std::move(asker), deadline, usage); },
         [&](wire::Bearer&) {

@@ -63,6 +63,7 @@ void Node::State::turn(Instant now) {
     last_turn = now;
     long_work.turn_began(now, writes.any_pending(), counters.writes_applied);
     audit.set_time(now);
+    note_revision(now);
     clients.settle(now);
     if (withheld && !snapshots.throttles_log()) keep_promises(now, *std::exchange(withheld, std::nullopt));
     replica.core.tick(now);
@@ -180,6 +181,11 @@ void Node::State::keep_promises(Instant now, raft::WriteId through) {
     }
 }
 
+// While a node catches up, it applies revisions long after they were written.
+void Node::State::note_revision(Instant now) {
+    if (reads.has_caught_up()) revision_times.note(now, replica.machine.revision());
+}
+
 void Node::State::apply(Instant now, const raft::Entry& entry) {
     const machine::Machine& machine = replica.machine;
     KV_CHECK(!snapshots.has_dropped_state(), "nothing commits at a node without its state");
@@ -187,6 +193,7 @@ void Node::State::apply(Instant now, const raft::Entry& entry) {
     const machine::Level level_before = machine.level();
     const std::size_t cluster_keys_before = machine.auth().state().cluster_keys.size();
     counters.writes_applied += writes.apply(now, entry);
+    note_revision(now);
     if (mutated(Mutant::state_differs_on_one_node)) differ_on_purpose(config.self, replica);
     health.verifier().applied(entry.id.index, machine.replica_hash());
     if (config.archive) config.archive(entry, machine.state_hash());

@@ -8,6 +8,7 @@
 #include "node/clients/clients.h"
 #include "node/health/monitor.h"
 #include "node/health/resignation.h"
+#include "node/history/revision_times.h"
 #include "node/membership/bootstrap.h"
 #include "node/membership/member_changes.h"
 #include "node/membership/newcomer.h"
@@ -52,6 +53,7 @@ struct Node::State {
     [[nodiscard]] Instant next_long_work() const;
     void carry_out(Instant now, raft::Ready ready);
     void keep_promises(Instant now, raft::WriteId through);
+    void note_revision(Instant now);
     void apply(Instant now, const raft::Entry& entry);
     void on_role(Instant now, const raft::Role& role);
     void manage_memory(Instant now);
@@ -72,6 +74,7 @@ struct Node::State {
     const Ports ports;
     wire::NodeStatus counters;  // only the figures that are counted; status() adds the others to a copy
     Traffic traffic;
+    RevisionTimes revision_times;
     Replica replica;
     Promises promises;
     Peers peers{config, ports.transport, counters};

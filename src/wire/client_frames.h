@@ -23,6 +23,7 @@
 #include "wire/members.h"
 #include "wire/node_status.h"
 #include "wire/snapshot.h"
+#include "wire/timeline.h"
 
 namespace kvbus::wire {
 
@@ -62,6 +63,7 @@ enum class RequestType : std::uint8_t {
     lease_checkpoint = 30,
     hold_watches = 31,
     migrate = 32,
+    timeline = 33,
 };
 constexpr RequestType unknown_type{};  // in a reply to a request whose type could not be read
 
@@ -166,7 +168,7 @@ using RequestBody =
     std::variant<machine::Command, RangeRequest, StatusRequest, MembersRequest, LeaseStatusRequest,
                  LeasesRequest, WatchRequest, SnapshotRequest, SnapshotChunkRequest, MemberChange, Addressee,
                  AuthRequest, LoginRequest, Bearer, ConnectionsRequest, SettingsRequest, UsageRequest,
-                 DefragmentRequest, HoldWatchesRequest>;
+                 DefragmentRequest, HoldWatchesRequest, TimelineRequest>;
 
 struct Request {
     std::uint64_t id = 0;          // chosen by the client, echoed in the reply
@@ -275,6 +277,7 @@ struct LoginReply;
 void append_login_reply(std::string& out, const ReplyHead& head, const LoginReply& reply);
 void append_connections_reply(std::string& out, const ReplyHead& head, const ConnectionList& list);
 void append_settings_reply(std::string& out, const ReplyHead& head, const SettingList& list);
+void append_timeline_reply(std::string& out, const ReplyHead& head, const Timeline& timeline);
 void append_usage_reply(std::string& out, const ReplyHead& head, const UsagePart& part);
 void append_hold_watches_reply(std::string& out, const ReplyHead& head, const HoldWatchesReply& reply);
 
@@ -352,7 +355,7 @@ struct Reply {
     ReplyHead head;
     std::variant<Error, machine::Outcome, machine::RangeAnswer, NodeStatus, MembersReply, LeaseStatusReply,
                  std::vector<LeaseId>, WatchReply, SnapshotReply, SnapshotChunkReply, AuthResult, LoginReply,
-                 ConnectionList, SettingList, UsagePart, HoldWatchesReply>
+                 ConnectionList, SettingList, UsagePart, HoldWatchesReply, Timeline>
         body;
 };
 

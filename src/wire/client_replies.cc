@@ -176,6 +176,10 @@ void append_settings_reply(std::string& out, const ReplyHead& head, const Settin
     append_reply(out, head, list);
 }
 
+void append_timeline_reply(std::string& out, const ReplyHead& head, const Timeline& timeline) {
+    append_reply(out, head, timeline);
+}
+
 void append_usage_reply(std::string& out, const ReplyHead& head, const UsagePart& part) {
     append_reply(out, head, part);
 }

@@ -111,7 +111,7 @@ class Traffic {
     std::deque<Burst> bursts_;  // each is used again and again
     std::vector<Burst*> unused_;
     std::vector<Burst*> ended_;
-    std::array<Latencies, static_cast<std::size_t>(wire::RequestType::migrate) + 1> by_type_;
+    std::array<Latencies, static_cast<std::size_t>(wire::RequestType::timeline) + 1> by_type_;
     std::uint64_t slow_requests_ = 0;
 };
 

@@ -52,6 +52,7 @@ inline constexpr AccessRule access_rules[] = {
     {Need::keys, RequestType::leases, "Lease/LeaseLeases", "list leases"},
     {Need::discovery, RequestType::members, "Cluster/MemberList", "list the members"},
     {Need::discovery, RequestType::status, "Maintenance/Status", "see the status"},
+    {Need::discovery, RequestType::timeline, "", "see the times of revisions"},
     {Need::discovery, {}, "Maintenance/Alarm", "list alarms"},
     {Need::discovery, {}, "Auth/AuthStatus", "see whether authentication is on"},
     {Need::root, RequestType::member_change, "Cluster/MemberAdd", "change the members"},

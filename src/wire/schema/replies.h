@@ -209,6 +209,15 @@ void fields(auto& io, Of<SettingList> auto& reply) {
     io("settings", list(reply.settings));
 }
 
+void fields(auto& io, Of<RevisionSpan> auto& span) {
+    io("last", span.last);
+    io("first_age_ms", span.first_age);
+    io("last_age_ms", span.last_age);
+}
+void fields(auto& io, Of<Timeline> auto& reply) {
+    io("spans", list(reply.spans));
+}
+
 void fields(auto& io, Of<PrefixUsage> auto& usage) {
     io("prefix", usage.prefix);
     io("keys", usage.keys);

@@ -421,6 +421,10 @@ inline constexpr AnsweredBy<SettingList> kind_of<SettingsRequest>{RequestType::s
 void fields(auto& /*io*/, Of<SettingsRequest> auto& /*request*/) {}
 
 template <>
+inline constexpr AnsweredBy<Timeline> kind_of<TimelineRequest>{RequestType::timeline, "timeline"};
+void fields(auto& /*io*/, Of<TimelineRequest> auto& /*request*/) {}
+
+template <>
 inline constexpr AnsweredBy<UsagePart> kind_of<UsageRequest>{RequestType::usage, "usage"};
 void fields(auto& io, Of<UsageRequest> auto& request) {
     io("prefix", request.prefix, range_end_size);

@@ -77,6 +77,7 @@ class AccessMatrix : public NodeWithUsers {
                 {readers, wire::UsageRequest{"app/"}},
                 {all_users, wire::StatusRequest{}},
                 {all_users, wire::MembersRequest{}},
+                {all_users, wire::TimelineRequest{}},
                 {all_users, wire::HoldWatchesRequest{}},
                 {all_users, wire::AuthRequest{}},
                 {"r", wire::AuthRequest{.with_cluster_secret = true}},

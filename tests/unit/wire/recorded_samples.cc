@@ -101,6 +101,7 @@ void add_other_requests(RecordedSamples& all) {
     request("addressee", Addressee{ClusterId{5}, Index{6}});
     request("connections", ConnectionsRequest{5});
     request("settings", SettingsRequest{});
+    request("timeline", TimelineRequest{});
     request("defragment", DefragmentRequest{});
     request("hold_watches", HoldWatchesRequest{true});
     request("watch.held", WatchRequest{.key = "a", .from = Revision{5}, .may_be_held = true});
@@ -137,6 +138,7 @@ void add_other_replies(RecordedSamples& all) {
     append_connections_reply(add(all, "reply.connections"), head(connections),
                              {{}, 9, {{1, "a", "u", 2, 3, 4, 5, 6, 7}}});
     append_settings_reply(add(all, "reply.settings"), head(settings), {{}, {{"n", "v", "o", "p"}}});
+    append_timeline_reply(add(all, "reply.timeline"), head(timeline), {{}, {{Revision{5}, 9s, 8s}}});
     append_usage_reply(add(all, "reply.usage"), head(usage), {{}, {{"a", 1, 2, 3}}, "b"});
     append_hold_watches_reply(add(all, "reply.hold_watches"), head(hold_watches), {true});
     WatchReplyBuilder events;

@@ -1,0 +1,28 @@
+// When a node has applied which revisions. Plain data.
+#pragma once
+
+#include <chrono>
+#include <vector>
+
+#include <kvbus/types.h>
+
+namespace kvbus::wire {
+
+struct TimelineRequest {};
+
+// The revisions after those of the previous span, up to `last`. The first span only says that the node had
+// `last` when its timeline began.
+struct RevisionSpan {
+    Revision last;
+    std::chrono::milliseconds first_age{};  // at the time of the reply
+    std::chrono::milliseconds last_age{};
+
+    friend bool operator==(const RevisionSpan&, const RevisionSpan&) = default;
+};
+
+struct Timeline {
+    Header header{};
+    std::vector<RevisionSpan> spans{};  // the oldest first; none while the node has not caught up
+};
+
+}  // namespace kvbus::wire
