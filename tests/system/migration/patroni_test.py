@@ -1,9 +1,11 @@
-"""Patroni with authentication moves from three members of etcd 3.5 to kvbus, and its primary stays."""
+"""Patroni with authentication moves from three members of Debian's etcd to kvbus, and its primary stays.
+
+Debian 12's Patroni lists the members before it logs in, which the reference etcd refuses."""
 import time
 
 from etcd_api.patroni import Databases
 from harness.cluster import wait_for
-from migration.fixture import MigrationCase, reference_etcd
+from migration.fixture import MigrationCase
 
 TTL = 20  # seconds, as etcd_api/patroni.py sets it
 
@@ -18,7 +20,6 @@ class Patroni(Databases, MigrationCase):
         return done.stdout
 
     def test_no_failover(self):
-        self.env["PATH"] = f"{reference_etcd()}:{self.env['PATH']}"
         self.start_etcd(3)
         for command in ("user add root:secret", "user grant-role root root", "user add patroni:pw", "role add patroni",
                         "role grant-permission patroni --prefix readwrite /service/", "user grant-role patroni patroni", "auth enable"):
