@@ -56,7 +56,7 @@ class Cutover {
         Result<void> done = raise_fence(source_, fence_);
         if (done) done = verify();
         if (done) done = stop->await(target_.revision());
-        if (!done) return undo(done.error());
+        if (!done) return undo(done.error(), *stop);
         if (Result<void> opened = open_kvbus(options_, target_, source_.cluster()); !opened) return opened;
         log_info(fmt::format("writes were blocked for {} ms", to_milliseconds(monotonic_now() - fenced)));
         stop->await_command();
@@ -137,9 +137,15 @@ class Cutover {
     }
 
     // The copy must not count as verified once etcd takes writes, and may while etcd cannot be reached.
-    Error undo(const Error& cause) {
+    Error undo(const Error& cause, const EtcdStop& stop) {
+        if (stop.cancel_command())
+            log_warn(
+                "the command of --stop-etcd is cancelled; check that all members of etcd run and are "
+                "enabled");
+        Options of_all_members = options_;
+        of_all_members.from = stop.urls();
         for (int attempt = 0; attempt < lift_attempts; ++attempt) {
-            Result<Source> source = Source::connect(options_, attempt);
+            Result<Source> source = Source::connect(of_all_members, attempt);
             if (source && source->cluster() == source_.cluster()) {
                 (void)target_.keep_following();
                 if (lift_fence(*source, fence_)) return undone(cause, *source);
@@ -149,7 +155,7 @@ class Cutover {
         return {Code::internal,
                 cause.message +
                     ". Neither side takes writes now. Start etcd's members again, and then run "
-                    "the command again, or stay with etcd by 'etcdctl alarm disarm'"};
+                    "the command again, or stay with etcd by 'etcdctl alarm disarm', as its user root"};
     }
 
     Error undone(const Error& cause, Source& source) const {
@@ -187,7 +193,7 @@ Result<void> open_kvbus(const Options& options, Target& target, std::uint64_t so
             return Error{Code::internal,
                          finished.error().message +
                              ". etcd is stopped, and kvbus may still be closed. Leave etcd stopped, and "
-                             "run the command again with --open-without-etcd instead of --cutover"};
+                             "run the command again"};
     }
     log_info("kvbus is open; the migration is finished");
     return {};

@@ -64,6 +64,10 @@ class Migration {
                 done = pause_for(retry_interval);
                 if (done) continue;
             }
+            if (!done && done.error().code == Code::name_not_found && options_.mode == Mode::follow) {
+                log_info(done.error().message);  // as a cutover does
+                return {};
+            }
             if (done || done.error().code != Code::closed) return done;
             const std::string state =
                 has_begun_ ? "etcd takes writes, and kvbus stays closed. Run the command again to resume"
@@ -78,11 +82,8 @@ class Migration {
     Result<void> try_once(std::size_t attempt) {
         const Result<wire::NodeStatus> status = target_.status();
         if (!status) return status.error();
-        if (status->migration() == MigrationPhase::finished) {
-            log_info("kvbus is open; the migration was finished before");
-            return {};
-        }
         Result<Source> source = Source::connect(options_, attempt);
+        if (status->migration() == MigrationPhase::finished) return finished_before(*status, source);
         if (options_.mode == Mode::open_without_etcd) return open_without_etcd(*status, source);
         if (!source) return without_etcd(*status, source.error());
         if (Result<void> suits = check_target(*status, *source); !suits) return suits;
@@ -92,7 +93,7 @@ class Migration {
             return Error{Code::in_use,
                          "the cutover to another kvbus cluster has blocked etcd's writes, so that cluster "
                          "may have newer "
-                         "data; if it has not, run 'etcdctl alarm disarm'"};
+                         "data; if it has not, run 'etcdctl alarm disarm' as etcd's user root"};
 
         std::optional<Snapshot> snapshot;
         if (status->migration() == MigrationPhase::none || options_.mode == Mode::dry_run) {
@@ -101,6 +102,10 @@ class Migration {
             snapshot = std::move(*checked);
         }
         if (options_.mode == Mode::dry_run) {
+            if (!fences->empty())
+                log_warn(
+                    "an interrupted cutover still blocks etcd's writes; run the command without --dry-run to "
+                    "lift the block");
             log_info("kvbus can take this data; nothing was changed");
             return {};
         }
@@ -111,14 +116,24 @@ class Migration {
                                               : follow(*source, *follower);
     }
 
+    static Result<void> finished_before(const wire::NodeStatus& status, const Result<Source>& source) {
+        if (source && source->cluster() == status.migration_source)
+            return Error{
+                Code::in_use,
+                "the migration was finished before, but its etcd runs again, and the two may differ. Stop "
+                "the one that your "
+                "clients have not written to; to migrate anew, start kvbus with empty data directories"};
+        log_info("kvbus is open; the migration was finished before");
+        return {};
+    }
+
     static Error without_etcd(const wire::NodeStatus& status, const Error& why) {
         if (status.migration() != MigrationPhase::verified || why.code != Code::connection) return why;
-        return {
-            Code::internal,
-            fmt::format("{}. A cutover was interrupted when both sides were equal, at revision {}. If etcd "
-                        "has taken no write since, use --open-without-etcd instead of --cutover; "
-                        "otherwise start etcd first",
-                        why.message, status.header.revision.value)};
+        return {Code::internal,
+                fmt::format("{}. A cutover was interrupted when both sides were equal, at revision {}. Start "
+                            "etcd, and run the command again. "
+                            "Only if etcd cannot be started, use --open-without-etcd instead of --cutover",
+                            why.message, status.header.revision.value)};
     }
 
     Result<void> open_without_etcd(const wire::NodeStatus& status, const Result<Source>& source) {
@@ -126,6 +141,9 @@ class Migration {
         if (source) return Error{Code::in_use, "etcd is running; use --cutover"};
         if (status.migration() != MigrationPhase::verified)
             return Error{Code::in_use, "kvbus may lack writes of etcd; start etcd, and use --cutover"};
+        log_warn(fmt::format(
+            "kvbus has etcd's writes up to revision {}; if etcd's alarm was disarmed, later ones are lost",
+            status.header.revision.value));
         return open_kvbus(options_, target_, status.migration_source);
     }
 

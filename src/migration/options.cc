@@ -58,7 +58,8 @@ void declare_flags(CLI::App& app, Flags& flags) {
     option("--timeout", "TIME", flags.timeout,
            "How long to retry while a cluster fails, and to wait for etcd to stop (default: 2m)");
     app.add_flag("--open-without-etcd", flags.opens_without_etcd,
-                 "Finish a cutover that was interrupted after etcd had stopped")
+                 "Finish an interrupted cutover although etcd cannot be started again; writes that etcd took "
+                 "after an 'alarm disarm' are lost")
         ->excludes(dry_run, cutover);
 }
 

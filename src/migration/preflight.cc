@@ -63,8 +63,9 @@ Result<void> check_fit(const bolt::EtcdSnapshot& snapshot, Target& target, const
     log_info(fmt::format(
         "etcd is at revision {}: {} keys that take {} MiB, {} events of history, {} leases, {} users and "
         "{} roles; authentication is {}",
-        survey->revision.value, survey->keys, survey->memory_bytes >> 20, survey->events,
-        snapshot.leases.size(), users->users.size(), users->roles.size(), users->is_enabled ? "on" : "off"));
+        survey->revision.value, survey->keys, (survey->memory_bytes + (1 << 20) - 1) >> 20, survey->events,
+        snapshot.leases.size(), users->users.size(), users->roles.size(),
+        users->is_enabled ? "on, so the cutover needs --stop-etcd" : "off"));
     if (survey->longest_value_bytes > target.value_bytes_max())
         return Error{Code::too_large,
                      fmt::format("etcd has a value of {} bytes, and kvbus takes {}; give each member of "

@@ -120,21 +120,33 @@ Result<void> EtcdStop::start_command() {
     sigaddset(&ignored_here, SIGPIPE);
     posix_spawnattr_init(&attributes);
     posix_spawnattr_setsigdefault(&attributes, &ignored_here);
-    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGDEF);
+    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSID);
     errno = posix_spawn(&command_, "/bin/sh", nullptr, &attributes, arguments.data(), environ);
     const Result<void> started = errno == 0 ? Result<void>{} : system_failure("run /bin/sh for --stop-etcd");
     posix_spawnattr_destroy(&attributes);
     return started;
 }
 
-bool EtcdStop::has_command_failed(int wait_options) {
-    int status = 0;
-    if (command_ == 0 || waitpid(command_, &status, wait_options) <= 0) return false;
-    command_ = 0;
-    return status != 0;
+// The shell stays a zombie, so that the id of its process group is never another's.
+bool EtcdStop::has_command_failed(int wait_options) const {
+    siginfo_t ended{};
+    return command_ != 0 && waitid(P_PID, command_, &ended, WEXITED | WNOWAIT | wait_options) == 0 &&
+           ended.si_pid != 0 && ended.si_status != 0;
 }
 
-void EtcdStop::await_command() {
+bool EtcdStop::cancel_command() const {
+    return command_ != 0 && kill(-command_, SIGKILL) == 0;
+}
+
+std::vector<EtcdUrl> EtcdStop::urls() const {
+    std::vector<EtcdUrl> urls;
+    urls.reserve(members_.size());
+    for (const Member& member : members_)
+        urls.push_back(member.url);
+    return urls;
+}
+
+void EtcdStop::await_command() const {
     if (has_command_failed(0))
         log_warn("the command of --stop-etcd has failed; make sure that etcd stays stopped");
 }

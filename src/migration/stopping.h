@@ -21,7 +21,10 @@ class EtcdStop {
     // Errors: compare_failed (etcd takes writes again), timeout, io (the command has failed), closed.
     [[nodiscard]] Result<void> await(Revision revision);
     // etcd takes seconds to exit after it has stopped answering.
-    void await_command();
+    void await_command() const;
+    // Kills the command and its children. Returns whether it was started.
+    [[nodiscard]] bool cancel_command() const;
+    [[nodiscard]] std::vector<EtcdUrl> urls() const;  // of all members that have answered
 
   private:
     struct Member {
@@ -35,12 +38,12 @@ class EtcdStop {
     // The URLs of the members that still answer.
     [[nodiscard]] Result<std::string> check_members(Revision revision);
     [[nodiscard]] Result<void> start_command();
-    [[nodiscard]] bool has_command_failed(int wait_options);
+    [[nodiscard]] bool has_command_failed(int wait_options) const;
 
     const Options* options_;
     Source* source_;
     std::vector<Member> members_;
-    pid_t command_ = 0;  // while it runs
+    pid_t command_ = 0;  // once it is started
 };
 
 }  // namespace kvbus::migration

@@ -109,6 +109,26 @@ class Failures(MigrationCase):
         self.stop("m1")
         self.restart_etcd()
         self.ctl_fails("m1", "put key value", "corrupt")
+        self.run_member("m1", "--initial-cluster-state=migration", f"--listen-client-urls={self.url('spare')}")
+        self.says(self.cutover(), 1, "its etcd runs again")
+
+    def test_killed_and_disarmed_before_etcd_has_stopped(self):
+        self.start_both()
+        self.await_stop_request()
+        self.kill("cutover")
+        self.ctl("m1", "alarm disarm")
+        self.put("late", "write", node="m1")
+        self.kill("e1")
+        self.says(self.cutover(), 1, "Start etcd, and run the command again")
+        self.restart_etcd()
+        self.ends_equal()
+
+    def test_an_undo_ends_the_stop_command_and_uses_any_member(self):
+        self.start_both(3)
+        script = f"kill -KILL {self.nodes['e1'].pid}; flock running sleep 600 & wait"
+        self.says(f"kvbus-migrate --from {self.url('m1')} --to m1.etcd --cutover --timeout 2s --stop-etcd '{script}'", 1, "The cutover is undone")
+        self.sh("test -e running; flock running true")
+        self.put("second", "key", node="m2")
 
     def test_an_etcd_with_another_history_is_noticed(self):
         self.start_both()

@@ -41,7 +41,7 @@ class Live(MigrationCase):
         expected = self.contents(compacted)[1], self.history(compacted + 1, last), self.leases()
 
         self.cut_over()
-        self.await_exit("follower", 1, "taken over")
+        self.await_exit("follower", 0, "taken over")
         for writer in writers:
             writer.goes_on()
             writer.stop()
