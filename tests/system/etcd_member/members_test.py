@@ -13,9 +13,6 @@ class Members(MemberCase):
         printed = self.ctl("m1", f"member add {name} --peer-urls {self.peer_url(name)} {' '.join(options)}")
         return ["env", *(line.replace('"', "") for line in printed.splitlines() if line.startswith("ETCD_"))]
 
-    def peers_of(self, name):
-        return json.loads(self.sh(f"kvctl --endpoints ipc://{self.dir}/{name}.etcd/kvbus.run/root endpoint status -w json"))[0]["Status"]["peers"]
-
     def test_a_majority_bootstraps_with_all_features_and_restarts_without_the_initial_flags(self):
         self.bootstrap(["m1", "m2"], absent=["m3"])
         self.assertEqual([self.page(name, "/readyz")[0] for name in ("m1", "m2")], [200, 200])
@@ -54,8 +51,15 @@ class Members(MemberCase):
 
     def test_no_member_is_added_while_the_quorum_has_no_spare_vote(self):
         self.bootstrap(["m1", "m2"], absent=["m3"])
-        wait_for(lambda: any(peer["silence_ms"] > 3000 for peer in self.peers_of("m1")), self.logs)
-        self.ctl_fails("m1", f"member add m4 --learner --peer-urls {self.peer_url('m4')}", "unhealthy cluster")
+
+        def is_refused():
+            """m3 counts as active until it has been silent for a while."""
+            done = self.attempt(f"etcdctl --endpoints 127.0.0.1:{self.ports['m1']} member add m4 --learner --peer-urls {self.peer_url('m4')}")
+            if done.returncode == 0:
+                self.ctl("m1", f"member remove {done.stdout.split()[1].decode()}")
+            return b"unhealthy cluster" in done.stderr
+        wait_for(is_refused, self.logs)
+        self.assertEqual(len(json.loads(self.ctl("m1", "member list -w json"))["members"]), 3)
 
     def test_only_member_update_moves_a_member(self):
         names = ["m1", "m2", "m3"]
