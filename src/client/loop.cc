@@ -10,10 +10,20 @@
 #include <poll.h>
 #include <pthread.h>
 
+#include <kvbus/future.h>
+
 #include "base/check.h"
 #include "base/clock.h"
 #include "client/send_interval.h"
 #include "wire/tcp_url.h"
+
+namespace {
+thread_local bool runs_a_loop = false;
+}  // namespace
+
+bool kvbus::is_client_thread() {
+    return runs_a_loop;
+}
 
 namespace kvbus::client {
 namespace {
@@ -101,6 +111,7 @@ void Loop::submit(const Operation& operation, Callback done, const Route& route)
 
 void Loop::run() {
     pthread_setname_np(pthread_self(), "kvbus-client");
+    runs_a_loop = true;
     sigset_t all;
     sigfillset(&all);
     pthread_sigmask(SIG_BLOCK, &all, nullptr);  // signals are the program's business, on its own threads

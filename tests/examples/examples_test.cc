@@ -21,11 +21,16 @@ TEST_F(ExamplesTest, EachDoesWhatItSays) {
         {"lock", "first page\nsecond page\n"},
         {"election", "leads: 1\nthe leader says: node 7\nthe leader says: node 7, busy\n"},
         {"lease", "workers/7\n0 left\n"},
+        {"coroutine", "visit 1 by me\n"},
+        {"cache", "red\ngreen\n"},
+        {"transfer", "bob has 30\n"},
+        {"test_node", "survives a crash\n"},
     };
     harness::Cluster cluster(dir_);
     cluster.start_all();
     for (const auto& [name, says] : examples) {
-        harness::CommandLine command{{std::string(KVBUS_TEST_EXAMPLES) + "/example_" + name}};
+        harness::CommandLine command{{std::string(KVBUS_TEST_EXAMPLES) + "/example_" + name},
+                                     {"KVBUS_KVD=" + harness::kvd_path()}};
         std::ranges::copy(cluster.endpoints(), std::back_inserter(command.arguments));
         const harness::Finished finished = harness::run(command);
         EXPECT_EQ(finished.status(), 0) << name << ": " << finished.err;
@@ -73,7 +78,7 @@ TEST(ExamplesInHeaders, AreThoseThatAreRun) {
             ++count;
         }
     }
-    EXPECT_EQ(count, 8U);
+    EXPECT_EQ(count, 12U);
 }
 
 }  // namespace

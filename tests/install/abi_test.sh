@@ -22,7 +22,9 @@ fi
 
 # interface TREE NAME: the files that define what the public headers declare, as NAME.so.
 interface() {
-    printf '#include "client/%s.cc"\n' backup client conditional_put election keep_alive lock operations password scan watch_impl watcher |
+    (cd "$1/src" && find client -name '*.cc' | sort) |
+        grep -E '/(backup|client|conditional_put|election|keep_alive|lock|operations|password|scan|watch_impl|watcher|cache|transaction|test_node)\.cc$' |
+        sed 's/.*/#include "&"/' |
         "${CXX:-g++}" -std=c++20 -g -shared -fPIC -fvisibility-inlines-hidden -w -I "$1/include" -I "$1/src" -I "$build/generated" \
             -Wl,--version-script="$1/src/client/exported.map" -x c++ - -o "$scratch/$2.so"
 }
@@ -36,7 +38,7 @@ is_compatible() {
 soname_in() { sed -n 's/^ *SOVERSION //p' "$1/src/client/CMakeLists.txt"; }
 
 # Programs link with the real one, and run.
-for example in "$source"/tests/examples/{users,election}.cc "$source/tests/install/outside/main.cc"; do
+for example in "$source"/tests/examples/{users,election,coroutine,cache,transfer,test_node}.cc "$source/tests/install/outside/main.cc"; do
     "${CXX:-g++}" -std=c++20 -I "$source/include" -I "$source/tests" "$example" -L "$build/lib" -Wl,-rpath,"$build/lib" -lkvbus -o "$scratch/program"
 done
 [[ $("$scratch/program") == 'get: connection'* ]] || fail 'a program that is linked with the shared library does not run'

@@ -30,7 +30,10 @@ shard_asan() {
     run_command same_traces
 }
 
-shard_tsan() { sanitized_tests tsan threads; }
+shard_tsan() {
+    build_with_tests release kvd
+    KVBUS_TEST_KVD=$root/build/bin/kvd sanitized_tests tsan threads
+}
 
 # A test may not notice that a node has died, so reports go to files.
 no_sanitizer_reports() { ! cat "$work"/sanitizer.* 2>/dev/null; }
@@ -48,9 +51,10 @@ shard_asan_system() {
         "ASAN_OPTIONS=$ASAN_OPTIONS:log_path=$work/sanitizer:verify_asan_link_order=0:handle_abort=1:quarantine_size_mb=16"
         "UBSAN_OPTIONS=abort_on_error=1:log_path=$work/sanitizer")
     install_packages "${packages_of_system_tests[@]}"
-    build_with_tests asan kvd kvetcd kvbus-etcd kvbus-migrate
+    build_with_tests asan kvd kvetcd kvbus-etcd kvbus-migrate recipes_test
     build_with_tests release tests_system-core tests_system
     run_ctest build -L "$(any_of system-core system)" -E "$(any_of "${left_out[@]}")"
+    run_command "${launcher[@]}" build-asan/bin/recipes_test
     run_command no_sanitizer_reports
 }
 
