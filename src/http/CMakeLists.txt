@@ -2,6 +2,15 @@ find_package(fmt REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(MICROHTTPD REQUIRED IMPORTED_TARGET libmicrohttpd)
 
-# kvetcd needs no libmicrohttpd.
-kvbus_library(listener SOURCES exposition.cc listener.cc DEPENDS kvbus_base PRIVATE_DEPENDS fmt::fmt)
+# kvetcd and kvctl need no libmicrohttpd.
+kvbus_library(listener SOURCES exposition.cc listener.cc same_origin.cc DEPENDS kvbus_wire PRIVATE_DEPENDS fmt::fmt)
 kvbus_library(http SOURCES server.cc DEPENDS kvbus_listener PRIVATE_DEPENDS PkgConfig::MICROHTTPD)
+
+# kvbus_built_in_files(FILE...): writes the source built_in_files.cc, which defines the function of built_in_files.h.
+function(kvbus_built_in_files)
+  set(script ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/built_in_files.cmake)
+  list(JOIN ARGN "|" joined)
+  add_custom_command(OUTPUT built_in_files.cc DEPENDS ${script} ${ARGN} VERBATIM
+    COMMAND ${CMAKE_COMMAND} -DOUTPUT=built_in_files.cc -DFILES=${joined} -P ${script})
+  set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/built_in_files.cc PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+endfunction()

@@ -10,7 +10,9 @@ target_link_libraries(system_harness PUBLIC kvbus_client kvbus_base linearizabil
 target_include_directories(system_harness PUBLIC ${PROJECT_SOURCE_DIR}/tests)
 target_compile_definitions(system_harness
   PRIVATE KVBUS_TEST_KVD="$<TARGET_FILE:kvd>" KVBUS_TEST_KVCTL="$<TARGET_FILE:kvctl>")
-add_dependencies(system_harness kvd kvctl)
+if(NOT KVBUS_SANITIZE)  # a sanitized test is given its kvd in KVBUS_TEST_KVD
+  add_dependencies(system_harness kvd kvctl)
+endif()
 
 add_executable(crash_test
   crash/audit.cc crash/hot_keys.cc crash/load.cc crash/main.cc crash/rounds.cc crash/unique_keys.cc)
@@ -84,6 +86,8 @@ foreach(function accept4 recv crypto_box_open)
   set_target_properties(kvd_hiding_${function} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
   add_dependencies(system_test kvd_hiding_${function})
 endforeach()
+kvbus_test(recipes_test SOURCES system_test.cc recipes/cache_test.cc recipes/future_test.cc recipes/transaction_test.cc
+  LINKS system_harness THREADS)
 kvbus_python_test(bundled_loader system-core -m unittest portability.loader_test)
 
 # What stands around a node misbehaves. A library of trouble/preload takes the place of some system calls in the nodes
@@ -142,6 +146,10 @@ kvbus_python_test(manual_procedures system-manual -m unittest manual.procedures_
 
 kvbus_python_test(kvbench_test system kvbench_test.py $<TARGET_FILE_DIR:kvbench>)
 kvbus_python_test(everyday_test system -m unittest everyday.data_test everyday.scripts_test everyday.terminal_test FIXTURES etcd)
+foreach(part revert browse contexts)
+  kvbus_python_test(everyday_${part} system -m unittest everyday.${part}_test)
+endforeach()
+kvbus_python_test(console_server system -m unittest console.server_test)
 kvbus_python_test(security_renewal system -m unittest security.renewal_test.Renewal)
 foreach(part keys strangers)
   kvbus_python_test(security_${part} system -m unittest security.${part}_test)

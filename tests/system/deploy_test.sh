@@ -26,7 +26,12 @@ test_install() {
 /usr/bin/kvctl
 /usr/bin/kvd
 /usr/bin/kvetcd
+/usr/include/kvbus/async.h
 /usr/include/kvbus/auth.h
+/usr/include/kvbus/cache.h
+/usr/include/kvbus/future.h
+/usr/include/kvbus/testing.h
+/usr/include/kvbus/transaction.h
 /usr/include/kvbus/backup.h
 /usr/include/kvbus/client.h
 /usr/include/kvbus/error.h
@@ -65,6 +70,7 @@ LIBDIR/pkgconfig/kvbus.pc
 /usr/share/man/man8/kvetcd.8.gz
 /usr/share/doc/kvbus/BACKUP.md
 /usr/share/doc/kvbus/MONITORING.md
+/usr/share/doc/kvbus/CLIENTS.md
 /usr/share/doc/kvbus/CONFIGURATION.md
 /usr/share/doc/kvbus/ETCD.md
 /usr/share/doc/kvbus/INSTALL.md

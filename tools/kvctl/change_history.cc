@@ -11,7 +11,8 @@ namespace kvbus::kvctl {
 namespace {
 
 WatchOptions options_from(const HistoryRange& range, Revision first) {
-    return {.range_end = range.keys.range_end, .revision = first, .progress = true};
+    return {
+        .range_end = range.keys.range_end, .revision = first, .keys_only = range.keys_only, .progress = true};
 }
 
 // The keys as of a revision, in the order in which they were put.
@@ -42,6 +43,7 @@ Result<Revision> now(Client& client, const HistoryRange& range) {
 Result<void> read_history(Client& client, const HistoryRange& range, const VisitChanges& visit) {
     const auto last = now(client, range);
     if (!last.ok()) return last.error();
+    if (range.first > *last) return {};
     Revision first = range.first ? range.first : Revision{1};
     auto watcher = std::make_unique<Watcher>(client, range.keys.key, options_from(range, first));
     const Instant until = monotonic_now() + range.patience;

@@ -15,6 +15,7 @@ struct HistoryRange {
     Revision first;                      // none: the first that is held
     Revision last;                       // none: the one of now
     std::chrono::milliseconds patience;  // for each part
+    bool keys_only = false;
 };
 
 // Changes in the order of their revisions, a part at a time, until it returns false.

@@ -9,6 +9,7 @@
 #include <kvbus/client.h>
 
 #include "base/time.h"
+#include "kvctl/contexts/contexts.h"
 #include "kvctl/printer.h"
 #include "kvctl/session.h"
 #include "wire/node_status.h"
@@ -32,6 +33,8 @@ struct Globals {
     std::string keys{};           // the path of the key file; empty: none
     std::string user{};           // of --user
     std::string token{};          // that the user has logged in for
+    Context given{};              // by flags on the command line itself
+    std::string context{};        // the name of the one that applies
 };
 
 // How a command ended. Errors go to stderr, each as one line "Error: …".

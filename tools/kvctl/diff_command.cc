@@ -6,6 +6,7 @@
 #include "kvctl/progress.h"
 #include "kvctl/range_pages.h"
 #include "kvctl/revision_diff.h"
+#include "kvctl/undo/times.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -14,6 +15,7 @@ struct DiffFlags {
     std::string first;  // PREFIX, or B
     std::optional<std::string> second;
     RevisionPair revisions;
+    std::optional<Moment> at;
 };
 
 void add_flags(CLI::App& app, DiffFlags& flags) {
@@ -21,7 +23,9 @@ void add_flags(CLI::App& app, DiffFlags& flags) {
     add_optional(app, "PREFIX2", flags.second, "The prefix in the form diff --rev A B PREFIX");
     add_parsed(app, "--rev", flags.revisions, parse_revision_pair,
                {"A[,B]", "is neither a revision nor two with a comma or .. between them, as in 7 or 7..12",
-                "From revision A to B; to now, if there is no B", true});
+                "From revision A to B; to now, if there is no B"});
+    add_at_flag(app, flags.at,
+                "From this time to now, instead of --rev: 10m (ago), 14:05, or a date and time");
 }
 
 Finish diff(const Globals& globals, const DiffFlags& flags) {
@@ -29,6 +33,8 @@ Finish diff(const Globals& globals, const DiffFlags& flags) {
     const bool json = format == Format::json || format == Format::jsonl;
     if (globals.print.demanded && format != Format::simple && !json)
         return fail(exit_arguments, "diff prints lines or JSON lines; use -w simple, json or jsonl");
+    if (!flags.revisions.before && !flags.at)
+        return fail(exit_arguments, "--rev is required, or --at; see kvctl diff --help");
     RevisionPair revisions = flags.revisions;
     if (flags.second) {
         const auto after = parse_revision(flags.first);
@@ -40,13 +46,15 @@ Finish diff(const Globals& globals, const DiffFlags& flags) {
     }
     const auto range = key_range({.key = flags.second.value_or(flags.first), .prefix = true});
     if (!range.ok()) return fail(exit_arguments, range.error().message);
+    const auto first = revision_meant(globals, revisions.before, flags.at);
+    if (!first.ok()) return fail(first.error());
     Client& client = connect(globals);
     const auto now = size_of(client, *range, revisions.after);
     if (!now.ok()) return fail(now.error());
 
     Progress progress("keys compared", now->keys);
     std::uint64_t compared = 0;
-    RangePages before(client, *range, revisions.before, page_keys);
+    RangePages before(client, *range, *first, page_keys);
     RangePages after(client, *range, now->revision, page_keys);
     RevisionDiff changes([&] { return before.next(); },
                          [&] {

@@ -8,6 +8,7 @@
 #include "kvctl/range_pages.h"
 #include "kvctl/requests.h"
 #include "kvctl/text_forms.h"
+#include "kvctl/undo/times.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -16,6 +17,7 @@ struct GetCommandFlags {
     GetFlags get;
     bool values_only = false;
     bool serializable = false;
+    std::optional<Moment> at = {};
     std::optional<std::string> file = {};
 };
 
@@ -28,6 +30,7 @@ std::optional<bool> parse_consistency(std::string_view text) {
 
 void add_flags(CLI::App& app, GetCommandFlags& flags) {
     add_get_flags(app, flags.get);
+    add_at_flag(app, flags.at, "As of this time, instead of --rev: 10m (ago), 14:05, or a date and time");
     add_switch(app, "--print-value-only", flags.values_only,
                "Leave out the keys, in the simple output format");
     add_optional(app, "--file", flags.file, "Write the value of KEY to this file, byte for byte; -: stdout");
@@ -64,6 +67,9 @@ Finish get(const Globals& globals, const GetCommandFlags& flags) {
     auto request = get_request(flags.get);
     if (!request.ok()) return fail(exit_arguments, request.error().message);
     request->options.serializable = flags.serializable;
+    const auto revision = revision_meant(globals, request->options.revision, flags.at);
+    if (!revision.ok()) return fail(revision.error());
+    request->options.revision = *revision;
     if (flags.file) return get_into_file(globals, *request, *flags.file);
 
     PrintOptions print = globals.print;

@@ -1,5 +1,6 @@
 #include "kvctl/global_flags.h"
 
+#include <algorithm>
 #include <array>
 #include <cstdlib>
 #include <sstream>
@@ -56,12 +57,40 @@ Result<Duration> timeout_of(const std::string& text, const std::string& flag, co
                                              "\" is not a duration between 1ms and 60s, as in 500ms or 5s"};
 }
 
+// --context overrides variables and the shell's defaults, but not the flags beside it. The default context
+// applies only if nothing else names a cluster.
+Result<void> apply_context(GlobalFlags& flags, const CLI::App& parsed, const std::vector<std::string>& words,
+                           Globals& globals) {
+    const bool is_cluster_named = parsed.count("--endpoints") + parsed.count("--keys") > 0;
+    if ((is_cluster_named && !names_flag(words, "--context")) || parsed.get_subcommand("context")->parsed())
+        return {};
+    const Result<Contexts> contexts = read_contexts();
+    if (!contexts) return contexts.error();
+    globals.context = flags.context.empty() ? contexts->current : flags.context;
+    if (globals.context.empty()) return {};
+    const Result<Context> context = contexts->find(globals.context);
+    if (!context) return context.error();
+    if (!names_flag(words, "--endpoints")) flags.endpoints = context->endpoints;
+    if (!names_flag(words, "--keys")) flags.keys = context->keys;
+    if (!names_flag(words, "--user") && (is_cluster_named || flags.user.empty())) flags.user = context->user;
+    return {};
+}
+
 }  // namespace
+
+bool names_flag(const std::vector<std::string>& words, const std::string& flag) {
+    return std::any_of(words.begin(), std::ranges::find(words, "--"),
+                       [&](const std::string& word) { return word == flag || word.starts_with(flag + "="); });
+}
 
 void add_global_flags(CLI::App& app, GlobalFlags& flags) {
     app.add_option("--endpoints", flags.endpoints, "Nodes to talk to, tcp://HOST:PORT[,…]")
         ->envname("KVCTL_ENDPOINTS")
         ->capture_default_str()
+        ->take_last()
+        ->group(global_group);
+    app.add_option("--context", flags.context, "A cluster that 'kvctl context add' has named")
+        ->envname("KVCTL_CONTEXT")
         ->take_last()
         ->group(global_group);
     app.add_option("--keys", flags.keys,
@@ -107,9 +136,9 @@ void add_global_flags(CLI::App& app, GlobalFlags& flags) {
 
 std::vector<std::string> misspelt_variables() {
     constexpr std::string_view prefix = "KVCTL_";
-    constexpr std::array<std::string_view, 11> names{
-        "ENDPOINTS", "KEYS", "USER", "PASSWORD",  "DIAL_TIMEOUT",   "COMMAND_TIMEOUT",
-        "WRITE_OUT", "TEXT", "HEX",  "WATCH_KEY", "WATCH_RANGE_END"};
+    constexpr std::array<std::string_view, 12> names{
+        "ENDPOINTS",       "CONTEXT",   "KEYS", "USER", "PASSWORD",  "DIAL_TIMEOUT",
+        "COMMAND_TIMEOUT", "WRITE_OUT", "TEXT", "HEX",  "WATCH_KEY", "WATCH_RANGE_END"};
     std::vector<std::string> warnings;
     for (char** entry = environ; *entry != nullptr; ++entry) {
         const std::string_view variable = *entry;
@@ -154,19 +183,28 @@ std::optional<std::string> password_of(const GlobalFlags& flags) {
     return flags.password.empty() ? std::nullopt : std::optional(flags.password);
 }
 
-Result<Globals> check(const GlobalFlags& flags, const CLI::App& parsed) {
+Result<Globals> check(GlobalFlags& flags, const CLI::App& parsed, const std::vector<std::string>& words) {
     // As from an unset variable. The command would run with the default key, which is usually root's.
-    for (const auto& [flag, value] : {std::pair{"--keys", flags.keys}, {"--user", flags.user}})
+    for (const auto& [flag, value] :
+         {std::pair{"--keys", flags.keys}, {"--user", flags.user}, {"--context", flags.context}})
         if (parsed.count(flag) > 0 && value.empty())
             return Error{Code::invalid_argument,
                          std::string(flag) + " is empty; give it a value, or leave it out"};
     if (parsed.count("--keepalive-time") + parsed.count("--debug") > 0)
         write_warning("etcdctl's options for tuning and debugging gRPC have no effect in kvctl");
     Globals globals;
-    globals.endpoints = split_endpoints(flags.endpoints);
+    if (const Result<void> applied = apply_context(flags, parsed, words, globals); !applied)
+        return applied.error();
+    const bool has_endpoints = globals.context.empty()
+                                   ? parsed.count("--endpoints") > 0
+                                   : !flags.endpoints.empty() || names_flag(words, "--endpoints");
+    globals.endpoints = split_endpoints(has_endpoints ? flags.endpoints : GlobalFlags{}.endpoints);
     globals.keys = flags.keys;
-    choose_keys(globals, parsed.count("--endpoints") > 0);
+    choose_keys(globals, has_endpoints);
     globals.user = flags.user.substr(0, end_of_user_name(flags));
+    globals.given = {names_flag(words, "--endpoints") ? flags.endpoints : "",
+                     names_flag(words, "--keys") ? flags.keys : "",
+                     names_flag(words, "--user") ? globals.user : ""};
     if (globals.user.empty() && password_of(flags))
         return Error{Code::invalid_argument, "there is a password and no user; name one with --user"};
     const Result<Duration> dial_timeout =

@@ -16,6 +16,7 @@ struct GlobalFlags {
     std::string dial_timeout = "2s";
     std::string command_timeout = "5s";
     std::string write_out = "simple";
+    std::string context;
     std::string keys;
     std::string user;  // NAME, or NAME:PASSWORD
     std::string password;
@@ -28,8 +29,11 @@ void add_global_flags(CLI::App& app, GlobalFlags& flags);
 // The words that make the same globals of a command line.
 [[nodiscard]] std::vector<std::string> global_words(const Globals& globals);
 
-// The error names the flag, or the variable, and what it takes.
-[[nodiscard]] Result<Globals> check(const GlobalFlags& flags, const CLI::App& parsed);
+// The error names the flag, or the variable, and what it takes. `words` are those of the command line itself.
+[[nodiscard]] Result<Globals> check(GlobalFlags& flags, const CLI::App& parsed,
+                                    const std::vector<std::string>& words = {});
+
+[[nodiscard]] bool names_flag(const std::vector<std::string>& words, const std::string& flag);
 
 // Of --user or --password; none: it is to be asked for.
 [[nodiscard]] std::optional<std::string> password_of(const GlobalFlags& flags);

@@ -10,6 +10,9 @@
 #include "kvctl/parse_text.h"
 #include "kvctl/progress.h"
 #include "kvctl/revision_diff.h"
+#include "kvctl/text/rows.h"
+#include "kvctl/text_forms.h"
+#include "kvctl/undo/times.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -19,6 +22,8 @@ struct HistoryFlags {
     bool prefix = false;
     std::uint64_t limit = 0;
     RevisionPair revisions;
+    std::optional<Moment> at;
+    bool with_times = false;
 };
 
 void add_flags(CLI::App& app, HistoryFlags& flags) {
@@ -29,12 +34,34 @@ void add_flags(CLI::App& app, HistoryFlags& flags) {
                 "Only changes from revision A to B, both included; to now, if there is no B", false, "all"});
     add_parsed(app, "--limit", flags.limit, parse_decimal,
                {"N", not_a_number, "Only the last N of these changes; 0: all", false, "0"});
+    add_at_flag(app, flags.at,
+                "Only changes since this time, instead of --rev: 10m (ago), 14:05, or a date and time");
+    add_switch(app, "--times", flags.with_times, "Show when each change was made, approximately");
+}
+
+Finish with_times(const Globals& globals, const std::vector<WatchEvent>& changes) {
+    const Result<RevisionTimes> times = ask_for_times(globals, connect(globals));
+    if (!times) return fail(times.error());
+    const auto bytes = [&](const std::string& given) -> Rows::Cell {
+        return {globals.print.hex ? hex_bytes(given) : printable(given), json_string(base64(given))};
+    };
+    Rows rows(
+        {{"REVISION", "revision"}, {"TIME", "time"}, {"TYPE", "type"}, {"KEY", "key"}, {"VALUE", "value"}});
+    for (const WatchEvent& change : changes) {
+        const std::optional<Moment> time = times->time_of(change.kv.mod_revision);
+        rows.add_row({Rows::number(change.kv.mod_revision.value),
+                      time ? Rows::text(utc_text(*time)) : Rows::Cell{"unknown", "null"},
+                      Rows::text(std::string(type_of(change))), bytes(change.kv.key),
+                      bytes(change.kv.value)});
+    }
+    return {exit_ok, rows.printed(globals.print), {}};
 }
 
 // The formats whose lines stand alone are written as they come; with a limit nothing is known to be among the
 // last before the end.
-bool as_it_comes(Format format, std::uint64_t limit) {
-    return limit == 0 && (format == Format::simple || format == Format::jsonl || format == Format::fields);
+bool as_it_comes(Format format, const HistoryFlags& flags) {
+    return flags.limit == 0 && !flags.with_times &&
+           (format == Format::simple || format == Format::jsonl || format == Format::fields);
 }
 
 Finish history(const Globals& globals, const HistoryFlags& flags) {
@@ -44,6 +71,9 @@ Finish history(const Globals& globals, const HistoryFlags& flags) {
     if (!range.ok()) return fail(exit_arguments, range.error().message);
     if (flags.revisions.after && flags.revisions.after < flags.revisions.before)
         return fail(exit_arguments, "--rev: the second revision is before the first");
+    auto first = revision_meant(globals, flags.revisions.before, flags.at);
+    if (!first.ok()) return fail(first.error());
+    if (flags.at) ++first->value;
     PrintOptions print = globals.print;
     if (!print.chosen) print.format = Format::table;
     const auto printer = make_printer(print);
@@ -55,7 +85,7 @@ Finish history(const Globals& globals, const HistoryFlags& flags) {
     const Interruption interruption;
     const auto take = [&](std::vector<WatchEvent>& changes) {
         progress.at(read += changes.size());
-        if (as_it_comes(print.format, flags.limit)) {
+        if (as_it_comes(print.format, flags)) {
             written = write_out(printer->history(changes));
         } else {
             kept.insert(kept.end(), std::make_move_iterator(changes.begin()),
@@ -67,12 +97,12 @@ Finish history(const Globals& globals, const HistoryFlags& flags) {
     };
     constexpr std::chrono::seconds watch_wait{5};  // a node may hold a watch that finds nothing for so long
     const auto patience = std::chrono::ceil<std::chrono::milliseconds>(globals.timeout + watch_wait);
-    const auto done = read_history(connect(globals),
-                                   {*range, flags.revisions.before, flags.revisions.after, patience}, take);
+    const auto done = read_history(connect(globals), {*range, *first, flags.revisions.after, patience}, take);
     if (!written) return fail(exit_error, cannot_write);
     if (!done.ok()) return fail(done.error());
     if (interruption.over()) return fail(exit_error, "interrupted");
-    if (as_it_comes(print.format, flags.limit)) return {};
+    if (as_it_comes(print.format, flags)) return {};
+    if (flags.with_times) return with_times(globals, kept);
     return {exit_ok, printer->history(kept), {}};
 }
 
@@ -85,6 +115,7 @@ void add_history_command(CLI::App& app, Command& chosen) {
                  "compacted revision comes first. The default format is table.\n\n"
                  "Examples: kvctl history planet/mars\n"
                  "          kvctl history --prefix planet/ --limit 20\n"
+                 "          kvctl history --prefix planet/ --at 10m --times\n"
                  "          kvctl history --prefix \"\" --rev 100..200 -w jsonl --text"},
                 add_flags, history);
 }

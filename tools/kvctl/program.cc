@@ -86,6 +86,7 @@ Finish run_words(std::vector<std::string> words, Session& session, const std::ve
     const std::string first_word = line.own.empty() ? "" : line.own.front();
     const bool format_demanded = names_format(line.own);
     const bool ends_literally = line.own.end() - std::ranges::find(line.own, "--") == 2;
+    const std::vector<std::string> typed = line.own;
     line.own.insert(line.own.begin(), defaults.begin(), defaults.end());
     auto own = words_for_parser(app, line.own);
     if (!own.ok()) return fail(exit_arguments, own.error().message + "; see kvctl --help");
@@ -107,13 +108,13 @@ Finish run_words(std::vector<std::string> words, Session& session, const std::ve
     if (!chosen) return fail(exit_arguments, "a command is missing; see kvctl --help");
     if (line.ends_at_separator)
         return fail(exit_arguments, "there is no command behind --; leave out --, or say what to run");
-    Result<Globals> globals = check(flags, app);
+    Result<Globals> globals = check(flags, app, typed);
     if (!globals.ok()) return fail(exit_arguments, globals.error().message);
     globals->run = std::move(line.run);
     globals->print.demanded = format_demanded;
     globals->ends_literally = ends_literally;
     globals->session = &session;
-    if (!globals->user.empty()) {
+    if (!globals->user.empty() && !app.get_subcommand("context")->parsed()) {
         const Result<std::string> token = session.log_in(*globals, password_of(flags));
         if (!token.ok()) return fail(token.error());
         globals->token = *token;

@@ -30,7 +30,8 @@ Result<std::optional<Change>> RevisionDiff::next() {
             return std::optional(Change{before_.take(), std::nullopt});
         if (!old_entry || new_entry->key < old_entry->key)
             return std::optional(Change{std::nullopt, after_.take()});
-        const bool same = old_entry->mod_revision == new_entry->mod_revision;
+        const bool same = by_ == By::value ? old_entry->value == new_entry->value
+                                           : old_entry->mod_revision == new_entry->mod_revision;
         Change change{before_.take(), after_.take()};
         if (!same) return std::optional(std::move(change));
     }

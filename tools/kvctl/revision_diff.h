@@ -21,10 +21,12 @@ using PageSource = std::function<Result<std::vector<KeyValue>>()>;
 
 class RevisionDiff {
   public:
-    RevisionDiff(PageSource before, PageSource after)
-        : before_(std::move(before)), after_(std::move(after)) {}
+    // By revision, a key that was written counts as changed, even with the value it had.
+    enum class By : std::uint8_t { revision, value };
+    RevisionDiff(PageSource before, PageSource after, By by = By::revision)
+        : before_(std::move(before)), after_(std::move(after)), by_(by) {}
 
-    // In byte order of the keys. A key that was written counts as changed, even with the value it had.
+    // In byte order of the keys.
     [[nodiscard]] Result<std::optional<Change>> next();
 
   private:
@@ -42,6 +44,7 @@ class RevisionDiff {
     };
 
     Entries before_, after_;
+    By by_;
 };
 
 // + "added" "value", - "removed" "value", ~ "changed" "before" "after"

@@ -6,8 +6,8 @@
 
 #include <fmt/format.h>
 
-#include "kvlab/built_in_files.h"
-#include "kvlab/same_origin.h"
+#include "http/built_in_files.h"
+#include "http/same_origin.h"
 #include "recording/output.h"
 
 namespace kvbus::lab {
@@ -29,14 +29,8 @@ Response json_or_refusal(Result<std::string> json) {
     return json.ok() ? Response{.body = std::move(*json), .type = json_type} : refusal(json.error());
 }
 
-const char* type_of(std::string_view path) {
-    if (path.ends_with(".html")) return "text/html; charset=utf-8";
-    if (path.ends_with(".css")) return "text/css; charset=utf-8";
-    return path.ends_with(".js") ? "text/javascript; charset=utf-8" : Response{}.type;
-}
-
 // A built-in story begins with its title.
-std::string title_of(const BuiltInFile& story) {
+std::string title_of(const http::BuiltInFile& story) {
     const std::string_view line = story.text.substr(0, story.text.find('\n'));
     return std::string{line.substr(line.find(' ') + 1)};
 }
@@ -48,7 +42,7 @@ Lab::Lab(LabOptions options) : options_(std::move(options)), simulator_(options_
 }
 
 Response Lab::answer(const Request& request) {
-    if (const auto why = foreign_origin_of(request)) return refusal(403, *why);
+    if (const auto why = http::foreign_origin_of(request, "kvlab")) return refusal(403, *why);
     if (request.is_too_large)
         return refusal(413,
                        fmt::format("a story has at most {} KiB here; kvlab --replay FILE takes a larger one",
@@ -62,10 +56,7 @@ Response Lab::get(const std::string& path) {
     if (path == "/rules") return json_or_refusal(ask_simulator({"--list-mutants", "--json"}, ""));
     if (path == "/live" && live_) return {.body = live_->json(), .type = json_type};
     if (path == "/live") return refusal(404, "this kvlab watches no cluster; start it with --live");
-    const std::string wanted = path == "/" ? "/page/index.html" : path;
-    for (const BuiltInFile& file : built_in_files())
-        if (wanted == "/" + std::string{file.path})
-            return {.body = std::string{file.text}, .type = type_of(file.path)};
+    if (auto file = http::built_in_response(path)) return std::move(*file);
     return refusal(404, "no such page; the sandbox is at /");
 }
 
@@ -86,7 +77,7 @@ std::string Lab::contents() const {
     };
     if (live_) add("live", "", "The live cluster", true);
     if (options_.replay) add("replay", "", "The file of --replay", true);
-    for (const BuiltInFile& file : built_in_files()) {
+    for (const http::BuiltInFile& file : http::built_in_files()) {
         const std::string name = std::filesystem::path(file.path).stem();
         if (file.path.starts_with("lessons/"))
             add("lesson", name, title_of(file), name.starts_with(fmt::format("{}-", options_.lesson)));
@@ -113,11 +104,11 @@ Response Lab::hunt(const std::string& mutant) {
         mutant.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") != std::string::npos)
         return refusal(422, "the body is the name of a bug, as /rules has it");
     std::vector<std::string> arguments{"--hunt", "--mutant=" + mutant};
-    const auto kept = std::ranges::find_if(built_in_files(), [&](const BuiltInFile& file) {
+    const auto kept = std::ranges::find_if(http::built_in_files(), [&](const http::BuiltInFile& file) {
         return file.path.starts_with("plans/") &&
                file.text.find("# mutant " + mutant + "\n") != std::string_view::npos;
     });
-    const bool has_plan = kept != built_in_files().end();
+    const bool has_plan = kept != http::built_in_files().end();
     if (has_plan) arguments.insert(arguments.end(), {"--replay", "-"});
     const auto run = simulator_.start(std::move(arguments), has_plan ? kept->text : "", hunt_time_max);
     auto first = run.ok() ? (*run)->read() : run.error();

@@ -11,9 +11,9 @@
 
 #include "base/own_program.h"
 #include "base/version.h"
+#include "http/same_origin.h"
 #include "http/server.h"
 #include "kvlab/lab.h"
-#include "kvlab/same_origin.h"
 
 namespace kvbus::lab {
 namespace {
@@ -81,7 +81,7 @@ Flags parse_flags(int argc, char** argv) {
 wire::TcpUrl address_in(const std::string& listen) {
     const bool takes_any_port = listen.ends_with(":0");
     auto address = wire::tcp_url_of("tcp://" + listen + (takes_any_port ? "1" : ""));
-    if (!address || !is_loopback_address(*address))
+    if (!address || !http::is_loopback_address(*address))
         give_up(exit_usage,
                 "--listen: '" + listen +
                     "' is no loopback address like 127.0.0.1:4379; reach kvlab from elsewhere with ssh -L");
@@ -124,7 +124,7 @@ std::string text_of_file(const std::string& path) {
     const auto server = http::Server::listen(
         address, {.answer = [&lab](const Request& request) { return lab.answer(request); },
                   .body_bytes_max = body_bytes_max,
-                  .headers = same_origin_headers});
+                  .headers = http::same_origin_headers});
     if (!server.ok())
         give_up(exit_failure, "cannot listen on " + flags.listen + ": " + server.error().message +
                                   "; --listen 127.0.0.1:0 takes a free port");

@@ -52,6 +52,10 @@ long_proofs=(
     '../tools/compare --gateway'
     '../tools/compare --fleet'
     '../tools/compare --workloads --rounds 3'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest console.browser_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest console.scale_test'
+    'env -C ../tests/system KVBUS_TEST_SEEDS=200 /usr/bin/python3 -B -m unittest everyday.revert_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest manual.clients_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest operating.systemd_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest operating.prometheus_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest operating.page_test'
@@ -73,11 +77,12 @@ long_tests() {
     install_packages "${packages_to_test[@]}" "${packages_of_system_tests[@]}"
     [[ ! ${chosen[*]} =~ --kernel|enforced_limit ]] || install_packages user-mode-linux e2fsprogs
     [[ ${chosen[*]} != *arm64* ]] || install_packages lintian
-    [[ ! ${chosen[*]} =~ browser|page_test ]] || install_packages chromium chromium-driver python3-selenium
+    [[ ! ${chosen[*]} =~ browser|page_test|console ]] || install_packages chromium chromium-driver python3-selenium
     [[ ! ${chosen[*]} =~ systemd|debian_test ]] || install_packages debootstrap systemd-container
     [[ ${chosen[*]} != *etcd_member* ]] || install_packages python3-yaml jsonnet
     [[ ! ${chosen[*]} =~ kubernetes_storage|end_to_end ]] || install_packages xz-utils debian-archive-keyring
-    if [[ ${chosen[*]} =~ etcd|migration ]]; then
+    [[ ${chosen[*]} != *manual.clients* ]] || command -v npm >/dev/null || install_packages npm
+    if [[ ${chosen[*]} =~ etcd|migration|clients ]]; then
         install_packages "${packages_of_etcds_tests[@]}" python3-etcd3 python3-etcd3gw patroni postgresql
         tools/comparison/prepare etcdctl
     fi

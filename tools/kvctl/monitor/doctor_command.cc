@@ -1,7 +1,6 @@
 // doctor: finds common trouble, and says what to do.
-#include "client/extensions.h"
 #include "kvctl/add_command.h"
-#include "kvctl/monitor/diagnosis.h"
+#include "kvctl/monitor/examination.h"
 #include "kvctl/text/rows.h"
 #include "kvctl/text_forms.h"
 
@@ -12,15 +11,7 @@ Finish doctor(const Globals& globals) {
     Client& client = connect(globals);
     const auto members = members_with_endpoints(globals);
     if (!members) return fail(members.error());
-    Survey nodes = survey(client, members->members);
-    const auto auth = globals.keys.empty() ? Result<AuthResult>(AuthResult{})
-                                           : client::auth(client, wire::AuthRequest{.serializable = true});
-    const bool may_see_settings = auth && (!auth->state.is_enabled || !auth->state.nodes.empty());
-    for (auto& [member, seen] : nodes) {
-        if (!seen || !may_see_settings) continue;
-        if (auto list = client.settings(member.client_url)) seen->settings = std::move(list->settings);
-    }
-    const std::vector<Finding> findings = diagnose(nodes, auth ? auth->state : AuthState{});
+    const std::vector<Finding> findings = examine(client, members->members, !globals.keys.empty()).findings;
     Rows rows({{"", "kind"}, {"", "finding"}, {"", "wayOut"}});
     std::string text;
     for (const auto& [kind, what, way_out] : findings) {

@@ -1,6 +1,6 @@
-#include "kvlab/same_origin.h"
+#include "http/same_origin.h"
 
-namespace kvbus::lab {
+namespace kvbus::http {
 namespace {
 
 bool names_loopback(const std::string& host) {
@@ -16,9 +16,10 @@ bool is_loopback_address(const wire::TcpUrl& url) {
     return url.host == "localhost" || url.host == "::1" || (is_ipv4 && url.host.starts_with("127."));
 }
 
-std::optional<std::string> foreign_origin_of(const Request& request) {
+std::optional<std::string> foreign_origin_of(const Request& request, const std::string& program) {
     if (!names_loopback(request.host))
-        return "kvlab answers under the names of this machine only: open http://127.0.0.1 or "
+        return program +
+               " answers under the names of this machine only: open http://127.0.0.1 or "
                "http://localhost, with its port";
     const bool only_reads = request.method == "GET" || request.method == "HEAD";
     if (only_reads && request.path == "/") return std::nullopt;
@@ -27,8 +28,8 @@ std::optional<std::string> foreign_origin_of(const Request& request) {
     const bool is_own_origin =
         request.origin == "http://" + request.host || (only_reads && request.origin.empty());
     if (is_own_site && is_own_origin) return std::nullopt;
-    return "kvlab answers its own page only; a script says so with the header 'Origin: http://" +
+    return program + " answers its own page only; a script says so with the header 'Origin: http://" +
            request.host + "'";
 }
 
-}  // namespace kvbus::lab
+}  // namespace kvbus::http

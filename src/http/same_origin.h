@@ -1,5 +1,5 @@
-// Which requests come from kvlab's own page. Any page in the same browser can send requests to loopback, and
-// can have a name of its own point there. Pure functions.
+// Which requests come from a program's own page. Any page in the same browser can send requests to loopback,
+// and can have a name of its own point there. Pure functions.
 #pragma once
 
 #include <optional>
@@ -7,12 +7,10 @@
 
 #include "http/server.h"
 
-namespace kvbus::lab {
-
-using http::Request;
+namespace kvbus::http {
 
 // The page can ask no other host for anything, and no other page can frame it or take its files.
-inline const http::Headers same_origin_headers = {
+inline const Headers same_origin_headers = {
     {"Content-Security-Policy", "default-src 'self'; img-src 'self' data:; frame-ancestors 'none'"},
     {"Cross-Origin-Resource-Policy", "same-origin"},
     {"X-Content-Type-Options", "nosniff"},
@@ -23,6 +21,7 @@ inline const http::Headers same_origin_headers = {
 
 // Why the request is refused; nothing when it is not. The port in Host may be any, so that `ssh -L` works.
 // A link from elsewhere may open the page itself.
-[[nodiscard]] std::optional<std::string> foreign_origin_of(const Request& request);
+[[nodiscard]] std::optional<std::string> foreign_origin_of(const Request& request,
+                                                           const std::string& program);
 
-}  // namespace kvbus::lab
+}  // namespace kvbus::http

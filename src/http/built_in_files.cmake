@@ -6,8 +6,8 @@ foreach(file ${FILES})
   file(READ ${file} text)
   string(APPEND rows "{\"${path}\", R\"built_in(${text})built_in\"},\n")
 endforeach()
-file(WRITE ${OUTPUT} "#include \"kvlab/built_in_files.h\"
-std::span<const kvbus::lab::BuiltInFile> kvbus::lab::built_in_files() {
+file(WRITE ${OUTPUT} "#include \"http/built_in_files.h\"
+std::span<const kvbus::http::BuiltInFile> kvbus::http::built_in_files() {
 static constexpr BuiltInFile files[] = {\n${rows}};
 return files;
 }

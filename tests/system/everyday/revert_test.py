@@ -1,0 +1,144 @@
+"""kvctl revert, and times that stand for revisions."""
+import base64
+import datetime
+import json
+import os
+import pty
+import random
+import subprocess
+import time
+
+from everyday.fixture import KvctlCase
+from harness.cluster import PATIENCE, read_line
+
+SEEDS = int(os.environ.get("KVBUS_TEST_SEEDS", 6))
+
+
+class RevertCase(KvctlCase):
+    def revision(self):
+        return json.loads(self.sh("kvctl get none -w json"))["header"]["revision"]
+
+    def values(self, prefix="", revision=0):
+        reply = json.loads(self.sh(f"kvctl get --prefix '{prefix}' --rev {revision} -w json"))
+        return {base64.b64decode(kv["key"]): base64.b64decode(kv.get("value", "")) for kv in reply.get("kvs", [])}
+
+    def fill(self, count, value):
+        self.sh("kvctl import", "".join(json.dumps({"key_text": f"p/{number:05}", "value_text": value}) for number in range(count)).encode())
+
+    def ask(self, arguments):
+        """Returns, once revert has asked, a function that answers it."""
+        keyboard, terminal = pty.openpty()
+        self.addCleanup(os.close, keyboard)
+        process = self.enterContext(subprocess.Popen(["kvctl", "revert", *arguments.split()], stdin=terminal, stdout=subprocess.PIPE,
+                                                     stderr=subprocess.PIPE, bufsize=0, env=self.env))
+        self.addCleanup(process.kill)
+        os.close(terminal)
+        read_line(process.stdout)
+
+        def answer(text):
+            os.write(keyboard, text.encode() + b"\n")
+            errors = process.communicate(timeout=PATIENCE)[1].decode()
+            return process.returncode, errors
+        return answer
+
+
+class Revert(RevertCase):
+    def test_random_histories(self):
+        for seed in range(SEEDS):
+            draw, first = random.Random(seed), self.revision()
+            lease = self.sh("kvctl lease grant 600").split()[1].decode()
+            keys = [f"{folder}{name}" for folder in ("p", "p/", "p/q/", "q/") for name in ("", "a", "b", "ä")]
+            for _ in range(4):
+                steps = [draw.choice([f"put {key} v{draw.randrange(3)}"] * 3 + [f"put {key} ''", f"put {key} leased --lease {lease}",
+                                     f"put {key} timed --ttl 10m", f"del {key}", f"del {key}", f"del {key} --prefix"])
+                         for key in draw.choices(keys, k=40)]
+                self.sh("kvctl repl", "\n".join(steps).encode())
+                prefix, last, before = draw.choice(["", "p", "p/", "p/q/"]), self.revision(), self.values()
+                target = draw.randint(first, last)
+                self.sh(f"kvctl revert --prefix '{prefix}' --rev {target} --yes")
+                others = {key: value for key, value in before.items() if not key.startswith(prefix.encode())}
+                self.assertEqual(self.values(), others | self.values(prefix, target), f"seed {seed}")
+                self.assertEqual(self.revision(), last + (self.values() != before), f"seed {seed}")
+
+    def test_a_write_while_it_asks_is_never_overwritten(self):
+        for write in ("put p/changed theirs", "put p/same theirs", "put p/new theirs", "put p/deleted theirs", "put p/added theirs", "del p/changed",
+                      "del p/same", "del p/changed; kvctl put p/new theirs"):
+            self.clear()
+            self.sh("for key in changed same deleted; do kvctl put p/$key old; done")
+            target = self.revision()
+            self.sh("kvctl put p/changed mistake; kvctl put p/added mistake; kvctl del p/deleted")
+            answer = self.ask(f"--prefix p/ --rev {target}")
+            self.sh(f"kvctl {write}")
+            revision = self.revision()
+            status, errors = answer("y")
+            self.assertEqual((status, self.revision()), (6, revision), write)
+            self.assertIn("nothing was written", errors)
+
+    def test_it_writes_only_after_a_yes(self):
+        self.sh("kvctl put key old; kvctl put key mistake; kvctl put key2 other")
+        arguments = f"key --rev {self.revision() - 2}"
+        self.says(f"kvctl revert {arguments}", 128, "--yes")
+        self.assertRegex(self.sh(f"kvctl revert {arguments} --dry-run"), b"mistake.*old")
+        self.assertEqual((self.ask(arguments)("")[0], self.value("key")), (1, b"mistake"))
+        answer = self.ask(arguments)
+        self.sh("kvctl put key2 beside")
+        self.assertEqual((answer("y")[0], self.values()), (0, {b"key": b"old", b"key2": b"beside"}))
+        self.assertEqual(self.sh(f"kvctl revert {arguments}"), b"Nothing to revert\n")
+
+    def test_too_much_needs_a_flag_and_resumes_after_a_conflict(self):
+        self.fill(10_000, "old")
+        arguments, wanted = f"--prefix p/ --rev {self.revision()}", self.values()
+        self.sh("kvctl del --prefix p/")
+        self.says(f"kvctl revert {arguments} --yes", 3, "--in-parts")
+        self.assertEqual(self.values(), {})
+        answer = self.ask(f"{arguments} --in-parts")
+        self.sh("kvctl put p/09999 theirs")
+        status, errors = answer("y")
+        self.assertEqual((status, self.value("p/09999"), self.value("p/00000")), (6, b"theirs", b"old"))
+        self.assertRegex(errors, r'"p/09999" was written.*at least \d+ of 10000 keys are reverted')
+        self.sh(f"kvctl revert {arguments} --in-parts --yes")
+        self.assertTrue(self.values() == wanted)
+
+    def test_a_key_gets_its_lease_back_unless_that_has_ended(self):
+        live, ended = (self.sh("kvctl lease grant 600").split()[1].decode() for _ in range(2))
+        self.sh(f"kvctl put live old --lease {live}; kvctl put ended old --lease {ended}")
+        command = f"kvctl revert --prefix '' --rev {self.revision()} --yes"
+        self.sh(f"kvctl put live mistake; kvctl lease revoke {ended}")
+        self.says(command, 0, "--without-leases")
+        self.assertEqual(self.values(), {b"live": b"old"})
+        self.sh(f"{command} --without-leases; kvctl lease revoke {live}")
+        self.assertEqual(self.values(), {b"ended": b"old"})
+
+    def test_a_compacted_revision_comes_from_a_backup(self):
+        self.fill(1500, "oldest")
+        first = self.revision()
+        self.sh("kvctl put p/00007 old; kvctl put q old; kvctl snapshot save --overwrite backup.kvb")
+        wanted = self.values("p/")
+        self.sh("kvctl del --prefix p/000; kvctl put p/new mistake; kvctl put q new")
+        self.sh(f"kvctl compact {self.revision()}")
+        self.says(f"kvctl revert --prefix p/ --rev {first} --yes", 4, "--from")
+        self.sh("kvctl revert --prefix p/ --from backup.kvb --yes")
+        self.assertTrue(self.values() == wanted | {b"q": b"new"})
+        self.sh(f"kvctl revert p/00007 --from backup.kvb --rev {first} --yes")
+        self.assertEqual(self.value("p/00007"), b"oldest")
+        self.says("head -c 999 backup.kvb > cut.kvb; kvctl revert q --from cut.kvb --yes", 3, "cut.kvb")
+
+
+class Times(RevertCase):
+    def test_a_time_stands_for_a_revision(self):
+        begun = datetime.datetime.now(datetime.UTC)
+        self.sh("kvctl put key old")
+        time.sleep(2.2)  # times are exact to a second, and so is the argument
+        between = datetime.datetime.now(datetime.UTC)
+        time.sleep(0.1)
+        self.sh("kvctl put key mistake")
+        at = f"--at {between:%Y-%m-%dT%H:%M:%SZ}"
+        self.assertEqual(self.sh(f"kvctl get key {at} --print-value-only"), b"old\n")
+        self.assertEqual(self.sh(f"TZ=UTC kvctl get key --at {between:%H:%M:%S} --print-value-only"), b"old\n")
+        self.assertRegex(self.sh(f"kvctl history key {at} -w simple"), b'^\\d+ PUT "key" "mistake"\n$')
+        old, new = (datetime.datetime.fromisoformat(row["time"]) for row in json.loads(self.sh("kvctl history key --times -w json")))
+        self.assertTrue(begun - datetime.timedelta(seconds=1) <= old < between < new + datetime.timedelta(seconds=1), (old, between, new))
+        self.sh(f"kvctl revert key {at} --yes")
+        self.assertEqual(self.value("key"), b"old")
+        self.says("kvctl get key --at 100h", 4, "--rev")
+        self.says("kvctl get key --at 1s --rev 2", 3, "choose one")

@@ -1,0 +1,112 @@
+// edit: changes a value in the user's editor, and saves it by compare-and-swap.
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
+#include <filesystem>
+#include <fstream>
+
+#include "kvctl/add_command.h"
+#include "kvctl/child_process.h"
+#include "kvctl/exit_status.h"
+#include "kvctl/flags.h"
+#include "kvctl/input.h"
+#include "kvctl/interruption.h"
+#include "kvctl/text_forms.h"
+
+namespace kvbus::kvctl {
+namespace {
+
+struct EditFlags {
+    std::string key;
+};
+
+void add_edit_flags(CLI::App& app, EditFlags& flags) {
+    add_required(app, "KEY", flags.key, "The key; it is created if it is missing");
+}
+
+std::string first_variable_of(std::initializer_list<const char*> names, const char* otherwise) {
+    for (const char* name : names)
+        if (const char* value = std::getenv(name); value != nullptr && *value != '\0') return value;
+    return otherwise;
+}
+
+// In a private directory, where the editor's own files go too. Its extension is the key's, for highlighting.
+Result<std::filesystem::path> write_draft(const std::string& key, const std::string& value) {
+    std::string directory = first_variable_of({"TMPDIR"}, "/tmp") + "/kvctl-edit.XXXXXX";
+    if (mkdtemp(directory.data()) == nullptr)
+        return Error{Code::io, directory + " cannot be created: " + std::strerror(errno) + "; set TMPDIR"};
+    const std::size_t dot = key.find_last_not_of("abcdefghijklmnopqrstuvwxyz");
+    const bool has_extension = dot != std::string::npos && key[dot] == '.' && key.size() - dot <= 8;
+    const std::string path = directory + "/value" + (has_extension ? key.substr(dot) : "");
+    std::ofstream file(path, std::ios::binary);
+    if (file << value << std::flush) return std::filesystem::path(path);
+    return Error{Code::io, path + " cannot be written: " + std::strerror(errno)};
+}
+
+Result<std::string> run_editor(const std::filesystem::path& draft) {
+    const std::string editor = first_variable_of({"VISUAL", "EDITOR"}, "vi");
+    Interruption interruption;
+    Result<ChildProcess> child =
+        ChildProcess::start({"sh", "-c", editor + " \"$1\"", "sh", draft}, {"KVCTL_PASSWORD"});
+    if (!child) return child.error();
+    std::optional<int> status;
+    while (!(status = child->wait(between_looks))) {
+        if (interruption.signal() != 0 && interruption.signal() != SIGINT)
+            (void)child->terminate();  // Ctrl-C is the editor's
+        interruption.forget();
+    }
+    if (*status != 0)
+        return Error{Code::io,
+                     "the editor " + go_quoted(editor) + " has failed (" + ending_text(*status) + ")"};
+    auto in = open_input(draft);
+    return in ? read_to_end(*in, draft) : in.error();
+}
+
+// Editors end the last line. A value that had no line end there keeps having none.
+std::string without_added_line_end(std::string edited, const std::string& original) {
+    if (original.ends_with('\n') || !edited.ends_with('\n')) return edited;
+    edited.pop_back();
+    if (edited.ends_with('\r') && !original.ends_with('\r')) edited.pop_back();
+    return edited;
+}
+
+Finish edit(const Globals& globals, const EditFlags& flags) {
+    if (flags.key.empty()) return fail(exit_input, "KEY is empty");
+    const Result<GetResult> read = connect(globals).get(flags.key);
+    if (!read) return fail(read.error());
+    const KeyValue original = read->kvs.empty() ? KeyValue{} : read->kvs.front();
+    const Result<std::filesystem::path> draft = write_draft(flags.key, original.value);
+    if (!draft) return fail(draft.error());
+    const auto discard = [&](Finish finish) {
+        std::error_code ignored;
+        std::filesystem::remove_all(draft->parent_path(), ignored);
+        return finish;
+    };
+    const std::string kept = "; your version is in " + draft->native();
+    const Result<std::string> edited = run_editor(*draft);
+    if (!edited) return fail(exit_error, edited.error().message + ", so nothing was written" + kept);
+    const std::string value = without_added_line_end(*edited, original.value);
+    if (value == original.value)
+        return discard({exit_ok, globals.print.format == Format::simple ? "Not changed\n" : "", {}});
+    const Result<PutResult> put = connect(globals).put_if_revision(flags.key, value, original.mod_revision,
+                                                                   {.ignore_lease = !read->kvs.empty()});
+    if (put) return discard({exit_ok, make_printer(globals.print)->put(*put), {}});
+    if (put.error().code != Code::compare_failed) return fail({put.error().code, put.error().message + kept});
+    return fail(exit_condition,
+                go_quoted(flags.key) + " was changed while you edited it, so nothing was written" + kept);
+}
+
+}  // namespace
+
+void add_edit_command(CLI::App& app, Command& chosen) {
+    add_command(app, chosen,
+                {"edit", "Edits a value in $VISUAL or $EDITOR",
+                 "The key keeps its lease or TTL. If the value had no final line end, the one that the "
+                 "editor adds is dropped. "
+                 "If the key was changed meanwhile, nothing is written, your version stays in a file, and "
+                 "the exit status is 6.\n\n"
+                 "Example: kvctl edit config/app.json"},
+                add_edit_flags, edit);
+}
+
+}  // namespace kvbus::kvctl

@@ -1,0 +1,143 @@
+#include "kvctl/contexts/contexts.h"
+
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+#include <optional>
+#include <set>
+#include <vector>
+
+#include <fcntl.h>
+#include <nlohmann/json.hpp>
+#include <unistd.h>
+
+#include "base/saved_text.h"
+#include "base/write_and_sync.h"
+#include "kvctl/auth/credentials.h"
+#include "kvctl/input.h"
+#include "kvctl/text_forms.h"
+
+namespace kvbus::kvctl {
+namespace {
+
+std::filesystem::path contexts_path() {
+    const std::string key = own_key_path();
+    return key.empty() ? "" : std::filesystem::path(key).replace_filename("contexts.json");
+}
+
+Error bad_contexts(const std::string& why) {
+    return {Code::invalid_argument, why};
+}
+
+Result<Context> context_in(const std::string& name, const nlohmann::json& object) {
+    Context context;
+    const std::map<std::string, std::string*> fields{
+        {"endpoints", &context.endpoints}, {"keys", &context.keys}, {"user", &context.user}};
+    for (const auto& [field, value] : object.items()) {
+        const auto known = fields.find(field);
+        if (known == fields.end() || !value.is_string())
+            return bad_contexts("context " + go_quoted(name) +
+                                " takes the strings endpoints, keys and user, and not " + go_quoted(field));
+        *known->second = value.get<std::string>();
+    }
+    if (context.endpoints.empty() && context.keys.empty())
+        return bad_contexts("context " + go_quoted(name) + " has neither endpoints nor keys");
+    return context;
+}
+
+// The library would silently take the last of two equal names.
+Result<nlohmann::json> json_without_repeats(const std::string& text) {
+    using Event = nlohmann::json::parse_event_t;
+    std::vector<std::set<std::string>> names;
+    std::optional<std::string> repeated;
+    const auto note = [&](int, Event event, const nlohmann::json& parsed) {
+        if (event == Event::object_start) names.emplace_back();
+        if (event == Event::object_end) names.pop_back();
+        if (event == Event::key && !names.back().insert(parsed.get<std::string>()).second)
+            repeated = parsed.get<std::string>();
+        return true;
+    };
+    try {
+        nlohmann::json parsed = nlohmann::json::parse(text, note, true, true);
+        if (repeated) return bad_contexts(go_quoted(*repeated) + " stands twice");
+        return parsed;
+    } catch (const nlohmann::json::exception& error) {
+        const std::string_view why = error.what();
+        return bad_contexts(printable(why.substr(why.find(' ') + 1)));
+    }
+}
+
+}  // namespace
+
+Result<Context> Contexts::find(const std::string& name) const {
+    if (const auto found = named.find(name); found != named.end()) return found->second;
+    std::string names;
+    for (const auto& [known, context] : named)
+        names += (names.empty() ? "; there are " : ", ") + printable(known);
+    return bad_contexts("there is no context " + go_quoted(name) +
+                        (names.empty() ? "; 'kvctl context add' makes one" : names));
+}
+
+Result<Contexts> parse_contexts(std::string_view bytes) {
+    const Result<std::string> text = decode_saved_text(bytes);
+    if (!text) return text.error();
+    if (text->find('\0') != std::string::npos) return bad_contexts("it has a zero byte, so it is no text");
+    const Result<nlohmann::json> file = json_without_repeats(*text);
+    if (!file) return file.error();
+    if (!file->is_object()) return bad_contexts("it must be one JSON object");
+    Contexts contexts;
+    for (const auto& [field, value] : file->items()) {
+        if (field == "current" && value.is_string()) {
+            contexts.current = value.get<std::string>();
+            continue;
+        }
+        if (field != "contexts" || !value.is_object())
+            return bad_contexts("it takes the string current and the object contexts, and not " +
+                                go_quoted(field));
+        for (const auto& [name, object] : value.items()) {
+            const Result<Context> context = context_in(name, object);
+            if (!context) return context.error();
+            contexts.named[name] = *context;
+        }
+    }
+    return contexts;
+}
+
+std::string text_of(const Contexts& contexts) {
+    nlohmann::json file{{"current", contexts.current}, {"contexts", nlohmann::json::object()}};
+    for (const auto& [name, context] : contexts.named)
+        file["contexts"][name] = {
+            {"endpoints", context.endpoints}, {"keys", context.keys}, {"user", context.user}};
+    return file.dump(2) + "\n";
+}
+
+Result<Contexts> read_contexts() {
+    const std::string path = contexts_path();
+    if (access(path.c_str(), F_OK) != 0) return Contexts{};
+    auto in = open_input(path);
+    const Result<std::string> bytes = in ? read_to_end(*in, path) : in.error();
+    if (!bytes) return bytes.error();
+    Result<Contexts> contexts = parse_contexts(*bytes);
+    if (!contexts)
+        return bad_contexts(path + ": " + contexts.error().message + "; correct the file, or delete it");
+    return contexts;
+}
+
+Result<void> write_contexts(const Contexts& contexts) {
+    if (contexts_path().empty())
+        return Error{Code::io, "there is no place for contexts; set HOME or XDG_CONFIG_HOME"};
+    std::error_code ignored;
+    std::filesystem::create_directories(contexts_path().parent_path(), ignored);
+    const std::string path = std::filesystem::weakly_canonical(contexts_path(), ignored);  // it may be a link
+    std::string part = path + ".XXXXXX";
+    const int fd = mkostemp(part.data(), O_CLOEXEC);
+    const bool is_written =
+        fd >= 0 && write_and_sync(fd, text_of(contexts)) && rename(part.c_str(), path.c_str()) == 0;
+    const Error failure{Code::io, path + " cannot be written: " + std::strerror(errno)};
+    if (fd >= 0) close(fd);
+    if (is_written) return {};
+    unlink(part.c_str());
+    return failure;
+}
+
+}  // namespace kvbus::kvctl

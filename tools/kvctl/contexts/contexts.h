@@ -1,0 +1,38 @@
+// Named clusters, in the file contexts.json beside the default key file.
+#pragma once
+
+#include <map>
+#include <string>
+#include <string_view>
+
+#include <kvbus/error.h>
+
+namespace kvbus::kvctl {
+
+// Each field stands for the global flag of its name; empty: it is not given.
+struct Context {
+    std::string endpoints;
+    std::string keys;
+    std::string user;
+
+    friend bool operator==(const Context&, const Context&) = default;
+};
+
+struct Contexts {
+    std::string current;  // empty: none
+    std::map<std::string, Context> named;
+
+    // Errors: invalid_argument, with the names that there are.
+    [[nodiscard]] Result<Context> find(const std::string& name) const;
+    friend bool operator==(const Contexts&, const Contexts&) = default;
+};
+
+// Pure. Errors: invalid_argument.
+[[nodiscard]] Result<Contexts> parse_contexts(std::string_view bytes);
+[[nodiscard]] std::string text_of(const Contexts& contexts);
+
+// A missing file has none. Errors name the file.
+[[nodiscard]] Result<Contexts> read_contexts();
+[[nodiscard]] Result<void> write_contexts(const Contexts& contexts);
+
+}  // namespace kvbus::kvctl

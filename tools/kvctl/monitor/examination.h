@@ -1,0 +1,17 @@
+// Asks all members, and diagnoses what they say: for doctor and the web console. Any thread.
+#pragma once
+
+#include <vector>
+
+#include "kvctl/monitor/diagnosis.h"
+
+namespace kvbus::kvctl {
+
+struct Examination {
+    Survey nodes;
+    std::vector<Finding> findings;
+};
+
+[[nodiscard]] Examination examine(Client& client, const std::vector<Member>& members, bool has_key_file);
+
+}  // namespace kvbus::kvctl

@@ -1,0 +1,62 @@
+// One call of the page's API: its arguments, and what all calls share. Keys and values travel in base64, and
+// lease ids in hexadecimal. Each call has a thread of its own.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "kvctl/command.h"
+#include "kvctl/json_object.h"
+
+namespace kvbus::kvctl {
+
+struct UiCall {
+    const Globals& globals;  // but not its session
+    Client& client;
+    bool is_read_only;
+    std::map<std::string, std::string, std::less<>> texts{};      // decoded
+    std::map<std::string, std::uint64_t, std::less<>> numbers{};  // and booleans
+
+    // A missing argument is empty, or 0.
+    [[nodiscard]] std::string bytes(std::string_view name) const {
+        const auto found = texts.find(name);
+        return found == texts.end() ? "" : found->second;
+    }
+    [[nodiscard]] std::uint64_t number(std::string_view name) const {
+        const auto found = numbers.find(name);
+        return found == numbers.end() ? 0 : found->second;
+    }
+    [[nodiscard]] Revision revision(std::string_view name = "revision") const {
+        return Revision{number(name)};
+    }
+};
+
+// Fields that are 0 or empty are left out.
+using UiReply = Result<JsonObject>;
+
+// key_calls.cc
+[[nodiscard]] UiReply ui_state(const UiCall& call);
+[[nodiscard]] UiReply ui_list(const UiCall& call);
+[[nodiscard]] UiReply ui_sizes(const UiCall& call);
+[[nodiscard]] UiReply ui_search(const UiCall& call);
+[[nodiscard]] UiReply ui_get(const UiCall& call);
+[[nodiscard]] UiReply ui_save(const UiCall& call);
+[[nodiscard]] UiReply ui_delete(const UiCall& call);
+// The first revision that can be read.
+[[nodiscard]] Result<Revision> oldest_revision(Client& client, const std::string& readable_key);
+
+// history_calls.cc
+[[nodiscard]] UiReply ui_time(const UiCall& call);
+[[nodiscard]] UiReply ui_history(const UiCall& call);
+[[nodiscard]] UiReply ui_plan(const UiCall& call);
+[[nodiscard]] UiReply ui_revert(const UiCall& call);
+
+// cluster_calls.cc
+[[nodiscard]] UiReply ui_leases(const UiCall& call);
+[[nodiscard]] UiReply ui_locks(const UiCall& call);
+[[nodiscard]] UiReply ui_members(const UiCall& call);
+
+}  // namespace kvbus::kvctl

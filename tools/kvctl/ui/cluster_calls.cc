@@ -1,0 +1,166 @@
+// The calls about leases, locks and members.
+#include <algorithm>
+#include <map>
+#include <vector>
+
+#include "kvctl/browse/scope.h"
+#include "kvctl/call_for_each.h"
+#include "kvctl/monitor/examination.h"
+#include "kvctl/ui/call.h"
+#include "machine/line.h"
+
+namespace kvbus::kvctl {
+namespace {
+
+constexpr std::size_t listed_leases_max = 200, listed_keys_max = 10, shown_value_bytes_max = 200;
+
+// Those that the user may read. The lease calls themselves are refused if a lease has any other key.
+Result<void> for_each_leased_key(const UiCall& call, const std::function<void(KeyValue&)>& visit) {
+    const Result<Scope> scope = scope_of(call.globals, call.client);
+    if (!scope) return scope.error();
+    const auto look = [&](std::vector<KeyValue>& page) {
+        for (KeyValue& kv : page)
+            if (kv.lease) visit(kv);
+        return true;
+    };
+    for (const KeyRange& part : scope->within(""))
+        if (const auto scanned =
+                call.client.scan(part.key, {.range_end = part.range_end, .keys_only = true}, look);
+            !scanned)
+            return scanned.error();
+    return {};
+}
+
+std::vector<Result<LeaseStatus>> statuses_of(Client& client, const std::vector<LeaseId>& leases) {
+    return call_for_each<LeaseStatus>(leases, [&](LeaseId lease, Client::OnLeaseStatus done) {
+        client.lease_status_async(lease, false, std::move(done));
+    });
+}
+
+std::string quoted_bytes(const std::string& bytes) {
+    return json_string(base64(bytes));
+}
+
+// In the order in which they hold the lock.
+std::string queue_json(Client& client, std::vector<KeyValue>& queue) {
+    std::ranges::sort(queue, {}, &KeyValue::create_revision);
+    queue.resize(std::min(queue.size(), listed_keys_max));
+    const auto values = call_for_each<GetResult>(queue, [&](const KeyValue& kv, Client::OnGet done) {
+        client.get_async(kv.key, {}, std::move(done));
+    });
+    return json_array(queue, [&](const KeyValue& kv) {
+        const Result<GetResult>& value = values[&kv - queue.data()];
+        return JsonObject()
+            .add_bytes("key", kv.key, false)
+            .add_bytes(
+                "value",
+                value && !value->kvs.empty() ? value->kvs.front().value.substr(0, shown_value_bytes_max) : "",
+                false)
+            .add("lease", lease_text(kv.lease))
+            .add("token", kv.create_revision.value)
+            .text();
+    });
+}
+
+}  // namespace
+
+UiReply ui_leases(const UiCall& call) {
+    struct Attached {
+        std::uint64_t count = 0;
+        std::vector<std::string> first;
+    };
+    std::map<LeaseId, Attached> leases;
+    const Result<LeaseList> listed = call.client.leases();
+    if (!listed && listed.error().code != Code::permission_denied) return listed.error();
+    for (const LeaseId lease : listed ? listed->leases : std::vector<LeaseId>{})
+        leases.try_emplace(lease);
+    const auto note = [&](KeyValue& kv) {
+        if (Attached& attached = leases[kv.lease]; ++attached.count <= listed_keys_max)
+            attached.first.push_back(std::move(kv.key));
+    };
+    if (const Result<void> scanned =
+            listed && leases.empty() ? Result<void>{} : for_each_leased_key(call, note);
+        !scanned)
+        return scanned.error();
+
+    std::vector<LeaseId> shown;
+    auto next =
+        std::next(leases.begin(),
+                  static_cast<std::ptrdiff_t>(std::min<std::uint64_t>(call.number("skip"), leases.size())));
+    for (; next != leases.end() && shown.size() < listed_leases_max; ++next)
+        shown.push_back(next->first);
+    std::vector<std::string> rows;
+    for (const Result<LeaseStatus>& status : statuses_of(call.client, shown)) {
+        if (!status && status.error().code == Code::lease_not_found) continue;
+        if (!status) return status.error();
+        const Attached& attached = leases[status->lease];
+        rows.push_back(JsonObject()
+                           .add("lease", lease_text(status->lease))
+                           .add("granted", status->granted)
+                           .add("left", status->left)
+                           .add("count", attached.count)
+                           .add_raw("keys", json_array(attached.first, quoted_bytes))
+                           .text());
+    }
+    return JsonObject()
+        .add("total", leases.size())
+        .add("pageSize", listed_leases_max)
+        .add_raw("rows", json_array(rows, std::identity{}));
+}
+
+UiReply ui_locks(const UiCall& call) {
+    std::map<std::string, std::vector<KeyValue>> queues;
+    const Result<void> scanned = for_each_leased_key(call, [&](KeyValue& kv) {
+        const std::string name = kv.key.substr(0, kv.key.rfind('/'));
+        if (kv.key == machine::place_in_line(name, kv.lease)) queues[name].push_back(std::move(kv));
+    });
+    if (!scanned) return scanned.error();
+    std::vector<std::string> rows;
+    std::uint64_t skip = call.number("skip");
+    for (auto& [name, queue] : queues) {
+        if (rows.size() == listed_leases_max || (skip > 0 && skip-- > 0)) continue;
+        JsonObject row;
+        row.put_bytes("name", name, false).add("count", queue.size());
+        rows.push_back(row.add_raw("queue", queue_json(call.client, queue)).text());
+    }
+    return JsonObject()
+        .add("total", queues.size())
+        .add("pageSize", listed_leases_max)
+        .add_raw("rows", json_array(rows, std::identity{}));
+}
+
+UiReply ui_members(const UiCall& call) {
+    if (const Result<void> reaches = check_reaches_members(call.globals); !reaches) return reaches.error();
+    const Result<MemberList> list = call.client.members();
+    if (!list) return list.error();
+    const Examination seen = examine(call.client, list->members, !call.globals.keys.empty());
+    const wire::NodeStatus* leader = leader_in(seen.nodes);
+    const auto member_json = [&](const MemberAnswer<Seen>& node) {
+        JsonObject member;
+        member.add("name", node.member.name).add("endpoint", node.member.client_url);
+        if (leader != nullptr) {
+            const auto peer = std::ranges::find(leader->peers, node.member.id, &PeerStatus::id);
+            member.add_raw("lag", std::to_string(peer == leader->peers.end() ? 0 : peer->lag));
+        }
+        if (!node.answer) return member.add("error", node.answer.error().message).text();
+        const wire::NodeStatus& status = node.answer->status;
+        return member.add("role", status.is_learner ? "learner" : status.role)
+            .add("version", status.version)
+            .add("revision", status.header.revision.value)
+            .add("memory", status.memory_bytes)
+            .add("alarms", alarm_types(status))
+            .text();
+    };
+    const auto finding_json = [](const Finding& finding) {
+        return JsonObject()
+            .add("kind", finding.kind)
+            .add("what", finding.what)
+            .add("wayOut", finding.way_out)
+            .text();
+    };
+    return JsonObject()
+        .add_raw("members", json_array(seen.nodes, member_json))
+        .add_raw("findings", json_array(seen.findings, finding_json));
+}
+
+}  // namespace kvbus::kvctl

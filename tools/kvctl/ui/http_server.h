@@ -1,0 +1,17 @@
+// Serves HTTP with one thread and one request for each connection. Boost.Beast parses the requests.
+//
+// Always true: the number of connections, the size of a request and the time to send it are bounded.
+#pragma once
+
+#include <functional>
+
+#include "http/listener.h"
+#include "http/server.h"
+
+namespace kvbus::kvctl {
+
+// Calls `options.answer` from many threads at once, until `is_over` says so. Then it waits for those calls.
+void serve_http(const http::Listener& listener, const http::ServerOptions& options,
+                const std::function<bool()>& is_over);
+
+}  // namespace kvbus::kvctl

@@ -1,0 +1,71 @@
+// Builds the page from text nodes only, so that no key or value is ever markup.
+
+export const byId = id => document.getElementById(id);
+
+export function element(tag, properties = {}, ...children) {
+  const made = Object.assign(document.createElement(tag), properties);
+  made.append(...children.filter(Boolean));
+  return made;
+}
+
+export const grouped = number => number.toLocaleString("en-US");
+export const counted = (number, noun) => `${grouped(number)} ${noun}${number === 1 ? "" : "s"}`;
+
+export function timeText(time) {
+  const date = new Date(time);
+  return date.toDateString() === new Date().toDateString() ? date.toLocaleTimeString() : date.toLocaleString();
+}
+
+export function press(group, field, chosen) {
+  for (const button of group.children) button.ariaPressed = button.dataset[field] === chosen;
+}
+
+let noticeTimer;
+export function notify(text, isWrong = false) {
+  Object.assign(byId("notice"), { textContent: text, className: isWrong ? "wrong" : "", hidden: false });
+  clearTimeout(noticeTimer);
+  noticeTimer = setTimeout(() => { byId("notice").hidden = true; }, isWrong ? 10000 : 3000);
+}
+
+// Wraps what the user starts: the page is busy meanwhile, and a failure is shown.
+let actions = 0;
+export function action(work) {
+  return async (...given) => {
+    document.body.ariaBusy = ++actions > 0;
+    try {
+      await work(...given);
+    } catch (error) {
+      notify(error.message, true);
+    } finally {
+      document.body.ariaBusy = --actions > 0;
+    }
+  };
+}
+
+export const linkTo = (text, work) => element("button", { className: "link", onclick: action(work) }, text);
+
+// Resolves to the chosen label, or to "" for Cancel. Cancel has the focus, unless the body has a text field.
+export function ask(title, body, ...labels) {
+  const dialog = byId("dialog");
+  if (dialog.open) return Promise.resolve("");
+  byId("dialog-title").textContent = title;
+  byId("dialog-body").replaceChildren(...body.filter(Boolean));
+  const buttons = labels.map((label, index) =>
+    element("button", { className: index === labels.length - 1 ? "main" : "", onclick: () => dialog.close(label) }, label));
+  const cancel = element("button", { onclick: () => dialog.close("") }, "Cancel");
+  byId("dialog-choices").replaceChildren(cancel, ...buttons);
+  dialog.returnValue = "";
+  dialog.showModal();
+  const field = dialog.querySelector("input[type=text]");
+  (field ?? cancel).focus();
+  field?.addEventListener("keydown", event => {
+    if (event.key !== "Enter" || event.isComposing) return;
+    event.preventDefault();
+    buttons.at(-1).click();
+  });
+  document.body.ariaBusy = --actions > 0;
+  return new Promise(resolve => dialog.addEventListener("close", () => {
+    document.body.ariaBusy = ++actions > 0;
+    resolve(dialog.returnValue);
+  }, { once: true }));
+}

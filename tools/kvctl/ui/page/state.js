@@ -1,0 +1,15 @@
+// What the parts of the page share. main.js fills in the functions, so that no part imports another in a circle.
+
+export const state = {
+  oldest: 1,    // the first revision that can be read
+  revision: 1,  // the latest one
+  at: 0,        // the past revision that is shown; 0: now
+  readOnly: false,
+  chosen: { name: "", isFolder: true },
+};
+
+export const page = {
+  choose: null,   // (name, isFolder): shows a key or a folder
+  travel: null,   // (revision): shows the keys as they were; 0: now
+  refresh: null,  // (): after a write
+};

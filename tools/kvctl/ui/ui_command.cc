@@ -1,0 +1,82 @@
+// ui: the web console.
+#include <cstdio>
+
+#include <netinet/in.h>
+#include <sys/socket.h>
+
+#include "base/secrets.h"
+#include "http/same_origin.h"
+#include "kvctl/add_command.h"
+#include "kvctl/exit_status.h"
+#include "kvctl/flags.h"
+#include "kvctl/interruption.h"
+#include "kvctl/output.h"
+#include "kvctl/parse_text.h"
+#include "kvctl/ui/console.h"
+#include "kvctl/ui/http_server.h"
+#include "wire/limits.h"
+
+namespace kvbus::kvctl {
+namespace {
+
+constexpr std::size_t ui_token_bytes = 16;
+
+struct UiFlags {
+    std::uint16_t port = 0;
+    bool is_read_only = false;
+};
+
+std::optional<std::uint16_t> parse_port(std::string_view text) {
+    const std::optional<std::uint64_t> port = parse_decimal(text);
+    return port && *port <= UINT16_MAX ? std::optional(static_cast<std::uint16_t>(*port)) : std::nullopt;
+}
+
+void add_ui_flags(CLI::App& app, UiFlags& flags) {
+    add_parsed(app, "--port", flags.port, parse_port,
+               {"N", "is no port from 0 to 65535", "The port on 127.0.0.1; 0: any free one", false, "0"});
+    add_switch(app, "--read-only", flags.is_read_only, "Refuse all changes");
+}
+
+std::uint16_t port_of(const http::Listener& listener) {
+    sockaddr_in address{};
+    socklen_t size = sizeof address;
+    getsockname(listener.fds().front(), reinterpret_cast<sockaddr*>(&address), &size);
+    return ntohs(address.sin_port);
+}
+
+Finish serve_console(const Globals& globals, const UiFlags& flags) {
+    Client& client = connect_for_long(globals);
+    if (const Result<MemberList> reached = client.members(); !reached) return fail(reached.error());
+    const Result<http::Listener> listener = http::Listener::open({"127.0.0.1", flags.port}, "--port");
+    if (!listener) return fail(listener.error());
+    const Console console{globals, client, to_hex(secret_random(ui_token_bytes)), flags.is_read_only};
+    const Interruption interruption;
+    // A browser sends the part behind # to no server, so the token gets into no log.
+    if (!write_out("http://127.0.0.1:" + std::to_string(port_of(*listener)) + "/#" + console.token + "\n"))
+        return fail(exit_error, cannot_write);
+    std::fputs(
+        "Open that address in a browser. Whoever has it can act as you, until you press Ctrl-C here.\n",
+        stderr);
+    serve_http(*listener,
+               {.answer = [&](const http::Request& request) { return console.answer(request); },
+                .connections_max = 32,
+                .body_bytes_max = wire::limits::request_bytes_max / 2 * 3,
+                .headers = http::same_origin_headers},
+               [&] { return interruption.signal() != 0; });
+    return {};
+}
+
+}  // namespace
+
+void add_ui_command(CLI::App& app, Command& chosen) {
+    add_command(app, chosen,
+                {"ui", "Serves a web console for keys, their history, leases, locks and members",
+                 "It listens on 127.0.0.1, uses your credentials, and prints an address with a random token. "
+                 "From another machine, "
+                 "forward the port with ssh -L.\n\n"
+                 "Examples: kvctl ui\n"
+                 "          kvctl --context prod ui --read-only --port 4378"},
+                add_ui_flags, serve_console);
+}
+
+}  // namespace kvbus::kvctl

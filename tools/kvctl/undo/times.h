@@ -1,0 +1,47 @@
+// The approximate times of revisions, from the timelines of all members. Pure, but for ask_for_times().
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "kvctl/command.h"
+#include "wire/timeline.h"
+
+namespace kvbus::kvctl {
+
+using Moment = std::chrono::milliseconds;  // since 1970, by this machine's clock
+
+class RevisionTimes {
+  public:
+    void add(wire::Timeline timeline, Moment received);
+
+    // None: no member has run without a restart since then.
+    [[nodiscard]] std::optional<Moment> time_of(Revision revision) const;
+    // In doubt the earlier revision, so that it has no write from after that moment.
+    [[nodiscard]] std::optional<Revision> revision_at(Moment moment) const;
+    [[nodiscard]] std::optional<Moment> earliest() const;
+
+  private:
+    struct Member {
+        std::vector<wire::RevisionSpan> spans;  // not empty
+        Moment received;
+    };
+    std::vector<Member> members_;
+};
+
+// Errors: only if no member answers.
+[[nodiscard]] Result<RevisionTimes> ask_for_times(const Globals& globals, Client& client);
+
+// A duration before now (10m), the last such time of day (14:05), or a date with its time.
+[[nodiscard]] std::optional<Moment> parse_moment(std::string_view text, Moment now);
+
+// The flag --at, which stands for --rev.
+void add_at_flag(CLI::App& app, std::optional<Moment>& target, const char* help);
+// `revision` unless `at` is given. Errors: invalid_argument (both are), compacted (the time is not known).
+[[nodiscard]] Result<Revision> revision_meant(const Globals& globals, Revision revision,
+                                              std::optional<Moment> at);
+
+}  // namespace kvbus::kvctl
