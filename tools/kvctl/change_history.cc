@@ -47,6 +47,7 @@ Result<void> read_history(Client& client, const HistoryRange& range, const Visit
     Revision first = range.first ? range.first : Revision{1};
     auto watcher = std::make_unique<Watcher>(client, range.keys.key, options_from(range, first));
     const Instant until = monotonic_now() + range.patience;
+    Revision last_event;
     while (first <= *last) {
         auto batch = watcher->next(range.patience);
         if (!batch.ok() && batch.error().code == Code::compacted && !range.first) {
@@ -61,8 +62,13 @@ Result<void> read_history(Client& client, const HistoryRange& range, const Visit
         }
         if (!batch.ok()) return batch.error();
         std::erase_if(batch->events, [&](const WatchEvent& event) { return event.kv.mod_revision > *last; });
+        if (!batch->events.empty()) last_event = batch->events.back().kv.mod_revision;
         if (!batch->events.empty() && !visit(batch->events)) return {};
         if (batch->next > *last) break;
+        // Only a watch's first request is answered at once if it finds nothing.
+        if (batch->next > std::max(first, last_event))
+            watcher =
+                std::make_unique<Watcher>(client, range.keys.key, options_from(range, first = batch->next));
     }
     return {};
 }

@@ -36,7 +36,7 @@ void add_flags(CLI::App& app, HistoryFlags& flags) {
                {"N", not_a_number, "Only the last N of these changes; 0: all", false, "0"});
     add_at_flag(app, flags.at,
                 "Only changes since this time, instead of --rev: 10m (ago), 14:05, or a date and time");
-    add_switch(app, "--times", flags.with_times, "Show when each change was made, approximately");
+    add_switch(app, "--times", flags.with_times, "Show when each change was made, approximately and in UTC");
 }
 
 Finish with_times(const Globals& globals, const std::vector<WatchEvent>& changes) {
@@ -72,8 +72,15 @@ Finish history(const Globals& globals, const HistoryFlags& flags) {
     if (flags.revisions.after && flags.revisions.after < flags.revisions.before)
         return fail(exit_arguments, "--rev: the second revision is before the first");
     auto first = revision_meant(globals, flags.revisions.before, flags.at);
+    if (flags.at && first.ok()) {
+        const auto held = connect(globals).get(range->key, {.count_only = true, .revision = *first});
+        first = held.ok() ? Result<Revision>(Revision{first->value + 1}) : held.error();
+    }
+    if (!first.ok() && first.error().code == Code::compacted) {
+        write_warning("the history or its times begin later than --at, so all changes are shown");
+        first = Revision{};
+    }
     if (!first.ok()) return fail(first.error());
-    if (flags.at) ++first->value;
     PrintOptions print = globals.print;
     if (!print.chosen) print.format = Format::table;
     const auto printer = make_printer(print);

@@ -7,6 +7,10 @@
 
 namespace kvbus::kvctl {
 
+bool expire_alike(const KeyValue& one, const KeyValue& other) {
+    return one.lease == other.lease && (one.ttl.count() > 0) == (other.ttl.count() > 0);
+}
+
 Result<const KeyValue*> RevisionDiff::Entries::first() {
     if (at_ == page_.size() && !finished_) {
         auto page = source_();
@@ -30,8 +34,10 @@ Result<std::optional<Change>> RevisionDiff::next() {
             return std::optional(Change{before_.take(), std::nullopt});
         if (!old_entry || new_entry->key < old_entry->key)
             return std::optional(Change{std::nullopt, after_.take()});
-        const bool same = by_ == By::value ? old_entry->value == new_entry->value
-                                           : old_entry->mod_revision == new_entry->mod_revision;
+        const bool same = by_ == By::revision
+                              ? old_entry->mod_revision == new_entry->mod_revision
+                              : old_entry->value == new_entry->value &&
+                                    (by_ == By::value || expire_alike(*old_entry, *new_entry));
         Change change{before_.take(), after_.take()};
         if (!same) return std::optional(std::move(change));
     }

@@ -22,7 +22,7 @@ using PageSource = std::function<Result<std::vector<KeyValue>>()>;
 class RevisionDiff {
   public:
     // By revision, a key that was written counts as changed, even with the value it had.
-    enum class By : std::uint8_t { revision, value };
+    enum class By : std::uint8_t { revision, value, value_and_expiry };
     RevisionDiff(PageSource before, PageSource after, By by = By::revision)
         : before_(std::move(before)), after_(std::move(after)), by_(by) {}
 
@@ -56,5 +56,8 @@ struct RevisionPair {
     Revision before, after;
 };
 [[nodiscard]] std::optional<RevisionPair> parse_revision_pair(std::string_view text);
+
+// They have the same lease, and both or neither has a known TTL.
+[[nodiscard]] bool expire_alike(const KeyValue& one, const KeyValue& other);
 
 }  // namespace kvbus::kvctl

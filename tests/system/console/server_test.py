@@ -62,5 +62,5 @@ class Server(ConsoleCase):
             self.assertEqual(self.post(address, "get", arguments).status, 400, arguments)
         for name in READS + WRITES:
             for number in (0, 2**64 - 1):
-                arguments = dict.fromkeys(("revision", "base", "last", "skip", "known", "modified"), number)
+                arguments = dict.fromkeys(("revision", "base", "last", "since", "skip", "known", "modified"), number)
                 self.assertEqual(self.post(address, name, arguments).status, 200, name)

@@ -46,6 +46,7 @@ class Editing(KvctlCase):
         self.sh(f"kvctl put key old --lease {lease}; EDITOR='echo new >' kvctl edit key; EDITOR='echo first >' kvctl edit created")
         self.assertEqual((self.value("key"), self.value("created")), (b"new", b"first"))
         self.assertEqual(self.sh("EDITOR=true kvctl edit key"), b"Not changed\n")
+        self.says("EDITOR=': >' kvctl edit key", 3, "nothing was written")
         self.assertIn(b"[key]", self.sh(f"kvctl lease timetolive {lease} --keys"))
 
     def test_the_users_version_is_kept_after_a_failure(self):

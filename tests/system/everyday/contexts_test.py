@@ -24,6 +24,7 @@ class Contexts(SecureCase):
         self.assertEqual([self.name(start) for start in ("kvctl", "kvctl --context alice", "KVCTL_CONTEXT=alice kvctl", "kvctl --keys ~/alice.key",
                                                          f"KVCTL_ENDPOINTS={self.endpoint} kvctl --context alice")],
                          ["plain", "secure", "secure", "secure", "secure"])
+        self.says("KVCTL_KEYS=alice.key kvctl context use plain", 0, "KVCTL_KEYS is set")
         self.says("kvctl --context alice put other v", 4, "alice")
         self.assertEqual(self.sh("printf '%s\\n' 'get app/name' '--context alice get app/name' | kvctl repl").split()[1::2], ["plain", "secure"])
         self.assertRegex(self.sh("kvctl context list"), r"plain \| +\* \| tcp")

@@ -5,6 +5,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include <unistd.h>
+
 #include "kvctl/add_command.h"
 #include "kvctl/child_process.h"
 #include "kvctl/exit_status.h"
@@ -84,16 +86,23 @@ Finish edit(const Globals& globals, const EditFlags& flags) {
     };
     const std::string kept = "; your version is in " + draft->native();
     const Result<std::string> edited = run_editor(*draft);
-    if (!edited) return fail(exit_error, edited.error().message + ", so nothing was written" + kept);
+    if (!edited)
+        return fail(exit_error, edited.error().message + ", so nothing was written" +
+                                    (access(draft->c_str(), F_OK) == 0 ? kept : ""));
     const std::string value = without_added_line_end(*edited, original.value);
     if (value == original.value)
         return discard({exit_ok, globals.print.format == Format::simple ? "Not changed\n" : "", {}});
+    if (value.empty())
+        return discard(
+            fail(exit_input,
+                 "the file is empty, so nothing was written; for an empty value, use kvctl put KEY ''"));
     const Result<PutResult> put = connect(globals).put_if_revision(flags.key, value, original.mod_revision,
                                                                    {.ignore_lease = !read->kvs.empty()});
     if (put) return discard({exit_ok, make_printer(globals.print)->put(*put), {}});
     if (put.error().code != Code::compare_failed) return fail({put.error().code, put.error().message + kept});
-    return fail(exit_condition,
-                go_quoted(flags.key) + " was changed while you edited it, so nothing was written" + kept);
+    return fail(
+        exit_condition,
+        go_quoted(flags.key) + " was changed or deleted while you edited it, so nothing was written" + kept);
 }
 
 }  // namespace
@@ -101,7 +110,8 @@ Finish edit(const Globals& globals, const EditFlags& flags) {
 void add_edit_command(CLI::App& app, Command& chosen) {
     add_command(app, chosen,
                 {"edit", "Edits a value in $VISUAL or $EDITOR",
-                 "The key keeps its lease or TTL. If the value had no final line end, the one that the "
+                 "The editor must wait until the file is closed, as 'code --wait' does. The key keeps its "
+                 "lease or TTL. If the value had no final line end, the one that the "
                  "editor adds is dropped. "
                  "If the key was changed meanwhile, nothing is written, your version stays in a file, and "
                  "the exit status is 6.\n\n"

@@ -28,10 +28,15 @@ class FolderLister {
         const std::vector<KeyRange> rest = scope_.within(query_.prefix, *from_);
         from_.reset();
         if (rest.empty()) return {};
-        Result<GetResult> read = client_.get(rest.front().key, {.range_end = rest.front().range_end,
-                                                                .limit = keys_per_read_,
-                                                                .keys_only = true,
-                                                                .revision = page_.revision});
+        // Any node that has the revision gives the same answer, and spares the round of a ReadIndex.
+        GetOptions options{.range_end = rest.front().range_end,
+                           .limit = keys_per_read_,
+                           .serializable = bool(page_.revision),
+                           .keys_only = true,
+                           .revision = page_.revision};
+        Result<GetResult> read = client_.get(rest.front().key, options);
+        if (!read && std::exchange(options.serializable, false))
+            read = client_.get(rest.front().key, options);
         if (!read) return read.error();
         if (!page_.revision) page_.revision = read->header.revision;
         const std::size_t entries_before = page_.entries.size();

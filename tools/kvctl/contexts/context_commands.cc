@@ -1,4 +1,5 @@
 // context: names for clusters.
+#include <cstdlib>
 #include <filesystem>
 
 #include "client/endpoint_url.h"
@@ -7,6 +8,7 @@
 #include "kvctl/contexts/contexts.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
+#include "kvctl/output.h"
 #include "kvctl/text/rows.h"
 #include "kvctl/text_forms.h"
 #include "wire/members.h"
@@ -62,12 +64,20 @@ Finish add_context(const Globals& globals, const ContextFlags& flags) {
     });
 }
 
+void warn_of_variables() {
+    for (const char* name : {"KVCTL_ENDPOINTS", "KVCTL_KEYS", "KVCTL_CONTEXT"})
+        if (const char* value = std::getenv(name); value != nullptr && *value != '\0')
+            write_warning(std::string(name) +
+                          " is set, and overrides the default context; unset it, or pass --context");
+}
+
 Finish use_context(const Globals& /*globals*/, const ContextFlags& flags) {
     if (flags.name.empty() != flags.is_none) return fail(exit_arguments, "give either NAME or --none");
     return change_contexts([&](Contexts& contexts) -> Result<std::string> {
         if (const Result<Context> found = contexts.find(flags.name); !found && !flags.is_none)
             return found.error();
         contexts.current = flags.name;
+        if (!flags.is_none) warn_of_variables();
         return flags.is_none ? "No context is used by default"
                              : "Context " + flags.name + " is used by default";
     });
@@ -85,6 +95,7 @@ Finish remove_context(const Globals& /*globals*/, const ContextFlags& flags) {
 Finish list_contexts(const Globals& globals) {
     const Result<Contexts> contexts = read_contexts();
     if (!contexts) return fail(contexts.error());
+    if (!contexts->current.empty()) warn_of_variables();
     Rows rows({{"NAME", "name"},
                {"CURRENT", "current"},
                {"ENDPOINTS", "endpoints"},

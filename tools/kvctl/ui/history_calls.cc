@@ -14,7 +14,8 @@ namespace kvbus::kvctl {
 namespace {
 
 constexpr std::size_t listed_revisions_max = 30, listed_events_max = 20, listed_changes_max = 100;
-constexpr Duration history_time_max = std::chrono::milliseconds{500};  // of one call
+constexpr std::uint64_t window_revisions_max = 16'000;  // all events of a window are transferred
+constexpr Duration history_time_max = std::chrono::milliseconds{300};  // of one call
 
 struct ChangesOfRevision {
     Revision revision;
@@ -67,7 +68,7 @@ Result<RevertPlan> plan_of(const UiCall& call) {
                      "you may read only parts of this folder; revert them one by one"};
     const KeyRange& range = parts->front();
     if (!call.revision()) return Error{Code::invalid_argument, "revision: is missing"};
-    RangePages past(call.client, range, call.revision(), page_keys);
+    RangePages past(call.client, range, call.revision(), page_keys, true);
     Result<RevertPlan> plan = plan_revert(
         call.client, range, [&] { return past.next(); },
         {.restores_without_leases = call.number("withoutLeases") != 0, .base = call.revision("base")});
@@ -83,17 +84,19 @@ UiReply ui_time(const UiCall& call) {
     return JsonObject().add("time", times ? times->time_of(call.revision()).value_or(Moment{}) : Moment{});
 }
 
-// A watch only goes forward, so this reads ever larger windows backwards from `last`.
+// A watch only goes forward, so this reads windows backwards from `last`, down to `since`.
 UiReply ui_history(const UiCall& call) {
     const Result<std::vector<KeyRange>> parts = parts_of(call);
     const Result<Revision> oldest = parts ? oldest_revision(call.client, parts->front().key) : parts.error();
     if (!oldest) return oldest.error();
     const Instant deadline = monotonic_now() + history_time_max;
     std::vector<ChangesOfRevision> changes;
+    const Revision since = std::max(*oldest, call.revision("since"));
     Revision last = call.revision("last");
     for (std::uint64_t window = 1000;
-         last > *oldest && changes.size() < listed_revisions_max && monotonic_now() < deadline; window *= 8) {
-        const Revision first{last.value - std::min(window, last.value - oldest->value) + 1};
+         last > since && changes.size() < listed_revisions_max && monotonic_now() < deadline;
+         window = std::min(4 * window, window_revisions_max)) {
+        const Revision first{last.value - std::min(window, last.value - since.value) + 1};
         auto found = last_changes(call.client, *parts, first, last, listed_revisions_max - changes.size());
         if (!found && found.error().code == Code::compacted) break;
         if (!found) return found.error();
@@ -116,7 +119,7 @@ UiReply ui_history(const UiCall& call) {
     };
     return JsonObject()
         .add_raw("revisions", json_array(changes, revision_json))
-        .add("next", last > *oldest ? last.value : 0)
+        .add("next", last > since ? last.value : 0)
         .add("oldest", oldest->value);
 }
 
@@ -134,6 +137,7 @@ UiReply ui_plan(const UiCall& call) {
         .add("base", plan->base.value)
         .add("count", plan->changes.size())
         .add("skipped", plan->skipped.size())
+        .add("droppedTtls", std::ranges::count_if(plan->changes, drops_ttl))
         .add("needsParts", count_for_one_transaction(plan->changes) < plan->changes.size() ? 1 : 0)
         .add_raw(
             "events",
@@ -147,7 +151,8 @@ UiReply ui_revert(const UiCall& call) {
     const Result<RevertPlan> plan = plan_of(call);
     if (!plan) return plan.error();
     if (plan->changes.size() != call.number("count"))
-        return Error{Code::compare_failed, "a lease has ended since the changes were listed"};
+        return Error{Code::compare_failed,
+                     "a key was written, or a lease has ended, since the changes were listed"};
     if (count_for_one_transaction(plan->changes) < plan->changes.size() && call.number("inParts") == 0)
         return Error{Code::too_large, "these changes are too much for one transaction"};
     std::size_t done = 0;

@@ -23,7 +23,7 @@ const std::string& key_of(const Change& change) {
 // itself, and any other put over a present key needs a comparison of its own.
 bool needs_own_comparison(const Change& change) {
     return change.before && change.after &&
-           (change.before->lease != change.after->lease || change.after->ttl.count() > 0);
+           (!expire_alike(*change.before, *change.after) || change.after->ttl.count() > 0);
 }
 
 TxnOperation operation_of(const Change& change) {
@@ -96,7 +96,7 @@ Result<RevertPlan> plan_revert(Client& client, const KeyRange& range, const Page
     const Result<RangeSize> size = size_of(client, range, options.base);
     if (!size) return size.error();
     RevertPlan plan{range, size->revision, size->keys};
-    RangePages present(client, range, plan.base, page_keys);
+    RangePages present(client, range, plan.base, page_keys, true);
     std::uint64_t compared = 0;
     RevisionDiff diff(
         [&] {
@@ -104,7 +104,7 @@ Result<RevertPlan> plan_revert(Client& client, const KeyRange& range, const Page
             if (page) options.progress(compared += page->size(), plan.keys);
             return page;
         },
-        wanted, RevisionDiff::By::value);
+        wanted, RevisionDiff::By::value_and_expiry);
     for (;;) {
         Result<std::optional<Change>> change = diff.next();
         if (!change) return change.error();
@@ -114,6 +114,11 @@ Result<RevertPlan> plan_revert(Client& client, const KeyRange& range, const Page
     if (const Result<void> settled = settle_leases(client, plan, options.restores_without_leases); !settled)
         return settled.error();
     return plan;
+}
+
+bool drops_ttl(const Change& change) {
+    return change.before && change.after && change.before->ttl.count() > 0 &&
+           change.after->ttl.count() <= 0 && !change.after->lease;
 }
 
 std::size_t count_for_one_transaction(std::span<const Change> changes) {

@@ -28,9 +28,12 @@ struct RevertOptions {
     std::function<void(std::uint64_t keys_compared, std::uint64_t of)> progress = [](auto...) {};
 };
 
-// Keys whose values are equal stay as they are.
+// A key stays as it is if it has the wanted value and expires alike. `wanted` tells TTLs.
 [[nodiscard]] Result<RevertPlan> plan_revert(Client& client, const KeyRange& range, const PageSource& wanted,
                                              const RevertOptions& options);
+
+// The history has no TTLs, so the key may have had one before, too.
+[[nodiscard]] bool drops_ttl(const Change& change);
 
 // The number of leading changes that one transaction takes, under the nodes' default limits; at least one.
 [[nodiscard]] std::size_t count_for_one_transaction(std::span<const Change> changes);

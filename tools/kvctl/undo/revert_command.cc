@@ -52,11 +52,18 @@ void add_revert_flags(CLI::App& app, RevertFlags& flags) {
                "Also restore keys whose lease has ended; they will not expire");
 }
 
-Result<PageSource> pages_of_backup(const std::string& path, const KeyRange& range, Revision revision) {
+std::string keys_text(std::size_t count) {
+    return std::to_string(count) + (count == 1 ? " key" : " keys");
+}
+
+Result<PageSource> pages_of_backup(Client& client, const std::string& path, const KeyRange& range,
+                                   Revision revision) {
     auto in = open_input(path);
     if (!in) return Error{Code::invalid_argument, "--from: " + in.error().message};
     Result<LoadedBackup> loaded = load_backup(*in);
     if (!loaded) return Error{Code::invalid_argument, "--from: " + path + ": " + loaded.error().message};
+    if (const auto list = client.members(); list && list->header.cluster != loaded->head.cluster)
+        write_warning(path + " is a backup of another cluster, or of this one before it was restored");
     const auto store = std::make_shared<machine::Machine>(std::move(loaded->machine));
     if (revision && (revision < store->compacted() || revision > store->revision()))
         return Error{Code::invalid_argument,
@@ -81,8 +88,8 @@ Result<PageSource> pages_of_backup(const std::string& path, const KeyRange& rang
 Result<RevertPlan> make_plan(const Globals& globals, const RevertFlags& flags, const KeyRange& range,
                              Revision revision) {
     Client& client = connect(globals);
-    RangePages past(client, range, revision, page_keys);
-    const Result<PageSource> wanted = flags.backup ? pages_of_backup(*flags.backup, range, revision)
+    RangePages past(client, range, revision, page_keys, true);
+    const Result<PageSource> wanted = flags.backup ? pages_of_backup(client, *flags.backup, range, revision)
                                                    : PageSource([&] { return past.next(); });
     if (!wanted) return wanted.error();
     Progress progress("", 0);
@@ -116,10 +123,13 @@ bool show_plan(const Globals& globals, const RevertPlan& plan, bool is_whole) {
             return false;
     }
     if (!plan.skipped.empty())
-        write_warning(
-            std::to_string(plan.skipped.size()) + " keys, such as " +
-            go_quoted(plan.skipped.front().after->key) +
-            ", are not reverted, because their leases have ended; --without-leases restores them for good");
+        write_warning("left out: " + keys_text(plan.skipped.size()) + " whose lease has ended, such as " +
+                      go_quoted(plan.skipped.front().after->key) +
+                      "; --without-leases restores such keys for good");
+    if (const auto first = std::ranges::find_if(plan.changes, drops_ttl); first != plan.changes.end())
+        write_warning("the TTL of " + keys_text(std::ranges::count_if(plan.changes, drops_ttl)) +
+                      " is removed, such as that of " + go_quoted(first->after->key) +
+                      "; the history does not tell whether there was one before");
     return shown == plan.changes.size() ||
            write_out("... and " + std::to_string(plan.changes.size() - shown) +
                      " more; --dry-run lists all\n");
@@ -146,7 +156,8 @@ Finish write_plan(const Globals& globals, const RevertPlan& plan, const std::str
         return {exit_ok,
                 is_for_programs(globals.print.format)
                     ? ""
-                    : "Reverted " + total + " keys at revision " + std::to_string(revision->value) + "\n",
+                    : "Reverted " + keys_text(plan.changes.size()) + " at revision " +
+                          std::to_string(revision->value) + "\n",
                 {}};
     const bool may_have_written = done > 0 || revision.error().code == Code::outcome_unknown;
     return fail({revision.error().code, revision.error().message +
@@ -160,7 +171,7 @@ Finish revert(const Globals& globals, const RevertFlags& flags) {
     if (flags.keys.names_nothing())
         return fail(exit_input, "KEY is empty; with --prefix that means all keys");
     if (!flags.revision && !flags.at && !flags.backup)
-        return fail(exit_arguments, "say which state to go back to, with --rev, --at or --from");
+        return fail(exit_arguments, "say which state to go back to, with --rev (1 or more), --at or --from");
     if (flags.at && flags.backup)
         return fail(exit_arguments, "a backup has no times; use --rev with --from, or --from alone");
     const auto range = key_range(flags.keys);
@@ -170,12 +181,18 @@ Finish revert(const Globals& globals, const RevertFlags& flags) {
     const Result<RevertPlan> plan = make_plan(globals, flags, *range, *revision);
     if (!plan) return fail(plan.error());
     if (!show_plan(globals, *plan, flags.is_dry_run)) return fail(exit_error, cannot_write);
+    if (plan->changes.empty() && !flags.keys.prefix && flags.keys.key.ends_with('/'))
+        write_warning("only the key " + go_quoted(flags.keys.key) +
+                      " was compared; add --prefix for the keys below it");
     if (plan->changes.empty())
         return {exit_ok, is_for_programs(globals.print.format) ? "" : "Nothing to revert\n", {}};
+    const bool needs_parts =
+        count_for_one_transaction(plan->changes) < plan->changes.size() && !flags.is_in_parts;
+    if (flags.is_dry_run && needs_parts) write_warning("so many changes need --in-parts");
     if (flags.is_dry_run) return {};
 
     const std::string count = std::to_string(plan->changes.size()), number = std::to_string(revision->value);
-    if (count_for_one_transaction(plan->changes) < plan->changes.size() && !flags.is_in_parts)
+    if (needs_parts)
         return fail(exit_input,
                     "these " + count +
                         " changes are too much for one transaction; nothing was written. With --in-parts, "
@@ -183,8 +200,9 @@ Finish revert(const Globals& globals, const RevertFlags& flags) {
     if (!flags.is_confirmed && isatty(STDIN_FILENO) == 0)
         return fail(exit_arguments,
                     "there is no terminal to ask at; nothing was written. Confirm with --yes");
-    if (!flags.is_confirmed && !confirms("Revert " + count + " keys to " +
-                                         (flags.backup ? "the backup" : "revision " + number) + "?"))
+    const std::string& cluster = globals.context.empty() ? globals.endpoints.front() : globals.context;
+    if (!flags.is_confirmed && !confirms("Revert " + keys_text(plan->changes.size()) + " in " + cluster +
+                                         " to " + (flags.backup ? "the backup" : "revision " + number) + "?"))
         return fail(exit_error, "not confirmed; nothing was written");
     return write_plan(globals, *plan, flags.at ? ", with --rev " + number + " instead of --at," : "");
 }

@@ -90,7 +90,8 @@ std::optional<Moment> parse_moment(std::string_view text, Moment now) {
 }
 
 void add_at_flag(CLI::App& app, std::optional<Moment>& target, const char* help) {
-    add_text(app, "--at", {"TIME", "is no time such as 10m (ago), 14:05 or 2026-12-26T14:05:00Z", help},
+    add_text(app, "--at",
+             {"TIME", "is no time such as 90s, 10m or 48h (ago), 14:05 or 2026-12-26T14:05:00Z", help},
              [&target](std::string_view text) {
                  return (target = parse_moment(text, time_of_day())).has_value();
              });
@@ -104,7 +105,8 @@ Result<Revision> revision_meant(const Globals& globals, Revision revision, std::
     const Result<RevisionTimes> times = ask_for_times(globals, connect(globals));
     if (!times) return times.error();
     if (const auto found = times->revision_at(*at)) return *found;
-    return Error{Code::compacted, "--at: the members know times only since they were started" +
+    return Error{Code::compacted, "--at means " + utc_text(*at) +
+                                      ", but the members know times only since they were started" +
                                       (times->earliest() ? ", at " + utc_text(*times->earliest()) : "") +
                                       "; find the revision with 'kvctl history', and use --rev"};
 }

@@ -3,7 +3,7 @@ import { bytesOf, bytesOfHex, hexOf, indentedJson, textOf } from "./bytes.js";
 import { action, byId, press } from "./dom.js";
 
 const field = byId("editor");
-let original = "", value = "", form = "text", shownText = "", lineEnd = "\n", isLocked = false;
+let original = "", value = "", form = "text", chosenForm = "text", shownText = "", lineEnd = "\n", isLocked = false;
 
 // A text field turns all line ends into \n, so only a text with one kind of them can be edited as text.
 function textForms(bytes) {
@@ -28,7 +28,8 @@ export function setValue(bytes, { locked, keepsForm }) {
   original = value = bytes;
   isLocked = locked;
   const { scrollTop } = field;
-  show(keepsForm ? form : "text");
+  if (!keepsForm) chosenForm = "text";
+  show(chosenForm);
   field.scrollTop = keepsForm ? scrollTop : 0;
 }
 
@@ -52,7 +53,9 @@ export const isEdited = () => value !== original || field.value !== shownText;
 for (const button of byId("forms").children) {
   button.onclick = action(() => {
     value = editedValue();
-    if (show(button.dataset.form)) return;
+    chosenForm = button.dataset.form;
+    if (show(chosenForm)) return;
+    chosenForm = form;
     throw new Error(form === "text" ? "This value is not JSON."
       : "This value has invalid UTF-8, control characters or mixed line ends, which only hex keeps.");
   });

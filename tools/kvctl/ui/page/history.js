@@ -7,7 +7,8 @@ import { page, state } from "./state.js";
 import { mayLeaveValue } from "./value.js";
 
 const list = byId("changes");
-let loads = 0, next = 0, isPaged = false;
+const REVISIONS_MAX = 60;
+let loads = 0, next = 0, covered = 0, isPaged = false;  // the list has all changes after `next`, up to `covered`
 
 const range = () => ({ key: state.chosen.name, prefix: state.chosen.isFolder });
 
@@ -39,6 +40,7 @@ function revisionElement(changes, isOpen) {
 
 export function clearHistory() {
   ++loads;
+  next = covered = 0;
   isPaged = false;
   list.replaceChildren();
   byId("history-note").textContent = "";
@@ -49,17 +51,23 @@ export function clearHistory() {
 export async function loadHistory({ isUpdate, isEarlier }) {
   const isInUse = () => isPaged || byId("history").scrollTop > 0 || list.matches(":hover, :focus-within");
   if (isUpdate && isInUse()) return;
-  const number = ++loads, reply = await call("history", { ...range(), last: isEarlier ? next : state.at || state.revision });
+  const number = ++loads, last = isEarlier ? next : state.at || state.revision, since = isUpdate ? covered : 0;
+  const reply = await call("history", { ...range(), last, since });
   if (number !== loads || (isUpdate && isInUse())) return;
   const known = new Map([...list.children].map(item => [Number(item.dataset.revision), item]));
   const items = reply.revisions.map((changes, index) => known.get(changes.revision) ?? revisionElement(changes, !isUpdate && !isEarlier && index === 0 && changes.count === 1));
   isPaged = Boolean(isEarlier);
-  if (isEarlier) list.append(...items);
-  else list.replaceChildren(...items);
-  next = reply.next ?? 0;
+  if (!isEarlier) covered = last;
+  if (since && !reply.next) {
+    list.prepend(...items);
+    for (; list.childElementCount > REVISIONS_MAX; list.lastChild.remove()) next = Number(list.lastChild.dataset.revision);
+  } else {
+    list[isEarlier ? "append" : "replaceChildren"](...items);
+    next = reply.next ?? 0;
+  }
   byId("earlier").hidden = !next;
-  byId("history-note").textContent = next ? "" : reply.oldest > 1 ? `Changes up to revision ${grouped(reply.oldest)} are compacted.`
-    : list.childElementCount ? "" : "There are no changes.";
+  byId("history-note").textContent = next ? (list.childElementCount ? "" : `There are no changes after revision ${grouped(next)}.`)
+    : reply.oldest > 1 ? `Changes up to revision ${grouped(reply.oldest)} are compacted.` : list.childElementCount ? "" : "There are no changes.";
 }
 byId("earlier").onclick = action(() => loadHistory({ isEarlier: true }));
 
@@ -67,7 +75,7 @@ export async function revertTo(revision) {
   const asked = { ...range(), revision, withoutLeases: false }, name = shown(asked.key) || "all keys";
   if (!await mayLeaveValue()) return;
   for (;;) {
-    const plan = await call("plan", asked), { base, count = 0, skipped, needsParts } = plan;
+    const plan = await call("plan", asked), { base, count = 0, skipped, droppedTtls, needsParts } = plan;
     if (!count && !skipped) return notify(`Nothing to revert: the values equal those at revision ${grouped(revision)}.`);
     const confirmation = `Revert ${counted(count, "key")}${needsParts ? " in parts" : ""}`;
     const choice = await ask(`Revert ${name} to revision ${grouped(revision)}?`, [
@@ -75,6 +83,7 @@ export async function revertTo(revision) {
         ? "This is too much for one transaction. Others will see the keys partly reverted until it has ended."
         : "These changes are written as one new revision, unless one of the keys is changed first."),
       skipped && element("p", { className: "wrong" }, `Left out: ${counted(skipped, "key")} whose lease has ended. Without a lease, such a key would never expire.`),
+      droppedTtls && element("p", { className: "wrong" }, `The TTL of ${counted(droppedTtls, "key")} is removed. The history does not tell whether there was one before.`),
       element("div", {}, ...eventsElements(plan, base, revision, count <= 3))], ...[skipped && "Include them", count && confirmation].filter(Boolean));
     if (!choice) return;
     asked.withoutLeases ||= choice !== confirmation;
