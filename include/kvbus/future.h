@@ -37,9 +37,8 @@ class [[nodiscard]] Future {
   public:
     // `start` gets the callback that completes the future.
     template <std::invocable<std::function<void(Result<T>)>> Start>
-    explicit Future(Start&& start) {
-        std::forward<Start>(start)(
-            [state = state_](Result<T> result) { state->complete(std::move(result)); });
+    explicit Future(const Start& start) {
+        start([state = state_](Result<T> result) { state->complete(std::move(result)); });
     }
     Future(Future&&) noexcept = default;
     Future& operator=(Future&&) noexcept = default;

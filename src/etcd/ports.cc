@@ -28,7 +28,7 @@ Result<void> Ports::update(bool is_migrating) {
         if (is_migrating && !port.is_monitoring) {
             port.listener.reset();
         } else if (const Result<void> opened = open(port); !opened) {
-            if (!has_migrated_ || opened.error().code != Code::in_use) return opened;
+            if (!has_migrated_ || opened.error().code != Code::in_use) return opened.error();
             serves = serves && port.is_monitoring;
             if (!is_migrating && in_use_gate_.pass(monotonic_now()))
                 log_warn("kvetcd waits until " + text_of(port.url) +

@@ -122,7 +122,7 @@ Result<void> EtcdStop::start_command() {
     posix_spawnattr_setsigdefault(&attributes, &ignored_here);
     posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSID);
     errno = posix_spawn(&command_, "/bin/sh", nullptr, &attributes, arguments.data(), environ);
-    const Result<void> started = errno == 0 ? Result<void>{} : system_failure("run /bin/sh for --stop-etcd");
+    Result<void> started = errno == 0 ? Result<void>{} : system_failure("run /bin/sh for --stop-etcd");
     posix_spawnattr_destroy(&attributes);
     return started;
 }

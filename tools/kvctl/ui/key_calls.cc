@@ -40,8 +40,10 @@ UiReply compare_and_write(const UiCall& call, TxnOperation write) {
 }
 
 bool contains_ignoring_case(std::string_view key, std::string_view text) {
-    const auto lower = [](unsigned char byte) { return std::tolower(byte); };
-    return !std::ranges::search(key, text, {}, lower, lower).empty();
+    const auto is_same = [](unsigned char one, unsigned char other) {
+        return std::tolower(one) == std::tolower(other);
+    };
+    return std::search(key.begin(), key.end(), text.begin(), text.end(), is_same) != key.end();
 }
 
 }  // namespace

@@ -78,7 +78,7 @@ Result<void> settle_leases(Client& client, RevertPlan& plan, bool restores_witho
     for (const Change& change : plan.changes)
         if (change.after && change.after->lease) leases.push_back(change.after->lease);
     std::ranges::sort(leases);
-    leases.erase(std::ranges::unique(leases).begin(), leases.end());
+    leases.erase(std::unique(leases.begin(), leases.end()), leases.end());
     const Result<LeaseTimes> live = granted_times(client, std::move(leases));
     if (!live) return live.error();
     for (Change& change : std::exchange(plan.changes, {})) {
@@ -146,7 +146,7 @@ Result<Revision> apply_revert(Client& client, const RevertPlan& plan,
         left = left.subspan(part.size());
         const KeyRange covered{rest.key, left.empty() ? rest.range_end : key_of(left.front())};
         const Result<Revision> revision = write_part(client, covered, plan.base, part);
-        if (!revision) return revision;
+        if (!revision) return revision.error();
         last = *revision;
         rest.key = covered.range_end;
         if (!written(plan.changes.size() - left.size()) && !left.empty())
