@@ -143,7 +143,7 @@ class Commands(KvctlCase):
 class Words(KvctlCase):
     def test_the_nearest_word(self):
         for line, meant in [("--endpoint x get a", "--endpoints"), ("get -prefix v/", "--prefix"), ("gte a", "get"),
-                            ("ls", "get --prefix --keys-only"), ("set a 1", "put"), ("member ls", "list"),
+                            ("scan", "get --prefix --keys-only"), ("set a 1", "put"), ("member ls", "list"),
                             ("lease grnat 5", "grant"), ("help wacth", "watch"), ("get a -o json", "--write-out")]:
             with self.subTest(line):
                 self.says("kvctl " + line, 128, f"did you mean {meant}?")

@@ -35,7 +35,7 @@ constexpr WordAdvice etcdctl_words[] = {
 
 // Words of other tools. One counts where the first word of its text is known.
 constexpr WordAdvice synonyms[] = {
-    {" ls list scan ", "get --prefix --keys-only"},
+    {" list scan ", "get --prefix --keys-only"},
     {" ls ", "list"},
     {" set mk update write ", "put"},
     {" cat read ", "get"},
