@@ -1,5 +1,5 @@
 # The examples that the public headers show, as programs, and a test that runs them against a cluster.
-foreach(example put_get txn watch lock election lease backup users coroutine cache transfer test_node)
+foreach(example put_get txn watch lock election lease backup users coroutine cache transfer throwaway_node)
   add_executable(example_${example} ${example}.cc)
   target_link_libraries(example_${example} PRIVATE kvbus_client)
   target_include_directories(example_${example} PRIVATE ${PROJECT_SOURCE_DIR}/tests)

@@ -24,7 +24,7 @@ TEST_F(ExamplesTest, EachDoesWhatItSays) {
         {"coroutine", "visit 1 by me\n"},
         {"cache", "red\ngreen\n"},
         {"transfer", "bob has 30\n"},
-        {"test_node", "survives a crash\n"},
+        {"throwaway_node", "survives a crash\n"},
     };
     harness::Cluster cluster(dir_);
     cluster.start_all();

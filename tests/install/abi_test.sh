@@ -38,7 +38,7 @@ is_compatible() {
 soname_in() { sed -n 's/^ *SOVERSION //p' "$1/src/client/CMakeLists.txt"; }
 
 # Programs link with the real one, and run.
-for example in "$source"/tests/examples/{users,election,coroutine,cache,transfer,test_node}.cc "$source/tests/install/outside/main.cc"; do
+for example in "$source"/tests/examples/{users,election,coroutine,cache,transfer,throwaway_node}.cc "$source/tests/install/outside/main.cc"; do
     "${CXX:-g++}" -std=c++20 -I "$source/include" -I "$source/tests" "$example" -L "$build/lib" -Wl,-rpath,"$build/lib" -lkvbus -o "$scratch/program"
 done
 [[ $("$scratch/program") == 'get: connection'* ]] || fail 'a program that is linked with the shared library does not run'

@@ -94,11 +94,15 @@ LIBDIR/pkgconfig/kvbus.pc
 /usr/share/doc/kvbus/UPGRADE.md
 /usr/share/doc/kvbus/LIBRARY.md
 /usr/share/doc/kvbus/examples/backup.cc
+/usr/share/doc/kvbus/examples/cache.cc
+/usr/share/doc/kvbus/examples/coroutine.cc
 /usr/share/doc/kvbus/examples/election.cc
 /usr/share/doc/kvbus/examples/example.h
 /usr/share/doc/kvbus/examples/lease.cc
 /usr/share/doc/kvbus/examples/lock.cc
 /usr/share/doc/kvbus/examples/put_get.cc
+/usr/share/doc/kvbus/examples/throwaway_node.cc
+/usr/share/doc/kvbus/examples/transfer.cc
 /usr/share/doc/kvbus/examples/txn.cc
 /usr/share/doc/kvbus/examples/users.cc
 /usr/share/doc/kvbus/examples/watch.cc
