@@ -51,6 +51,7 @@ struct CallState {
 
     EndpointId only;                  // asks this endpoint, and no other
     EndpointId asked;                 // by the latest try
+    EndpointId abandoned_at;          // a stalled node that may still answer an earlier try
     bool internal = false;            // the session's own
     bool maybe_applied = false;       // a try that is over may have had its effect
     bool outstanding = false;         // the latest try is not answered

@@ -164,6 +164,7 @@ class Session {
     // session_retry.cc: what a reply, a lost connection or the passage of time means for it
     void answered(Instant now, EndpointId from, wire::Reply&& reply);
     void refused(Instant now, Slot slot, Error error);
+    [[nodiscard]] bool awaits_newer_cursor(Instant now, Slot slot);
     void leave(EndpointId endpoint, std::string_view reason);
     void unanswered(Slot slot);
     void try_again(Slot slot);
@@ -186,6 +187,7 @@ class Session {
     void append_hold_if_due(Instant now, EndpointId endpoint);
     void hold_answered(Instant now, EndpointId from, const wire::Reply& reply);
     void tick_hold(Instant now, EndpointId endpoint);
+    void suspect_stall(Instant now, EndpointId endpoint);
     void abandon_hold(EndpointId endpoint);
 
     // session_members.cc: where the members are

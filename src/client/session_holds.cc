@@ -56,7 +56,14 @@ void Session::tick_hold(Instant now, EndpointId endpoint) {
         hold.due = now + options_.try_timeout;
         return;
     }
+    suspect_stall(now, endpoint);
+}
+
+// The time in a hold does not count towards a deadline: a call that expired could not take a late answer.
+void Session::suspect_stall(Instant now, EndpointId endpoint) {
     endpoints_.suspect(endpoint, now + options_.try_timeout);
+    for (Slot slot = lists(endpoint).parked.head; slot != no_slot; slot = calls_[slot].next)
+        calls_[slot].deadline += now - calls_[slot].sent_at;
     abandon_hold(endpoint);
 }
 

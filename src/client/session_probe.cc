@@ -62,8 +62,7 @@ void Session::leave_deposed(Instant now, const Header& news) {
         const Call* oldest = oldest_prompt_call(endpoint);
         if (oldest == nullptr || oldest->sent_in_term >= news.term) continue;
 
-        endpoints_.suspect(endpoint, now + options_.try_timeout);
-        abandon_hold(endpoint);
+        suspect_stall(now, endpoint);
         for (Slot next = lists(endpoint).sent.head; next != no_slot;) {
             const Slot slot = next;
             next = calls_[slot].next;

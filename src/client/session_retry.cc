@@ -121,11 +121,8 @@ void Session::refused(Instant now, Slot slot, Error error) {
     const bool is_local_try =
         call.tries == 1 && call.operation.is_local_read() && call.asked == endpoints_.local(now);
     if (is_local_try && error.code == Code::unauthenticated) return try_again(slot);
-    // Only the node that has served a watch keeps its compacted events, and may just be stalled.
-    const EndpointId local = endpoints_.connected_local();
-    if (error.code == Code::compacted && call.operation.resumes_watch() && local && call.asked != local &&
-        now < local_node_awaited_until_)
-        return calls_.append(lists(local).pinned, slot, call.deadline);
+    if (error.code == Code::compacted && call.operation.resumes_watch() && awaits_newer_cursor(now, slot))
+        return;
     if (!worth_another_try(error.code)) return fail(slot, failure_from_answer(call, error));
 
     if (error.code == Code::outcome_unknown) call.maybe_applied = true;
@@ -135,11 +132,27 @@ void Session::refused(Instant now, Slot slot, Error error) {
     try_later(now, slot);
 }
 
+// A watch has missed nothing if a stalled node still has its earlier try. That node refuses the repeated
+// request like any other node, and answers the earlier try right afterwards.
+bool Session::awaits_newer_cursor(Instant now, Slot slot) {
+    Call& call = calls_[slot];
+    if (call.asked == call.abandoned_at) {
+        call.abandoned_at = {};
+        calls_.append(backoff_, slot, std::min(call.deadline, now + 2 * options_.try_timeout));
+        return true;
+    }
+    const EndpointId local = endpoints_.connected_local();
+    if (!local || call.asked == local || now >= local_node_awaited_until_) return false;
+    calls_.append(lists(local).pinned, slot, call.deadline);
+    return true;
+}
+
 // The latest try is over without an answer.
 void Session::unanswered(Slot slot) {
     Call& call = calls_[slot];
     call.outstanding = false;
     call.maybe_applied = true;
+    if (!call.abandoned_at && endpoints_.is_connected(call.asked)) call.abandoned_at = call.asked;
     if (call.only) {
         const Error lost{Code::connection, "the connection to " + endpoints_.url(call.only) +
                                                " was lost before it answered; try again"};

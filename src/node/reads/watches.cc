@@ -242,7 +242,7 @@ void Watches::send(WatchOutbox& outbox, const machine::Machine& machine, Answers
         } else if (group.events.empty() && group.position < machine.first_held_event()) {
             refuse_as_compacted(asker, next, compacted, answers);
             // Only its waiting request can still tell the client that it has missed no event.
-            if (group.options.no_wait) left.spend(caught_up_.expire(group.range(), asker.route));
+            left.spend(caught_up_.expire(group.range(), asker.route));
         } else if (answers.admit_reply(asker, group.events.bytes())) {
             if (offset > 0) sometimes(Sometimes::watch_reply_split_a_revision);
             answers.watch(asker, group.events.joined(scratch), next, offset);

@@ -56,7 +56,14 @@ class LocalReads(EtcdCase):
         resumed = self.watch({"create_request": prefix("w3/") | {"start_revision": revision}}, node=self.local)
         self.assertEqual([bool(next(resumed).get("events")) for _ in range(2)], [False, True])
         self.nodes[self.local].send_signal(signal.SIGCONT)
-        self.assertEqual(next(watch)["events"][0]["kv"]["mod_revision"], str(revision))
+        reply = next(watch)
+        self.assertIn("events", reply)
+        self.assertEqual(reply["events"][0]["kv"]["mod_revision"], str(revision))
+        # The idle watches have survived too.
+        revisions = [self.put(f"w{number}/k", "v", node=self.leading) for number in range(20)]
+        replies = [next(watch) for _ in revisions]
+        self.assertEqual([reply for reply in replies if "events" not in reply], [])
+        self.assertEqual(sorted(int(reply["events"][0]["kv"]["mod_revision"]) for reply in replies), revisions)
 
 
 class Permissions(EtcdCase):

@@ -101,7 +101,10 @@ TEST_F(HeldWatches, GetANewCursorBeforeCompactionReachesTheOldOne) {
     EXPECT_EQ(answer().next, Revision{13});
 }
 
-TEST_F(HeldWatches, AreAnsweredAtOnceWhenTheirClientProbesACompactedCursor) {
+class CompactedCursor : public HeldWatches, public ::testing::WithParamInterface<bool> {};
+INSTANTIATE_TEST_SUITE_P(WithAndWithoutWaiting, CompactedCursor, ::testing::Bool());
+
+TEST_P(CompactedCursor, ARepeatedRequestMakesTheNodeAnswerTheWaitingOnes) {
     watch("idle", "c", false);
     watch("idle", "another client");
     watch("another key");
@@ -109,8 +112,9 @@ TEST_F(HeldWatches, AreAnsweredAtOnceWhenTheirClientProbesACompactedCursor) {
         write(machine::Put{"other", "v"});
     write(machine::Compact{Revision{12}});
     cluster.advance(2s);
-    const wire::WatchRequest probe{.key = "idle", .from = Revision{3}, .no_wait = true, .resumes = true};
-    cluster.request(2, "c", {.id = 6, .body = probe});
+    const wire::WatchRequest again{
+        .key = "idle", .from = Revision{3}, .no_wait = GetParam(), .resumes = true};
+    cluster.request(2, "c", {.id = 6, .body = again});
     cluster.settle();
 
     const auto replies = cluster.replies(2, "c");
