@@ -110,4 +110,13 @@ void continue_watch(Watch& watch) {
     Watch::Impl::of(watch).next_and_go_on();
 }
 
+Result<WatchBatch> poll_watch(Client& client, WatchPlace& place, Duration timeout) {
+    wire::WatchRequest request = place.request();
+    request.no_wait = true;
+    auto answer = Client::Impl::of(client).ask<WatchAnswer>(request, {.timeout = timeout});
+    if (!answer) return answer.error();
+    const WatchBatch empty{.header = answer->header, .events = {}, .next = answer->reply.next};
+    return place.advance(answer->header, std::move(answer->reply)).value_or(empty);
+}
+
 }  // namespace kvbus::client

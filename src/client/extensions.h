@@ -13,6 +13,7 @@
 #include "base/time.h"
 #include "client/identity.h"
 #include "client/password_proof.h"
+#include "client/watch_place.h"
 #include "wire/client_frames.h"
 
 namespace kvbus::client {
@@ -62,5 +63,7 @@ struct WatchMode {
 [[nodiscard]] Watch start_watch(Client& client, std::string_view key, const WatchOptions& options,
                                 const WatchMode& mode, OnWatch on_batch);
 void continue_watch(Watch& watch);
+// The events that follow `place`, which advances. The node does not wait for any, so the batch may be empty.
+[[nodiscard]] Result<WatchBatch> poll_watch(Client& client, WatchPlace& place, Duration timeout);
 
 }  // namespace kvbus::client

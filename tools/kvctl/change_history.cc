@@ -4,15 +4,16 @@
 #include <utility>
 
 #include "base/clock.h"
+#include "client/extensions.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/range_pages.h"
 
 namespace kvbus::kvctl {
 namespace {
 
-WatchOptions options_from(const HistoryRange& range, Revision first) {
-    return {
-        .range_end = range.keys.range_end, .revision = first, .keys_only = range.keys_only, .progress = true};
+client::WatchPlace place_at(const HistoryRange& range, Revision first) {
+    return {range.keys.key,
+            {.range_end = range.keys.range_end, .revision = first, .keys_only = range.keys_only}};
 }
 
 // The keys as of a revision, in the order in which they were put.
@@ -45,11 +46,10 @@ Result<void> read_history(Client& client, const HistoryRange& range, const Visit
     if (!last.ok()) return last.error();
     if (range.first > *last) return {};
     Revision first = range.first ? range.first : Revision{1};
-    auto watcher = std::make_unique<Watcher>(client, range.keys.key, options_from(range, first));
+    client::WatchPlace place = place_at(range, first);
     const Instant until = monotonic_now() + range.patience;
-    Revision last_event;
     while (first <= *last) {
-        auto batch = watcher->next(range.patience);
+        auto batch = client::poll_watch(client, place, range.patience);
         if (!batch.ok() && batch.error().code == Code::compacted && !range.first) {
             // What is compacted meanwhile is met once more.
             first = Revision{batch.error().first_revision};
@@ -57,18 +57,13 @@ Result<void> read_history(Client& client, const HistoryRange& range, const Visit
             if (!more.ok() && more.error().code == Code::compacted && monotonic_now() < until) continue;
             if (!more.ok()) return more.error();
             if (!*more) return {};
-            watcher = std::make_unique<Watcher>(client, range.keys.key, options_from(range, first));
+            place = place_at(range, first);
             continue;
         }
         if (!batch.ok()) return batch.error();
         std::erase_if(batch->events, [&](const WatchEvent& event) { return event.kv.mod_revision > *last; });
-        if (!batch->events.empty()) last_event = batch->events.back().kv.mod_revision;
         if (!batch->events.empty() && !visit(batch->events)) return {};
         if (batch->next > *last) break;
-        // Only a watch's first request is answered at once if it finds nothing.
-        if (batch->next > std::max(first, last_event))
-            watcher =
-                std::make_unique<Watcher>(client, range.keys.key, options_from(range, first = batch->next));
     }
     return {};
 }

@@ -102,8 +102,7 @@ Finish history(const Globals& globals, const HistoryFlags& flags) {
         }
         return written && !interruption.over();
     };
-    constexpr std::chrono::seconds watch_wait{5};  // a node may hold a watch that finds nothing for so long
-    const auto patience = std::chrono::ceil<std::chrono::milliseconds>(globals.timeout + watch_wait);
+    const auto patience = std::chrono::ceil<std::chrono::milliseconds>(globals.timeout);
     const auto done = read_history(connect(globals), {*range, *first, flags.revisions.after, patience}, take);
     if (!written) return fail(exit_error, cannot_write);
     if (!done.ok()) return fail(done.error());
