@@ -27,7 +27,11 @@ TEST(Moments, AreNeverInTheFutureUnlessTheyHaveADate) {
     EXPECT_EQ(parse_moment("11:15", now), now - 45min);
     EXPECT_EQ(parse_moment("12:00:01", now), now - 24h + 1s);
     EXPECT_EQ(parse_moment("1970-01-01T00:00:02Z", now), 2s);
-    for (const char* text : {"", "10", "-5m", "25:00", "yesterday"})
+    EXPECT_EQ(parse_moment("2d", now), now - 48h);
+    EXPECT_EQ(parse_moment("1d12h", now), now - 36h);
+    EXPECT_EQ(parse_moment("2026-03-10", now), now - 12h);
+    for (const char* text :
+         {"", "10", "-5m", "25:00", "yesterday", "d", "1d1d", "1d2", "99999999999d", "2026-02-30"})
         EXPECT_EQ(parse_moment(text, now), std::nullopt) << text;
 }
 

@@ -10,6 +10,7 @@
 #include "kvctl/each_endpoint.h"
 #include "kvctl/flags.h"
 #include "kvctl/go_duration.h"
+#include "kvctl/parse_text.h"
 #include "kvctl/text/time_of_day.h"
 #include "kvctl/text_forms.h"
 
@@ -22,6 +23,42 @@ std::optional<Moment> on_day_of(Moment day, std::string_view time) {
     std::array<char, 32> date{};
     std::strftime(date.data(), date.size(), "%Y-%m-%dT", localtime_r(&seconds, &local));
     return parse_time_of_day(date.data() + std::string(time));
+}
+
+// Go's durations end with hours. A day is 24 of them, and comes first: 2d, 1d12h.
+std::optional<Duration> parse_age(std::string_view text) {
+    const std::size_t unit = text.find('d');
+    if (unit == std::string_view::npos) return parse_duration(text);
+    constexpr std::uint64_t days_max = 10'000;
+    const std::optional<std::uint64_t> days = parse_decimal(text.substr(0, unit));
+    const std::optional<Duration> rest =
+        unit + 1 == text.size() ? Duration{} : parse_duration(text.substr(unit + 1));
+    if (!days || *days > days_max || !rest) return std::nullopt;
+    return std::chrono::days(*days) + *rest;
+}
+
+Result<RevisionTimes> ask_members_once(const Globals& globals, Client& client) {
+    const Result<MemberList> list = client.members();
+    if (!list) return list.error();
+    std::vector<std::string> endpoints = globals.endpoints;
+    for (const Member& member : list->members)
+        if (check_reaches_members(globals) && !member.client_url.empty() &&
+            std::ranges::count(endpoints, member.client_url) == 0)
+            endpoints.push_back(member.client_url);
+    auto answers =
+        ask_each<std::pair<Result<wire::Timeline>, Moment>>(endpoints, [&](const std::string& endpoint) {
+            Result<wire::Timeline> timeline = client::timeline(client, endpoint);
+            return std::pair(std::move(timeline), time_of_day());
+        });
+    RevisionTimes times;
+    for (auto& [timeline, received] : answers)
+        if (timeline && timeline->header.cluster == list->header.cluster)
+            times.add(std::move(*timeline), received);
+    if (times.earliest() || answers.front().first) return times;
+    const Error& error = answers.front().first.error();
+    return error.code == Code::unsupported
+               ? Error{error.code, "the nodes' release keeps no times; upgrade it"}
+               : error;
 }
 
 }  // namespace
@@ -58,43 +95,29 @@ std::optional<Moment> RevisionTimes::earliest() const {
     return earliest;
 }
 
+// A member has one second to answer, which bounds the error of its times. A slow cluster is asked again.
 Result<RevisionTimes> ask_for_times(const Globals& globals, Client& client) {
-    const Result<MemberList> list = client.members();
-    if (!list) return list.error();
-    std::vector<std::string> endpoints = globals.endpoints;
-    for (const Member& member : list->members)
-        if (check_reaches_members(globals) && !member.client_url.empty() &&
-            std::ranges::count(endpoints, member.client_url) == 0)
-            endpoints.push_back(member.client_url);
-    auto answers =
-        ask_each<std::pair<Result<wire::Timeline>, Moment>>(endpoints, [&](const std::string& endpoint) {
-            Result<wire::Timeline> timeline = client::timeline(client, endpoint);
-            return std::pair(std::move(timeline), time_of_day());
-        });
-    RevisionTimes times;
-    for (auto& [timeline, received] : answers)
-        if (timeline && timeline->header.cluster == list->header.cluster)
-            times.add(std::move(*timeline), received);
-    if (times.earliest() || answers.front().first) return times;
-    const Error& error = answers.front().first.error();
-    return error.code == Code::unsupported
-               ? Error{error.code, "the nodes' release keeps no times; upgrade it"}
-               : error;
+    for (const Instant deadline = monotonic_now() + globals.timeout;;) {
+        Result<RevisionTimes> times = ask_members_once(globals, client);
+        if (times || times.error().code != Code::timeout || monotonic_now() >= deadline) return times;
+    }
 }
 
 std::optional<Moment> parse_moment(std::string_view text, Moment now) {
-    if (const auto ago = parse_duration(text)) return now - std::chrono::ceil<Moment>(*ago);
+    if (const auto ago = parse_age(text)) return now - std::chrono::ceil<Moment>(*ago);
     if (const auto dated = parse_time_of_day(text)) return dated;
+    if (const auto midnight = parse_time_of_day(std::string(text) + "T00:00")) return midnight;
     const auto today = on_day_of(now, text);
     return today && *today > now ? on_day_of(now - std::chrono::days{1}, text) : today;
 }
 
 void add_at_flag(CLI::App& app, std::optional<Moment>& target, const char* help) {
-    add_text(app, "--at",
-             {"TIME", "is no time such as 90s, 10m or 48h (ago), 14:05 or 2026-12-26T14:05:00Z", help},
-             [&target](std::string_view text) {
-                 return (target = parse_moment(text, time_of_day())).has_value();
-             });
+    add_text(
+        app, "--at",
+        {"TIME", "is no time such as 90s, 10m or 2d (ago), 14:05, 2026-12-26 or 2026-12-26T14:05:00Z", help},
+        [&target](std::string_view text) {
+            return (target = parse_moment(text, time_of_day())).has_value();
+        });
 }
 
 Result<Revision> revision_meant(const Globals& globals, Revision revision, std::optional<Moment> at) {

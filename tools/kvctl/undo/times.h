@@ -35,7 +35,7 @@ class RevisionTimes {
 // Errors: only if no member answers.
 [[nodiscard]] Result<RevisionTimes> ask_for_times(const Globals& globals, Client& client);
 
-// A duration before now (10m), the last such time of day (14:05), or a date with its time.
+// A duration before now (10m, 2d), the last such time of day (14:05), or a date with or without its time.
 [[nodiscard]] std::optional<Moment> parse_moment(std::string_view text, Moment now);
 
 // The flag --at, which stands for --rev.
