@@ -86,6 +86,9 @@ Result<void> Transport::shake_hands(const std::string& host, const TlsContext& t
             return Error{Code::unauthenticated, std::string("its certificate is not trusted (") +
                                                     X509_verify_cert_error_string(verdict) +
                                                     "); check --cacert and the host in --from"};
+        if (!done && done.error().code == Code::connection)
+            return Error{Code::connection, "the TLS handshake has failed: " + done.error().message +
+                                               "; if etcd serves without TLS, use http:// in --from"};
         if (!done) return done.error();
         if (*done > 0) return {};
         if (Result<void> waited = wait(BIO_should_write(chain_.get()) != 0, deadline); !waited) return waited;

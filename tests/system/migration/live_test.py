@@ -95,6 +95,6 @@ class Live(MigrationCase):
                             "--from h:1 --to m1.etcd --user root": "--password-file", "--from h:1 --to m1.etcd --cacert none": "--cacert: cannot use",
                             "--from h:1 --to m1.etcd --stop-etcd true": "needs --cutover", "--from h:1 --to m1.etcd --timeout 5": "such as 30s"}.items():
             self.says(f"kvbus-migrate {flags}", 128, text)
-        for url in (self.url("unused"), self.url("m1").replace("http", "https")):
-            self.says(f"kvbus-migrate --from {url} --to m1.etcd", 1, f"etcd at {url}")
+        for url, reason in ((self.url("unused"), ""), (self.url("m1").replace("http", "https"), ": the TLS handshake has failed")):
+            self.says(f"kvbus-migrate --from {url} --to m1.etcd", 1, f"etcd at {url}{reason}")
         self.says(self.migrate("--open-without-etcd"), 1, "etcd is running")
