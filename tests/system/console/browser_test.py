@@ -64,6 +64,24 @@ class Actions:
         self.shows("#tree-note", "found")
         self.assertEqual(self.page.texts("#tree .label"), ["app/config.json", "app/db/host", "app/db/port", *["other/secret"][bool(self.flags):]])
 
+    def test_an_unchanged_save_keeps_each_byte(self):
+        values = {MARKUP.replace(b"/", b""): MARKUP, b"control\0\x1b\n": b"\0\x07\x1b[2J", b"invalid\xff\xc3": b"\xff\xed\xa0\x80", b"crlf": b"a\r\nb\r\n",
+                  b"mixed": b"\na\r\nb\rc", b"bom": b"\xef\xbb\xbf{ }", b"json": b'{"a":1.0,"a":1e999}', "bidi\u202e".encode(): "😀".encode(), b"empty": b"",
+                  b"large text": b"a line of text.\n" * (3 << 15), b"large bytes": random.Random(1).randbytes(3 << 19)}
+        values = {b"app/odd/" + key: value for key, value in values.items()}
+        self.store(values)
+        self.choose("app/", "odd/")
+        for _ in values:
+            self.page.js("document.querySelector('#tree').focus()")
+            self.page.press(Keys.DOWN, Keys.ENTER)
+            self.page.settle()
+            for label in ("Hex", "JSON", "Save"):
+                self.click(label)
+        self.assertTrue(self.stored("app/odd/") == {key: (value, 2) for key, value in values.items()})
+        self.choose("<img")
+        self.click("History")
+        self.assertEqual((self.page.texts("img"), self.page.driver.title[:5]), ([], "kvbus"))
+
     def test_a_conflict_shows_both_versions(self):
         self.choose("app/", "db/", "host")
         for choice, result in (("Cancel", "theirs"), ("Take theirs", "theirs"), ("Write mine", "mine")):
@@ -145,24 +163,6 @@ class AsAUser(Actions, PageCase):
 
 
 class AsRoot(Actions, PageCase):
-    def test_an_unchanged_save_keeps_each_byte(self):
-        values = {MARKUP.replace(b"/", b""): MARKUP, b"control\0\x1b\n": b"\0\x07\x1b[2J", b"invalid\xff\xc3": b"\xff\xed\xa0\x80", b"crlf": b"a\r\nb\r\n",
-                  b"mixed": b"\na\r\nb\rc", b"bom": b"\xef\xbb\xbf{ }", b"json": b'{"a":1.0,"a":1e999}', "bidi\u202e".encode(): "😀".encode(), b"empty": b"",
-                  b"large text": b"a line of text.\n" * (3 << 15), b"large bytes": random.Random(1).randbytes(3 << 19)}
-        values = {b"odd/" + key: value for key, value in values.items()}
-        self.store(values)
-        self.choose("odd/")
-        for _ in values:
-            self.page.js("document.querySelector('#tree').focus()")
-            self.page.press(Keys.DOWN, Keys.ENTER)
-            self.page.settle()
-            for label in ("Hex", "JSON", "Save"):
-                self.click(label)
-        self.assertTrue(self.stored("odd/") == {key: (value, 2) for key, value in values.items()})
-        self.choose("<img")
-        self.click("History")
-        self.assertEqual((self.page.texts("img"), self.page.driver.title[:5]), ([], "kvbus"))
-
     def test_by_keyboard_alone(self):
         self.page.press("/", "db/port")
         self.shows("#tree-note", "1 key found")

@@ -55,10 +55,10 @@ class Revert(RevertCase):
                 self.sh("kvctl repl", "\n".join(steps).encode())
                 prefix, last, before = draw.choice(["", "p", "p/", "p/q/"]), self.revision(), self.values()
                 target = draw.randint(first, last)
-                self.cluster.sh(f"kvctl revert --prefix '{prefix}' --rev {target} --yes")
+                said = self.cluster.sh(f"kvctl revert --prefix '{prefix}' --rev {target} --yes")
                 others = {key: value for key, value in before.items() if not key.startswith(prefix.encode())}
                 self.assertEqual(self.values(), others | self.values(prefix, target), f"seed {seed}")
-                self.assertLessEqual(self.revision(), last + 1, f"seed {seed}")
+                self.assertEqual(self.revision(), last + ("Nothing to revert" not in said), f"seed {seed}")
 
     def test_a_write_while_it_asks_is_never_overwritten(self):
         for write in ("put p/changed theirs", "put p/same theirs", "put p/new theirs", "put p/deleted theirs", "put p/added theirs", "del p/changed",
