@@ -2,6 +2,7 @@
 #include <utility>
 
 #include "kvctl/add_command.h"
+#include "kvctl/browse/prefix_hint.h"
 #include "kvctl/change_history.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
@@ -107,6 +108,7 @@ Finish history(const Globals& globals, const HistoryFlags& flags) {
     if (!written) return fail(exit_error, cannot_write);
     if (!done.ok()) return fail(done.error());
     if (interruption.over()) return fail(exit_error, "interrupted");
+    if (read == 0 && !flags.prefix) warn_if_folder(connect(globals), flags.key);
     if (as_it_comes(print.format, flags)) return {};
     if (flags.with_times) return with_times(globals, kept);
     return {exit_ok, printer->history(kept), {}};

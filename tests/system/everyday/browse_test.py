@@ -30,6 +30,19 @@ class Listing(KvctlCase):
                                                                     '│       └── port\n├── bell\\x07\n└── ... more; see --limit\n')
         self.assertEqual(self.sh("kvctl tree app/ --depth 1").decode(), "app/\n├── a\n└── db/ (2)\n")
 
+    def test_a_ttl_is_shown(self):
+        self.sh("kvctl put app/lasting v; kvctl put app/timed v --ttl 90m")
+        self.assertEqual([0 < json.loads(line).get("ttl_ms", 0) <= 5_400_000 for line in self.sh("kvctl ls app/ -w json").splitlines()], [False, True])
+        self.assertRegex(self.sh("kvctl ls -l app/"), rb"app/timed.* 1h\d+m\d+s")
+
+    def test_a_folder_that_is_named_as_in_other_tools_gets_a_hint(self):
+        self.sh("kvctl put folder/a v")
+        self.assertEqual(self.sh("kvctl ls --prefix folder/"), b"folder/a\n")
+        self.says("kvctl ls 'folder/*'", 0, "not a pattern")
+        self.says("kvctl history folder", 0, '--prefix "folder/"')
+        self.says("kvctl revert folder --rev 1", 0, '--prefix "folder/"')
+        self.sh("kvctl history fold; kvctl history folder/a")
+
 
 class ListingAsAUser(SecureCase):
     def test_only_readable_keys_are_listed(self):

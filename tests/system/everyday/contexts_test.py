@@ -1,4 +1,6 @@
 """Named contexts, with two clusters."""
+import json
+
 from security.fixture import SecureCase
 
 
@@ -40,6 +42,9 @@ class Contexts(SecureCase):
         for broken in (text[:-9], text.replace("current", "curent"), text.replace('"alice"', '"plain"')):
             self.file.write_text(broken)
             self.says("kvctl del app/name", 128, "contexts.json")
+        self.file.write_text(json.dumps(json.loads(text) | {"current": "plian"}))
+        self.says("kvctl del app/name", 128, "there are alice, plain")
+        self.says("kvctl context list", 0, "there are alice, plain")
         for encoding in ("utf-8-sig", "utf-16"):
             self.file.write_text(text, encoding, newline="\r\n")
             self.assertEqual(self.name(), "plain")

@@ -7,12 +7,14 @@
 
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "kvctl/add_command.h"
 #include "kvctl/child_process.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
 #include "kvctl/input.h"
 #include "kvctl/interruption.h"
+#include "kvctl/output.h"
 #include "kvctl/text_forms.h"
 
 namespace kvbus::kvctl {
@@ -85,11 +87,16 @@ Finish edit(const Globals& globals, const EditFlags& flags) {
         return finish;
     };
     const std::string kept = "; your version is in " + draft->native();
+    const Instant opened = monotonic_now();
     const Result<std::string> edited = run_editor(*draft);
     if (!edited)
         return fail(exit_error, edited.error().message + ", so nothing was written" +
                                     (access(draft->c_str(), F_OK) == 0 ? kept : ""));
     const std::string value = without_added_line_end(*edited, original.value);
+    if (value == original.value && isatty(STDIN_FILENO) != 0 &&
+        monotonic_now() - opened < std::chrono::seconds{1})
+        write_warning(
+            "the editor has returned at once; one with its own window must wait, as in EDITOR='code --wait'");
     if (value == original.value)
         return discard({exit_ok, globals.print.format == Format::simple ? "Not changed\n" : "", {}});
     if (value.empty())

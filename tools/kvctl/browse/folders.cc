@@ -6,6 +6,8 @@
 
 #include <kvbus/async.h>
 
+#include "kvctl/range_pages.h"
+
 namespace kvbus::kvctl {
 namespace {
 
@@ -33,10 +35,11 @@ class FolderLister {
                            .limit = keys_per_read_,
                            .serializable = bool(page_.revision),
                            .keys_only = true,
-                           .revision = page_.revision};
-        Result<GetResult> read = client_.get(rest.front().key, options);
+                           .revision = page_.revision,
+                           .with_ttl = true};
+        Result<GetResult> read = get_whole(client_, rest.front().key, options);
         if (!read && std::exchange(options.serializable, false))
-            read = client_.get(rest.front().key, options);
+            read = get_whole(client_, rest.front().key, options);
         if (!read) return read.error();
         if (!page_.revision) page_.revision = read->header.revision;
         const std::size_t entries_before = page_.entries.size();
@@ -58,9 +61,10 @@ class FolderLister {
         if (page_.entries.size() >= query_.limit) {
             page_.next = std::move(kv.key);
         } else {
-            page_.entries.push_back(
-                is_folder ? FolderEntry{std::move(kv.key), true, 0}
-                          : FolderEntry{std::move(kv.key), false, 1, kv.mod_revision, kv.lease});
+            page_.entries.push_back(is_folder
+                                        ? FolderEntry{std::move(kv.key), true, 0}
+                                        : FolderEntry{std::move(kv.key), false, 1, kv.mod_revision, kv.lease,
+                                                      std::max(kv.ttl, std::chrono::milliseconds{})});
         }
     }
 

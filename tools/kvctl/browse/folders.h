@@ -2,6 +2,7 @@
 // subfolders, so its cost does not depend on their number. Any thread.
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -17,8 +18,9 @@ struct FolderEntry {
     std::string name;  // the whole key, or the whole prefix of a folder
     bool is_folder = false;
     std::uint64_t keys = 1;   // in a folder
-    Revision mod_revision{};  // these two of a key
+    Revision mod_revision{};  // these three of a key
     LeaseId lease{};
+    std::chrono::milliseconds ttl{};  // what is left; 0: none, or unknown
 };
 
 struct FolderQuery {

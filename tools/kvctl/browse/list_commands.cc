@@ -5,6 +5,7 @@
 #include "kvctl/browse/folders.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
+#include "kvctl/go_duration.h"
 #include "kvctl/json_object.h"
 #include "kvctl/output.h"
 #include "kvctl/parse_text.h"
@@ -22,12 +23,14 @@ struct ListFlags {
     Revision revision;
     std::optional<Moment> at;
     bool is_long = false;
+    bool has_prefix_flag = false;  // habit from get and del
     std::uint64_t depth = 0;
     std::uint64_t limit = 20;
 };
 
 void add_folder_flags(CLI::App& app, ListFlags& flags) {
     add_optional(app, "PREFIX", flags.prefix, "A folder, or the beginning of names (default: the top)");
+    add_switch(app, "--prefix", flags.has_prefix_flag, "Has no effect, since PREFIX always is one");
     add_optional(app, "--separator", flags.separator, "The path separator, one byte; if not given: /");
     add_parsed(app, "--rev", flags.revision, parse_revision,
                {"N", not_a_number, "As of this revision", false, "now"});
@@ -37,7 +40,7 @@ void add_folder_flags(CLI::App& app, ListFlags& flags) {
 void add_ls_flags(CLI::App& app, ListFlags& flags) {
     add_folder_flags(app, flags);
     add_switch(app, "-l,--long", flags.is_long,
-               "A table with the number of keys, the last revision and the lease");
+               "A table with the number of keys, the last revision, and the lease or TTL");
 }
 
 void add_tree_flags(CLI::App& app, ListFlags& flags) {
@@ -69,6 +72,8 @@ class Folders {
         const Result<FolderPage> inside = folders.page(flags.prefix + flags.separator, {}, 1);
         if (!inside) return inside.error();
         if (!inside->entries.empty()) folders.query_.prefix += flags.separator;
+        if (inside->entries.empty() && flags.prefix.ends_with('*'))
+            write_warning("PREFIX is not a pattern, so its * matches only itself; leave the * out");
         return folders;
     }
 
@@ -121,7 +126,10 @@ std::string entry_json(const Globals& globals, const FolderEntry& entry) {
     JsonObject object;
     object.put_bytes(entry.is_folder ? "prefix" : "key", entry.name, globals.print.text);
     if (entry.is_folder) return object.add("keys", entry.keys).text();
-    return object.add("mod_revision", entry.mod_revision.value).add("lease", entry.lease.value).text();
+    return object.add("mod_revision", entry.mod_revision.value)
+        .add("lease", entry.lease.value)
+        .add("ttl_ms", entry.ttl)
+        .text();
 }
 
 Finish list(const Globals& globals, const ListFlags& flags) {
@@ -129,13 +137,16 @@ Finish list(const Globals& globals, const ListFlags& flags) {
     if (!folders) return fail_on_argument(folders.error());
     const bool is_json = is_for_programs(globals.print.format);
     const bool is_table = !is_json && (flags.is_long || globals.print.format != Format::simple);
-    Rows rows({{"NAME", ""}, {"KEYS", ""}, {"MODIFIED", ""}, {"LEASE", ""}});
+    Rows rows({{"NAME", ""}, {"KEYS", ""}, {"MODIFIED", ""}, {"LEASE", ""}, {"TTL", ""}});
     const auto listed = folders->for_each(folders->top(), UINT64_MAX, [&](const FolderEntry& entry, bool) {
         if (!is_table)
             return write_line(is_json ? entry_json(globals, entry) : shown_name(globals, entry.name));
         rows.add_row({Rows::text(shown_name(globals, entry.name)), Rows::number(entry.keys),
                       entry.is_folder ? Rows::text("") : Rows::number(entry.mod_revision.value),
-                      Rows::text(entry.lease ? lease_text(entry.lease) : "")});
+                      Rows::text(entry.lease ? lease_text(entry.lease) : ""),
+                      Rows::text(entry.ttl.count() > 0
+                                     ? format_duration(std::chrono::ceil<std::chrono::seconds>(entry.ttl))
+                                     : "")});
         return Result<void>{};
     });
     if (!listed) return fail(listed.error());

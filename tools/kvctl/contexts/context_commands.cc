@@ -95,7 +95,11 @@ Finish remove_context(const Globals& /*globals*/, const ContextFlags& flags) {
 Finish list_contexts(const Globals& globals) {
     const Result<Contexts> contexts = read_contexts();
     if (!contexts) return fail(contexts.error());
-    if (!contexts->current.empty()) warn_of_variables();
+    if (!contexts->current.empty()) {
+        warn_of_variables();
+        if (const Result<Context> current = contexts->find(contexts->current); !current)
+            write_warning("current: " + current.error().message);
+    }
     Rows rows({{"NAME", "name"},
                {"CURRENT", "current"},
                {"ENDPOINTS", "endpoints"},

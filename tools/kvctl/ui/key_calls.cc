@@ -84,6 +84,7 @@ UiReply ui_list(const UiCall& call) {
             .add_bytes("name", entry.name, false)
             .add("keys", entry.is_folder ? entry.keys : 0)
             .add("leased", entry.lease ? 1 : 0)
+            .add("hasTtl", entry.ttl.count() > 0 ? 1 : 0)
             .text();
     };
     return JsonObject()

@@ -8,6 +8,7 @@
 
 #include "kvctl/add_command.h"
 #include "kvctl/backup/backup_files.h"
+#include "kvctl/browse/prefix_hint.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
 #include "kvctl/input.h"
@@ -181,9 +182,7 @@ Finish revert(const Globals& globals, const RevertFlags& flags) {
     const Result<RevertPlan> plan = make_plan(globals, flags, *range, *revision);
     if (!plan) return fail(plan.error());
     if (!show_plan(globals, *plan, flags.is_dry_run)) return fail(exit_error, cannot_write);
-    if (plan->changes.empty() && !flags.keys.prefix && flags.keys.key.ends_with('/'))
-        write_warning("only the key " + go_quoted(flags.keys.key) +
-                      " was compared; add --prefix for the keys below it");
+    if (plan->changes.empty() && !flags.keys.prefix) warn_if_folder(connect(globals), flags.keys.key);
     if (plan->changes.empty())
         return {exit_ok, is_for_programs(globals.print.format) ? "" : "Nothing to revert\n", {}};
     const bool needs_parts =

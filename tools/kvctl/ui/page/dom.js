@@ -8,6 +8,7 @@ export function element(tag, properties = {}, ...children) {
   return made;
 }
 
+// For counts. Revisions and tokens stay plain, as the command line takes them.
 export const grouped = number => number.toLocaleString("en-US");
 export const counted = (number, noun) => `${grouped(number)} ${noun}${number === 1 ? "" : "s"}`;
 

@@ -2,7 +2,7 @@
 import { call, readRecord } from "./api.js";
 import { shown } from "./bytes.js";
 import { diffElement } from "./diff.js";
-import { action, ask, byId, counted, element, grouped, linkTo, notify, timeText } from "./dom.js";
+import { action, ask, byId, counted, element, linkTo, notify, timeText } from "./dom.js";
 import { page, state } from "./state.js";
 import { mayLeaveValue } from "./value.js";
 
@@ -31,7 +31,7 @@ function eventsElements({ events, count = 0 }, from, to, isOpen) {
 function revisionElement(changes, isOpen) {
   const { revision, time } = changes, revert = linkTo("Revert to before", () => revertTo(revision - 1));
   revert.classList.add("writes");
-  const item = element("li", {}, element("div", { className: "row" }, element("b", {}, `Revision ${grouped(revision)}`),
+  const item = element("li", {}, element("div", { className: "row" }, element("b", {}, `Revision ${revision}`),
     element("span", { className: "quiet space" }, time && timeText(time)), linkTo("View", () => page.travel(revision)), revert),
   ...eventsElements(changes, revision - 1, revision, isOpen));
   item.dataset.revision = revision;
@@ -66,8 +66,8 @@ export async function loadHistory({ isUpdate, isEarlier }) {
     next = reply.next ?? 0;
   }
   byId("earlier").hidden = !next;
-  byId("history-note").textContent = next ? (list.childElementCount ? "" : `There are no changes after revision ${grouped(next)}.`)
-    : reply.oldest > 1 ? `Changes up to revision ${grouped(reply.oldest)} are compacted.` : list.childElementCount ? "" : "There are no changes.";
+  byId("history-note").textContent = next ? (list.childElementCount ? "" : `There are no changes after revision ${next}.`)
+    : reply.oldest > 1 ? `Changes up to revision ${reply.oldest} are compacted.` : list.childElementCount ? "" : "There are no changes.";
 }
 byId("earlier").onclick = action(() => loadHistory({ isEarlier: true }));
 
@@ -76,9 +76,9 @@ export async function revertTo(revision) {
   if (!await mayLeaveValue()) return;
   for (;;) {
     const plan = await call("plan", asked), { base, count = 0, skipped, droppedTtls, needsParts } = plan;
-    if (!count && !skipped) return notify(`Nothing to revert: the values equal those at revision ${grouped(revision)}.`);
+    if (!count && !skipped) return notify(`Nothing to revert: the values equal those at revision ${revision}.`);
     const confirmation = `Revert ${counted(count, "key")}${needsParts ? " in parts" : ""}`;
-    const choice = await ask(`Revert ${name} to revision ${grouped(revision)}?`, [
+    const choice = await ask(`Revert ${name} to revision ${revision}?`, [
       element("p", { className: needsParts ? "wrong" : "" }, needsParts
         ? "This is too much for one transaction. Others will see the keys partly reverted until it has ended."
         : "These changes are written as one new revision, unless one of the keys is changed first."),
@@ -89,7 +89,7 @@ export async function revertTo(revision) {
     asked.withoutLeases ||= choice !== confirmation;
     if (choice !== confirmation) continue;
     const done = await call("revert", { ...asked, base, count, inParts: Boolean(needsParts) });
-    notify(`Reverted ${counted(count, "key")} at revision ${grouped(done.revision)}.`);
+    notify(`Reverted ${counted(count, "key")} at revision ${done.revision}.`);
     return page.travel(0);
   }
 }

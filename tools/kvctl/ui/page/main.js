@@ -2,7 +2,7 @@
 // work does not depend on the rate of changes.
 import { call } from "./api.js";
 import { bytesOf, shown, textOf } from "./bytes.js";
-import { action, ask, byId, element, grouped, press, timeText } from "./dom.js";
+import { action, ask, byId, element, press, timeText } from "./dom.js";
 import { clearHistory, loadHistory, revertTo } from "./history.js";
 import { page, state } from "./state.js";
 import { clearTable, loadTable } from "./tables.js";
@@ -21,7 +21,7 @@ async function loadState() {
   if (slider.matches(":active")) return;
   Object.assign(slider, { min: oldest, max: state.revision });
   slider.value = state.at || state.revision;
-  if (!state.at) byId("moment").textContent = `Now, at revision ${grouped(state.revision)}`;
+  if (!state.at) byId("moment").textContent = `Now, at revision ${state.revision}`;
 }
 
 function layOut() {
@@ -34,7 +34,7 @@ function layOut() {
   byId("panes").firstChild.hidden = isFolder;
   byId("value").hidden = shownPane !== "value";
   byId("history").hidden = shownPane !== "history";
-  Object.assign(byId("revert"), { hidden: !state.at, textContent: `Revert to revision ${grouped(state.at)}` });
+  Object.assign(byId("revert"), { hidden: !state.at, textContent: `Revert to revision ${state.at}` });
   byId("now").disabled = !state.at;
   byId("new").disabled = state.at > 0;
   document.body.classList.toggle("past", state.at > 0);
@@ -76,7 +76,7 @@ page.choose = async (name, isFolder, { staysInTree } = {}) => {
 
 page.travel = async revision => {
   if (await mayLeaveValue()) state.at = revision;
-  const { at } = state, label = `The past, at revision ${grouped(at)}`;
+  const { at } = state, label = `The past, at revision ${at}`;
   clearHistory();
   layOut();
   if (at) byId("moment").textContent = label;
@@ -100,7 +100,7 @@ async function keepUpToDate() {
 async function update() {
   if (view !== "keys") return loadTable(view);
   await loadState();
-  if (state.at && state.at < state.oldest) throw new Error(`Revision ${grouped(state.at)} has been compacted meanwhile.`);
+  if (state.at && state.at < state.oldest) throw new Error(`Revision ${state.at} has been compacted meanwhile.`);
   const { revision } = state;
   if (state.at || revision === shownRevision) return;
   await Promise.all([refreshTree(false), loadDetail(true)]);
@@ -129,7 +129,7 @@ byId("new").onclick = action(async () => {
 });
 byId("revert").onclick = action(() => revertTo(state.at));
 byId("now").onclick = action(() => page.travel(0));
-slider.oninput = () => { byId("moment").textContent = `The past, at revision ${grouped(slider.valueAsNumber)}`; };
+slider.oninput = () => { byId("moment").textContent = `The past, at revision ${slider.valueAsNumber}`; };
 slider.onchange = action(() => page.travel(slider.value === slider.max ? 0 : slider.valueAsNumber));
 byId("theme").onclick = () => {
   const { dataset } = document.documentElement;

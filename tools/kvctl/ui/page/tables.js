@@ -33,7 +33,7 @@ function paged(view, noun, { total = 0, pageSize }, content) {
 }
 
 function candidate({ key, value, lease, token }) {
-  return element("span", {}, keyLink(key, value ? shown(atob(value)) : `lease ${lease}`), " ", quiet(`token ${grouped(token)}`));
+  return element("span", {}, keyLink(key, value ? shown(atob(value)) : `lease ${lease}`), " ", quiet(`token ${token}`));
 }
 
 const views = {
@@ -48,7 +48,7 @@ const views = {
       element("b", {}, member.name),
       element("span", { className: member.error || member.alarms ? "wrong" : "", title: member.error ?? "" }, [member.role ?? "unreachable", member.alarms].filter(Boolean).join(", ")),
       member.lag === undefined ? "unknown" : `${grouped(member.lag)} ${member.lag === 1 ? "entry" : "entries"}`,
-      member.revision && grouped(member.revision), member.role && sizeText(member.memory ?? 0), member.version, member.endpoint])),
+      member.revision && String(member.revision), member.role && sizeText(member.memory ?? 0), member.version, member.endpoint])),
     element("h2", {}, "Findings of kvctl doctor"),
     findings.length === 0 ? element("p", {}, "Nothing found.") : element("ul", { className: "findings" }, ...findings.map(({ kind, what, wayOut }) =>
       element("li", {}, element("b", { className: "wrong" }, kind), ` ${what}`, element("p", { className: "quiet" }, wayOut))))],

@@ -48,9 +48,9 @@ function* rowsOf(prefix, level) {
     await load(prefix);
   };
   if (folder.starts.length > 1) yield { id: `<${prefix}`, level, label: "Previous page", turn: turn(() => folder.starts.pop()) };
-  for (const { name, keys, leased } of folder.entries) {
+  for (const { name, keys, leased, hasTtl } of folder.entries) {
     const size = state.at ? undefined : folder.sizes.get(name);
-    const facts = [keys && counted(keys, "key"), leased && "leased", size !== undefined && sizeText(size)].filter(Boolean).join(" · ");
+    const facts = [keys && counted(keys, "key"), leased && "leased", hasTtl && "TTL", size !== undefined && sizeText(size)].filter(Boolean).join(" · ");
     yield { id: (keys ? "d" : "k") + name, level, name, isFolder: Boolean(keys), facts, label: shown(name.slice(prefix.length, prefix.length + 300)) || "(this key)" };
     if (keys && folders.has(name)) yield* rowsOf(name, level + 1);
   }

@@ -12,8 +12,8 @@ function showRecord(next, keepsForm) {
   record = next;
   setValue(record?.value ?? "", { locked: state.readOnly || state.at > 0, keepsForm });
   byId("facts").textContent = !record ? (state.at ? "This key did not exist at that revision." : "This key does not exist. Saving creates it.")
-    : [`Value of ${sizeText(record.value.length)}`, `version ${grouped(record.version)}`, `created at revision ${grouped(record.created)}`,
-      `modified at ${grouped(record.modified)}`, record.lease && `lease ${record.lease}`, record.ttl && "has a TTL"].filter(Boolean).join(" · ");
+    : [`Value of ${sizeText(record.value.length)}`, `version ${grouped(record.version)}`, `created at revision ${record.created}`,
+      `modified at ${record.modified}`, record.lease && `lease ${record.lease}`, record.ttl && "has a TTL"].filter(Boolean).join(" · ");
   byId("editor-note").textContent = "";
   byId("save").disabled = state.at > 0;
   byId("delete").disabled = state.at > 0 || !record;
@@ -50,12 +50,12 @@ async function write(mine) {
   for (let modified = record?.modified ?? 0; ;) {
     const reply = await call(mine === null ? "delete" : "save", { key, value: mine ?? "", modified });
     if (!reply.conflict) {
-      notify(`${mine === null ? "Deleted" : "Saved"} at revision ${grouped(reply.revision)}.`);
+      notify(`${mine === null ? "Deleted" : "Saved"} at revision ${reply.revision}.`);
       return true;
     }
     const theirs = decodedRecord(reply.record), present = theirs?.value ?? null;
     const choice = await ask(`${shown(key)} was changed meanwhile`, [
-      element("div", { className: "versions" }, versionElement(theirs ? `In the cluster, since revision ${grouped(theirs.modified)}` : "In the cluster", present),
+      element("div", { className: "versions" }, versionElement(theirs ? `In the cluster, since revision ${theirs.modified}` : "In the cluster", present),
         versionElement("Yours", mine)),
       element("p", { className: "quiet" }, "What your version would change:"), diffElement(present, mine)], "Take theirs", "Write mine");
     if (choice !== "Write mine") return choice !== "";
