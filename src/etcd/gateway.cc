@@ -129,6 +129,7 @@ void Gateway::tick(Instant now) {
     if (cluster.tick(now) && root && !options.sockets)
         client::read_serializable(*root, "health", {.count_only = true}, {.url = cluster.own_endpoint()},
                                   [](const Result<GetResult>&) {});
+    certificate_users.tick();
     for (Call* call : timed_calls)
         call->check_deadline(now);
     reply_budget.release_idle_spares(now);

@@ -6,14 +6,14 @@
 #include <kvbus/password.h>
 
 #include "base/clock.h"
+#include "client/extensions.h"
 #include "etcd/gateway.h"
 
 namespace kvbus::etcd {
 namespace {
 
-constexpr Duration token_kept = std::chrono::hours{1};  // of the twelve that it lasts
-constexpr Duration absence_kept = std::chrono::minutes{1};
-constexpr Duration root_kept = std::chrono::seconds{1};  // no node checks that user's calls
+constexpr Duration identity_kept = std::chrono::hours{1};  // a token lasts twelve
+constexpr Duration root_kept = std::chrono::seconds{1};    // no node checks that user's calls
 constexpr std::size_t identities_kept_max = 10'000;
 
 }  // namespace
@@ -30,6 +30,17 @@ void CertificateUsers::log_in(const std::string& name, OnIdentity done) {
     auto tell = tasks_.on_loop([this, name](const Result<Identity>& identity) { logged_in(name, identity); });
     if (!workers_.add([this, name, tell]() mutable { tell(ask_for(name)); }))
         tell(Result<Identity>(Error{Code::overloaded, "too many logins wait"}));
+}
+
+void CertificateUsers::tick() {
+    const auto is_absent = [](const auto& entry) { return entry.second.is_absent(); };
+    if (std::ranges::none_of(known_, is_absent) || std::exchange(is_checking_, true)) return;
+    client::auth_async(
+        client_, {.serializable = true}, tasks_.on_loop([this, is_absent](const Result<AuthResult>& auth) {
+            is_checking_ = false;
+            if (auth && std::exchange(auth_revision_, auth->state.revision) != auth->state.revision)
+                std::erase_if(known_, is_absent);
+        }));
 }
 
 // Root's view comes first, since the audit log would record a failed login for each certificate without a
@@ -50,12 +61,8 @@ Result<CertificateUsers::Identity> CertificateUsers::ask_for(const std::string& 
 
 void CertificateUsers::logged_in(const std::string& name, const Result<Identity>& identity) {
     if (known_.size() >= identities_kept_max) known_.clear();
-    if (identity) {
-        const Duration kept = identity->is_root         ? root_kept
-                              : identity->token.empty() ? absence_kept
-                                                        : token_kept;
-        known_[name] = {*identity, monotonic_now() + kept};
-    }
+    if (identity)
+        known_[name] = {*identity, monotonic_now() + (identity->is_root ? root_kept : identity_kept)};
     const auto waiting = waiting_.extract(name);
     for (const OnIdentity& done : waiting.mapped())
         done(identity);

@@ -1,6 +1,7 @@
 // The users that clients' certificates name. Owned by the loop thread.
 #pragma once
 
+#include <cstdint>
 #include <functional>
 #include <map>
 #include <optional>
@@ -33,11 +34,15 @@ class CertificateUsers {
 
     void forget(const std::string& name) { known_.erase(name); }
     void forget_all() { known_.clear(); }
+    // Notices users that were added at another member, for the certificates that had none.
+    void tick();
 
   private:
     struct Known {
         Identity identity;
         Instant until;
+
+        [[nodiscard]] bool is_absent() const { return identity.token.empty() && !identity.is_root; }
     };
 
     [[nodiscard]] Result<Identity> ask_for(const std::string& name) const;  // on a worker
@@ -49,6 +54,8 @@ class CertificateUsers {
     Workers& workers_;
     std::map<std::string, Known> known_;
     std::map<std::string, std::vector<OnIdentity>> waiting_;
+    std::uint64_t auth_revision_ = 0;  // that tick() has seen last
+    bool is_checking_ = false;
 };
 
 }  // namespace kvbus::etcd

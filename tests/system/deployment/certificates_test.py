@@ -9,6 +9,10 @@ from harness.cluster import PATIENCE, wait_for
 TLS = 'cert-file = "live/server.crt"\nkey-file = "live/server.key"\ntrusted-ca-file = "trusted.pem"\n'
 
 
+def etcdctl(name):
+    return f"etcdctl --command-timeout {PATIENCE}s --dial-timeout {PATIENCE}s --cacert ca.crt --cert {name}.crt --key {name}.key"
+
+
 class Certificates(Issuer, DeploymentCase):
     def setUp(self):
         super().setUp()
@@ -47,13 +51,23 @@ class Certificates(Issuer, DeploymentCase):
         self.serve(keys=True, scheme="https", section=TLS + ROOT_KEY + "client-cert-auth = true\n")
         self.add_alice()
         self.issue("root")
-        def etcdctl(name):
-            return f"etcdctl --command-timeout {PATIENCE}s --dial-timeout {PATIENCE}s --cacert ca.crt --cert {name}.crt --key {name}.key"
         self.sh(f"{etcdctl('root')} user add system:app --no-password; {etcdctl('root')} user grant-role system:app app")
         for subject in ("/CN=root/CN=alice", "/DC=example/CN=Users/CN=alice", "/CN=system:app"):
             self.issue("client", subject)
             self.sh(f"{etcdctl('client')} put app/k v")
             self.says(f"{etcdctl('client')} put other v", 1, "permission denied")
+
+    def test_a_user_that_is_added_elsewhere_is_noticed_without_a_denial(self):
+        self.needs_etcd()
+        self.serve(keys=True, scheme="https", settings='audit = "changes"\n', section=TLS + ROOT_KEY + "client-cert-auth = true\n")
+        self.add_alice()
+        for name in ("bob", "carol"):
+            self.issue(name)
+            self.sh(f"{etcdctl(name)} member list")
+        self.sh("kvctl user add bob; kvctl user grant-role bob app; kvctl user add carol")
+        # Carol's login shows that kvetcd has noticed the change. A denied call of Bob's would have told it too.
+        self.eventually(f"{etcdctl('carol')} member list; grep login.*carol n1.log")
+        self.sh(f"{etcdctl('bob')} put app/k v")
 
     def test_revocation_covers_the_chain_and_open_connections_and_nobody_else(self):
         self.issue("second", issuer=None, extensions=AUTHORITY)
