@@ -14,7 +14,8 @@ class SessionHolds : public SessionTest {
         leader = 1;
         start_connected();
         for (std::size_t i = 0; i < watches; ++i)
-            submit(wire::WatchRequest{.key = "k", .from = Revision{7}, .may_be_held = true}, 60s);
+            submit(wire::WatchRequest{.key = "k", .from = Revision{7}, .resumes = true, .may_be_held = true},
+                   60s);
         first = sent_to(1);
     }
     void answer_hold(const wire::Request& request, bool goes_on) {
@@ -82,52 +83,29 @@ TEST_F(SessionHolds, CancelledWatchesAreReleasedByARestart) {
 }
 
 // Node 1 stalls for longer than the client's patience, and applies a compaction when it runs again.
-class StalledWatches : public SessionTest, public testing::WithParamInterface<std::chrono::seconds> {
+class StalledWatches : public SessionHolds, public testing::WithParamInterface<std::chrono::seconds> {
   protected:
-    static constexpr std::size_t watches = 20;
-
     StalledWatches() {
-        leader = 1;
-        start_connected();
-        for (std::size_t i = 0; i < watches; ++i)
-            submit(wire::WatchRequest{.key = "k", .from = Revision{7}, .resumes = true, .may_be_held = true},
-                   60s);
-        first = answer_holds_of(1);
-        for (auto idle = GetParam(); idle > 0s; --idle) {
-            advance(1s);
-            answer_holds_of(1);
-        }
+        answer_hold(first[0], false);
+        EXPECT_EQ(watches_repeated_within(GetParam()), 0U);
         lose(2);
         lose(3);
-        advance(5s);
-        EXPECT_THAT(sent_to(1), SizeIs(1)) << "the renewal that gets no answer";
+        next_renewal();
         advance(options.try_timeout);
     }
-    // Returns the watches among the requests.
-    std::vector<wire::Request> answer_holds_of(std::uint64_t node) {
-        std::vector<wire::Request> asked;
-        for (const wire::Request& request : sent_to(node)) {
-            if (std::holds_alternative<wire::WatchRequest>(request.body)) asked.push_back(request);
-            if (!std::holds_alternative<wire::HoldWatchesRequest>(request.body)) continue;
-            std::string frame;
-            wire::append_hold_watches_reply(frame, head(node, request, wire::RequestType::hold_watches),
-                                            {true});
-            receive(node, frame);
-        }
-        return asked;
-    }
     std::size_t refuse_repeated_watches() {
-        const std::vector<wire::Request> repeated = answer_holds_of(1);
-        for (const wire::Request& request : repeated) {
+        std::size_t refused = 0;
+        for (const wire::Request& request : sent_to(1)) {
+            if (std::holds_alternative<wire::HoldWatchesRequest>(request.body)) answer_hold(request, true);
+            if (!std::holds_alternative<wire::WatchRequest>(request.body)) continue;
             std::string frame;
             wire::append_error_reply(frame, head(1, request, wire::RequestType::watch), Code::compacted,
                                      "gone", Revision{9});
             receive(1, frame);
+            ++refused;
         }
-        return repeated.size();
+        return refused;
     }
-
-    std::vector<wire::Request> first;
 };
 INSTANTIATE_TEST_SUITE_P(AfterIdleTime, StalledWatches, testing::Values(0s, 200s));
 
@@ -135,9 +113,9 @@ TEST_P(StalledWatches, TakeTheAnswerToTheEarlierTryAfterARefusal) {
     ASSERT_EQ(refuse_repeated_watches(), watches);
     advance(options.try_timeout);
     ASSERT_THAT(take_done(), SizeIs(0));
-    for (const wire::Request& request : first) {
+    for (std::size_t i = 1; i <= watches; ++i) {
         std::string frame;
-        wire::WatchReplyBuilder().append_to(frame, head(1, request, wire::RequestType::watch), Revision{9},
+        wire::WatchReplyBuilder().append_to(frame, head(1, first[i], wire::RequestType::watch), Revision{9},
                                             0);
         receive(1, frame);
         EXPECT_EQ(outcome(), Code::ok);
