@@ -1,6 +1,5 @@
 """A cluster with kvetcd, and gRPC clients of it."""
 from etcd_api.fixture import EtcdCase, text_of
-from etcd_api.grpc_client import Client
 from harness.cluster import BUILD
 
 ROOT_KEY = 'root-key = ".config/kvbus/kvctl.key"\n'
@@ -19,11 +18,6 @@ def revision_of(reply):
 
 
 class DeploymentCase(EtcdCase):
-    def client(self, node="n1"):
-        client = Client(self.ports[node])
-        self.addCleanup(client.channel.close)
-        return client
-
     def serve_with_users(self, count=1, **options):
         """Returns root's client."""
         self.serve(count, keys=True, **options)

@@ -4,14 +4,17 @@ import http.client
 import json
 import socket
 import struct
+from contextlib import closing, suppress
 from pathlib import Path
 
 from harness.cluster import BUILD, KVD, PATIENCE
+from harness.conditions import ADDRESS, CONDITION, HOST, HOSTS
 from harness.ports import reserve_ports
 from security.fixture import SecureCase
 
 KVETCD = KVD.with_name("kvetcd")
 DEBIANS = BUILD / "etcd/usr/bin"  # the ctest fixture fetch_etcd unpacks etcd and etcdctl there
+GIVE_UP_SECONDS = 0.05
 
 
 def b64(text):
@@ -24,6 +27,10 @@ def text_of(field):
 
 def prefix(text):
     return {"key": b64(text), "range_end": b64(text[:-1] + chr(ord(text[-1]) + 1))}
+
+
+def urls_at(port, scheme="http"):
+    return ",".join(f"{scheme}://{host}:{port}" for host in HOSTS)
 
 
 def figure_of(process, name):
@@ -54,8 +61,8 @@ class EtcdCase(SecureCase):
             self.env["KVCTL_ENDPOINTS"] = ",".join("tcp://" + place.partition("=")[2] for place in places)
         for name, port in self.ports.items():
             with (self.dir / name / "kvd.toml").open("a") as file:
-                file.write(f'{settings}[etcd]\nlisten-client-urls = "{scheme}://127.0.0.1:{port}"\n{section}')
-        self.env["ETCDCTL_ENDPOINTS"] = ",".join(f"{scheme}://127.0.0.1:{port}" for port in self.ports.values())
+                file.write(f'{settings}[etcd]\nlisten-client-urls = "{urls_at(port, scheme)}"\n{section}')
+        self.env["ETCDCTL_ENDPOINTS"] = ",".join(f"{scheme}://{HOST}:{port}" for port in self.ports.values())
         return list(self.ports)
 
     def serve(self, count=1, keys=False, **options):
@@ -73,15 +80,43 @@ class EtcdCase(SecureCase):
                     if node["Status"]["leader"] == node["Status"]["header"]["member_id"]
                     and node["Endpoint"].rpartition("/")[2] in (self.dir / name / "kvd.toml").read_text().partition("listen-peer")[0])
 
+    def give_up_elsewhere(self, node, attempt):
+        """Under the condition `repeats`, runs attempt(OTHER) while another member is cut off. That call may take effect after its repeat."""
+        if not CONDITION.repeats_calls:
+            return
+        if other := next((name for name in self.ports if name != node and name in self.links.groups), None):
+            cuts = self.links.cut([other])
+            attempt(other)
+            self.links.heal(cuts)
+
+    def client(self, node="n1", host=HOST):
+        from etcd_api.grpc_client import Client  # Tests that use only JSON run without gRPC's packages.
+
+        def first_attempt(other, token, method, fields):
+            impatient = Client(self.ports[other], token)
+            with impatient.channel:
+                impatient.attempt(method, GIVE_UP_SECONDS, **fields)
+
+        client = Client(self.ports[node], host=host, before_call=lambda *call: self.give_up_elsewhere(node, lambda other: first_attempt(other, *call)))
+        self.addCleanup(client.channel.close)
+        return client
+
     def connect(self, node="n1"):
-        connection = http.client.HTTPConnection("127.0.0.1", self.ports[node], timeout=PATIENCE)
+        connection = http.client.HTTPConnection(ADDRESS, self.ports[node], timeout=PATIENCE)
         self.addCleanup(connection.close)
         return connection
 
     def open(self, path, body, node="n1", **headers):
-        connection = self.connect(node)
-        connection.request("POST", f"/v3/{path}", body if isinstance(body, str) else json.dumps(body), headers)
-        return connection.getresponse()
+        def post(connection):
+            connection.request("POST", f"/v3/{path}", body if isinstance(body, str) else json.dumps(body), headers)
+            return connection.getresponse()
+
+        def first_attempt(other):
+            with suppress(OSError), closing(http.client.HTTPConnection(ADDRESS, self.ports[other], timeout=GIVE_UP_SECONDS)) as connection:
+                post(connection)
+
+        self.give_up_elsewhere(node, first_attempt)
+        return post(self.connect(node))
 
     def call(self, path, body, **options):
         response = self.open(path, body, **options)
@@ -104,7 +139,7 @@ class EtcdCase(SecureCase):
         return (line.get("result", line) for line in map(json.loads, response))
 
     def raw(self, node="n1"):
-        return self.enterContext(socket.create_connection(("127.0.0.1", self.ports[node]), PATIENCE))
+        return self.enterContext(socket.create_connection((ADDRESS, self.ports[node]), PATIENCE))
 
 
 class Http2:

@@ -11,6 +11,7 @@ import grpc
 from google.protobuf.json_format import MessageToDict
 
 from harness.cluster import PATIENCE
+from harness.conditions import HOST
 
 SOURCE = Path(__file__).resolve().parents[3] / "src/etcd"
 with tempfile.TemporaryDirectory() as generated:
@@ -93,14 +94,16 @@ class Stream:
 class Client:
     """client.Put(key=b"k") must succeed; client.attempt("Put", key=b"k") may fail."""
 
-    def __init__(self, port, token=None, channel=None):
-        self.port, self.token = port, token
+    def __init__(self, port, token=None, channel=None, host=HOST, before_call=None):
+        """`before_call` gets the token, the method and the fields of each unary call."""
+        self.port, self.token, self.before_call = port, token, before_call
         self.metadata = [("token", token)] if token else []
-        self.channel = channel or grpc.insecure_channel(f"127.0.0.1:{port}", [
-            ("grpc.max_receive_message_length", -1), ("grpc.enable_http_proxy", 0), ("grpc.use_local_subchannel_pool", 1)])
+        self.channel = channel or grpc.insecure_channel(f"{host}:{port}", [
+            ("grpc.max_receive_message_length", -1), ("grpc.enable_http_proxy", 0), ("grpc.use_local_subchannel_pool", 1),
+            ("grpc.initial_reconnect_backoff_ms", 100), ("grpc.max_reconnect_backoff_ms", 500)])
 
     def with_token(self, token):
-        return Client(self.port, token, self.channel)
+        return Client(self.port, token, self.channel, before_call=self.before_call)
 
     def log_in(self, name, password="pw"):
         return self.with_token(self.with_token(None).Authenticate(name=name, password=password)["token"])
@@ -126,6 +129,8 @@ class Client:
             reply = stream.next(timeout)
             stream.close()
             return reply
+        if self.before_call:
+            self.before_call(self.token, method, fields)
         request, reply = TYPES[method]
         call = self.channel.unary_unary(PATHS[method][0], request.SerializeToString, reply.FromString)
         try:

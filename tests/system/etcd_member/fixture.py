@@ -3,9 +3,9 @@ import json
 import re
 from pathlib import Path
 
-from etcd_api.fixture import EtcdCase
+from etcd_api.fixture import EtcdCase, urls_at
 from harness.cluster import KVD, wait_for
-from harness.ports import reserve_ports
+from harness.conditions import CONDITION, HOST, HOSTS
 from operating.fixture import fetch
 
 KVBUS_ETCD = KVD.with_name("kvbus-etcd")
@@ -23,23 +23,25 @@ class MemberCase(EtcdCase):
 
     def port_of(self, name):
         if name not in self.ports:
-            self.ports[name] = reserve_ports(3)
+            self.ports[name] = self.reserve_member_ports(name, 3)
         return self.ports[name]
 
     def peer_url(self, name):
-        return f"{self.peer_scheme}://127.0.0.1:{self.port_of(name) + 1}"
+        return f"{self.peer_scheme}://{HOSTS[-1]}:{self.port_of(name) + 1}"
 
     def flags_of(self, name):
         port = self.port_of(name)
-        return [f"--name={name}", f"--listen-client-urls=http://127.0.0.1:{port}", f"--listen-peer-urls={self.peer_url(name)}",
-                f"--listen-metrics-urls=http://127.0.0.1:{port + 2}"]
+        peer_urls = urls_at(port + 1, self.peer_scheme) if len(HOSTS) > 1 else self.peer_url(name)
+        timing = [f"--heartbeat-interval={CONDITION.heartbeat_ms}", f"--election-timeout={CONDITION.election_ms}"] if CONDITION.heartbeat_ms else []
+        return [f"--name={name}", f"--listen-client-urls={urls_at(port)}", f"--listen-peer-urls={peer_urls}",
+                f"--listen-metrics-urls=http://{HOST}:{port + 2}", *timing]
 
     def first_start(self, name, names):
         return [f"--initial-advertise-peer-urls={self.peer_url(name)}",
                 "--initial-cluster=" + ",".join(f"{each}={self.peer_url(each)}" for each in names)]
 
     def run_member(self, name, *flags, wait=True, prefix=()):
-        return self.spawn(name, [*prefix, KVBUS_ETCD, *self.flags_of(name), *flags], READY * wait)
+        return self.spawn(name, [*prefix, self.kvd.with_name(KVBUS_ETCD.name), *self.flags_of(name), *flags], READY * wait)
 
     def bootstrap(self, names, *flags, absent=()):
         for name in names:
@@ -48,16 +50,16 @@ class MemberCase(EtcdCase):
             self.wait_for_log(name, READY)
 
     def ctl(self, name, command):
-        return self.sh(f"etcdctl --endpoints 127.0.0.1:{self.ports[name]} {command}").strip()
+        return self.sh(f"etcdctl --endpoints {HOST}:{self.ports[name]} {command}").strip()
 
     def ctl_fails(self, name, command, text):
-        self.says(f"etcdctl --endpoints 127.0.0.1:{self.ports[name]} {command}", 1, text)
+        self.says(f"etcdctl --endpoints {HOST}:{self.ports[name]} {command}", 1, text)
 
     def members(self, name):
         return {member.get("name", ""): member for member in json.loads(self.ctl(name, "member list -w json"))["members"]}
 
     def page(self, name, path):
-        return fetch(f"http://127.0.0.1:{self.ports[name] + 2}{path}")
+        return fetch(f"http://{HOST}:{self.ports[name] + 2}{path}")
 
     def metric(self, name, sample):
         """The sum of the samples that match this pattern."""

@@ -1,6 +1,8 @@
 """Certificates of a test's own CAs."""
+from harness.conditions import CONDITION
 
 AUTHORITY = "basicConstraints=CA:true"
+OWN_ADDRESSES = ",".join(f"IP:{address}" for address in CONDITION.addresses)
 
 
 class Issuer:
@@ -14,7 +16,7 @@ class Issuer:
     def issue_authority(self, name, common_name=None):
         self.issue(name, f"/CN={common_name or name}", None, AUTHORITY)
 
-    def issue_host(self, name, hosts="IP:127.0.0.1", issuer="ca", common_name=None, usage="serverAuth,clientAuth"):
+    def issue_host(self, name, hosts=OWN_ADDRESSES, issuer="ca", common_name=None, usage="serverAuth,clientAuth"):
         self.issue(name, f"/CN={common_name or name}", issuer, f"subjectAltName={hosts}\nextendedKeyUsage={usage}")
 
     def revoke(self, *names):

@@ -1,19 +1,27 @@
 """The cluster fixture of all tests and benchmarks in Python: processes on loopback, in a directory of their own."""
 import os
+import re
 import select
+import signal
 import subprocess
 import tempfile
 import time
 from collections.abc import Callable, Iterable, Sequence
+from contextlib import ExitStack
 from pathlib import Path
 from typing import IO, Any
 
+from harness.conditions import CONDITION, HOST, HOSTS
+from harness.network import Links
 from harness.ports import reserve_ports
+from harness.processes import has_ended, signal_unit
+from harness.surroundings import Surroundings
 
 BUILD = Path(os.environ.get("KVBUS_TEST_BUILD", Path(__file__).resolve().parents[3] / "build"))
 KVCTL = Path(os.environ.get("KVBUS_TEST_KVCTL", BUILD / "bin/kvctl"))
 KVD = Path(os.environ.get("KVBUS_TEST_KVD", BUILD / "bin/kvd"))
-PATIENCE = int(os.environ.get("KVBUS_TEST_PATIENCE", 40))  # seconds
+SLOW_DISK = BUILD / "tests/system/libpreload_slow_disk.so"
+PATIENCE = int(os.environ.get("KVBUS_TEST_PATIENCE", 40 + 8 * CONDITION.election_ms // 1000))  # seconds
 BOUNDS_SPEED = "KVBUS_TEST_SPEED" in os.environ  # see tests/support/speed.h
 SANITIZER_OPTIONS = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
 
@@ -31,22 +39,38 @@ def read_line(stream: IO[bytes]) -> bytes:
     return stream.readline()
 
 
+def wildcard_variables(config: Path) -> list[str]:
+    """kvd takes one URL for each port, so it serves several addresses by the wildcard."""
+    ports = re.findall(rf'(?m)^listen-(client|peer) = "tcp://{re.escape(HOST)}:(\d+)"', config.read_text())
+    return [f"KVD_{verb}_{kind.upper()}=tcp://{host}:{port}" for kind, port in ports for verb, host in (("LISTEN", "0.0.0.0"), ("ADVERTISE", HOST))]
+
+
 class Cluster:
     """A context manager. Node NAME has NAME/kvd.toml, NAME.data and NAME.log; its kvetcd is the process NAME.etcd.
 
     The directory is also the home directory. The environment is as bare as cron's, since this shell's may name a real cluster."""
     kvd = KVD
+    partitions = False  # whether the test uses `links`, which needs root
 
     def __enter__(self) -> "Cluster":
-        self._directory = tempfile.TemporaryDirectory(prefix="kvbus-")
-        self.dir = Path(self._directory.name)
-        self.env = {"PATH": f"{KVCTL.parent}:/usr/bin:/bin:/usr/sbin", "HOME": str(self.dir)} | SANITIZER_OPTIONS
         self.nodes: dict[str, subprocess.Popen[bytes]] = {}
+        with ExitStack() as stack:
+            self.dir = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="kvbus-")))
+            self.surroundings = Surroundings(self.dir, self.nodes, SLOW_DISK, self.partitions)
+            stack.callback(self.surroundings.close)
+            self._resources = stack.pop_all()
+        self.env = {"PATH": f"{KVCTL.parent}:/usr/bin:/bin:/usr/sbin", "HOME": str(self.dir)} | SANITIZER_OPTIONS
         return self
 
     def __exit__(self, *_: object) -> None:
-        self.stop_all()
-        self._directory.cleanup()
+        with self._resources:
+            self.stop_all()
+
+    @property
+    def links(self) -> Links:
+        """For example links.cut(["n1"]), and later links.heal()."""
+        assert self.surroundings.links, "set `partitions = True` in the test's class"
+        return self.surroundings.links
 
     def attempt(self, script: str, stdin: bytes = b"", **options: Any) -> subprocess.CompletedProcess[bytes]:
         return subprocess.run(["bash", "-eo", "pipefail", "-c", script], input=stdin, capture_output=True,
@@ -77,24 +101,32 @@ class Cluster:
         """Returns once the process has printed `ready`. The process dies with this one."""
         with (self.dir / f"{name}.log").open("ab") as output:
             known = len(self.log(name))
-            self.nodes[name] = subprocess.Popen(["setpriv", "--pdeathsig=KILL", *command], stdout=output, stderr=output, cwd=self.dir, env=self.env)
+            self.nodes[name] = subprocess.Popen([*self.surroundings.prefix(name), "setpriv", "--pdeathsig=KILL", *command],
+                                                stdout=output, stderr=output, cwd=self.dir, env=self.env)
         self.wait_for_log(name, ready, known)
         return self.nodes[name]
 
     def background(self, name: str, command: str) -> subprocess.Popen[bytes]:
         return self.spawn(name, ["bash", "-c", "exec " + command])
 
+    def reserve_member_ports(self, name: str, count: int) -> int:
+        """Returns the first port. From now on, the condition and partitions apply to this member."""
+        first = reserve_ports(count)
+        self.surroundings.add(name, range(first, first + count))
+        return first
+
     def place(self, name: str) -> str:
         """NAME=HOST:PORT, with three more free ports."""
-        return f"{name}=127.0.0.1:{reserve_ports(4)}"
+        return f"{name}={HOST}:{self.reserve_member_ports(name, 4)}"
 
     def configure_without_keys(self, names: Sequence[str], port: int | None = None) -> list[str]:
         """Takes the ports for clients from `port` on, and then those for peers. Returns the endpoints."""
         first = port or reserve_ports(2 * len(names))
-        urls = [f"tcp://127.0.0.1:{first + number}" for number in range(2 * len(names))]
+        urls = [f"tcp://{HOST}:{first + number}" for number in range(2 * len(names))]
         clients, peers = urls[:len(names)], urls[len(names):]
         members = ",".join(map("=".join, zip(names, peers)))
         for name, client, peer in zip(names, clients, peers):
+            self.surroundings.add(name, [int(url.rpartition(":")[2]) for url in (client, peer)])
             (self.dir / name).mkdir()
             (self.dir / name / "kvd.toml").write_text(
                 f'name = "{name}"\nlisten-client = "{client}"\nlisten-peer = "{peer}"\ninitial-cluster = "{members}"\n')
@@ -108,6 +140,8 @@ class Cluster:
         self.start_all(names, *flags)
 
     def start(self, name: str, *flags: str, kvd: Path | None = None, prefix: Sequence[str] = (), wait: bool = True) -> None:
+        if len(HOSTS) > 1:
+            prefix = ["env", *wildcard_variables(self.dir / name / "kvd.toml"), *prefix]
         self.spawn(name, [*prefix, kvd or self.kvd, "--config", f"{name}/kvd.toml", "--data-dir", f"{name}.data", *flags], " serves" * wait)
 
     def start_all(self, names: Iterable[str], *flags: str, **options: Any) -> None:
@@ -120,12 +154,21 @@ class Cluster:
         self.spawn(f"{name}.etcd", [*prefix, self.kvd.with_name("kvetcd"), "--config", f"{name}/kvd.toml", *flags], " serves")
 
     def stop(self, name: str) -> None:
+        if CONDITION.stops_whole_unit and self.surroundings.member_of(name) and signal_unit(self.nodes[name], signal.SIGTERM):
+            status = self.nodes[name].wait(PATIENCE)
+            assert status == 0, f"{name} exited with status {status} after SIGTERM to all of its processes{self.logs()}"
         self.nodes[name].terminate()
         self.nodes.pop(name).wait(PATIENCE)
 
     def kill(self, name: str) -> None:
         self.nodes[name].kill()
         self.nodes[name].wait()
+
+    def kill_unit(self, name: str) -> None:
+        """Also kills the descendants of the process, and returns when all have ended."""
+        pids = signal_unit(self.nodes[name], signal.SIGKILL)
+        self.nodes[name].wait()
+        wait_for(lambda: all(map(has_ended, pids)), lambda: f"the end of {name}")
 
     def stop_all(self) -> None:
         for name in self.nodes:

@@ -3,13 +3,15 @@ import random
 import socket
 import unittest
 
+from harness.conditions import ADDRESS
+
 
 def require_free(ports: range) -> None:
     for port in ports:
-        with socket.socket() as probe:
+        with socket.socket(socket.AF_INET6 if ":" in ADDRESS else socket.AF_INET) as probe:
             probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
             try:
-                probe.bind(("127.0.0.1", port))
+                probe.bind((ADDRESS, port))
             except OSError:
                 raise OSError(f"port {port} is in use; choose another --base-port") from None
 
