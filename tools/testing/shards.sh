@@ -20,6 +20,7 @@ shard lint ci '' 'formatting, linters, type checks, and that every test has a ti
 shard packaging full 'install system-packaging' 'Debian packages, tarball, image, manual pages, the installed client and its ABI'
 shard embedded full 'install-embedded' 'the client by FetchContent and add_subdirectory'
 shard previous full 'system-previous' 'a rolling upgrade from release 0.12.5, and backups by its kvctl'
+shard conditions full 'system-conditions' 'the central system tests with distant members, slow disks, IPv6, little memory and more'
 shard differential full 'system-differential' 'the same random requests to kvetcd and to etcd 3.5'
 shard manual full 'system-manual' 'the commands of the manual, on emulated hosts'
 shard memory full 'system-memory' 'log, disk and memory stay level under overwrites'
@@ -63,6 +64,9 @@ shard_differential() { release_tests differential "${packages_of_system_tests[@]
 shard_manual() { release_tests manual git systemd "${packages_to_bundle[@]}" "${packages_of_system_tests[@]}"; }
 shard_embedded() { release_tests embedded git; }
 shard_memory() { release_tests memory; }
+
+# These tests wait for nearly all of their time, so many run at once.
+shard_conditions() { KVBUS_TEST_JOBS=${KVBUS_TEST_JOBS:-10} release_tests conditions "${packages_of_system_tests[@]}"; }
 
 # System tests wait for much of their time. The linters use that time to fill their cache, at the lowest priority.
 start_linters_early() {

@@ -1,0 +1,108 @@
+"""The two forms of a cluster behind one interface, so that a test can run on both. `kvd` selects the release of the next start."""
+import json
+import tomllib
+
+from etcd_api.fixture import EtcdCase, urls_at
+from etcd_member.fixture import READY, MemberCase
+from harness.certificates import Issuer
+from harness.cluster import PATIENCE, wait_for
+from harness.conditions import HOST
+from harness.ports import reserve_ports
+from operating.fixture import fetch
+
+RETRIABLE = ("UNAVAILABLE", "DEADLINE_EXCEEDED")
+
+
+def is_retriable(reply):
+    return reply is None or isinstance(reply, str) and reply.startswith(RETRIABLE)
+
+
+class Form(EtcdCase):
+    def answer(self, client, method, **fields):
+        """Repeats the call until it has a definite outcome."""
+        reply = None
+
+        def is_answered():
+            nonlocal reply
+            reply = client.attempt(method, **fields)
+            return not is_retriable(reply)
+        wait_for(is_answered, lambda: f"{method} at port {client.port}: {reply}{self.logs()}")
+        return reply
+
+    def readiness(self, name):
+        return fetch(f"http://{HOST}:{self.ports[name]}/readyz")
+
+    def wait_until_ready(self, name):
+        wait_for(lambda: self.readiness(name)[0] == 200, lambda: f"/readyz of {name}: {self.readiness(name)}{self.logs()}")
+
+    def kvctl(self, name):
+        return f"kvctl --command-timeout {PATIENCE}s --dial-timeout {PATIENCE}s --endpoints '{self.native_endpoint(name)}'"
+
+    def status(self, name):
+        return json.loads(self.sh(f"{self.kvctl(name)} endpoint status -w json"))[0]["Status"]
+
+
+class KvdForm(Form):
+    """A member is a kvd with a key file, and so with encrypted peer traffic, and a kvetcd."""
+
+    def found_cluster(self, count):
+        self.env["KVCTL_COMMAND_TIMEOUT"] = self.env["KVCTL_DIAL_TIMEOUT"] = f"{PATIENCE}s"
+        self.serve(count, keys=True)
+        self.env["KVCTL_KEYS"] = str(self.dir / ".config/kvbus/kvctl.key")  # also for endpoints that the file does not list
+        self.sh("kvctl auth disable")
+
+    def join_cluster(self, name):
+        self.sh(f"kvctl keys add {self.place(name)}; cp kvetcd.key {name}")
+        self.ports[name] = reserve_ports(1)
+        with (self.dir / name / "kvd.toml").open("a") as file:
+            file.write(f'[etcd]\nlisten-client-urls = "{urls_at(self.ports[name])}"\n')
+        self.start_members(name)
+
+    def start_members(self, *names):
+        logged = {name: len(self.log(name)) for name in names if (self.dir / f"{name}.log").exists()}
+        for name in names:
+            self.start(name, wait=False)
+        for name in names:
+            self.wait_for_log(name, " serves", logged.get(name, 0))
+            self.start_kvetcd(name)
+
+    def stop_member(self, name):
+        self.stop(f"{name}.etcd")
+        self.stop(name)
+
+    def native_endpoint(self, name):
+        return tomllib.loads((self.dir / name / "kvd.toml").read_text())["listen-client"]
+
+
+class KvbusEtcdForm(Issuer, Form, MemberCase):
+    """A member is a kvbus-etcd with peer TLS."""
+    peer_scheme = "https"
+
+    def needs_etcd(self):
+        """These tests use gRPC instead of etcdctl."""
+
+    def flags_of(self, name):
+        return [*super().flags_of(name), "--peer-cert-file=peer.crt", "--peer-key-file=peer.key", "--peer-trusted-ca-file=ca.crt", "--peer-client-cert-auth"]
+
+    def found_cluster(self, count):
+        self.issue_authority("ca")
+        self.issue_host("peer")
+        self.bootstrap([f"n{number}" for number in range(1, count + 1)])
+
+    def join_cluster(self, name):
+        added = self.answer(self.client("n1"), "MemberAdd", peerURLs=[self.peer_url(name)])
+        self.assertTrue(isinstance(added, dict) or "already exists" in added, added)
+        self.run_member(name, *self.first_start(name, self.ports), "--initial-cluster-state=existing")
+
+    def start_members(self, *names):
+        logged = {name: len(self.log(name)) for name in names}
+        for name in names:
+            self.run_member(name, wait=False)
+        for name in names:
+            self.wait_for_log(name, READY, logged[name])
+
+    def stop_member(self, name):
+        self.stop(name)
+
+    def native_endpoint(self, name):
+        return f"ipc://{self.dir}/{name}.etcd/kvbus.run/root"
