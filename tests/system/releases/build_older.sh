@@ -1,16 +1,24 @@
 #!/bin/sh
 # Builds the oldest supported release from this repository's history into BUILD/older, unless it is there.
-# With KVBUS_TEST_RELEASE=previous it builds release 0.12.5 instead, into BUILD/previous.
+# With KVBUS_TEST_RELEASE=previous it builds release 0.12.5 instead, into BUILD/previous, and with
+# KVBUS_TEST_RELEASE=recent release 0.18.1, into BUILD/recent. Each may be a link to a checkout that is already built.
 # Usage: build_older.sh SOURCE BUILD. Exits 77 (skipped) without the history.
 set -eu
+launcher=''
 case ${KVBUS_TEST_RELEASE:=older} in
     older) commit=6039fd6 gateway='' ;;
     previous) commit=3d9156d gateway=kvetcd ;;
+    recent) commit=27ffc37 gateway=kvetcd launcher=kvbus-etcd ;;
 esac
 source=$1 build=$2
 
 older=$build/$KVBUS_TEST_RELEASE
-if [ ! -x "$older/build/bin/kvd" ] || [ ! -x "$older/build/bin/kvctl" ]; then
+is_built() {
+    for program in kvd kvctl $gateway $launcher; do
+        [ -x "$older/build/bin/$program" ] || return 1
+    done
+}
+if ! is_built; then
     if ! git -C "$source" cat-file -e "$commit^{commit}" 2>/dev/null; then
         echo "commit $commit is not in the history here: git fetch --unshallow brings it"
         exit 77
@@ -23,7 +31,7 @@ if [ ! -x "$older/build/bin/kvd" ] || [ ! -x "$older/build/bin/kvctl" ]; then
         cd "$older" &&
             CXXFLAGS="-Og -w '-fdebug-prefix-map=$PWD=.' '-fmacro-prefix-map=$PWD/='" \
                 cmake --preset release -DCMAKE_BUILD_TYPE=None &&
-            CCACHE_BASEDIR=$PWD cmake --build build --target kvd kvctl kvbus ${gateway:+"$gateway"}
+            CCACHE_BASEDIR=$PWD cmake --build build --target kvd kvctl kvbus ${gateway:+"$gateway"} ${launcher:+"$launcher"}
     ) >"$older.log" 2>&1 || {
         tail -n 30 "$older.log"
         exit 1
