@@ -179,6 +179,11 @@ foreach(part access addresses certificates crowd failures inputs lockout watches
   kvbus_python_test(deployment_${part} system -m unittest deployment.${part}_test FIXTURES etcd)
 endforeach()
 
+kvbus_python_test(blackbox_checks system -m unittest blackbox.checks_test)
+add_test(NAME blackbox COMMAND ${debian_python} -B -m blackbox.run --seed 1 --programs $<TARGET_FILE_DIR:kvd>
+         WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+set_tests_properties(blackbox PROPERTIES LABELS system SKIP_RETURN_CODE 77 TIMEOUT 600)
+
 # The central tests for one form of cluster, under a condition of harness/conditions.py.
 function(kvbus_central_test condition form members label)
   set(name conditions_${condition}_${form}_${members})

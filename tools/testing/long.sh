@@ -21,6 +21,8 @@ long_proofs=(
     'env -C ../tests/system /usr/bin/python3 -B -m memory.enforced_limit 2048'
     'env -C ../tests/system /usr/bin/python3 -B -m memory.large_state'
     'bin/watch_test --rounds 10'
+    'env -C ../tests/system /usr/bin/python3 -B -m blackbox.run --seconds 3600'
+    'env -C ../tests/system /usr/bin/python3 -B -m blackbox.run --seconds 600 --members 5'
     '../tests/system/releases/test.sh .. . --rounds 10'
     'bin/bus_tests --gtest_filter=Loop.DoesNotSpin'
     'bin/system_test --gtest_filter=GarbageTest.*'

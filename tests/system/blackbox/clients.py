@@ -1,0 +1,107 @@
+"""The simulated users. Each has a thread and a random stream, gives up on slow calls, and repeats them at another member."""
+from dataclasses import replace
+from functools import partial
+
+from blackbox.history import OK, UNKNOWN, Call
+
+KEYS = [f"data/{number}" for number in range(6)]
+LONG_TTL = 3600
+TIMEOUTS, TIMEOUT_MAX = (0.005, 0.1, 0.3, 0.3, 1), 3  # seconds
+
+
+class User:
+    def __init__(self, recorder, random, stopped):
+        self.api, self.recorder, self.random, self.stopped = recorder.api, recorder, random, stopped
+        self.members = list(self.api.channels)
+
+    def run(self, role):
+        while self.pause(0.1):
+            role(self)
+
+    def pause(self, seconds_max):
+        """Returns whether the round goes on."""
+        return not self.stopped.wait(self.random.uniform(0, seconds_max))
+
+    def call(self, kind, tries=3, **fields):
+        call, member, timeout = Call(kind, **fields), None, self.random.choice(TIMEOUTS)
+        for number in range(tries):
+            member = self.random.choice([each for each in self.members if each != member])
+            result = self.api.send(replace(call, is_repeat=number > 0), member, timeout)
+            if result.outcome != UNKNOWN or not self.pause(0.02 * number):
+                break
+            timeout = min(TIMEOUT_MAX, max(2 * timeout, self.random.choice(TIMEOUTS)))
+        return result
+
+    def unique(self):
+        return self.random.randrange(1 << 60, 1 << 63)
+
+    def recent_revision(self):
+        return max(self.api.history.base + 1, self.recorder.revision - self.random.choice([0, 1, 5, 30, 200]))
+
+    def write(self):
+        (key, second_key), kind = self.random.sample(KEYS, 2), self.random.choice(["put", "put", "delete", "swap", "swap"])
+        if kind == "swap":
+            kvs = self.call("get", key=key).kvs
+            self.call(kind, key=key, second_key=second_key, value=str(self.unique()), at=kvs[0].mod if kvs else 0)
+        else:
+            self.call(kind, key=key, value=str(self.unique()))
+
+    def read(self):
+        self.call("get", key=self.random.choice(["", "data/", *KEYS]), serializable=self.random.random() < 0.2,
+                  at=self.recent_revision() if self.random.random() < 0.3 else 0)
+
+    def compact(self):
+        if self.pause(2) and (revision := self.recent_revision()) <= self.recorder.revision:
+            self.call("compact", at=revision)
+            for member in self.members:
+                probe = Call(self.random.choice(["get", "compact"]), key=KEYS[0], at=revision - self.random.randrange(2))
+                if probe.at > self.api.history.base:
+                    self.api.send(probe, member, self.random.choice(TIMEOUTS))
+
+    def watch(self):
+        prefix, first = self.random.choice(["data/", "locks/", "idle/", KEYS[0]]), self.random.choice([0, self.recent_revision(), self.recent_revision()])
+        for member in self.random.sample(self.members, 3):
+            stream = self.api.open_watch(member, self.api.range_of(prefix), first, self.random.uniform(0.2, 2), self.random.random() < 0.5)
+            for reached, _ in self.api.follow(stream, member, prefix, first):
+                first = reached + 1
+            if not self.pause(0.3):
+                break
+
+    def grant(self, ttl):
+        """Returns a lease that has its marker, or None. A grant is not repeated, since a late one would rightly bring an ended lease back."""
+        lease = self.unique()
+        if self.call("grant", tries=1, lease=lease, ttl=ttl).outcome == OK and self.call("put", key=f"leases/{lease}", lease=lease).outcome == OK:
+            return lease
+        return None
+
+    def keep_lease(self):
+        """Some renewals come just in time, and some too late."""
+        ttl = self.random.randint(1, 3)
+        if lease := self.grant(ttl):
+            for _ in range(self.random.randrange(6)):
+                if self.pause(1.2 * ttl):
+                    self.call(self.random.choice(["renew", "renew", "inspect"]), lease=lease)
+            if self.random.random() < 0.3:
+                self.call("revoke", lease=lease)
+                self.call("renew", lease=lease)
+
+    def contend(self, queue, acquire, release):
+        if not (lease := self.grant(self.random.choice([2, LONG_TTL, LONG_TTL, LONG_TTL]))):
+            return
+        key = f"locks/{queue}/{lease:x}"
+        while not self.stopped.is_set():
+            hold = self.call(acquire, tries=6, key=key, lease=lease, value=str(self.unique()))
+            if hold.outcome != OK:
+                break
+            self.pause(3 if hold.is_repeat else 0.3)  # long enough for the abandoned call to arrive
+            # After an unknown outcome, the release could explain any later loss of this key.
+            if self.random.random() < 0.2 or self.call(release, tries=1, key=key, lease=lease, at=hold.token).outcome != OK:
+                break
+            self.pause(0.5)
+        while self.call("revoke", lease=lease).outcome == UNKNOWN and self.pause(0.2):
+            pass
+
+
+QUEUES = [("lock", "unlock"), ("campaign", "resign")] * 2
+ROLES = [*[User.write] * 3, *[User.read] * 2, User.compact, *[User.watch] * 3, *[User.keep_lease] * 3,
+         *[partial(User.contend, queue=queue, acquire=acquire, release=release) for queue, (acquire, release) in enumerate(QUEUES)] * 2]

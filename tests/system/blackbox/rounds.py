@@ -1,0 +1,120 @@
+"""A cluster that lives through many rounds. Each round has its own keys and history, so memory stays bounded."""
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import ExitStack
+from random import Random
+
+import grpc
+
+from blackbox.api import ALL_KEYS, Api
+from blackbox.clients import LONG_TTL, ROLES, User
+from blackbox.coverage import shortfall
+from blackbox.faults import impose, schedule
+from blackbox.history import NO_LEASE, OK, UNKNOWN, Call, History
+from blackbox.recorder import Recorder
+from conditions.forms import KvbusEtcdForm
+from deployment.fixture import revision_of
+from etcd_api.grpc_client import MESSAGES, PATHS
+from harness.cluster import PATIENCE
+
+HANG_SECONDS = 5 * PATIENCE
+POLL_SECONDS = 0.2
+
+
+class FaultyCluster(KvbusEtcdForm):
+    partitions = True
+
+    def flags_of(self, name):
+        return [*super().flags_of(name), "--watch-progress-notify-interval=300ms"]
+
+    def found_cluster(self, count):
+        self.env |= {"KVD_SNAPSHOT_LOG_BYTES": "1MiB", "KVD_SNAPSHOT_LOG_KEPT": "0"}
+        super().found_cluster(count)
+        self.clients = {name: self.client(name) for name in self.ports}
+
+    def is_leader(self, name):
+        """Only a guess, for the choice of victims."""
+        try:
+            status = MESSAGES["StatusReply"].FromString(self.clients[name].channel.unary_unary(PATHS["Status"][0])(b"", timeout=POLL_SECONDS))
+            return status.leader == status.header.member_id
+        except grpc.RpcError:
+            return False
+
+
+class Round:
+    def __init__(self, cluster, seed, number):
+        self.cluster, self.seed, self.faults, self.tasks = cluster, f"{seed}/{number}", [], []
+        self.history = History(revision_of(cluster.answer(cluster.clients["n1"], "Range", **ALL_KEYS, count_only=True)))
+        self.api = Api({name: client.channel for name, client in cluster.clients.items()}, f"{number:09}/", self.history)
+        self.recorder = Recorder(self.api)
+
+    def run(self):
+        stopped = threading.Event()
+        with ThreadPoolExecutor(len(ROLES) + len(self.cluster.ports)) as pool, ExitStack() as cleanup:
+            cleanup.callback(self.recorder.stop)
+            cleanup.callback(stopped.set)
+            self.tasks += [pool.submit(self.recorder.record, name) for name in self.cluster.ports]
+            self.cluster.answer(self.cluster.clients["n1"], "DeleteRange", key=b"\0", range_end=self.api.prefix)  # the earlier rounds' keys
+            self.synchronize()
+            users = [pool.submit(User(self.recorder, Random(f"{self.seed}/{index}"), stopped).run, role) for index, role in enumerate(ROLES)]
+            self.tasks += users
+            for step in schedule(Random(self.seed), len(self.cluster.ports)):
+                self.disturb(step)
+            self.wait(lambda: not shortfall(self.history), lambda: f"the round to do enough; it lacks {shortfall(self.history)}")
+            stopped.set()
+            for user in users:
+                user.result()
+            self.end_leases()
+            self.synchronize()
+        self.check_alive()
+        alarms = self.cluster.answer(self.cluster.clients["n1"], "Alarm")
+        assert list(alarms) == ["header"], f"the cluster has an alarm: {alarms}"
+
+    def check_alive(self):
+        for task in self.tasks:
+            if task.done():
+                task.result()
+        for name, process in self.cluster.nodes.items():
+            assert process.poll() is None, f"{name} has exited with status {process.returncode}"
+
+    def wait(self, condition, what):
+        deadline = time.monotonic() + HANG_SECONDS
+        while not condition():
+            self.check_alive()
+            assert time.monotonic() < deadline, f"waited in vain for {what()}"
+            time.sleep(POLL_SECONDS)
+
+    def disturb(self, step):
+        members = sorted(self.cluster.ports, key=self.cluster.is_leader, reverse=True)
+        self.check_alive()
+        with ExitStack() as active:
+            for kind, positions in step.faults:
+                victims = [members[position] for position in positions]
+                self.faults.append(f"{time.monotonic():.3f} ({time.strftime('%T', time.gmtime())} UTC): {kind} {victims} for {step.seconds:.1f} s")
+                active.enter_context(impose(self.cluster, kind, victims))
+            time.sleep(step.seconds)
+        time.sleep(step.calm_seconds)
+
+    def insist(self, call, member="n1"):
+        attempts = []
+
+        def is_answered():
+            attempts.append(self.api.send(call, member, PATIENCE))
+            return attempts[-1].outcome != UNKNOWN
+        self.wait(is_answered, lambda: f"an answer to {attempts[-1]}")
+        return attempts[-1]
+
+    def end_leases(self):
+        revoked = {call.lease for call in self.history.select("revoke", outcomes=(OK, NO_LEASE))}
+        for grant in self.history.select("grant", outcomes=(OK, UNKNOWN)):
+            if grant.ttl == LONG_TTL and grant.lease not in revoked:
+                self.insist(Call("revoke", lease=grant.lease))
+        self.wait(lambda: not any(kv.lease for kv in self.insist(Call("get")).kvs), lambda: "the short leases to expire")
+
+    def synchronize(self):
+        """Without faults, every member must write, read, and bring its watch up to date."""
+        for name in self.cluster.ports:
+            self.insist(Call("put", key="data/last", value=name), name)
+            revision = self.insist(Call("get"), name).revision
+        self.wait(lambda: min(self.recorder.reached.values()) >= revision, lambda: f"revision {revision} on all watches: {self.recorder.reached}")
