@@ -7,7 +7,7 @@ import grpc
 from blackbox.history import COMPACTED, FUTURE, NO_LEASE, UNKNOWN, WRITES, KeyValue, Notice, Watch
 from etcd_api.grpc_client import PATHS, TYPES, failure_of
 
-VALUE_BYTES = 2000  # Padding makes the members take snapshots, and send them to those that fall behind.
+VALUE_BYTES = 8000  # Padding makes the members take snapshots, and send them to those that fall behind.
 REFUSALS = {"etcdserver: mvcc: required revision has been compacted": COMPACTED,
             "etcdserver: mvcc: required revision is a future revision": FUTURE,
             "etcdserver: requested lease not found": NO_LEASE}
@@ -66,7 +66,7 @@ class Api:
         stub = self.channels[member].unary_unary(PATHS[method][0], request.SerializeToString, reply.FromString)
         call = replace(call, member=member, start=time.monotonic())
         try:
-            self.read_reply(call, stub(request(**fields), timeout=timeout))
+            self.read_reply(call, stub(request(**fields), timeout=timeout, wait_for_ready=True))
         except grpc.RpcError as error:
             call.outcome, call.error = REFUSALS.get(error.details(), UNKNOWN), failure_of(error)
         call.end = time.monotonic()
@@ -77,7 +77,8 @@ class Api:
         request, reply = TYPES["Watch"]
         requests = [request(create_request=dict(keys, start_revision=first, prev_kv=True, progress_notify=True))]
         requests += [request(progress_request={})] * asks_progress
-        return self.channels[member].stream_stream(PATHS["Watch"][0], request.SerializeToString, reply.FromString)(iter(requests), timeout=timeout)
+        stub = self.channels[member].stream_stream(PATHS["Watch"][0], request.SerializeToString, reply.FromString)
+        return stub(iter(requests), timeout=timeout, wait_for_ready=True)
 
     def follow(self, stream, member, prefix, first):
         """Records the watch until it ends. Yields the revision that each reply reaches, with the events of all rounds."""

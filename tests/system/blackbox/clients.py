@@ -6,13 +6,18 @@ from blackbox.history import OK, UNKNOWN, Call
 
 KEYS = [f"data/{number}" for number in range(6)]
 LONG_TTL = 3600
-TIMEOUTS, TIMEOUT_MAX = (0.005, 0.1, 0.3, 0.3, 1), 3  # seconds
+TIMEOUTS, PATIENT_TIMEOUTS = (0.005, 0.1, 0.3, 0.3, 1, 2), (0.005, 10, 10, 10)  # seconds
+SHORT_TTLS, PATIENT_TTLS = (1, 2, 3), (3, 10)
 
 
 class User:
     def __init__(self, recorder, random, stopped):
         self.api, self.recorder, self.random, self.stopped = recorder.api, recorder, random, stopped
-        self.members = list(self.api.channels)
+        self.members, self.timeouts, self.ttls = list(self.api.channels), TIMEOUTS, SHORT_TTLS
+
+    def become_patient(self):
+        """Lets a round reach its minimum on a machine that is too slow for the usual timeouts."""
+        self.timeouts, self.ttls = PATIENT_TIMEOUTS, PATIENT_TTLS
 
     def run(self, role):
         while self.pause(0.1):
@@ -23,13 +28,13 @@ class User:
         return not self.stopped.wait(self.random.uniform(0, seconds_max))
 
     def call(self, kind, tries=3, **fields):
-        call, member, timeout = Call(kind, **fields), None, self.random.choice(TIMEOUTS)
+        call, member, timeout = Call(kind, **fields), None, self.random.choice(self.timeouts)
         for number in range(tries):
             member = self.random.choice([each for each in self.members if each != member])
             result = self.api.send(replace(call, is_repeat=number > 0), member, timeout)
             if result.outcome != UNKNOWN or not self.pause(0.02 * number):
                 break
-            timeout = min(TIMEOUT_MAX, max(2 * timeout, self.random.choice(TIMEOUTS)))
+            timeout = max(timeout, self.random.choice(self.timeouts))
         return result
 
     def unique(self):
@@ -56,7 +61,7 @@ class User:
             for member in self.members:
                 probe = Call(self.random.choice(["get", "compact"]), key=KEYS[0], at=revision - self.random.randrange(2))
                 if probe.at > self.api.history.base:
-                    self.api.send(probe, member, self.random.choice(TIMEOUTS))
+                    self.api.send(probe, member, self.random.choice(self.timeouts))
 
     def watch(self):
         prefix, first = self.random.choice(["data/", "locks/", "idle/", KEYS[0]]), self.random.choice([0, self.recent_revision(), self.recent_revision()])
@@ -76,7 +81,7 @@ class User:
 
     def keep_lease(self):
         """Some renewals come just in time, and some too late."""
-        ttl = self.random.randint(1, 3)
+        ttl = self.random.choice(self.ttls)
         if lease := self.grant(ttl):
             for _ in range(self.random.randrange(6)):
                 if self.pause(1.2 * ttl):

@@ -18,7 +18,7 @@ class Step(NamedTuple):
 def schedule(random, size):
     """Every kind occurs in each round. Some network faults coincide with a process fault."""
     def fault(kind):
-        hits_all = kind == "kill" and random.random() < 0.2
+        hits_all = kind == "cut all links" or kind == "kill" and random.random() < 0.2
         count = 2 if kind == "cut one link" else size if hits_all else random.randint(1, size // 2)
         return kind, random.sample(range(size), count)
 
@@ -48,7 +48,7 @@ def impose(cluster, kind, victims):
     else:
         senders, receivers, one_way = {"isolate": (victims, others, False), "cut outgoing": (victims, others, True),
                                        "cut incoming": (others, victims, True), "cut one link": (victims[:1], victims[1:], False),
-                                       "cut all links": (cluster.ports, cluster.ports, False)}[kind]
+                                       "cut all links": (victims, victims, False)}[kind]
         cuts = cluster.links.cut(senders, receivers, one_way)
         yield
         cluster.links.heal(cuts)

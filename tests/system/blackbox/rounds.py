@@ -57,14 +57,18 @@ class Round:
             self.tasks += [pool.submit(self.recorder.record, name) for name in self.cluster.ports]
             self.cluster.answer(self.cluster.clients["n1"], "DeleteRange", key=b"\0", range_end=self.api.prefix)  # the earlier rounds' keys
             self.synchronize()
-            users = [pool.submit(User(self.recorder, Random(f"{self.seed}/{index}"), stopped).run, role) for index, role in enumerate(ROLES)]
-            self.tasks += users
+            users = [User(self.recorder, Random(f"{self.seed}/{index}"), stopped) for index in range(len(ROLES))]
+            load = [pool.submit(user.run, role) for user, role in zip(users, ROLES)]
+            self.tasks += load
             for step in schedule(Random(self.seed), len(self.cluster.ports)):
                 self.disturb(step)
-            self.wait(lambda: not shortfall(self.history), lambda: f"the round to do enough; it lacks {shortfall(self.history)}")
+            while lacking := shortfall(self.history):
+                for user in users:
+                    user.become_patient()
+                self.wait(lambda: shortfall(self.history) != lacking, lambda: f"the round to do enough; it lacks {lacking}")
             stopped.set()
-            for user in users:
-                user.result()
+            for task in load:
+                task.result()
             self.end_leases()
             self.synchronize()
         self.check_alive()

@@ -18,6 +18,11 @@ def is_retriable(reply):
 
 
 class Form(EtcdCase):
+    def client(self, node="n1", host=HOST):
+        client = super().client(node, host)
+        client.wait_for_ready = True
+        return client
+
     def answer(self, client, method, **fields):
         """Repeats the call until it has a definite outcome."""
         reply = None

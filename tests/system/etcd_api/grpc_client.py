@@ -93,6 +93,8 @@ class Stream:
 
 class Client:
     """client.Put(key=b"k") must succeed; client.attempt("Put", key=b"k") may fail."""
+    # Whether a unary call waits for the connection. gRPC reconnects very slowly while all calls fail at once.
+    wait_for_ready = False
 
     def __init__(self, port, token=None, channel=None, host=HOST, before_call=None):
         """`before_call` gets the token, the method and the fields of each unary call."""
@@ -134,7 +136,7 @@ class Client:
         request, reply = TYPES[method]
         call = self.channel.unary_unary(PATHS[method][0], request.SerializeToString, reply.FromString)
         try:
-            return as_dict(call(request(**fields), timeout=timeout, metadata=self.metadata))
+            return as_dict(call(request(**fields), timeout=timeout, metadata=self.metadata, wait_for_ready=self.wait_for_ready))
         except grpc.RpcError as error:
             return failure_of(error)
 
