@@ -5,11 +5,12 @@ import tomllib
 from etcd_api.fixture import EtcdCase, urls_at
 from etcd_member.fixture import READY, MemberCase
 from harness.certificates import Issuer
-from harness.cluster import PATIENCE, wait_for
+from harness.cluster import wait_for
 from harness.conditions import HOST
 from harness.ports import reserve_ports
 from operating.fixture import fetch
 
+KVCTL_TIMEOUT = "60s"  # the longest that kvctl accepts
 RETRIABLE = ("UNAVAILABLE", "DEADLINE_EXCEEDED")
 
 
@@ -41,7 +42,7 @@ class Form(EtcdCase):
         wait_for(lambda: self.readiness(name)[0] == 200, lambda: f"/readyz of {name}: {self.readiness(name)}{self.logs()}")
 
     def kvctl(self, name):
-        return f"kvctl --command-timeout {PATIENCE}s --dial-timeout {PATIENCE}s --endpoints '{self.native_endpoint(name)}'"
+        return f"kvctl --command-timeout {KVCTL_TIMEOUT} --dial-timeout {KVCTL_TIMEOUT} --endpoints '{self.native_endpoint(name)}'"
 
     def status(self, name):
         return json.loads(self.sh(f"{self.kvctl(name)} endpoint status -w json"))[0]["Status"]
@@ -51,7 +52,7 @@ class KvdForm(Form):
     """A member is a kvd with a key file, and so with encrypted peer traffic, and a kvetcd."""
 
     def found_cluster(self, count):
-        self.env["KVCTL_COMMAND_TIMEOUT"] = self.env["KVCTL_DIAL_TIMEOUT"] = f"{PATIENCE}s"
+        self.env["KVCTL_COMMAND_TIMEOUT"] = self.env["KVCTL_DIAL_TIMEOUT"] = KVCTL_TIMEOUT
         self.serve(count, keys=True)
         self.env["KVCTL_KEYS"] = str(self.dir / ".config/kvbus/kvctl.key")  # also for endpoints that the file does not list
         self.sh("kvctl auth disable")
