@@ -151,6 +151,9 @@ class Cluster:
             self.wait_for_log(name, " serves")
 
     def start_kvetcd(self, name: str, *flags: str, prefix: Sequence[str] = ()) -> None:
+        config = self.dir / name / "kvd.toml"
+        if CONDITION.heartbeat_ms and "election-timeout" not in config.read_text():  # kvetcd does not read kvd's variables
+            config.write_text(f'election-timeout = "{CONDITION.election_ms}ms"\n{config.read_text()}')
         self.spawn(f"{name}.etcd", [*prefix, self.kvd.with_name("kvetcd"), "--config", f"{name}/kvd.toml", *flags], " serves")
 
     def stop(self, name: str) -> None:
