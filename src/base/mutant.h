@@ -40,6 +40,7 @@ enum class Mutant : std::uint8_t {
     append_from_lower_term,
     commit_beyond_verified_prefix,
     stale_term_append_ack,
+    late_heartbeat_reply_ignored,
 
     // Disks without room.
     full_follower_acknowledges_all,
@@ -55,6 +56,7 @@ enum class Mutant : std::uint8_t {
     read_index_without_own_term_commit,
     duplicate_read_acks,
     read_granted_before_applied,
+    late_read_grant_ignored,
 
     // Writes, once and only once.
     session_forgets_outcome,

@@ -24,12 +24,13 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration patience_min = 30s;  // with a look-up, before another one is begun beside it
-constexpr auto connecting_max = 300ms;  // to one of several addresses
+// To one of several addresses. The second pass over them is for a distant host.
+constexpr std::array<std::chrono::milliseconds, 2> connecting_times{300ms, 3s};
 
 using Addresses = std::unique_ptr<addrinfo, void (*)(addrinfo*)>;
 
 // Whether somebody takes a connection there.
-bool is_listened_at(const addrinfo& address) {
+bool is_listened_at(const addrinfo& address, std::chrono::milliseconds connecting_max) {
     const int fd = socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0) return false;
     int error = connect(fd, address.ai_addr, address.ai_addrlen) == 0 ? 0 : errno;
@@ -47,9 +48,11 @@ bool is_listened_at(const addrinfo& address) {
 const addrinfo* best_of(const addrinfo* addresses) {
     if (addresses->ai_next == nullptr) return addresses;
     const addrinfo* ipv4 = nullptr;
-    for (const auto* each = addresses; each != nullptr; each = each->ai_next) {
-        if (is_listened_at(*each)) return each;
-        if (ipv4 == nullptr && each->ai_family == AF_INET) ipv4 = each;
+    for (const auto connecting_max : connecting_times) {
+        for (const auto* each = addresses; each != nullptr; each = each->ai_next) {
+            if (is_listened_at(*each, connecting_max)) return each;
+            if (ipv4 == nullptr && each->ai_family == AF_INET) ipv4 = each;
+        }
     }
     return ipv4 != nullptr ? ipv4 : addresses;
 }

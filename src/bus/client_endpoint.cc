@@ -23,8 +23,9 @@ constexpr std::size_t little_bytes = 64 << 10;
 
 }  // namespace
 
-ClientEndpoint::ClientEndpoint(LoopStats& stats, std::uint64_t queue_bytes_max)
+ClientEndpoint::ClientEndpoint(LoopStats& stats, std::uint64_t queue_bytes_max, const LinkTimeouts& timeouts)
     : stats_(stats),
+      timeouts_(timeouts),
       queue_bytes_max_(queue_bytes_max),
       intake_({.sender_bytes = queue_bytes_max / shares_of_a_queue, .bytes = queue_bytes_max}) {}
 
@@ -35,7 +36,8 @@ Result<void> ClientEndpoint::listen(const zmq::Context& context, const Port& por
                                                .frame_bytes_max = frame_bytes_max,
                                                .sent_max = 1000,
                                                .linger_ms = 200,  // the last answers of a node that stops
-                                               .curve = {port.secret_key}},
+                                               .curve = {port.secret_key},
+                                               .timeouts = timeouts_},
                                     .descriptors_kept = 256,
                                     .counts = {stats_.client_connections, stats_.client_handshakes},
                                     .has_zap_handler = has_zap_handler,

@@ -20,7 +20,8 @@ namespace kvbus::bus {
 
 class ClientEndpoint final : public node::Replies {
   public:
-    ClientEndpoint(LoopStats& stats, std::uint64_t queue_bytes_max);  // counts into `stats`
+    // Counts into `stats`.
+    ClientEndpoint(LoopStats& stats, std::uint64_t queue_bytes_max, const LinkTimeouts& timeouts);
     struct Port {
         std::string url;
         std::string secret_key{};   // with one, the port speaks CURVE
@@ -60,6 +61,7 @@ class ClientEndpoint final : public node::Replies {
 
     std::unique_ptr<Listener> listener_;
     LoopStats& stats_;
+    LinkTimeouts timeouts_;
     std::uint64_t queue_bytes_max_;
     Intake intake_;
     EnvelopeReader envelope_;

@@ -134,7 +134,7 @@ Result<void> Loop::State::listen(const zmq::Context& context, const BusOptions& 
         zap = std::move(*handler);
     }
     for (const ClientEndpoint::Port& port : client_ports(options)) {
-        auto endpoint = std::make_unique<ClientEndpoint>(stats, options.queue_bytes_max);
+        auto endpoint = std::make_unique<ClientEndpoint>(stats, options.queue_bytes_max, options.timeouts);
         if (Result<void> listening =
                 endpoint->listen(context, port, options.client_frame_bytes_max, zap.has_value());
             !listening)

@@ -12,6 +12,7 @@
 #include <kvbus/error.h>
 #include <kvbus/types.h>
 
+#include "base/network/link_timeouts.h"
 #include "bus/handler.h"
 #include "bus/peer_sockets.h"
 #include "node/ports.h"
@@ -36,6 +37,7 @@ struct BusOptions {
     // only a peer that does not read loses frames.
     std::uint64_t peer_unsent_bytes_max = 64 << 20;
     std::optional<wire::SocketDirectory> sockets{};  // in place of all ports
+    LinkTimeouts timeouts{};
 };
 
 // Counts since open().

@@ -25,7 +25,6 @@ constexpr Duration replaced_stays = 1s;
 constexpr Duration quick_probe_interval = 200us;
 constexpr Duration quick_probes_end = 200ms;
 constexpr Duration probe_interval_max = 1s;
-constexpr Duration probe_timeout = 1s;
 
 Duration probe_interval(Duration since_end) {
     return since_end < quick_probes_end ? quick_probe_interval : std::min(since_end, probe_interval_max);
@@ -34,14 +33,15 @@ Duration probe_interval(Duration since_end) {
 }  // namespace
 
 PeerLink::PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane lane, const TcpUrl& address,
-                   const zmq::Curve& curve, std::optional<Tunnel> tunnel)
+                   const zmq::Curve& curve, std::optional<Tunnel> tunnel, const LinkTimeouts& timeouts)
     : context_(std::move(context)),
       options_{.frame_bytes_max = 1 << 10,  // the peer sends nothing back
                .received_max = 1,
                // Chunks are bounded by their number, other frames by unsent_bytes_max.
                .sent_max = lane == node::Lane::bulk ? 4 : 0,
                .io_thread = io_thread,
-               .curve = curve},
+               .curve = curve,
+               .timeouts = timeouts},
       peer_(std::move(peer)),
       tunnel_(std::move(tunnel)),
       url_(tunnel_ ? tunnel_->sockets.url_of(tunnel_->route.own_socket()) : text_of(address)),
@@ -167,7 +167,7 @@ void PeerLink::probe(Instant now, Handler& handler) {
             outcome = Outcome::failed;
         }
     } else if (due && probed_) {
-        next_probe_ = now + probe_timeout;
+        next_probe_ = now + options_.timeouts.connect;
         outcome = probe_.start(*probed_);
     }
 

@@ -44,7 +44,7 @@ class PeerLink {
 
     // The host of `address` is no name. With a tunnel, only the probes go there. The first turn() connects.
     PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane lane, const TcpUrl& address,
-             const zmq::Curve& curve, std::optional<Tunnel> tunnel);
+             const zmq::Curve& curve, std::optional<Tunnel> tunnel, const LinkTimeouts& timeouts);
 
     [[nodiscard]] bool send(std::string frame, node::Lane lane,
                             std::uint64_t unsent_bytes_max);  // false: dropped

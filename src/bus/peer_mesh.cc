@@ -17,12 +17,13 @@ PeerMesh::PeerMesh(const zmq::Context& context, const BusOptions& options, LoopS
                  ? zmq::Curve{options.keys->secret_key, options.keys->public_key, options.keys->server_key}
                  : zmq::Curve{}),
       socket_directory_(options.sockets),
+      timeouts_(options.timeouts),
       stats_(stats),
       sockets_(options.peer_sockets),
       port_(context,
             options.sockets ? options.sockets->url_of(wire::peer_socket) : text_of(options.listen_peer),
-            io_thread_, options.keys ? options.keys->server_secret_key : "", options.queue_bytes_max, stats) {
-}
+            io_thread_, options.keys ? options.keys->server_secret_key : "", options.queue_bytes_max,
+            timeouts_, stats) {}
 
 void PeerMesh::send(NodeId to, std::string frame, node::Lane lane) {
     const auto peer = std::ranges::find(peers_, to, [](const Peer& each) { return each.node.id; });
@@ -135,9 +136,9 @@ void PeerMesh::open_links(Peer& peer, const TcpUrl& address) {
     std::optional<PeerLink::Tunnel> tunnel;
     if (socket_directory_) tunnel = PeerLink::Tunnel{*socket_directory_, {wire::peer_socket, peer.url}};
     peer.control = std::make_unique<PeerLink>(context_, io_thread_, peer.node, node::Lane::control, address,
-                                              curve_, tunnel);
+                                              curve_, tunnel, timeouts_);
     peer.bulk = std::make_unique<PeerLink>(context_, io_thread_, peer.node, node::Lane::bulk, address, curve_,
-                                           tunnel);
+                                           tunnel, timeouts_);
 }
 
 }  // namespace kvbus::bus

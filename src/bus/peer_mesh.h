@@ -76,6 +76,7 @@ class PeerMesh final : public node::Transport {
     std::uint64_t unsent_bytes_max_;
     zmq::Curve curve_;
     std::optional<wire::SocketDirectory> socket_directory_;
+    LinkTimeouts timeouts_;
     LoopStats& stats_;
     PeerSockets sockets_;
     PeerPort port_;

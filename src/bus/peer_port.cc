@@ -9,11 +9,12 @@
 namespace kvbus::bus {
 
 PeerPort::PeerPort(zmq::Context context, std::string url, int io_thread, std::string secret_key,
-                   std::size_t queue_bytes_max, LoopStats& stats)
+                   std::size_t queue_bytes_max, const LinkTimeouts& timeouts, LoopStats& stats)
     : context_(std::move(context)),
       url_(std::move(url)),
       io_thread_(io_thread),
       secret_key_(std::move(secret_key)),
+      timeouts_(timeouts),
       stats_(stats),
       intake_({.sender_bytes = queue_bytes_max, .bytes = queue_bytes_max}) {}
 
@@ -25,7 +26,8 @@ Result<void> PeerPort::use(PeerSockets sockets) {
                                         .socket = {.type = type,
                                                    .frame_bytes_max = wire::limits::peer_frame_bytes_max,
                                                    .io_thread = io_thread_,
-                                                   .curve = {secret_key_}},
+                                                   .curve = {secret_key_},
+                                                   .timeouts = timeouts_},
                                         .descriptors_kept = 128,
                                         .counts = {stats_.peer_connections, stats_.peer_handshakes}};
         const Listener* beside = receivers_.empty() ? nullptr : receivers_.front().listener.get();

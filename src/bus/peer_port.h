@@ -20,7 +20,7 @@ class PeerPort {
   public:
     // Counts into `stats`. Listens from the first use() on.
     PeerPort(zmq::Context context, std::string url, int io_thread, std::string secret_key,
-             std::size_t queue_bytes_max, LoopStats& stats);
+             std::size_t queue_bytes_max, const LinkTimeouts& timeouts, LoopStats& stats);
 
     // Errors, after which nothing has changed: in_use, io.
     [[nodiscard]] Result<void> use(PeerSockets sockets);
@@ -43,6 +43,7 @@ class PeerPort {
     std::string url_;
     int io_thread_;
     std::string secret_key_;  // empty: without keys
+    LinkTimeouts timeouts_;
     LoopStats& stats_;
     std::vector<Receiver> receivers_;  // one of each type at most; the first accepts
     Intake intake_;

@@ -10,7 +10,6 @@ namespace kvbus::etcd {
 namespace {
 
 constexpr Duration probe_interval = std::chrono::milliseconds{500};
-constexpr Duration answer_lasts = 3 * probe_interval;
 
 }  // namespace
 
@@ -61,12 +60,15 @@ void ClusterView::probe_own_node() {
 }
 
 void ClusterView::ask_status(const std::string& endpoint, std::function<void(bool has_answered)> done) {
-    client::full_status_async(
-        client_, endpoint,
-        tasks_.on_loop([this, done = std::move(done)](const Result<wire::NodeStatus>& status) {
-            if (status) note(*status);
-            done(status.ok());
-        }));
+    client::full_status_async(client_, endpoint,
+                              tasks_.on_loop([this, asked = monotonic_now(), done = std::move(done)](
+                                                 const Result<wire::NodeStatus>& status) {
+                                  if (status) {
+                                      round_trip_ = monotonic_now() - asked;
+                                      note(*status);
+                                  }
+                                  done(status.ok());
+                              }));
 }
 
 // The client library chooses the node: the leader, if it can.
@@ -104,16 +106,20 @@ void ClusterView::note_outage(const Error& error) {
     }
 }
 
+Duration ClusterView::answer_lasts() const {
+    return 3 * probe_interval + round_trip_;
+}
+
 const wire::NodeStatus* ClusterView::own_status() const {
-    return own_status_ && monotonic_now() - own_answered_ < answer_lasts ? &*own_status_ : nullptr;
+    return own_status_ && monotonic_now() - own_answered_ < answer_lasts() ? &*own_status_ : nullptr;
 }
 
 bool ClusterView::hears_any_node() const {
-    return monotonic_now() - any_answered_ < answer_lasts;
+    return monotonic_now() - any_answered_ < answer_lasts();
 }
 
 bool ClusterView::has_leader() const {
-    return time_without_leader(monotonic_now()) < answer_lasts;
+    return time_without_leader(monotonic_now()) < answer_lasts();
 }
 
 }  // namespace kvbus::etcd

@@ -46,6 +46,7 @@ class ClusterView {
     void probe_other_node();
     void ask_status(const std::string& endpoint, std::function<void(bool has_answered)> done);
     void note_answer();
+    [[nodiscard]] Duration answer_lasts() const;
     void note_outage(const Error& error);
 
     Client& client_;
@@ -60,6 +61,7 @@ class ClusterView {
     bool has_data_ = false;
     Instant leader_seen_{};
     Instant next_probes_{};
+    Duration round_trip_{};  // of the last status request that was answered
     bool asks_own_node_ = false;
     bool asks_other_node_ = false;
     bool own_node_is_foreign_ = false;

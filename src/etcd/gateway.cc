@@ -13,9 +13,16 @@
 namespace kvbus::etcd {
 namespace {
 
+// As in etcd: time for the disks, and for an election. A node holds no request for more than a minute.
+std::chrono::milliseconds call_timeout(const Options& options) {
+    const Duration wanted = std::chrono::seconds{5} + 2 * options.election_timeout;
+    return std::chrono::ceil<std::chrono::milliseconds>(std::min<Duration>(wanted, std::chrono::minutes{1}));
+}
+
 // A node gives one key three quarters of its 100,000 watches.
 ClientOptions client_options(const Options& options, const std::string& key_file) {
     return {.endpoints = options.endpoints,
+            .timeout = call_timeout(options),
             .in_flight_max = 16'384,
             .stay_on_endpoints = options.sockets.has_value(),
             .keys = key_file,

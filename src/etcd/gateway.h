@@ -15,6 +15,7 @@
 #include "etcd/cluster_view.h"
 #include "etcd/leases/renewal_batch.h"
 #include "etcd/monitoring/call_meter.h"
+#include "etcd/monitoring/read_probe.h"
 #include "etcd/options.h"
 #include "etcd/replies/reply_budget.h"
 #include "etcd/rpc/admission.h"
@@ -76,6 +77,8 @@ struct Gateway {
     Client client;               // with the gateway's own key, which has no rights
     std::optional<Client> root;  // with Options::root_key or Options::sockets
     ClusterView cluster;
+    ReadProbe linearizable_probe{client, tasks, options.has_users(), false};
+    ReadProbe serializable_probe{client, tasks, options.has_users(), true};
     Workers workers;
     Workers password_workers;
     Workers reply_workers;  // may wait for the reply budget

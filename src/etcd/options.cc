@@ -71,6 +71,8 @@ constexpr Setting settings[] = {
      "authentication is off"},
     {"max-request-bytes", "SIZE", "Must equal the nodes' setting (default: kvd's in the file, or 1572864)",
      true},
+    {"election-timeout", "TIME",
+     "The nodes' setting, which the timeouts of calls follow (default: kvd's in the file, or 500ms)", true},
     {"log-level", "LEVEL", "debug, info, warn or error (default: kvd's in the file, or info)", true},
     {"log-format", "FORMAT", "text or json (default: text)", true},
     {"socket-dir", "DIR", "Set by kvbus-etcd: reach the node by the Unix sockets in this directory", true},
@@ -162,7 +164,7 @@ Result<std::pair<Flags, Origins>> with_file(Flags flags) {
         if (!value.text) return value.text.error();
         if (flags.emplace(name, *value.text).second) origins[name] = value.place;
     }
-    for (const char* name : {"max-request-bytes", "log-level"})
+    for (const char* name : {"max-request-bytes", "election-timeout", "log-level"})
         if (const std::string text = text_in(file.node, name); !text.empty()) flags.emplace(name, text);
     if (const Result<void> read = check_etcd_variables(flags); !read) return read.error();
     const std::filesystem::path config = flags["config"];
@@ -171,6 +173,7 @@ Result<std::pair<Flags, Origins>> with_file(Flags flags) {
                   {"kvbus-endpoints", own_endpoint(file.node)},
                   {"gateway-key",
                    find_credential("kvetcd.key", config.empty() ? "" : config.parent_path() / "kvetcd.key")},
+                  {"election-timeout", "500ms"},
                   {"log-level", "info"},
                   {"log-format", "text"},
                   {"max-learners", "1"},
@@ -309,6 +312,10 @@ Result<Options> checked(Flags& flags) {
     if (!interval || *interval <= Duration{})
         return wrong("watch-progress-notify-interval: is a time such as 5s or 10m");
     options.progress_interval = *interval;
+    const Result<Duration> election_timeout = parse_duration(flags["election-timeout"]);
+    if (!election_timeout || *election_timeout <= Duration{} || *election_timeout > std::chrono::seconds{100})
+        return wrong("election-timeout: is a time up to 100s, such as 500ms");
+    options.election_timeout = *election_timeout;
     if (const Result<void> read = read_bounds(flags, options); !read) return read.error();
     const auto level = parse_log_level(flags["log-level"]);
     if (!level) return wrong("log-level: is debug, info, warn or error, not " + flags["log-level"]);

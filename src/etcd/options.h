@@ -35,6 +35,7 @@ struct Options {
     std::string root_key;
     std::optional<wire::SocketDirectory> sockets;  // of kvbus-etcd, in place of those two files
     Duration progress_interval{};
+    Duration election_timeout{};               // of the nodes
     std::optional<std::uint32_t> streams_max;  // of one connection, and of all calls by JSON together
     std::uint32_t learners_max = 0;
     std::size_t request_bytes_max = wire::limits::usual_request_bytes;

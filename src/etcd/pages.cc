@@ -33,7 +33,40 @@ std::string metrics_of(const Gateway& gateway) {
                          .cpu_us = static_cast<std::uint64_t>(to_microseconds(process_cpu_time()))});
 }
 
+// A request that waits for a read. Its body is ignored.
+class HealthCheck final : public Receiver {
+  public:
+    explicit HealthCheck(std::shared_ptr<ReadProbe::OnRead> respond) : respond_(std::move(respond)) {}
+
+    void receive(std::string_view /*piece*/) override {}
+    void end_of_body() override {}
+    [[nodiscard]] bool wants_more() const override { return true; }
+    [[nodiscard]] std::size_t held_bytes() const override { return 0; }
+    void drained() override {}
+    void detach() override { respond_.reset(); }
+
+  private:
+    std::shared_ptr<ReadProbe::OnRead> respond_;
+};
+
 }  // namespace
+
+std::shared_ptr<Receiver> begin_health_check(std::string_view path, std::string_view query, Gateway& gateway,
+                                             Responder& responder) {
+    const HealthRead read = read_needed_by(path, query, condition_of(gateway));
+    if (read == HealthRead::none) return nullptr;
+    const auto respond =
+        std::make_shared<ReadProbe::OnRead>([path = std::string(path), query = std::string(query), read,
+                                             &gateway, &responder](bool has_succeeded) {
+            Condition condition = condition_of(gateway);
+            if (!has_succeeded) condition.failed_read = read;
+            const Page page = *health_page(path, query, condition);
+            responder.respond(page.status, page.content, page.body);
+        });
+    (read == HealthRead::linearizable ? gateway.linearizable_probe : gateway.serializable_probe)
+        .read(respond);
+    return std::make_shared<HealthCheck>(respond);
+}
 
 std::optional<Page> page_at(std::string_view path, std::string_view query, const Gateway& gateway) {
     if (path == "/version") {

@@ -1,5 +1,4 @@
-// What is asked for by GET: version, health and metrics. None waits
-// for the cluster. Owned by the loop thread.
+// What is asked for by GET: version, health and metrics. Owned by the loop thread.
 #pragma once
 
 #include <optional>
@@ -11,6 +10,10 @@
 #include "etcd/version.h"
 
 namespace kvbus::etcd {
+
+// Answers a health check once its read has ended. Null: the page needs no read, and page_at() has it.
+[[nodiscard]] std::shared_ptr<Receiver> begin_health_check(std::string_view path, std::string_view query,
+                                                           Gateway& gateway, Responder& responder);
 
 [[nodiscard]] std::optional<Page> page_at(std::string_view path, std::string_view query,
                                           const Gateway& gateway);

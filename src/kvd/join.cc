@@ -19,10 +19,21 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto patience = 60s;  // with a cluster that has no leader, or changes its members just now
-constexpr auto first_answer = 10s;
-constexpr auto one_try = 3s;
 constexpr auto pause_between_tries = 200ms;
-constexpr auto glance = 300ms;
+
+// For the handshakes of a new connection, and a change of members.
+Duration one_try(const Config& config) {
+    return std::max<Duration>(3s, 5 * config.election_timeout);
+}
+
+Duration first_answer(const Config& config) {
+    return std::max<Duration>(10s, one_try(config));
+}
+
+// For a question that may stay unanswered. A heartbeat interval is about a round trip.
+Duration glance(const Config& config) {
+    return std::max<Duration>(300ms, 5 * config.heartbeat_interval);
+}
 
 std::string urls_of(const Config& config) {
     std::string urls;
@@ -41,7 +52,8 @@ Error cannot_join(const Config& config, const Error& why) {
     return {why.code, "--join " + urls_of(config) + ": " + why.message};
 }
 
-Client client_of(const Config& config, std::chrono::milliseconds timeout) {
+Client client_of(const Config& config, Duration wait) {
+    const auto timeout = std::chrono::ceil<std::chrono::milliseconds>(std::min<Duration>(wait, patience));
     if (!config.sockets)
         return Client({.endpoints = config.join, .timeout = timeout, .keys = config.key_file});
     ClientOptions options{.endpoints = {}, .timeout = timeout, .stay_on_endpoints = true};
@@ -98,7 +110,7 @@ NodeId announced_id(const Config& config, const MemberList& list) {
 
 // Through a tunnel a node cannot add itself. The member that answers may learn of the announcement late.
 Result<MemberList> await_announcement(const Config& config, Client& client) {
-    for (const Instant end = monotonic_now() + one_try; monotonic_now() < end;) {
+    for (const Instant end = monotonic_now() + one_try(config); monotonic_now() < end;) {
         auto members = client.members();
         if (!members.ok() || announced_id(config, *members)) return members;
         std::this_thread::sleep_for(pause_between_tries);
@@ -113,7 +125,7 @@ Result<MemberList> await_announcement(const Config& config, Client& client) {
 
 Result<wire::Identity> newcomer(const Config& config) {
     log_info("node " + config.name + " asks " + urls_of(config) + " to join");
-    Client client = client_of(config, first_answer);
+    Client client = client_of(config, first_answer(config));
     auto members = config.sockets ? await_announcement(config, client) : client.members();
     // A node that is behind may know neither of an announcement nor that its id was taken. So it catches up
     // for a read, and the answer to a change is the leader's.
@@ -129,7 +141,7 @@ Result<wire::Identity> newcomer(const Config& config) {
 }
 
 Result<void> join(const Config& config, const wire::Identity& identity) {
-    Client client = client_of(config, one_try);
+    Client client = client_of(config, one_try(config));
     const MemberChange add{.kind = MemberChangeKind::add,
                            .member = identity.node,
                            .name = config.name,
@@ -156,14 +168,14 @@ Result<void> join(const Config& config, const wire::Identity& identity) {
 }
 
 machine::Level level_to_join(const Config& config) {
-    Client client = client_of(config, glance);
+    Client client = client_of(config, glance(config));
     for (const auto& url : config.join)
         if (const auto status = client.status(url)) return machine::Level{status->level};
     return {};
 }
 
 Result<void> check_cluster(const Config& config, const wire::Identity& identity) {
-    const auto members = client_of(config, glance).members();
+    const auto members = client_of(config, glance(config)).members();
     if (members.ok() && members->header.cluster != identity.cluster) return other_cluster(config);
     return {};
 }

@@ -43,7 +43,9 @@ void add_process_figures(wire::NodeStatus& status, const Process& process) {
 // Other machines may take this one for a member of their cluster only if they can reach it.
 Duration lone_wait(const Config& config) {
     const auto peer_url = wire::tcp_url_of(config.advertise_peer);
-    return peer_url && wire::is_loopback(*peer_url) ? Duration{} : std::chrono::seconds{1};
+    return peer_url && wire::is_loopback(*peer_url)
+               ? Duration{}
+               : std::max<Duration>(std::chrono::seconds{1}, config.election_timeout);
 }
 
 void apply_budget(const node::MemoryBudget& budget, node::Config& node) {
@@ -77,7 +79,8 @@ node::Config node_config(const Config& config, const wire::Identity& identity, c
     node.machine_name = machine_name();
     node.moved = config.moved;
     node.lone_wait = lone_wait(config);
-    node.bootstrap_wait = std::chrono::seconds{3};
+    node.bootstrap_wait = std::max<Duration>(std::chrono::seconds{3}, config.election_timeout);
+    if (config.listen_http) node.read_probe_interval = std::chrono::seconds{1};
     node.request_timeout = config.request_timeout;
     node.disk_free_bytes_min = config.disk_free_bytes_min;
     node.memory_limit_bytes = config.memory_limit_bytes;
@@ -112,6 +115,7 @@ node::Config node_config(const Config& config, const wire::Identity& identity, c
     node.raft.pacing_interval =
         std::min<Duration>(std::chrono::milliseconds{5}, config.heartbeat_interval / 10);
     node.raft.leader_timeout = config.leader_timeout;
+    node.raft.campaigns_after_restart = true;
     node.raft.seed = random_seed();
     return node;
 }

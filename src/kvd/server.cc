@@ -92,7 +92,8 @@ class Served final : public bus::Handler {
           name_(config.name),
           data_dir_(config.data_dir),
           key_file_(config.key_file),
-          is_under_kvbus_etcd_(config.sockets.has_value()) {}
+          is_under_kvbus_etcd_(config.sockets.has_value()),
+          handshake_timeout_(LinkTimeouts::for_election_timeout(config.election_timeout).handshake) {}
 
     void client_frame(Instant now, const node::Route& route, std::string_view body) override {
         end_after_standstill(now);
@@ -160,7 +161,7 @@ class Served final : public bus::Handler {
     void end_when_refused(Instant now) {
         const bus::LoopStats stats = bus_.stats();
         if (stats.peers_refusing == 0 || stats.peers_connected > 0) admitted_at_ = now;
-        if (now - admitted_at_ < std::chrono::seconds{3}) return;
+        if (now - admitted_at_ < handshake_timeout_) return;
         end_for_configuration(
             "no other node knows the key of " + key_file_ + ": node " + name_ +
             " was removed from its cluster, or its key was renewed. Give it the newest file, or a new one "
@@ -201,6 +202,7 @@ class Served final : public bus::Handler {
     std::filesystem::path data_dir_;
     std::string key_file_;
     bool is_under_kvbus_etcd_;
+    Duration handshake_timeout_;
     Instant admitted_at_ = monotonic_now();
 };
 
@@ -419,7 +421,8 @@ Result<void> serve(const Config& config, const CommandLine& line) {
          .client_frame_bytes_max = wire::limits::client_frame_bytes_with(config.request_bytes_max),
          .queue_bytes_max = config.memory.socket_queue,
          .peer_unsent_bytes_max = config.memory.requests,
-         .sockets = config.sockets});
+         .sockets = config.sockets,
+         .timeouts = LinkTimeouts::for_election_timeout(config.election_timeout)});
     if (!loop.ok()) return given_up(*recovered, loop.error());
     const auto joined = join_if_told(config, *recovered);
     if (!joined.ok() && joined.error().code == Code::member_exists)

@@ -290,6 +290,8 @@ class Planner {
                 "the election timeout must be at least five heartbeat intervals");
         to_node("heartbeat-interval", std::to_string(heartbeat) + "ms");
         to_node("election-timeout", std::to_string(election) + "ms");
+        to_gateway("election-timeout", std::to_string(election) + "ms");
+        plan_.tunnel.timeouts = LinkTimeouts::for_election_timeout(std::chrono::milliseconds{election});
         const Duration progress = *parse_go_duration(settings_.text("watch-progress-notify-interval", "0"));
         if (progress > Duration{}) to_gateway("watch-progress-notify-interval", milliseconds_text(progress));
         return {};

@@ -16,7 +16,6 @@ namespace kvbus {
 namespace {
 
 constexpr int socket_flags = SOCK_NONBLOCK | SOCK_CLOEXEC;
-constexpr int connect_timeout_ms = 1000;
 
 using Addresses = std::unique_ptr<addrinfo, decltype(&freeaddrinfo)>;
 
@@ -42,13 +41,13 @@ sockaddr_un unix_address(const std::string& path) {
 }
 
 // Sets errno.
-bool connects(const Descriptor& socket, const addrinfo& address) {
+bool connects(const Descriptor& socket, const addrinfo& address, Duration timeout) {
     if (connect(socket.fd(), address.ai_addr, address.ai_addrlen) == 0) return true;
     if (errno != EINPROGRESS) return false;
     pollfd writable{socket.fd(), POLLOUT, 0};
     int error = ETIMEDOUT;
     socklen_t size = sizeof error;
-    if (poll(&writable, 1, connect_timeout_ms) == 1)
+    if (poll(&writable, 1, static_cast<int>(to_milliseconds(timeout))) == 1)
         getsockopt(socket.fd(), SOL_SOCKET, SO_ERROR, &error, &size);
     errno = error;
     return error == 0;
@@ -75,23 +74,24 @@ Result<Descriptor> connect_unix(const std::string& path) {
     return system_failure("connect to " + path);
 }
 
-Result<Descriptor> connect_tcp(const wire::TcpUrl& url) {
+Result<Descriptor> connect_tcp(const wire::TcpUrl& url, Duration timeout) {
     const Addresses addresses = look_up(url.host, url.port);
     Error failure{Code::io, "its name does not resolve"};
     for (const addrinfo* address = addresses.get(); address != nullptr; address = address->ai_next) {
         Descriptor connected(socket(address->ai_family, SOCK_STREAM | socket_flags, 0));
-        if (connected && connects(connected, *address)) return connected;
+        if (connected && connects(connected, *address, timeout)) return connected;
         failure = system_failure("connect");
     }
     return failure;
 }
 
-void tune_for_peer(const Descriptor& socket) {
-    constexpr std::array<int, 3> options[] = {{IPPROTO_TCP, TCP_NODELAY, 1},
-                                              {SOL_SOCKET, SO_KEEPALIVE, 1},
-                                              {IPPROTO_TCP, TCP_KEEPIDLE, 15},
-                                              {IPPROTO_TCP, TCP_KEEPINTVL, 5},
-                                              {IPPROTO_TCP, TCP_USER_TIMEOUT, 5000}};
+void tune_for_peer(const Descriptor& socket, const LinkTimeouts& timeouts) {
+    const auto unacknowledged_ms = static_cast<int>(to_milliseconds(timeouts.unacknowledged));
+    const std::array<int, 3> options[] = {{IPPROTO_TCP, TCP_NODELAY, 1},
+                                          {SOL_SOCKET, SO_KEEPALIVE, 1},
+                                          {IPPROTO_TCP, TCP_KEEPIDLE, 15},
+                                          {IPPROTO_TCP, TCP_KEEPINTVL, 5},
+                                          {IPPROTO_TCP, TCP_USER_TIMEOUT, unacknowledged_ms}};
     for (const auto& [level, name, value] : options)
         setsockopt(socket.fd(), level, name, &value, sizeof value);
 }

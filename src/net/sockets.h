@@ -6,6 +6,7 @@
 
 #include <kvbus/error.h>
 
+#include "base/network/link_timeouts.h"
 #include "net/descriptor.h"
 #include "wire/tcp_url.h"
 
@@ -15,10 +16,12 @@ namespace kvbus {
 [[nodiscard]] Result<Descriptor> bind_unix(const std::string& path,
                                            int type);  // a stream socket also listens
 [[nodiscard]] Result<Descriptor> connect_unix(const std::string& path);
-[[nodiscard]] Result<Descriptor> connect_tcp(const wire::TcpUrl& url);  // waits a second for each address
+// The timeout applies to each address of the host.
+[[nodiscard]] Result<Descriptor> connect_tcp(const wire::TcpUrl& url,
+                                             Duration timeout = LinkTimeouts{}.connect);
 
 // No delay, and a dead host is noticed as soon as on kvd's own connections.
-void tune_for_peer(const Descriptor& socket);
+void tune_for_peer(const Descriptor& socket, const LinkTimeouts& timeouts = {});
 
 // Numeric addresses. Empty: there is none.
 [[nodiscard]] std::string remote_address_of(int socket);

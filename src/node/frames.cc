@@ -210,7 +210,10 @@ void Node::State::deliver(Instant now, NodeId from, wire::PeerBody& body) {
             if (!newcomer.passes_over(now, from, message, replica.core.membership()))
                 replica.core.step(now, from, message);
         },
-        [&](wire::Greeting& greeting) { membership.on_greeting(now, from, greeting); },
+        [&](wire::Greeting& greeting) {
+            membership.on_greeting(now, from, greeting);
+            if (!greeting.reply_wanted) replica.core.set_round_trip(membership.members().round_trip());
+        },
         [&](wire::Dismissal&) { membership.on_dismissal(); },
         [&](wire::ForwardedChange& change) { member_changes.on_forwarded_change(now, from, change); },
         [&](wire::ChangeReply& reply) { member_changes.on_change_reply(now, reply); },

@@ -83,6 +83,8 @@ struct Config {
     Duration lone_wait{};
     // How long after its first election a new cluster waits for absent members: membership/bootstrap.h.
     Duration bootstrap_wait{};
+    // The node makes a linearizable read of its own this often, for health(). Zero: only once.
+    Duration read_probe_interval{};
     SnapshotPolicy snapshots;
     std::uint64_t disk_free_bytes_min = 64 << 20;  // below it writes are refused that may grow
     std::uint64_t memory_limit_bytes = 0;          // above it the same; 0: none
@@ -96,6 +98,8 @@ struct Config {
     std::vector<NodeSetting> settings;  // as the process was told them, for operators
 
     [[nodiscard]] bool has_users() const { return keys || is_behind_tunnel; }
+    // A small request to the leader is repeated after this time. The reply to an earlier copy still counts.
+    [[nodiscard]] Duration resend_interval() const { return 4 * raft.heartbeat_interval; }
     [[nodiscard]] Instant deadline(Instant now, Duration timeout) const {
         return now + std::min(timeout, request_timeout_max);
     }

@@ -87,6 +87,7 @@ Health Node::health() const {
     if (!state_->replica.role.leader) return Health::no_leader;
     if (!serving()) return Health::behind;
     if (alarms.is_raised(AlarmType::no_space)) return Health::no_space;
+    if (state_->reads.is_stalled()) return Health::behind;
     if (alarms.is_raised(AlarmType::memory)) return Health::memory;
     return state_->full_disk.leads_full_majority() ? Health::most_full : Health::good;
 }

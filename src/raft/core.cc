@@ -175,7 +175,7 @@ void Core::State::advance(Instant time) {
 Core::Core(const Config& config, Boot boot, Instant now) {
     check(config, boot);
     state_ = std::make_unique<State>(config, std::move(boot), now);
-    wait_for_leader(*state_);
+    wait_for_first_leader(*state_);
 }
 
 Core::Core(Core&&) noexcept = default;
@@ -284,6 +284,10 @@ void Core::peer_lost(Instant now, NodeId peer) {
     follower_lost(state, peer);
 }
 
+void Core::set_round_trip(Duration round_trip) {
+    state_->election.round_trip = round_trip;
+}
+
 void Core::suspend_pacing(Instant now, NodeId follower) {
     state_->advance(now);
     raft::suspend_pacing(*state_, follower);
@@ -331,6 +335,18 @@ Status Core::status() const {
 
 Index Core::durable() const {
     return state_->log.durable();
+}
+
+Index Core::commit() const {
+    return state_->commit;
+}
+
+Index Core::last() const {
+    return state_->log.last().index;
+}
+
+bool Core::has_in_memory(EntryId entry) const {
+    return state_->log.term_of(entry.index) == entry.term;
 }
 
 Role Core::role() const {

@@ -98,7 +98,7 @@ class Core {
 
     // Starts a linearizable read on any node (thesis 6.4). The grant comes in a later Ready; it does not come
     // when the leader changes meanwhile, so the caller keeps a deadline and may ask again. Unavailable when
-    // no leader is known.
+    // no leader is known. Ids rise, and a grant also holds for all reads with a lower id.
     [[nodiscard]] Result<ReadId> read(Instant now);
 
     void persisted(Instant now, WriteId through);
@@ -146,6 +146,10 @@ class Core {
     // the timeout; safety never depends on it.
     void peer_lost(Instant now, NodeId peer);
 
+    // The measured round trip to the other voters, which the quick elections after peer_lost() or a restart
+    // allow for.
+    void set_round_trip(Duration round_trip);
+
     // For a heartbeat interval, a leader sends all news to this follower at once (raft/pacing.h).
     void suspend_pacing(Instant now, NodeId follower);
 
@@ -156,6 +160,9 @@ class Core {
     [[nodiscard]] std::optional<std::uint64_t> bytes_after(Index index) const;
     [[nodiscard]] Role role() const;
     [[nodiscard]] Index durable() const;
+    [[nodiscard]] Index commit() const;
+    [[nodiscard]] Index last() const;
+    [[nodiscard]] bool has_in_memory(EntryId entry) const;
     [[nodiscard]] const Membership& membership() const;          // in effect: the last in the log
     [[nodiscard]] const Membership& applied_membership() const;  // as of what take() has handed out to apply
 

@@ -20,9 +20,12 @@ using std::chrono::milliseconds;
 constexpr milliseconds turn{15};
 constexpr milliseconds turn_jitter{5};
 constexpr milliseconds quick_pre_vote_min{30};
-constexpr milliseconds quick_pre_vote_max{60};
 constexpr milliseconds quick_campaign_min{100};
-constexpr milliseconds quick_campaign_max{200};
+
+// Between distant nodes each of these waits lasts for a PreVote and a vote.
+Duration allowing_for_distance(const State& state, Duration wait) {
+    return std::max(wait, 2 * state.election.round_trip);
+}
 
 Duration draw(State& state, Duration min, Duration max) {
     if (max <= min) return min;
@@ -34,7 +37,7 @@ bool in_a_hurry(const State& state) {
 }
 
 // Election timeouts are chosen anew for each wait (5.2).
-void wait(State& state, Duration quick_min, Duration quick_max) {
+void wait(State& state, Duration quick_min) {
     // Alone it waits for nobody, and once it campaigns, only for its disk. But a leader that is leaving still
     // leads.
     if (state.is_alone() && !state.leader) {
@@ -43,12 +46,13 @@ void wait(State& state, Duration quick_min, Duration quick_max) {
     }
     Duration timeout = draw(state, state.config.election_timeout_min, state.config.election_timeout_max);
     if (mutated(Mutant::election_timeouts_alike)) timeout = state.config.election_timeout_min;
-    if (in_a_hurry(state)) timeout = std::min(timeout, draw(state, quick_min, quick_max));
+    const Duration quick = allowing_for_distance(state, quick_min);
+    if (in_a_hurry(state)) timeout = std::min(timeout, draw(state, quick, 2 * quick));
     state.election.deadline = state.now + timeout;
 }
 
 void wait_for_pre_vote(State& state) {
-    wait(state, quick_pre_vote_min, quick_pre_vote_max);
+    wait(state, quick_pre_vote_min);
 }
 
 // Thesis 4.2.3 and 9.6: while a leader is heard, nobody else is helped to depose it. A node that asks for
@@ -126,7 +130,8 @@ void await_turn(State& state) {
                !election.stale_candidates.contains(voter);
     });
     if (rank == 0 && may_campaign(state)) return start_pre_vote(state);
-    election.deadline = std::min(election.deadline, state.now + rank * turn + draw(state, {}, turn_jitter));
+    const Duration others_turns = rank * allowing_for_distance(state, turn);
+    election.deadline = std::min(election.deadline, state.now + others_turns + draw(state, {}, turn_jitter));
 }
 
 void note_stale_candidate(State& state, NodeId candidate) {
@@ -185,7 +190,15 @@ void lose_campaign(State& state) {
 }  // namespace
 
 void wait_for_leader(State& state) {
-    wait(state, quick_campaign_min, quick_campaign_max);
+    wait(state, quick_campaign_min);
+}
+
+void wait_for_first_leader(State& state) {
+    if (state.config.campaigns_after_restart && state.log.last().index) {
+        state.election.hurry_until = state.now + state.config.election_timeout_max;
+        state.election.round_trip = state.config.heartbeat_interval;  // until it is measured
+    }
+    wait_for_leader(state);
 }
 
 void become_follower(State& state, Term term) {

@@ -13,7 +13,8 @@ void become_follower(State& state, Term term);
 // A message that only the leader of the current term can have sent.
 void hear_leader(State& state, NodeId leader);
 
-void wait_for_leader(State& state);  // one more election timeout
+void wait_for_leader(State& state);        // one more election timeout
+void wait_for_first_leader(State& state);  // of this process
 void campaign_if_due(State& state);
 void campaign_at_once(State& state);  // the leader hands over to this node
 void leader_lost(State& state);       // the known leader's process died

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "base/sometimes.h"
 
 namespace kvbus::raft {
@@ -74,8 +75,11 @@ void Progress::wait_for_snapshot() {
 }
 
 void Progress::heartbeat_sent(std::uint64_t round) {
-    suspect_round_ = silent_ ? round : 0;
-    suspect_sent_ = next_ - 1;
+    // The reply to the first suspect round counts, also when it takes longer than a heartbeat interval.
+    if (!silent_ || suspect_round_ == 0 || mutated(Mutant::late_heartbeat_reply_ignored)) {
+        suspect_round_ = silent_ ? round : 0;
+        suspect_sent_ = next_ - 1;
+    }
     silent_ = awaits_answer();
 }
 

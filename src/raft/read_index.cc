@@ -6,7 +6,7 @@
 namespace kvbus::raft {
 namespace {
 
-constexpr std::size_t forwarded_reads_max = 4096;  // more than that were lost, not delayed
+constexpr std::size_t forwarded_reads_max = 4096;
 
 // "the leader must have the latest information on which entries are committed": it does once it has
 // committed an entry of its own term (6.4).
@@ -35,7 +35,8 @@ Result<ReadId> start_read(State& state) {
         return state.last_read;
     }
     sometimes(Sometimes::read_forwarded);
-    if (state.forwarded_reads.size() == forwarded_reads_max) state.forwarded_reads.pop_front();
+    // The oldest are answered next, however far away the leader is. The new read stands for the dropped one.
+    if (state.forwarded_reads.size() == forwarded_reads_max) state.forwarded_reads.pop_back();
     state.forwarded_reads.push_back(state.last_read);
     state.send_to(state.leader, ReadRequest{state.last_read});
     return state.last_read;
@@ -53,7 +54,7 @@ void handle_read_reply(State& state, NodeId from, const ReadReply& reply) {
     const auto waiting = std::ranges::find(state.forwarded_reads, reply.id);
     if (from != state.leader || waiting == state.forwarded_reads.end())
         return sometimes(Sometimes::read_reply_too_late);
-    state.forwarded_reads.erase(waiting);
+    state.forwarded_reads.erase(state.forwarded_reads.begin(), waiting + 1);
     state.grants.push_back({reply.id, reply.index});
 }
 

@@ -25,6 +25,7 @@ struct Election {
     Instant leader_heard;   // of the known leader
     VoteTally tally;        // of the campaign under way
     bool abstains = false;  // never campaigns
+    Duration round_trip{};  // Core::set_round_trip()
 
     // After the death of a leader was reported (peer_lost):
     NodeId lost_leader;        // until another is known

@@ -112,6 +112,10 @@ struct Config {
     Duration leader_timeout{};  // below election_timeout_min
 
     Duration pacing_interval{};  // see raft/pacing.h; zero: all news goes at once
+
+    // A node that starts with a log does not wait for an election timeout, since all nodes may have
+    // restarted. Voters that hear a leader deny its PreVotes.
+    bool campaigns_after_restart = false;
 };
 
 // Where a node continues after a restart. Entries up to `base` are on disk only; `entries` follow it without

@@ -116,9 +116,9 @@ struct Socket::State {
         socket.set(option::rcvhwm, options.received_max);
         socket.set(option::sndhwm, options.sent_max);
         socket.set(option::linger, options.linger_ms);
-        socket.set(option::handshake_ivl, 3000);
+        socket.set(option::handshake_ivl, static_cast<int>(to_milliseconds(options.timeouts.handshake)));
         socket.set(option::heartbeat_ivl, 0);  // TCP notices dead hosts well enough
-        socket.set(option::tcp_maxrt, 5000);
+        socket.set(option::tcp_maxrt, static_cast<int>(to_milliseconds(options.timeouts.unacknowledged)));
         socket.set(option::tcp_keepalive, 1);
         socket.set(option::tcp_keepalive_idle, 15);
         socket.set(option::tcp_keepalive_intvl, 5);
@@ -227,7 +227,7 @@ Result<Socket> Socket::connect(const Context& context, const std::string& url, c
         socket.set(option::curve_publickey, options.curve.public_key);
         socket.set(option::curve_secretkey, options.curve.secret_key);
     }
-    socket.set(option::connect_timeout, 1000);
+    socket.set(option::connect_timeout, static_cast<int>(to_milliseconds(options.timeouts.connect)));
     socket.set(option::reconnect_ivl, 20);
     socket.set(option::reconnect_ivl_max, options.reconnect_ms_max);
     socket.connect(url);

@@ -14,6 +14,8 @@
 
 #include <kvbus/error.h>
 
+#include "base/network/link_timeouts.h"
+
 namespace zmq {
 class context_t;
 }
@@ -47,6 +49,7 @@ struct Options {
     std::string routing_id{};  // empty: the ROUTER assigns one
     Curve curve{};
     std::string_view zap_domain = plain_domain;
+    LinkTimeouts timeouts{};
 };
 
 // One part of a received message, valid until the next receive().

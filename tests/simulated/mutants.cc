@@ -86,6 +86,9 @@ constexpr std::array mutants_in_order = std::to_array<MutantInfo>({
      "A leader counts what was acknowledged to it in an earlier term.",
      "An acknowledgement counts only in the term in which it was given. §5.1"},
 
+    {Mutant::late_heartbeat_reply_ignored, "late-heartbeat-reply-ignored",
+     "A leader repeats lost entries only for a follower that answers within one heartbeat interval.",
+     "A late reply to a heartbeat also shows that entries were lost."},
     {Mutant::full_follower_acknowledges_all, "full-follower-acknowledges-all",
      "A follower without room acknowledges entries that it passed over.",
      "A follower acknowledges only the entries that it took."},
@@ -117,6 +120,9 @@ constexpr std::array mutants_in_order = std::to_array<MutantInfo>({
      "A read is answered before the map has reached the index that was granted.",
      "A read waits until its node has applied all that was committed before. Thesis §6.4"},
 
+    {Mutant::late_read_grant_ignored, "late-read-grant-ignored",
+     "A node that has asked again for a ReadIndex ignores the grant of its first request.",
+     "Any ReadIndex that was requested after a read began is good for it. Thesis §6.4"},
     {Mutant::session_forgets_outcome, "session-forgets-outcome",
      "A write that is tried again is applied again.",
      "A write has a number, and a retry gets the first outcome again. §8"},

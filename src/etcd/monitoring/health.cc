@@ -8,6 +8,8 @@ namespace {
 constexpr std::string_view no_leader = "RAFT NO LEADER";
 constexpr std::string_view migrating = "MIGRATION IN PROGRESS";
 
+constexpr std::string_view read_failed = "RANGE ERROR: the read was not answered in time";
+
 struct Check {
     std::string_view name;
     std::string_view failure;  // empty: it passes
@@ -26,10 +28,21 @@ Check local_read(const Condition& condition) {
     return {"serializable_read", condition.is_cut_off ? "no node answers; see kvetcd's log" : ""};
 }
 
+// Liveness does not depend on this read: a node that loads a snapshot refuses it, and must not be restarted.
+Check serializable_read(const Condition& condition) {
+    if (condition.failed_read == HealthRead::serializable) return {"serializable_read", read_failed};
+    return local_read(condition);
+}
+
+Check linearizable_read(const Condition& condition) {
+    if (!condition.has_leader) return {"linearizable_read", no_leader};
+    return {"linearizable_read", condition.failed_read == HealthRead::linearizable ? read_failed : ""};
+}
+
 std::vector<Check> readiness_checks(const Condition& condition) {
     return {{"data_corruption", std::ranges::count(condition.alarms, "CORRUPT") > 0 ? "ALARM CORRUPT" : ""},
-            local_read(condition),
-            {"linearizable_read", condition.has_leader ? "" : no_leader},
+            serializable_read(condition),
+            linearizable_read(condition),
             {"non_learner", condition.is_learner ? "this member is a learner" : "",
              condition.is_ready_as_learner},
             {"migration", condition.is_migrating ? migrating : "", !condition.is_migrating}};
@@ -60,9 +73,8 @@ std::string reason_of(const Condition& condition, std::string_view query) {
     for (const std::string_view alarm : condition.alarms)
         if (!excludes(query, alarm)) return "ALARM " + std::string(alarm);
     if (condition.is_migrating && !excludes(query, "migration")) return std::string(migrating);
-    const bool serves =
-        condition.has_leader || (has_parameter(query, "serializable=true") && condition.hears_any_node);
-    return std::string(serves ? "" : no_leader);
+    if (!has_parameter(query, "serializable=true")) return std::string(linearizable_read(condition).failure);
+    return std::string(condition.has_leader || condition.hears_any_node ? "" : no_leader);
 }
 
 }  // namespace
@@ -77,6 +89,18 @@ std::optional<Page> health_page(std::string_view path, std::string_view query, c
     return Page{reason.empty() ? 200 : 503, Content::json,
                 std::string(R"({"health":")") + (reason.empty() ? "true" : "false") + R"(","reason":")" +
                     reason + "\"}"};
+}
+
+HealthRead read_needed_by(std::string_view path, std::string_view query, Condition condition) {
+    const auto passes_without = [&](HealthRead read) {
+        condition.failed_read = read;
+        const std::optional<Page> page = health_page(path, query, condition);
+        return page && page->status == 200;
+    };
+    if (!passes_without(HealthRead::none)) return HealthRead::none;
+    for (const HealthRead read : {HealthRead::linearizable, HealthRead::serializable})
+        if (!passes_without(read)) return read;
+    return HealthRead::none;
 }
 
 }  // namespace kvbus::etcd

@@ -14,7 +14,11 @@ namespace {
 
 constexpr std::size_t held_by_all_max = 512 << 20;
 constexpr std::size_t unread_bytes_max = 128 << 20;  // of one connection
-constexpr Duration leaderless_max = std::chrono::seconds{3};
+
+// As in etcd, a stream that requires a leader outlasts three election timeouts without one.
+Duration leaderless_max(const Options& options) {
+    return 3 * std::max<Duration>(options.election_timeout, std::chrono::seconds{1});
+}
 
 }  // namespace
 
@@ -131,7 +135,7 @@ void Call::tick(Instant now) {
     if (is_open() && is_root_ && !checks_root_) check_root_again();
     if (!is_open()) return;
     const bool ends_without_leader = head_.needs_leader && method_.open != nullptr;
-    if (!ends_without_leader || gateway_.cluster.time_without_leader(now) <= leaderless_max)
+    if (!ends_without_leader || gateway_.cluster.time_without_leader(now) <= leaderless_max(gateway_.options))
         return handler_->tick(now);
     send_away(errors::no_leader);
 }

@@ -13,14 +13,16 @@ Page refusal(int status, GrpcCode code, const std::string& text) {
     return {status, Content::json, json_of(Status{code, text})};
 }
 
+std::string_view query_of(const RequestHead& head, std::string_view path) {
+    return std::string_view(head.target).substr(std::min(head.target.size(), path.size() + 1));
+}
+
 Page page_for(const RequestHead& head, std::string_view path, const Method* method, const Gateway& gateway) {
     if (method != nullptr && head.method != "POST")
         return refusal(405, GrpcCode::unimplemented, "Method Not Allowed: send the request by POST");
     if (method != nullptr)
         return refusal(403, GrpcCode::permission_denied, "a web page may not call this server");
-    const std::string_view query =
-        std::string_view(head.target).substr(std::min(head.target.size(), path.size() + 1));
-    if (auto page = page_at(path, query, gateway)) return std::move(*page);
+    if (auto page = page_at(path, query_of(head, path), gateway)) return std::move(*page);
     return refusal(404, GrpcCode::not_found,
                    path.starts_with("/v2") ? "Not Found: only etcd's API v3 is served" : "Not Found");
 }
@@ -40,6 +42,8 @@ std::shared_ptr<Receiver> route(Gateway& gateway, RequestHead head, const Origin
     }
     if (head.is_grpc) {
         responder.end({GrpcCode::unimplemented, "unknown method " + std::string(path)});
+    } else if (auto check = begin_health_check(path, query_of(head, path), gateway, responder)) {
+        return check;
     } else {
         const Page page = page_for(head, path, method, gateway);
         responder.respond(page.status, page.content, page.body);

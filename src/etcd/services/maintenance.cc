@@ -51,10 +51,10 @@ void ask_own_node(Call& call, Client& client, Use use) {
 
 // Asks all members at once. One that does not answer soon has no alarms to tell.
 struct AlarmList {
-    static constexpr Duration patience = std::chrono::milliseconds{500};
-
     static void ask(const std::shared_ptr<AlarmList>& list, const std::vector<Member>& members) {
         Gateway& gateway = list->call.gateway();
+        const Duration patience =
+            std::max<Duration>(std::chrono::milliseconds{500}, gateway.options.election_timeout);
         list->unanswered = members.size();
         for (const Member& member : members) {
             const bool is_own =

@@ -8,8 +8,6 @@
 namespace kvbus::launcher {
 namespace {
 
-constexpr Duration handshake_timeout =
-    std::chrono::seconds{3};  // that of libzmq, which waits behind the tunnel
 constexpr Duration warning_interval = std::chrono::seconds{30};
 constexpr std::size_t topics_max = 256;
 constexpr std::string_view line_prefix = "kvbus ";
@@ -27,10 +25,10 @@ std::string tls_failure_of(const Stream& stream) {
 void Connector::carry_out(Descriptor from_node, const wire::TunnelRoute& route) {
     const std::string member =
         "the member at " + text_of(route.node).substr(std::string_view("tcp://").size());
-    Result<Descriptor> connected = connect_tcp(route.node);
+    Result<Descriptor> connected = connect_tcp(route.node, timeouts_.connect);
     if (!connected)
         return warn(member + " is down", member + " is unreachable: " + connected.error().message);
-    tune_for_peer(*connected);
+    tune_for_peer(*connected, timeouts_);
     Stream node{std::move(from_node)}, peer{std::move(*connected)};
     const etcd::TlsContext context = tls_ ? tls_->context(true) : nullptr;
     if (context) peer.tls.emplace(context, peer.socket.fd(), route.node.host);
@@ -41,7 +39,7 @@ void Connector::carry_out(Descriptor from_node, const wire::TunnelRoute& route) 
 }
 
 Result<void> Connector::greet(Stream& peer, std::string_view socket) {
-    const Instant deadline = monotonic_now() + handshake_timeout;
+    const Instant deadline = monotonic_now() + timeouts_.handshake;
     const bool is_sent = peer.write_all(std::string(line_prefix).append(socket).append("\n"), deadline);
     const std::optional<std::string> answer = is_sent ? peer.read_line(deadline) : std::nullopt;
     if (answer == consent) return {};
@@ -51,12 +49,15 @@ Result<void> Connector::greet(Stream& peer, std::string_view socket) {
                                               ? ""
                                               : "; that member's log says why it refuses this one")};
     if (answer) return Error{Code::io, "it is no kvbus-etcd; " + std::string(no_mixing)};
+    if (monotonic_now() >= deadline)
+        return Error{Code::timeout,
+                     "the handshake timed out; if that member is far away, raise election-timeout"};
     return Error{Code::io, tls_ ? "it has refused this member; see its log"
                                 : "it has stopped, or expects https; see its log"};
 }
 
 void Connector::carry_in(Descriptor from_peer, const std::function<void()>& on_settled) {
-    tune_for_peer(from_peer);
+    tune_for_peer(from_peer, timeouts_);
     const std::string address = remote_address_of(from_peer.fd());
     Stream peer{std::move(from_peer)};
     const etcd::TlsContext context = tls_ ? tls_->context(false) : nullptr;
@@ -68,14 +69,14 @@ void Connector::carry_in(Descriptor from_peer, const std::function<void()>& on_s
     if (!socket) return;
     Result<Descriptor> connected = connect_unix(sockets_.path_of(*socket));
     const std::string answer = std::string(connected ? consent : not_yet) + "\n";
-    if (!peer.write_all(answer, monotonic_now() + handshake_timeout) || !connected) return;
+    if (!peer.write_all(answer, monotonic_now() + timeouts_.handshake) || !connected) return;
     Stream node{std::move(*connected)};
     relay_while_trusted(node, peer, context, false);
 }
 
 // Nodes probe each other's ports by connecting and closing, so silence is no cause for a warning.
 Result<std::string_view> Connector::admit(Stream& peer, const std::string& address) {
-    const std::optional<std::string> line = peer.read_line(monotonic_now() + handshake_timeout);
+    const std::optional<std::string> line = peer.read_line(monotonic_now() + timeouts_.handshake);
     if (!line) return Error{Code::io, tls_failure_of(peer)};
     if (peer.tls && !tls_->fits_address(*peer.tls, address))
         return Error{Code::permission_denied,

@@ -25,8 +25,8 @@ namespace kvbus::launcher {
 class Connector {
   public:
     // `tls` is null for http.
-    Connector(wire::SocketDirectory sockets, std::shared_ptr<PeerTls> tls)
-        : sockets_(std::move(sockets)), tls_(std::move(tls)) {}
+    Connector(wire::SocketDirectory sockets, std::shared_ptr<PeerTls> tls, const LinkTimeouts& timeouts)
+        : sockets_(std::move(sockets)), tls_(std::move(tls)), timeouts_(timeouts) {}
 
     void carry_out(Descriptor from_node, const wire::TunnelRoute& route);
     // Calls `on_settled` once, while the socket is still open, when the handshake has succeeded or failed.
@@ -42,6 +42,7 @@ class Connector {
 
     wire::SocketDirectory sockets_;
     std::shared_ptr<PeerTls> tls_;
+    LinkTimeouts timeouts_;
     std::mutex mutex_;
     std::map<std::string, LogGate> gates_;  // by topic
 };

@@ -4,6 +4,7 @@
 #include <optional>
 #include <vector>
 
+#include "base/network/link_timeouts.h"
 #include "etcd/http/tls.h"
 #include "wire/tcp_url.h"
 
@@ -18,6 +19,7 @@ struct PeerTlsOptions {
 struct TunnelOptions {
     std::vector<wire::TcpUrl> listen;
     std::optional<PeerTlsOptions> tls;
+    LinkTimeouts timeouts{};  // those of the node, which waits behind the tunnel
 };
 
 }  // namespace kvbus::launcher

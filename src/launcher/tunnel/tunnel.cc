@@ -28,8 +28,9 @@ constexpr int tick_ms = 250;
 
 // What the threads of connections share with the acceptor, and may keep for longer.
 struct Shared {
-    Shared(const wire::SocketDirectory& sockets, const std::shared_ptr<PeerTls>& tls)
-        : connector(sockets, tls) {}
+    Shared(const wire::SocketDirectory& sockets, const std::shared_ptr<PeerTls>& tls,
+           const LinkTimeouts& timeouts)
+        : connector(sockets, tls, timeouts) {}
 
     void begin_handshake(int fd) {
         const std::lock_guard lock(mutex);
@@ -53,9 +54,10 @@ struct Shared {
 class Tunnel::Acceptor {
   public:
     Acceptor(wire::SocketDirectory sockets, std::shared_ptr<PeerTls> tls, std::vector<http::Listener> ports,
-             Descriptor requests)
+             Descriptor requests, const LinkTimeouts& timeouts)
         : sockets_(std::move(sockets)),
           tls_(std::move(tls)),
+          shared_(std::make_shared<Shared>(sockets_, tls_, timeouts)),
           ports_(std::move(ports)),
           requests_(std::move(requests)) {}
 
@@ -119,6 +121,9 @@ class Tunnel::Acceptor {
                 shared->connector.carry_in(std::move(socket), [&] { shared->end_handshake(fd); });
             });
             if (!has_thread) shared_->end_handshake(fd);
+        } else if (gate_.pass(monotonic_now())) {
+            log_warn("the peer port has " + std::to_string(connections_max) +
+                     " connections, and closes further ones; let only members reach it");
         }
     }
 
@@ -138,7 +143,7 @@ class Tunnel::Acceptor {
 
     wire::SocketDirectory sockets_;
     std::shared_ptr<PeerTls> tls_;
-    std::shared_ptr<Shared> shared_ = std::make_shared<Shared>(sockets_, tls_);  // once for each connection
+    std::shared_ptr<Shared> shared_;  // once for each connection
     std::vector<http::Listener> ports_;
     Descriptor requests_;
     std::deque<Route> routes_;
@@ -159,8 +164,8 @@ Result<std::unique_ptr<Tunnel>> Tunnel::open(const TunnelOptions& options,
     }
     Result<Descriptor> requests = bind_unix(sockets.path_of(wire::tunnel_socket), SOCK_DGRAM);
     if (!requests) return requests.error();
-    return std::unique_ptr<Tunnel>(new Tunnel(
-        std::make_unique<Acceptor>(sockets, std::move(*tls), std::move(ports), std::move(*requests))));
+    return std::unique_ptr<Tunnel>(new Tunnel(std::make_unique<Acceptor>(
+        sockets, std::move(*tls), std::move(ports), std::move(*requests), options.timeouts)));
 }
 
 Tunnel::Tunnel(std::unique_ptr<Acceptor> acceptor) : acceptor_(std::move(acceptor)) {}

@@ -11,8 +11,6 @@
 namespace kvbus::node {
 namespace {
 
-constexpr Duration change_interval = std::chrono::milliseconds{200};  // longer than most commits take
-
 std::string_view name_with(const std::vector<NamedKey>& nodes, std::string_view key) {
     const auto found = std::ranges::find(nodes, key, &NamedKey::key);
     return found == nodes.end() ? std::string_view{} : found->name;
@@ -129,7 +127,7 @@ std::optional<AuthChange> Gate::take_change(Instant now, const Members& members)
     if (now < next_change_) return std::nullopt;
     std::optional<AuthChange> change = change_due(members);
     if (!change) return change;
-    next_change_ = now + change_interval;
+    next_change_ = now + config_.resend_interval();  // longer than most commits take
     const std::vector<std::string>& present = auth().state().cluster_keys;
     if (change->kind != AuthChangeKind::found || present.empty()) return change;
     const std::string fingerprint = to_hex(secure_hash(present.back(), 16)).substr(0, 8);

@@ -30,7 +30,7 @@ void Resignation::turn(Instant now) {
 }
 
 void Resignation::begin_to_stop(Instant now) {
-    constexpr Duration wait_max = std::chrono::seconds{2};
+    const Duration wait_max = std::max<Duration>(std::chrono::seconds{2}, 4 * members_.round_trip());
     Succession succession(config_.raft.election_timeout_min);
     const bool waits = stop_at_ == never && replica_.leads() && hand_over(now, succession, "is to stop");
     stop_at_ = waits ? now + std::min(config_.raft.election_timeout_min, wait_max) : now;

@@ -9,9 +9,9 @@
 namespace kvbus::node {
 namespace {
 
-constexpr Duration interval = std::chrono::seconds{1};
+constexpr Duration interval_min = std::chrono::seconds{1};
 // Where hashes differ and some node is silent, a majority may show when it is back.
-constexpr Duration split_patience = std::chrono::seconds{5};
+constexpr int split_intervals = 5;
 constexpr std::uint64_t form = machine::Machine::replica_hash_form;
 
 }  // namespace
@@ -72,6 +72,11 @@ void Verifier::compare(Index index, std::uint64_t own, std::uint64_t agreed) {
 
 // --- the leader --------------------------------------------------------------------------------------------
 
+// A round replaces the one before, so the reports of distant members must have arrived by then.
+Duration Verifier::interval() const {
+    return std::max(interval_min, 3 * round_trip_);
+}
+
 void Verifier::turn(Instant now, std::span<const NodeId> voters, bool has_applied_own_term) {
     deadline_ = never;
     if (voters.size() < 2) return round_.reset();
@@ -88,7 +93,7 @@ void Verifier::turn(Instant now, std::span<const NodeId> voters, bool has_applie
 
 // Whoever has not told yet, or is not as the others: it may be built anew at any time.
 void Verifier::ask(Instant now, std::span<const NodeId> voters) {
-    due_ = now + interval;
+    due_ = now + interval();
     if (!round_) return;
     for (const NodeId node : voters) {
         if (!is_settled(node))
@@ -118,7 +123,7 @@ void Verifier::decide(Instant now, std::span<const NodeId> voters) {
     for (const auto& [hash, count] : nodes)
         if (2 * count > voters.size()) round_->agreed = hash;
     const bool all_told = round_->reports.size() + 1 >= voters.size();
-    if (!round_->agreed && (all_told || now - *round_->split_since >= split_patience))
+    if (!round_->agreed && (all_told || now - *round_->split_since >= split_intervals * interval()))
         round_->agreed = round_->own.hash;
     if (!round_->agreed) return;
     compare(round_->own.index, round_->own.hash, *round_->agreed);

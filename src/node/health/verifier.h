@@ -46,6 +46,7 @@ class Verifier {
     // A round begins only once the leader has applied an entry of its own term. Before that it may be behind
     // a restarted node, which has no earlier hash to give.
     void turn(Instant now, std::span<const NodeId> voters, bool has_applied_own_term = true);
+    void set_round_trip(Duration round_trip) { round_trip_ = round_trip; }
     [[nodiscard]] Instant deadline() const { return deadline_; }
 
     using Message = std::pair<NodeId, wire::PeerBody>;
@@ -75,6 +76,7 @@ class Verifier {
     void answer(NodeId from, const wire::StateCheck& check);
     void compare(Index index, std::uint64_t own, std::uint64_t agreed);
 
+    [[nodiscard]] Duration interval() const;
     void ask(Instant now, std::span<const NodeId> voters);
     void decide(Instant now, std::span<const NodeId> voters);
     [[nodiscard]] bool is_settled(NodeId node) const;
@@ -91,7 +93,8 @@ class Verifier {
     std::optional<std::pair<NodeId, wire::StateCheck>> waiting_;  // until the map is as far
 
     std::optional<Round> round_;  // while this node leads
-    Instant due_{};               // to ask again
+    Duration round_trip_{};
+    Instant due_{};  // to ask again
     Instant deadline_ = never;
     std::vector<Message> messages_;
 };

@@ -5,19 +5,18 @@
 #include "base/sometimes.h"
 
 namespace kvbus::node {
-namespace {
-
-constexpr Duration lease_time_patience = std::chrono::milliseconds{200};
-
-}  // namespace
 
 void LeaseTimes::ask_leader(Instant now, Waiting waiting) {
     if (!answers_.admit_request(waiting.asker, 0)) return;
     sometimes(Sometimes::lease_time_asked_of_leader);
-    if (replica_.role.leader && !replica_.leads())
-        peers_.send(replica_.role.leader, wire::LeaseTimeRequest{next_id_, waiting.request.lease});
-    waiting.asked = now;
+    send(now, next_id_, waiting);
     waiting_.emplace(next_id_++, std::move(waiting));
+}
+
+void LeaseTimes::send(Instant now, std::uint64_t id, Waiting& waiting) {
+    if (replica_.role.leader && !replica_.leads())
+        peers_.send(replica_.role.leader, wire::LeaseTimeRequest{id, waiting.request.lease});
+    waiting.asked = now;
 }
 
 std::optional<LeaseTimes::Waiting> LeaseTimes::take(const wire::LeaseTimeReply& reply) {
@@ -29,9 +28,16 @@ std::optional<LeaseTimes::Waiting> LeaseTimes::take(const wire::LeaseTimeReply& 
 
 std::vector<LeaseTimes::Waiting> LeaseTimes::take_overdue(Instant now) {
     std::vector<Waiting> overdue;
-    while (!waiting_.empty() && now - waiting_.begin()->second.asked >= lease_time_patience) {
-        overdue.push_back(std::move(waiting_.extract(waiting_.begin()).mapped()));
-        answers_.release(overdue.back().asker, 0);
+    for (auto next = waiting_.begin(); next != waiting_.end();) {
+        const auto current = next++;
+        Waiting& waiting = current->second;
+        const auto lease = replica_.machine.lease(waiting.request.lease, false);
+        if (now >= waiting.deadline || replica_.leads() || !lease || !lease->is_delegated) {
+            answers_.release(waiting.asker, 0);
+            overdue.push_back(std::move(waiting_.extract(current).mapped()));
+        } else if (now - waiting.asked >= config_.resend_interval()) {
+            send(now, current->first, waiting);
+        }
     }
     return overdue;
 }

@@ -19,7 +19,8 @@ class LeaseTimes {
   public:
     LeaseTimes(const Config& config, const Replica& replica, const DelegatedLeases& delegated, Peers& peers,
                Answers& answers)
-        : replica_(replica),
+        : config_(config),
+          replica_(replica),
           delegated_(delegated),
           peers_(peers),
           answers_(answers),
@@ -37,15 +38,19 @@ class LeaseTimes {
         return delegated_.time_left(now, lease);
     }
     void ask_leader(Instant now, Waiting waiting);
-    // The request that a reply is for; nothing if the reply is late.
+    // The request that a reply is for; nothing if that request has ended.
     [[nodiscard]] std::optional<Waiting> take(const wire::LeaseTimeReply& reply);
-    // The requests whose reply is overdue. They begin again, since the lease or the leader may have changed.
+    // Asks again where a reply is overdue. Returns the requests that are out of time, or that no other node
+    // has to answer any more.
     [[nodiscard]] std::vector<Waiting> take_overdue(Instant now);
     [[nodiscard]] bool empty() const { return waiting_.empty(); }
 
     void on_request(Instant now, NodeId from, const wire::LeaseTimeRequest& request);
 
   private:
+    void send(Instant now, std::uint64_t id, Waiting& waiting);
+
+    const Config& config_;
     const Replica& replica_;
     const DelegatedLeases& delegated_;
     Peers& peers_;

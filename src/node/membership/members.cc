@@ -72,6 +72,7 @@ void Members::changed(Instant now, const raft::Membership& membership) {
         if (member.peer_url.empty() || !is_news) member.peer_url = known->peer_url;
     }
     std::erase_if(guests_, [&](const Guest& guest) { return find(guest.node.id) != nullptr; });
+    std::erase_if(round_trips_, [&](const auto& each) { return find(each.first) == nullptr; });
     std::erase_if(readers_, [&](const auto& reader) { return find(reader.first) == nullptr; });
     for (Member& member : before) {
         if (member.id != self_.id && find(member.id) == nullptr) welcome(now, std::move(member));
@@ -96,6 +97,18 @@ void Members::greeted(Instant now, NodeId from, const wire::Greeting& greeting) 
                       .client_url = greeting.client_url,
                       .etcd_urls = greeting.etcd_urls});
     }
+}
+
+void Members::measured(NodeId node, Duration round_trip) {
+    auto& [earlier, later] = round_trips_.try_emplace(node, round_trip, round_trip).first->second;
+    earlier = std::exchange(later, round_trip);
+}
+
+Duration Members::round_trip() const {
+    Duration longest{};
+    for (const auto& [node, samples] : round_trips_)
+        longest = std::max(longest, std::min(samples.first, samples.second));
+    return longest;
 }
 
 std::vector<std::string> Members::expect_at(const std::vector<Member>& moved) {

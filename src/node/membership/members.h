@@ -33,6 +33,10 @@ class Members {
     // names a new address.
     // Returns the names that are no member's.
     std::vector<std::string> expect_at(const std::vector<Member>& moved);
+    // The round trip to the farthest member, by the greetings. One late reply does not raise it.
+    void measured(NodeId node, Duration round_trip);
+    [[nodiscard]] Duration round_trip() const;
+
     void lost(NodeId node) { readers_.erase(node); }  // it may come back as another release
 
     // The highest level that all members say they read; none while somebody has not said so lately.
@@ -86,6 +90,7 @@ class Members {
     };
 
     Member self_;
+    std::map<NodeId, std::pair<Duration, Duration>> round_trips_;  // the last two of each member
     machine::Level self_reads_;
     std::uint64_t own_state_bytes_max_ = 0;
     std::map<NodeId, Reader> readers_;  // the other members that have greeted

@@ -93,8 +93,11 @@ void Membership::note_health(Instant now, NodeId from, const wire::Greeting& gre
     if (link == nullptr) return;
     link->alarms = greeting.alarms;
     // A reply may be for an earlier process of this node, which had another clock.
-    if (!greeting.reply_wanted && greeting.stamp_us != 0 && greeting.stamp_us <= stamp_of(now))
-        record(link->round_trips, std::chrono::microseconds{stamp_of(now) - greeting.stamp_us});
+    if (greeting.reply_wanted || greeting.stamp_us == 0 || greeting.stamp_us > stamp_of(now)) return;
+    const std::chrono::microseconds round_trip{stamp_of(now) - greeting.stamp_us};
+    record(link->round_trips, round_trip);
+    // No cluster works with a longer one, so the member was stalled.
+    if (round_trip < config_.raft.election_timeout_min) members_.measured(from, round_trip);
 }
 
 void Membership::on_greeting(Instant now, NodeId from, const wire::Greeting& greeting) {

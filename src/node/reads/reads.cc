@@ -14,7 +14,6 @@
 namespace kvbus::node {
 namespace {
 
-constexpr Duration ask_again_after = std::chrono::milliseconds{200};
 constexpr std::uint64_t number_bytes_max = 9;       // of any integer in msgpack
 constexpr std::uint64_t scan_cost_per_turn = 4096;  // keys: one part of a large read
 constexpr std::uint64_t reads_per_removal = 4;      // of keys, in the same time
@@ -44,7 +43,8 @@ std::pair<std::string_view*, std::string_view*> views_of(Reads::Query& query) {
 
 Reads::Reads(const Config& config, Replica& replica, const Alarms& alarms, Snapshots& snapshots,
              Logins& logins, LeaseTimes& lease_times, Answers& answers, wire::NodeStatus& counters)
-    : replica_(replica),
+    : config_(config),
+      replica_(replica),
       alarms_(alarms),
       snapshots_(snapshots),
       logins_(logins),
@@ -134,31 +134,40 @@ void Reads::Group::restore_views() {
 }
 
 void Reads::submit(Instant now) {
-    if (!has_probed_ && replica_.role.leader) has_probed_ = gathering_.is_probe = true;
+    if (now >= next_probe_ && replica_.role.leader) {
+        gathering_.is_probe = true;
+        next_probe_ = never;
+        probe_overdue_at_ = now + config_.raft.election_timeout_max;
+    }
     if (!gathering_.empty()) {
         gathered_last_ = gathering_.reads.size();
         groups_.push_back(std::exchange(gathering_, {}));
     }
     for (Group& group : groups_) {
-        if (group.id != raft::ReadId{}) continue;
+        if (group.index || group.asked != never) continue;
         const auto id = replica_.core.read(now);
         if (!id.ok()) return;
-        group.id = *id;
+        if (!group.id || mutated(Mutant::late_read_grant_ignored)) group.id = *id;
         group.asked = now;
     }
 }
 
 void Reads::granted(const raft::ReadGrant& grant) {
-    const auto group = std::ranges::find(groups_, grant.id, &Group::id);
-    if (group == groups_.end()) return sometimes(Sometimes::grant_no_longer_wanted);
-    group->index = grant.index;
+    bool is_wanted = false;
+    for (Group& group : groups_) {
+        if (group.index) continue;
+        if (!group.id || group.id > grant.id) break;
+        group.index = grant.index;
+        is_wanted = true;
+    }
+    if (!is_wanted) sometimes(Sometimes::grant_no_longer_wanted);
 }
 
 void Reads::leader_changed() {
     for (auto& group : groups_) {
         if (group.index) continue;
         sometimes(Sometimes::reads_asked_again_after_leader_change);
-        group.id = {};
+        group.asked = never;
     }
 }
 
@@ -181,9 +190,9 @@ void Reads::expire(Instant now) {
     }
     const auto is_late = [&](const Pending& read) { return read.deadline <= now; };
     for (Group& group : groups_) {
-        if (!group.index && group.id != raft::ReadId{} && now - group.asked >= ask_again_after) {
+        if (!group.index && group.asked <= now - config_.resend_interval()) {
             sometimes(Sometimes::reads_asked_again_after_silence);
-            group.id = {};
+            group.asked = never;
         }
         if (std::ranges::none_of(group.reads, is_late)) continue;
         sometimes(Sometimes::read_expired);
@@ -259,7 +268,11 @@ void Reads::answer_ready_groups() {
 }
 
 void Reads::answer_group(Group& group) {
-    if (group.is_probe) has_caught_up_ = true;
+    if (group.is_probe) {
+        has_caught_up_ = true;
+        probe_overdue_at_ = never;
+        if (config_.read_probe_interval > Duration{}) next_probe_ = now_ + config_.read_probe_interval;
+    }
     group.restore_views();
     std::array<std::string_view, reads_per_prefetch> keys;
     for (std::span<Pending> rest = group.reads; !rest.empty();) {

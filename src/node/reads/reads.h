@@ -74,6 +74,8 @@ class Reads {
 
     // Whether the map has reached the commit index as of the first contact with a leader.
     [[nodiscard]] bool has_caught_up() const { return has_caught_up_; }
+    // Whether a linearizable read has waited for longer than an election takes.
+    [[nodiscard]] bool is_stalled() const { return now_ > probe_overdue_at_; }
     [[nodiscard]] bool any_pending() const {
         return !groups_.empty() || !gathering_.empty() || !backlog_.empty() || !lease_times_.empty();
     }
@@ -96,10 +98,10 @@ class Reads {
     struct Group {         // of reads that share one ReadIndex
         std::string keys;  // and range ends, back to back: no read allocates
         std::vector<Pending> reads;
-        raft::ReadId id;             // none: not asked, or to be asked again
+        raft::ReadId id;             // of the first request; its grant, or any later one, counts
         std::optional<Index> index;  // once granted
-        Instant asked;
-        bool is_probe = false;  // asked by the node itself, to learn whether it has caught up
+        Instant asked = never;       // last; never: to be asked at once
+        bool is_probe = false;       // asked by the node itself, to learn whether it has caught up
 
         void add(Pending&& read);
         void restore_views();
@@ -123,6 +125,7 @@ class Reads {
     void begin_watch(const Asker& asker, Instant deadline, const wire::WatchRequest& watch);
     void lose_changes(Revision first);
 
+    const Config& config_;
     Replica& replica_;
     const Alarms& alarms_;
     Snapshots& snapshots_;
@@ -138,7 +141,8 @@ class Reads {
     std::uint64_t scan_cost_ = 0;      // in this turn, in keys
     Instant now_{};                    // of this turn
     std::uint64_t auth_revision_ = 0;  // at which the requests that wait were last checked
-    bool has_probed_ = false;
+    Instant next_probe_ = at_once;     // never while one waits
+    Instant probe_overdue_at_ = never;
     bool has_caught_up_ = false;
     TimeLeft time_left_;
     RangeReads ranges_;

@@ -162,7 +162,8 @@ void Forwarding::leader_changed() {
     }
 }
 
-std::vector<Forwarding::Expired> Forwarding::expire(Instant now) {
+std::vector<Forwarding::Expired> Forwarding::expire(Instant now, Duration round_trip) {
+    const Duration first_wait = std::max(again_after, 4 * round_trip);  // a forwarded write takes two
     std::vector<Expired> expired;
     for (auto position = entries_.begin(); position != entries_.end();) {
         auto& [id, entry] = *position;
@@ -174,7 +175,7 @@ std::vector<Forwarding::Expired> Forwarding::expire(Instant now) {
             continue;
         }
         const auto shares = static_cast<int>(1 + entry.held.write.bytes / wire::limits::batch_bytes_max);
-        const auto patience = again_after * (shares << std::min(entry.repeats, doublings_max));
+        const auto patience = first_wait * (shares << std::min(entry.repeats, doublings_max));
         if (entry.stage != Stage::here && now - entry.since >= patience) {
             ++entry.repeats;
             queue_again(id, entry);

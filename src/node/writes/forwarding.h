@@ -63,7 +63,7 @@ class Forwarding {
     };
     // Takes out the writes whose deadline has passed, and sends again what waited long: the bus may lose a
     // frame.
-    [[nodiscard]] std::vector<Expired> expire(Instant now);
+    [[nodiscard]] std::vector<Expired> expire(Instant now, Duration round_trip = {});
 
     [[nodiscard]] bool empty() const { return entries_.empty(); }
 

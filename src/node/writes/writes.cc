@@ -370,7 +370,7 @@ void Writes::expire(Instant now) {
     for (const PendingWrite& write : proposals_.expire(now))
         answers_.fail(write, Code::outcome_unknown,
                       "no quorum confirmed the write in time; it may or may not be applied");
-    for (const auto& [write, reason] : forwarding_.expire(now)) {
+    for (const auto& [write, reason] : forwarding_.expire(now, members_.round_trip())) {
         const char* silence =
             write.may_be_applied ? "the leader did not answer in time" : "there is no leader";
         const std::string why = reason.empty() ? silence : "the leader says: " + reason;

@@ -1,0 +1,30 @@
+#include "etcd/monitoring/read_probe.h"
+
+#include <utility>
+
+#include "client/extensions.h"
+
+namespace kvbus::etcd {
+
+void ReadProbe::read(const std::shared_ptr<OnRead>& done) {
+    if (queued_.size() == queued_.capacity())
+        std::erase_if(queued_, [](const auto& check) { return check.expired(); });
+    queued_.push_back(done);
+    if (in_flight_.empty()) send();
+}
+
+// In a cluster with users, the gateway may read no key. Reading its own user takes the same path.
+void ReadProbe::send() {
+    in_flight_ = std::exchange(queued_, {});
+    const auto done = tasks_.on_loop([this](const auto& result) { finish(result.ok()); });
+    if (has_users_) return client::auth_async(client_, {.serializable = is_serializable_}, done);
+    client_.get_async("health", {.serializable = is_serializable_, .count_only = true}, done);
+}
+
+void ReadProbe::finish(bool has_succeeded) {
+    for (const std::weak_ptr<OnRead>& check : std::exchange(in_flight_, {}))
+        if (const auto done = check.lock()) (*done)(has_succeeded);
+    if (!queued_.empty()) send();
+}
+
+}  // namespace kvbus::etcd
