@@ -31,8 +31,7 @@ std::string_view reason_of(node::Health health) {
             return "CORRUPT: the node's state differs from the cluster's, and it serves nothing; see kvctl "
                    "alarm list";
         case node::Health::split:
-            return "SPLIT: the node began a cluster of its own, and another one takes it for a member; see "
-                   "kvctl alarm list";
+            return "SPLIT: another cluster takes the node for a member; see kvctl alarm list";
         case node::Health::no_space:
             return "NOSPACE: the node refuses writes, its disk is nearly full; see kvctl alarm list";
         case node::Health::memory:

@@ -106,6 +106,8 @@ enum class Mutant : std::uint8_t {
     forgetful_greeted_late,
     learners_not_connected,
     vote_without_the_data,
+    foundings_not_compared,
+    uncommitted_founding_counts,
 
     // Releases that run side by side.
     entry_above_the_level,

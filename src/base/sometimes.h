@@ -117,6 +117,7 @@ enum class Sometimes : std::uint8_t {
 
     // node/
     removed_member_dismissed,
+    frame_of_another_founding,
     learner_promoted_by_itself,
     malformed_client_frame,
     bad_peer_frame,

@@ -79,6 +79,7 @@ std::optional<Page> page_at(std::string_view path, std::string_view query, const
 }
 
 std::string_view etcd_name_of(const Alarm& alarm) {
+    if (alarm.type == "SPLIT") return "SPLIT";
     return alarm.type == "CORRUPT" ? "CORRUPT" : "NOSPACE";
 }
 

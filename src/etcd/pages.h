@@ -18,6 +18,7 @@ namespace kvbus::etcd {
 [[nodiscard]] std::optional<Page> page_at(std::string_view path, std::string_view query,
                                           const Gateway& gateway);
 
-[[nodiscard]] std::string_view etcd_name_of(const Alarm& alarm);  // NOSPACE or CORRUPT
+// NOSPACE, CORRUPT or SPLIT. etcd lacks the last, and its remedies for the other two would destroy data.
+[[nodiscard]] std::string_view etcd_name_of(const Alarm& alarm);
 
 }  // namespace kvbus::etcd

@@ -73,6 +73,7 @@ node::Config node_config(const Config& config, const wire::Identity& identity, c
     node.cluster = identity.cluster;
     node.self = identity.node;
     node.session = ClientId{random_seed()};
+    node.founding_id = random_seed() | 1;
     node.name = config.name;
     node.client_url = config.advertise_client;
     node.peer_url = config.advertise_peer;

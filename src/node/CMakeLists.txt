@@ -8,7 +8,7 @@ kvbus_library(node SIMULATED
           health/verifier.cc health/resignation.cc health/succession.cc
           history/revision_times.cc clients/clients.cc clients/traffic.cc
           membership/membership.cc membership/catch_up.cc membership/member_changes.cc membership/member_plan.cc
-          membership/members.cc membership/newcomer.cc membership/twins.cc
+          membership/members.cc membership/newcomer.cc membership/twins.cc membership/founding_guard.cc
           snapshots/snapshots.cc snapshots/holder.cc snapshots/receiver.cc snapshots/taker.cc membership/bootstrap.cc
           memory/budget.cc memory/governor.cc leases/delegated_leases.cc leases/lease_times.cc
   DEPENDS kvbus_base kvbus_raft kvbus_machine kvbus_wire)

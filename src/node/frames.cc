@@ -186,11 +186,13 @@ void Node::peer_frame(Instant now, std::string_view bytes, std::string_view key)
     auto frame = wire::decode_peer_frame(bytes);
     std::string_view flaw = frame.ok() ? flaw_of(frame->header, node.config) : frame.error().message;
     if (flaw.empty() && node.config.keys) flaw = node.flaw_of_key(frame->header.from, key);
+    if (flaw.empty()) flaw = node.check_founding(now, *frame);
     const auto* greeting = frame.ok() ? std::get_if<wire::Greeting>(&frame->body) : nullptr;
     if (frame.ok() && flaw.empty()) {
         if (greeting != nullptr && node.config.keys) node.gate.on_greeting(key, *greeting);
         if (wire::LinkStatus* link = node.peers.link_to(frame->header.from))
             link->received_bytes += bytes.size();
+        node.lost_entries.observe(*frame);
         return node.deliver(now, frame->header.from, frame->body);
     }
 
@@ -201,13 +203,22 @@ void Node::peer_frame(Instant now, std::string_view bytes, std::string_view key)
         node.health.on_foreign_greeting(now, frame->header.from, *greeting);
 }
 
+// Returns why the frame is dropped, or nothing.
+std::string_view Node::State::check_founding(Instant now, const wire::PeerFrame& frame) {
+    const FoundingGuard::Verdict verdict = founding.judge(frame);
+    if (verdict == FoundingGuard::Verdict::accept) return {};
+    if (verdict == FoundingGuard::Verdict::foreign) health.on_other_founding(now, frame);
+    return "its sender's log does not have this node's founding";
+}
+
 void Node::State::deliver(Instant now, NodeId from, wire::PeerBody& body) {
     health.heard(now, from);
     if (membership.dismiss(now, from, body)) return;
     const Overloaded to_its_part{
         [&](raft::Message& message) {
             if (snapshots.has_dropped_state() && !strip_commit(message)) return;
-            if (!newcomer.passes_over(now, from, message, replica.core.membership()))
+            if (!newcomer.passes_over(now, from, message, replica.core.membership()) &&
+                !lost_entries.must_ignore(message))
                 replica.core.step(now, from, message);
         },
         [&](wire::Greeting& greeting) {

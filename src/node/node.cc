@@ -70,16 +70,18 @@ void Node::State::turn(Instant now) {
     membership.turn(now);
     full_disk.turn(now);
     resignation.turn(now);
+    if (health.look_for_other_foundings(now)) on_standing_changed(now);
     health.look_for_strangers(now);
     if (!bootstrap.is_complete())
         bootstrap.turn(now, [&](Asker asker, Instant deadline, wire::Request& request) {
             serve(now, std::move(asker), deadline, request);
         });
 
+    founding.turn(now);
     member_changes.submit(now);
     for (const machine::UseToken& token : logins.take_uses(now))
         writes.record(now, token);
-    writes.submit(now);
+    if (may_submit_writes()) writes.submit(now);
     reads.submit(now);
     carry_out(now, replica.core.take());
     // A write that stores nothing and waits for nothing is durable already, and the core may then have more.
@@ -90,7 +92,7 @@ void Node::State::turn(Instant now) {
 
     writes.extend_clock(now);
     member_changes.answer(now);
-    health.log_outage(now, newcomer.has_nothing(), snapshots.is_fetching());
+    health.log_outage(now, newcomer.has_nothing(), lost_entries.is_old_copy(), snapshots.is_fetching());
     if (health.verify(now)) on_standing_changed(now);
     if (snapshots.needs_state_dropped()) drop_state(now);
     // Replies to writes do not wait for this turn's part of a sweep, a large read or the watches.
@@ -328,6 +330,7 @@ void Node::fetched(Instant now, const raft::LogFetch& fetch, std::vector<raft::E
 void Node::peer_lost(Instant now, NodeId peer) {
     state_->replica.core.peer_lost(now, peer);
     state_->membership.on_peer_lost(peer);
+    state_->health.on_peer_lost(peer);
 }
 void Node::published(Instant now, const wire::SnapshotManifest& manifest, raft::EntryId log_start) {
     state_->snapshots.published(now, manifest, log_start);
@@ -353,9 +356,9 @@ Instant Node::deadline() const {
     const State& node = *state_;
     return std::min({node.replica.core.deadline(), node.membership.members().deadline(),
                      node.member_changes.deadline(), node.health.deadline(), node.bootstrap.deadline(),
-                     node.next_long_work(), node.writes.deadline(), node.logins.deadline(),
-                     node.resignation.deadline(), node.next_expiry, node.memory.deadline(),
-                     node.withheld ? node.last_turn + disk_pause : never,
+                     node.next_long_work(), node.may_submit_writes() ? node.writes.deadline() : never,
+                     node.logins.deadline(), node.resignation.deadline(), node.next_expiry,
+                     node.memory.deadline(), node.withheld ? node.last_turn + disk_pause : never,
                      node.last_turn + standstill_max(node.config) / 2});
 }
 

@@ -6,8 +6,7 @@
 // proposes the open batch, takes the core's Ready once, and hands out what came of it. Batching falls out of
 // that; there are no timers for it.
 //
-// The work is done by nine parts, a folder each: auth, clients, membership, snapshots, health, leases, reads,
-// memory and writes (state.h).
+// The work is done by the parts in state.h, each in the folder of its subject.
 #pragma once
 
 #include <algorithm>
@@ -48,6 +47,9 @@ struct Config {
     ClusterId cluster;
     NodeId self;
     ClientId session;  // of this process, random: for writes that it forwards for clients that have none
+    // Random, for membership/founding_guard.h. With 0 the node knows no foundings, like a release before
+    // 0.19.
+    std::uint64_t founding_id = 0;
     std::string name;
     std::string client_url;     // advertised to clients
     std::string peer_url;       // advertised to other nodes

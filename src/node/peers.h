@@ -6,6 +6,7 @@
 #include <span>
 #include <utility>
 
+#include "node/membership/founding_guard.h"
 #include "node/node.h"
 #include "wire/peer_frames.h"
 
@@ -13,12 +14,14 @@ namespace kvbus::node {
 
 class Peers {
   public:
-    Peers(const Config& config, Transport& transport, wire::NodeStatus& counters)
-        : config_(config), transport_(transport), counters_(counters) {}
+    Peers(const Config& config, const FoundingGuard& founding, Transport& transport,
+          wire::NodeStatus& counters)
+        : config_(config), founding_(founding), transport_(transport), counters_(counters) {}
 
     void send(NodeId to, const wire::PeerBody& body, Lane lane = Lane::control) {
         ++counters_.peer_frames_out;
-        const wire::PeerHeader header{.cluster = config_.cluster, .from = config_.self, .to = to};
+        const wire::PeerHeader header{
+            .cluster = config_.cluster, .from = config_.self, .to = to, .log = founding_.identity()};
         std::string frame = wire::encode_peer_frame(header, body);
         if (wire::LinkStatus* link = link_to(to)) link->sent_bytes += frame.size();
         transport_.send(to, std::move(frame), lane);
@@ -41,6 +44,7 @@ class Peers {
 
   private:
     const Config& config_;
+    const FoundingGuard& founding_;
     Transport& transport_;
     wire::NodeStatus& counters_;
 };

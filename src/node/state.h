@@ -10,6 +10,7 @@
 #include "node/health/resignation.h"
 #include "node/history/revision_times.h"
 #include "node/membership/bootstrap.h"
+#include "node/membership/lost_entries.h"
 #include "node/membership/member_changes.h"
 #include "node/membership/newcomer.h"
 #include "node/memory/governor.h"
@@ -45,10 +46,12 @@ struct Node::State {
     void take(Instant now, Asker&& asker, wire::Request& request, std::string_view encoded);
     void serve(Instant now, Asker asker, Instant deadline, wire::Request& request);
     void refuse(Instant now, const Asker& asker, const Error& why);  // a bad request
+    [[nodiscard]] std::string_view check_founding(Instant now, const wire::PeerFrame& frame);
     void deliver(Instant now, NodeId from, wire::PeerBody& body);
 
     // node.cc
     void turn(Instant now);
+    [[nodiscard]] bool may_submit_writes() const { return !replica.leads() || founding.allows_proposals(); }
     void send_replies();
     [[nodiscard]] Instant next_long_work() const;
     void carry_out(Instant now, raft::Ready ready);
@@ -77,7 +80,8 @@ struct Node::State {
     RevisionTimes revision_times;
     Replica replica;
     Promises promises;
-    Peers peers{config, ports.transport, counters};
+    FoundingGuard founding{config, replica};
+    Peers peers{config, founding, ports.transport, counters};
     Answers answers{ports.replies, config.in_flight_requests_max, config.in_flight_bytes_max};
 
     Gate gate{config, replica};
@@ -88,6 +92,7 @@ struct Node::State {
     Membership membership{config, replica, gate, logins, alarms, peers, ports.transport, answers};
     MemberChanges member_changes{config, replica, membership, peers, answers, audit};
     Newcomer newcomer;
+    LostEntries lost_entries{replica.core, newcomer};
     Bootstrap bootstrap;
 
     FullDisk full_disk{config, replica, ports.disk, membership.members(), alarms};

@@ -39,6 +39,15 @@ bool serves_operations(std::uint64_t kind) {
     }
 }
 
+// Also writes the fields that a kind leaves out while they have their defaults, so that another can follow.
+template <class Output>
+struct AllFields : Visitor {
+    Output& output;
+
+    void operator()(const char* name, const auto&... value_and_rule) { output(name, value_and_rule...); }
+    [[nodiscard]] static bool rare(bool /*is_needed*/) { return true; }
+};
+
 template <class Source>
 Result<PeerFrame> read_peer_frame(Source source) {
     Reader<Source> reader("frame", std::move(source));
@@ -55,6 +64,7 @@ Result<PeerFrame> read_peer_frame(Source source) {
                                               ", this node speaks " + std::to_string(peer_version)};
         } else if (choose(std::get<raft::Message>(frame.body).body, kind) || choose(frame.body, kind)) {
             chosen_fields(io, frame.body);
+            if (io.rare(true)) io("log", frame.header.log.emplace());
         } else {
             refusal = {Code::unsupported, "peer frame: unknown kind " + std::to_string(kind)};
         }
@@ -75,7 +85,10 @@ std::string encode_peer_frame(const PeerHeader& header, const PeerBody& body) {
     std::string frame;
     append_large_array(frame, [&](auto& io) {
         head_fields(io, header, peer_version, kind);
-        chosen_fields(io, body);
+        if (!header.log) return chosen_fields(io, body);
+        AllFields<std::remove_reference_t<decltype(io)>> all{{}, io};
+        chosen_fields(all, body);
+        io("log", *header.log);
     });
     return frame;
 }

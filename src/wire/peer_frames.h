@@ -15,6 +15,7 @@
 #include "base/ids.h"
 #include "machine/command.h"
 #include "raft/message.h"
+#include "wire/founding/founding.h"
 #include "wire/members.h"
 #include "wire/snapshot.h"
 
@@ -25,6 +26,7 @@ struct PeerHeader {
     GroupId group;  // 0 today
     NodeId from;
     NodeId to;
+    std::optional<LogIdentity> log{};  // none: from a release before 0.19
 };
 
 // Who I am; sent when a node starts, and again from time to time.

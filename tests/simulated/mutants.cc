@@ -242,6 +242,12 @@ constexpr std::array mutants_in_order = std::to_array<MutantInfo>({
      "A learner gets its vote as soon as the leader hears it.",
      "A new member votes only when it has caught up. Thesis §4.2.1"},
 
+    {Mutant::foundings_not_compared, "foundings-not-compared",
+     "A node follows a leader whose cluster was founded again from the same settings.",
+     "Term and index identify an entry only within one founding."},
+    {Mutant::uncommitted_founding_counts, "uncommitted-founding-counts",
+     "A first leader that crashes before its founding is committed takes its own cluster for another.",
+     "A founding counts once it is committed."},
     {Mutant::entry_above_the_level, "entry-above-the-level",
      "A write that older releases cannot read comes into the log before the cluster's level allows it.",
      "Nothing new is written until all members can read it."},

@@ -106,6 +106,7 @@ constexpr std::array states_in_order = std::to_array<SometimesInfo>({
     {Sometimes::removal_marked, "removal-marked"},
 
     {Sometimes::removed_member_dismissed, "removed-member-dismissed"},
+    {Sometimes::frame_of_another_founding, "frame-of-another-founding"},
     {Sometimes::learner_promoted_by_itself, "learner-promoted-by-itself"},
     {Sometimes::malformed_client_frame, "malformed-client-frame"},
     {Sometimes::bad_peer_frame, "bad-peer-frame"},

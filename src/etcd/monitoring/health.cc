@@ -40,11 +40,13 @@ Check linearizable_read(const Condition& condition) {
 }
 
 std::vector<Check> readiness_checks(const Condition& condition) {
+    const bool is_split = std::ranges::count(condition.alarms, "SPLIT") > 0;
     return {{"data_corruption", std::ranges::count(condition.alarms, "CORRUPT") > 0 ? "ALARM CORRUPT" : ""},
             serializable_read(condition),
             linearizable_read(condition),
             {"non_learner", condition.is_learner ? "this member is a learner" : "",
              condition.is_ready_as_learner},
+            {"cluster", is_split ? "ALARM SPLIT; see the log of this member" : "", !is_split},
             {"migration", condition.is_migrating ? migrating : "", !condition.is_migrating}};
 }
 

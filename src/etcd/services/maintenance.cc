@@ -85,6 +85,7 @@ struct AlarmList {
         pb::AlarmsReply reply;
         for (const auto& [node, alarms] : by_node) {
             for (const Alarm& raised : alarms) {
+                if (etcd_name_of(raised) == "SPLIT") continue;  // it shows among the errors of the status
                 if (wanted != pb::Alarm::NONE && wanted != type_of(raised)) continue;
                 pb::Alarm& told = *reply.add_alarms();
                 told.set_memberid(node.value);

@@ -85,6 +85,7 @@ std::string Alarms::lack_of_space() const {
 }
 
 std::string Alarms::why_untrusted() const {
+    if (is_founded_twice_) return message(AlarmType::split);
     if (is_raised(AlarmType::corrupt)) return message(AlarmType::corrupt);
     return "node " + name_ + " is loading a snapshot; ask another node, or try again shortly";
 }

@@ -52,6 +52,9 @@ class Alarms {
     };
     void set_exhausted(std::optional<Exhaustion> exhaustion) { exhaustion_ = exhaustion; }
     void set_state_dropped(bool is_dropped) { is_state_dropped_ = is_dropped; }  // for a snapshot
+    // SPLIT is raised because a node of another founding runs.
+    void set_founded_twice(bool is_founded_twice) { is_founded_twice_ = is_founded_twice; }
+    [[nodiscard]] bool is_founded_twice() const { return is_founded_twice_; }
 
     // Why a change must not be proposed, if so: the first is for a leader, the second for any node.
     [[nodiscard]] std::optional<Error> refusal_by_disk(const machine::Change& change) const;
@@ -62,7 +65,9 @@ class Alarms {
 
     [[nodiscard]] bool is_raised(AlarmType type) const { return at(type).has_value(); }
     // Whether the node's state may be served.
-    [[nodiscard]] bool is_trusted() const { return !is_raised(AlarmType::corrupt) && !is_state_dropped_; }
+    [[nodiscard]] bool is_trusted() const {
+        return !is_raised(AlarmType::corrupt) && !is_state_dropped_ && !is_founded_twice_;
+    }
     [[nodiscard]] std::string why_untrusted() const;
     [[nodiscard]] const std::string& message(AlarmType type) const { return at(type)->message; }
     [[nodiscard]] std::vector<Alarm> list(Instant now) const;
@@ -92,6 +97,7 @@ class Alarms {
     std::uint64_t peer_memory_max_ = 0;
     std::optional<Exhaustion> exhaustion_;
     bool is_state_dropped_ = false;
+    bool is_founded_twice_ = false;
     bool takes_entries_ = true;
     std::array<std::optional<Raised>, 4> raised_;
 };

@@ -4,6 +4,7 @@
 #include <cstdio>
 
 #include "base/log.h"
+#include "node/membership/member_plan.h"
 
 namespace kvbus::node {
 namespace {
@@ -31,6 +32,28 @@ std::string_view advice_in_outage(bool disk_is_empty, bool is_under_kvbus_etcd) 
                "(RECOVERY.md, Replace a lost or damaged disk)";
     return "A majority of the members must run and hear each other. If several have new addresses, start "
            "each with --new-addresses (MEMBERS.md)";
+}
+
+std::string advice_for_old_copy(bool is_under_kvbus_etcd) {
+    return std::string(
+               "Its data directory lacks entries that it had acknowledged, so it is an older copy. Start it "
+               "with its newest directory. If that is lost, ") +
+           (is_under_kvbus_etcd
+                ? "run 'etcdctl member remove' and 'member add', move the copy aside, and start it with "
+                  "--initial-cluster-state existing"
+                : "remove the member and let it join anew (RECOVERY.md, Replace a lost or damaged disk)");
+}
+
+std::string describe_second_founding(const std::string& name, const std::string& others,
+                                     const machine::Machine& machine) {
+    return "the cluster was founded twice: node " + name + " (" + std::to_string(machine.key_count()) +
+           " keys at revision " + std::to_string(machine.revision().value) + ") has another history than " +
+           others +
+           ", and serves nothing while both run. Delete no data directory: each side holds writes that the "
+           "other lacks. "
+           "Stop the members whose history you do not want, usually those that started with an empty "
+           "directory, and check that their volumes are mounted (RECOVERY.md, A cluster that was founded "
+           "twice)";
 }
 
 std::string hex(std::uint64_t number) {
@@ -65,7 +88,8 @@ HealthMonitor::HealthMonitor(const Config& config, Replica& replica, Disk& disk,
 }
 
 Instant HealthMonitor::deadline() const {
-    return std::min({verifier_.deadline(), outage_.deadline(), strangers_.deadline()});
+    return std::min(
+        {verifier_.deadline(), outage_.deadline(), strangers_.deadline(), other_foundings_.deadline()});
 }
 
 // A node whose state is not good still votes and acknowledges, since its log is good. It neither serves nor
@@ -96,9 +120,38 @@ bool HealthMonitor::verify(Instant now) {
     return true;
 }
 
+// Removing a member is the operator's decision against that member's history.
+void HealthMonitor::on_other_founding(Instant now, const wire::PeerFrame& frame) {
+    const NodeId from = frame.header.from;
+    if (was_removed(replica_.core.applied_membership(), from)) return;
+    if (const Member* member = members_.find(from)) {
+        other_foundings_.greeted(now, from, {.name = member->name, .peer_url = member->peer_url});
+    } else if (const auto* greeting = std::get_if<wire::Greeting>(&frame.body)) {
+        other_foundings_.greeted(now, from, *greeting);
+    } else if (!other_foundings_.contains(from)) {
+        other_foundings_.greeted(now, from, {.name = "member " + hex(from.value)});
+    }
+}
+
+// A majority stops too: it is usually the side that lost its data, and every further write would be lost.
+bool HealthMonitor::look_for_other_foundings(Instant now) {
+    if (!other_foundings_.has_news(now)) return false;
+    const std::string others = other_foundings_.names();
+    if (others.empty()) {
+        alarms_.clear(AlarmType::split);
+    } else {
+        alarms_.raise(now, AlarmType::split,
+                      describe_second_founding(config_.name, others, replica_.machine));
+    }
+    alarms_.set_founded_twice(!others.empty());
+    replica_.core.abstain(now, !alarms_.is_trusted());
+    return true;
+}
+
 // A node that is alone in its cluster began it. Its settings may lack the members that wait for it in theirs.
 void HealthMonitor::look_for_strangers(Instant now) {
     if (!strangers_.has_news(now) && !alarms_.is_raised(AlarmType::split)) return;
+    if (alarms_.is_founded_twice()) return;
     const std::string others = strangers_.names();
     if (others.empty() || members_.list().size() != 1) return alarms_.clear(AlarmType::split);
     if (!alarms_.is_raised(AlarmType::split))
@@ -123,11 +176,14 @@ std::optional<Error> HealthMonitor::refusal_alone(Instant now) const {
         "member; try again"};
 }
 
-void HealthMonitor::log_outage(Instant now, bool disk_is_empty, bool fetches_snapshot) {
-    const bool gets_nothing = replica_.role.leader && !replica_.leads() && disk_is_empty;
+void HealthMonitor::log_outage(Instant now, bool disk_is_empty, bool is_old_copy, bool fetches_snapshot) {
+    const bool gets_nothing = replica_.role.leader && !replica_.leads() && (disk_is_empty || is_old_copy);
     if (!outage_.is_report_due(now, replica_.role.leader && !gets_nothing)) return;
     if (gets_nothing && fetches_snapshot) return;
-    const std::string advice(advice_in_outage(disk_is_empty, config_.is_behind_tunnel));
+    if (alarms_.is_founded_twice()) return log_warn(alarms_.message(AlarmType::split));
+    const std::string advice = is_old_copy
+                                   ? advice_for_old_copy(config_.is_behind_tunnel)
+                                   : std::string(advice_in_outage(disk_is_empty, config_.is_behind_tunnel));
     const std::string others = strangers_.names();
     const std::string calls = others.empty()
                                   ? ""

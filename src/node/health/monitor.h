@@ -22,17 +22,22 @@ class HealthMonitor {
     HealthMonitor(const Config& config, Replica& replica, Disk& disk, Peers& peers, const Members& members,
                   Alarms& alarms, const std::optional<std::string>& corrupt, Instant now);
 
-    void heard(Instant now, NodeId from) { outage_.heard(now, from); }
+    void heard(Instant now, NodeId from) {
+        outage_.heard(now, from);
+        other_foundings_.forget(from);
+    }
+    void on_peer_lost(NodeId peer) { other_foundings_.forget(peer); }
+    void on_other_founding(Instant now, const wire::PeerFrame& frame);
     [[nodiscard]] Instant last_heard(NodeId from) const { return outage_.last_heard(from); }
     void on_foreign_greeting(Instant now, NodeId from, const wire::Greeting& greeting) {
         strangers_.greeted(now, from, greeting);
     }
     [[nodiscard]] Verifier& verifier() { return verifier_; }  // for its inputs
 
-    // Once in each turn. verify() is true when the standing of the state has changed: see
-    // Alarms::is_trusted().
+    // Once in each turn. True means that the standing of the state has changed: see Alarms::is_trusted().
+    [[nodiscard]] bool look_for_other_foundings(Instant now);
     void look_for_strangers(Instant now);
-    void log_outage(Instant now, bool disk_is_empty, bool fetches_snapshot);
+    void log_outage(Instant now, bool disk_is_empty, bool is_old_copy, bool fetches_snapshot);
     [[nodiscard]] bool verify(Instant now);
     [[nodiscard]] Instant deadline() const;
 
@@ -51,6 +56,7 @@ class HealthMonitor {
     Verifier::Standing standing_ = verifier_.standing();  // as of verify(); CORRUPT is raised unless good
     Outage outage_;
     Strangers strangers_;
+    Strangers other_foundings_;  // nodes with this cluster's id and another history
     Instant started_;
     bool had_data_ = replica_.machine.revision() > Revision{1};  // at the start
     bool began_by_mistake_ = false;                              // its cluster, while SPLIT is raised

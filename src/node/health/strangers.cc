@@ -26,6 +26,15 @@ void Strangers::greeted(Instant now, NodeId from, const wire::Greeting& greeting
     }
 }
 
+void Strangers::forget(NodeId node) {
+    if (std::erase_if(heard_, [&](const Stranger& stranger) { return stranger.id == node; }) > 0)
+        has_news_ = true;
+}
+
+bool Strangers::contains(NodeId node) const {
+    return std::ranges::find(heard_, node, &Stranger::id) != heard_.end();
+}
+
 bool Strangers::has_news(Instant now) {
     if (now >= deadline_) {
         const auto gone = std::erase_if(

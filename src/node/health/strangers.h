@@ -16,6 +16,8 @@ namespace kvbus::node {
 class Strangers {
   public:
     void greeted(Instant now, NodeId from, const wire::Greeting& greeting);
+    void forget(NodeId node);
+    [[nodiscard]] bool contains(NodeId node) const;
 
     // To be asked in each turn: whether names() says something else than before.
     [[nodiscard]] bool has_news(Instant now);

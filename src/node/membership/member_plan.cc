@@ -84,6 +84,8 @@ class Draft {
         return membership_.voters.size() > voters;
     }
 
+    void add(const wire::Founding& founding) { directory_.push_back(wire::record_of(founding)); }
+
     // The directory remembers who was removed, the last ones at least, to tell them.
     [[nodiscard]] raft::Membership take() {
         const auto is_gone = [&](const MemberRecord& record) {
@@ -91,8 +93,9 @@ class Draft {
         };
         auto surplus = std::ranges::count_if(directory_, is_gone) -
                        static_cast<std::ptrdiff_t>(limits::removed_members_max);
-        std::erase_if(directory_,
-                      [&](const MemberRecord& record) { return is_gone(record) && surplus-- > 0; });
+        std::erase_if(directory_, [&](const MemberRecord& record) {
+            return is_gone(record) && !wire::is_founding(record) && surplus-- > 0;
+        });
         membership_.directory = wire::encode_directory(directory_);
         return std::move(membership_);
     }
@@ -256,6 +259,13 @@ std::optional<raft::Membership> with_new_addresses(const raft::Membership& membe
     raft::Membership wanted = membership;
     wanted.directory = wire::encode_directory(*directory);
     return wanted;
+}
+
+raft::Membership with_founding(const raft::Membership& membership, const wire::Founding& founding) {
+    const StandingOf not_needed;
+    Draft draft(membership, not_needed);
+    draft.add(founding);
+    return draft.take();
 }
 
 bool was_removed(const raft::Membership& membership, NodeId node) {

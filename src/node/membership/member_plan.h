@@ -9,6 +9,7 @@
 #include <kvbus/error.h>
 
 #include "raft/types.h"
+#include "wire/founding/founding.h"
 #include "wire/members.h"
 
 namespace kvbus::node {
@@ -37,6 +38,9 @@ using StandingOf = std::function<Standing(NodeId)>;
 // when two would be at one address.
 [[nodiscard]] std::optional<raft::Membership> with_new_addresses(const raft::Membership& membership,
                                                                  const std::vector<Member>& moved);
+
+[[nodiscard]] raft::Membership with_founding(const raft::Membership& membership,
+                                             const wire::Founding& founding);
 
 // Whether the node was a member, and is none any more.
 [[nodiscard]] bool was_removed(const raft::Membership& membership, NodeId node);

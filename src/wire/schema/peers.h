@@ -18,6 +18,13 @@ void head_fields(auto& io, Of<PeerHeader> auto& header, auto& version, auto& kin
     io("kind", kind);
 }
 
+// Behind the fields of every kind, where older releases skip it. A new field of any kind has to follow it.
+void fields(auto& io, Of<LogIdentity> auto& log) {
+    io("founding_id", log.founding.id);
+    io("founding_index", log.founding.index);
+    io("commit", log.commit);
+}
+
 // --- Raft --------------------------------------------------------------------------------------------------
 
 template <>

@@ -1,0 +1,47 @@
+// Notices that this node lacks committed entries which it may have acknowledged: its data directory is empty,
+// or an old copy. Until it has them again, it helps no node without them to become the leader, itself
+// included. Owned by the loop thread.
+#pragma once
+
+#include <algorithm>
+
+#include "node/membership/newcomer.h"
+#include "raft/core.h"
+#include "wire/peer_frames.h"
+
+namespace kvbus::node {
+
+class LostEntries {
+  public:
+    LostEntries(const raft::Core& core, const Newcomer& newcomer) : core_(core), newcomer_(newcomer) {}
+
+    // The commit index of a heartbeat never exceeds what its receiver has acknowledged.
+    void observe(const wire::PeerFrame& frame) {
+        if (!frame.header.log) return;
+        const auto* message = std::get_if<raft::Message>(&frame.body);
+        const auto* heartbeat = message != nullptr ? std::get_if<raft::Heartbeat>(&message->body) : nullptr;
+        if (newcomer_.has_nothing()) {
+            committed_elsewhere_ = std::max(committed_elsewhere_, frame.header.log->commit);
+        } else if (heartbeat != nullptr) {
+            acknowledged_ = std::max(acknowledged_, heartbeat->commit);
+        }
+    }
+
+    [[nodiscard]] bool is_old_copy() const { return core_.last() < acknowledged_; }
+
+    [[nodiscard]] bool must_ignore(const raft::Message& message) const {
+        const Index committed = newcomer_.has_nothing() ? committed_elsewhere_ : acknowledged_;
+        if (core_.last() >= committed) return false;
+        if (const auto* request = std::get_if<raft::VoteRequest>(&message.body))
+            return request->last.index < committed;
+        return std::holds_alternative<raft::VoteReply>(message.body);
+    }
+
+  private:
+    const raft::Core& core_;
+    const Newcomer& newcomer_;
+    Index committed_elsewhere_;
+    Index acknowledged_;
+};
+
+}  // namespace kvbus::node
