@@ -64,6 +64,10 @@ Result<wire::Timeline> timeline(Client& client, const std::string& endpoint) {
     return Client::Impl::of(client).ask<wire::Timeline>(wire::TimelineRequest{}, {endpoint, timeout});
 }
 
+void compact_async(Client& client, const machine::Compact& compact, Client::OnDone done) {
+    Client::Impl::of(client).submit(machine::without_session(compact), std::move(done));
+}
+
 Result<Done> migrate(Client& client, machine::MigrationStep step) {
     return Client::Impl::of(client).ask<Done>(machine::without_session(
         machine::Migrate{std::make_shared<const machine::MigrationStep>(std::move(step))}));

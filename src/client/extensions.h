@@ -39,6 +39,7 @@ void status_async(Client& client, const std::string& endpoint, Duration timeout,
 
 [[nodiscard]] Result<wire::Timeline> timeline(Client& client, const std::string& endpoint);
 
+void compact_async(Client& client, const machine::Compact& compact, Client::OnDone done);
 [[nodiscard]] Result<Done> migrate(Client& client, machine::MigrationStep step);
 
 [[nodiscard]] Result<AuthResult> auth(Client& client, const wire::AuthRequest& request);

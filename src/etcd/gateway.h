@@ -69,9 +69,8 @@ struct Gateway {
     LogGate quota_gate{std::chrono::minutes{1}};
     std::size_t refused_bytes = 0;  // of that write; 0: none, or the alarm was disarmed
     std::vector<std::weak_ptr<Call>> lasting_calls;
-    std::list<Call*> timed_calls;   // with a deadline
-    Revision told;                  // the highest in any reply; no later read may be older
-    Revision compacted_on_request;  // the highest that a client of this kvetcd has asked for
+    std::list<Call*> timed_calls;  // with a deadline
+    Revision told;                 // the highest in any reply; no later read may be older
     bool is_stopping = false;
     Tasks tasks;
     Client client;               // with the gateway's own key, which has no rights

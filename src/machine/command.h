@@ -145,8 +145,9 @@ struct Campaign {
 // Forgets what was overwritten or removed up to this revision, this one included: it can still be read, what
 // was before it cannot.
 struct Compact {
-    static constexpr Level level = level_first;
     Revision revision;
+    // Succeeds also if the revision is compacted already, unless a request has compacted it.
+    bool accepts_automatic = false;
 };
 
 // Changes users, roles or keys. The node that a client asks fills in user and host, for the audit log of all
@@ -175,7 +176,7 @@ struct Migrate {
         std::make_shared<const MigrationStep>();  // too large for a Change
 };
 
-// Each names the level that a cluster needs for it. That of a Put or a Txn depends on its content:
+// Each names the level that a cluster needs for it. That of a Put, a Txn or a Compact depends on its content:
 // level_of().
 using Change = std::variant<Put, Delete, Append, Increment, Txn, LeaseGrant, LeaseRevoke, LeaseKeepAlive,
                             Compact, Campaign, ChangeAuth, UseToken, LeaseCheckpoint, Migrate>;

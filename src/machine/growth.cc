@@ -107,6 +107,10 @@ Level level_of(const Change& change) {
     return std::visit(Overloaded{[](const Put& put) { return extent_of(put).level(); },
                                  [](const Txn& txn) { return extent_of(txn).level(); },
                                  [](const ChangeAuth& command) { return level_of_users(*command.change); },
+                                 [](const Compact& compact) {
+                                     return compact.accepts_automatic ? level_requested_compaction
+                                                                      : level_first;
+                                 },
                                  []<class Other>(const Other&) { return Other::level; }},
                       change);
 }

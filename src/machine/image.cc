@@ -22,7 +22,8 @@ ImageHeader Machine::begin_image(ImageSink& sink) {
             .marks = bounds.marks(),
             .key_count = key_count(),
             .state_hash = state_hash(),
-            .level = level()};
+            .level = level(),
+            .automatically_compacted = state_->automatically_compacted()};
 }
 
 bool Machine::continue_image(std::size_t parts) {

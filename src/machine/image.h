@@ -30,6 +30,7 @@ struct ImageHeader {
     std::uint64_t key_count = 0;                          // live ones; this and the hash to check the rest by
     std::uint64_t state_hash = 0;
     Level level = level_first;
+    std::uint64_t automatically_compacted = 0;  // revisions from the last requested compaction to `compacted`
     friend bool operator==(const ImageHeader&, const ImageHeader&) = default;
 };
 

@@ -228,6 +228,8 @@ Result<Machine> ImageBuilder::finish_foreign() {
     state.to.history_bounds.restore(header.marks);
     state.to.sessions.sort();
     state.machine.raise_level(header.level);
+    state.to.requested_compaction.value =
+        header.compacted.value - std::min(header.compacted.value, header.automatically_compacted);
     return std::move(state.machine);
 }
 

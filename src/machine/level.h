@@ -25,7 +25,8 @@ constexpr Level level_memory_limits{10};     // MemoryLimits; history is release
 constexpr Level level_delegated_leases{11};  // LeaseCheckpoint; the leader renews leases in memory
 constexpr Level level_local_callers{12};     // local_root and local_gateway as Command::by
 constexpr Level level_migration{13};         // Migrate; bcrypt hashes
-constexpr Level level_newest = level_migration;
+constexpr Level level_requested_compaction{14};  // Compact::accepts_automatic
+constexpr Level level_newest = level_requested_compaction;
 
 // Below level_large_commands.
 constexpr std::size_t early_value_bytes_max = 1 << 20;

@@ -114,6 +114,11 @@ Outcome Machine::State::write(const LeaseCheckpoint& checkpoint) {
     return {Code::ok, contents.revision, 0};
 }
 
+std::uint64_t Machine::State::automatically_compacted() const {
+    if (contents.level < level_requested_compaction) return 0;
+    return contents.keys.compacted().value - requested_compaction.value;
+}
+
 // etcd's clients may begin a watch at the very revision that they have compacted.
 void Machine::State::update_retention() {
     const bool is_latest = compacted_on_request && compacted_on_request == contents.keys.compacted();
@@ -123,8 +128,12 @@ void Machine::State::update_retention() {
 
 template <>
 Outcome Machine::State::write(const Compact& compact) {
-    if (compact.revision <= contents.keys.compacted()) return refuse(Code::compacted);
+    const Revision compacted = contents.keys.compacted();
+    if (compact.revision <= (compact.accepts_automatic ? requested_compaction : compacted))
+        return refuse(Code::compacted);
     if (compact.revision > contents.revision) return refuse(Code::future_revision);
+    requested_compaction = compact.revision;
+    if (compact.revision <= compacted) return {Code::ok, contents.revision, 0};
     contents.keys.compact(compact.revision);
     compacted_on_request = compact.revision;
     update_retention();
@@ -153,6 +162,7 @@ Outcome Machine::State::write(const Migrate& command) {
     if (const Result<void> fits = check(contents, migration, *command.step); !fits)
         return refuse(fits.error().code);
     machine::apply(contents, migration, *command.step);
+    requested_compaction = contents.keys.compacted();
     return {Code::ok, contents.revision, 0};
 }
 
@@ -229,6 +239,7 @@ void Machine::limit_history(const HistoryLimits& limits) {
 }
 
 void Machine::raise_level(Level level) {
+    if (state_->contents.level < level_requested_compaction) state_->requested_compaction = compacted();
     state_->contents.level = std::max(state_->contents.level, level);
     if (state_->contents.level >= level_many_sessions)
         state_->sessions.allow(state_->limits.sessions_max_later);
@@ -435,7 +446,7 @@ std::uint64_t Machine::replica_hash() const {
     std::uint64_t hash = mix(state_hash(), compacted().value, static_cast<std::uint64_t>(time().count()),
                              session_count(), state_->sessions.hash());
     if (level() > level_first) hash ^= level().value * 0x9e3779b97f4a7c15;
-    return hash + tokens().hash();
+    return hash + tokens().hash() + state_->automatically_compacted();
 }
 
 }  // namespace kvbus::machine

@@ -26,6 +26,7 @@ struct Machine::State {
     [[nodiscard]] Code check_removal(const Delete& remove) const;
 
     void update_retention();
+    [[nodiscard]] std::uint64_t automatically_compacted() const;  // see ImageHeader
 
     struct Sizes {
         std::uint64_t keys, history_bytes, memory_bytes;
@@ -63,6 +64,7 @@ struct Machine::State {
     Sessions sessions;
     HistoryBounds history_bounds;
     MemoryLimits memory_limits;
+    Revision requested_compaction;  // the highest; the same on all nodes from level_requested_compaction on
     // Local to this node.
     EventPosition needed_by_watches = EventPosition::none();
     Revision compacted_on_request;

@@ -10,6 +10,7 @@ void skip_revisions(ImageHeader& header, std::uint64_t count) {
     header.revision = Revision{header.revision.value + count};
     header.state_hash += hash_of_revision(header.revision);
     header.compacted = header.revision;
+    header.automatically_compacted = 0;
     header.marks.clear();  // which are of revisions that are not compacted
 }
 

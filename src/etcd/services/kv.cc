@@ -170,15 +170,11 @@ void txn(Call& call, pb::Txn& request) {
 
 void compact(Call& call, pb::AtRevision& request) {
     if (request.revision() <= 0) return call.finish(errors::compacted);
-    const Revision wanted = revision_of(request.revision());
-    call.client().compact_async(wanted, call.on_result([&call, wanted](const Result<Done>& done) {
-        Gateway& gateway = call.gateway();
-        // Near the quota a node compacts by itself, which must not fail etcd's procedure for NOSPACE.
-        const bool was_automatic = !done && done.error().code == Code::compacted && gateway.options.sockets &&
-                                   wanted > gateway.compacted_on_request;
-        if (!done && !was_automatic) return call.fail(done.error());
-        gateway.compacted_on_request = std::max(gateway.compacted_on_request, wanted);
-        call.answer(reply_at<pb::Done>(done ? done->revision : Revision{}));
+    // Near the quota a node compacts by itself, which must not fail etcd's procedure for NOSPACE.
+    const machine::Compact command{.revision = revision_of(request.revision()),
+                                   .accepts_automatic = call.gateway().options.sockets.has_value()};
+    client::compact_async(call.client(), command, call.answer_with([](const Done& done) {
+        return reply_at<pb::Done>(done.revision);
     }));
 }
 

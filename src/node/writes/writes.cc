@@ -30,6 +30,10 @@ void Writes::serve(Instant now, Asker asker, Instant deadline, machine::Command&
     machine::Change& change = command.operation;
     if (auto* grant = std::get_if<machine::LeaseGrant>(&change); grant && !grant->lease)
         grant->lease = draw_lease(now);
+    // Below its level the option is ignored, as it is by the nodes of older releases.
+    if (auto* compact = std::get_if<machine::Compact>(&change);
+        compact && replica_.machine.level() < machine::level_requested_compaction)
+        compact->accepts_automatic = false;
     if (std::holds_alternative<machine::LeaseKeepAlive>(change) &&
         renew_in_memory(now, asker, deadline, command))
         return;

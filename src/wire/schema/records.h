@@ -146,7 +146,10 @@ void manifest_fields(auto& io, Of<SnapshotManifest> auto& manifest, std::uint64_
     io("bytes", manifest.bytes);
     io("hash", manifest.hash);
     membership_field(io, manifest.meta.membership);
-    if (version >= manifest_version_with_level) io("level", manifest.header.level);
+    if (version < manifest_version_with_level) return;
+    io("level", manifest.header.level);
+    if (io.rare(manifest.header.automatically_compacted != 0))
+        io("automatically_compacted", manifest.header.automatically_compacted);
 }
 
 void backup_fields(auto& io, Of<BackupHead> auto& head, auto& encoded_manifest) {

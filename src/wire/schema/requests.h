@@ -158,6 +158,7 @@ template <>
 inline constexpr AnsweredBy<void> kind_of<machine::Compact>{RequestType::compact, "compact"};
 void fields(auto& io, Of<machine::Compact> auto& compact) {
     io("revision", compact.revision, NotZero{"be at least 1"});
+    if (io.rare(compact.accepts_automatic)) io("accepts_automatic", compact.accepts_automatic);
 }
 
 template <>
