@@ -60,7 +60,7 @@ int run(const Options& options, const TlsContext& tls, FileWatch tls_files) {
     sigset_t handled;
     sigemptyset(&handled);
     for (const int signal : {SIGTERM, SIGINT, SIGHUP})
-        sigaddset(&handled, signal);
+        if (!is_ignored_sigterm(signal)) sigaddset(&handled, signal);
     pthread_sigmask(SIG_BLOCK, &handled, nullptr);
     bound_idle_heap();
     raise_open_files_limit();

@@ -9,13 +9,20 @@
 
 namespace kvbus {
 
+// kvbus-etcd starts its children with SIGTERM ignored, and stops them by SIGINT in the right order, because
+// systemd sends SIGTERM to all processes of a unit at once.
+[[nodiscard]] inline bool is_ignored_sigterm(int number) {
+    struct sigaction action {};
+    return number == SIGTERM && sigaction(number, nullptr, &action) == 0 && action.sa_handler == SIG_IGN;
+}
+
 class Signals {
   public:
     Signals(std::initializer_list<int> numbers) {
         sigset_t handled;
         sigemptyset(&handled);
         for (const int number : numbers)
-            sigaddset(&handled, number);
+            if (!is_ignored_sigterm(number)) sigaddset(&handled, number);
         sigprocmask(SIG_BLOCK, &handled, nullptr);
         fd_ = signalfd(-1, &handled, SFD_NONBLOCK | SFD_CLOEXEC);
     }
@@ -40,6 +47,7 @@ class ExitOnSignal {
     ExitOnSignal() {
         sigemptyset(&ending_);
         for (const int number : {SIGTERM, SIGINT}) {
+            if (is_ignored_sigterm(number)) continue;
             sigaddset(&ending_, number);
             std::signal(number, [](int) { _exit(0); });
         }

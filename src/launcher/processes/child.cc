@@ -47,6 +47,7 @@ std::vector<std::string> environment_for(const ChildOptions& options) {
 [[noreturn]] void become(char* const* command, char* const* environment, pid_t parent, bool is_quiet) {
     if (prctl(PR_SET_PDEATHSIG, SIGKILL) != 0 || getppid() != parent) _exit(exit_not_executed);
     setpgid(0, 0);
+    signal(SIGTERM, SIG_IGN);  // see process/signals.h
     sigset_t none;
     sigemptyset(&none);
     sigprocmask(SIG_SETMASK, &none, nullptr);

@@ -102,9 +102,9 @@ void Supervisor::reap() {
         if (pid != node_.child.pid && pid != gateway_.child.pid) continue;
         Part& part = pid == node_.child.pid ? node_ : gateway_;
         part.is_running = false;
-        // A program that has only just started has no handler for SIGTERM yet.
+        // A program that has only just started has no handler for SIGINT yet.
         const bool has_obeyed =
-            part.is_told_to_stop && (status == 0 || (WIFSIGNALED(status) && WTERMSIG(status) == SIGTERM));
+            part.is_told_to_stop && (status == 0 || (WIFSIGNALED(status) && WTERMSIG(status) == SIGINT));
         const bool was_removed = &part == &node_ && status == W_EXITCODE(exit_removed, 0);
         if (!has_obeyed && !was_removed && failure_ == 0) {
             log_error(part.child.name + " " + ending_of(status) + ", so this member stops");
@@ -119,7 +119,7 @@ void Supervisor::stop_next() {
     if (!part.is_running) return;
     // Without its node, kvetcd can finish no call, and clients should move on at once.
     if (&part == &gateway_ && !node_.is_running && failure_ != 0) kill(part.child.pid, SIGKILL);
-    if (!std::exchange(part.is_told_to_stop, true)) kill(part.child.pid, SIGTERM);
+    if (!std::exchange(part.is_told_to_stop, true)) kill(part.child.pid, SIGINT);
 }
 
 void Supervisor::take_notifications() {
