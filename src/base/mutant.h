@@ -88,6 +88,8 @@ enum class Mutant : std::uint8_t {
     watch_skips_compacted_events,
     compaction_overtakes_watches,
     campaign_ignores_the_line,
+    late_removal_undoes_newer_claim,
+    withdrawal_removes_holder,
 
     // Snapshots.
     sessions_missing_from_snapshot,

@@ -2,12 +2,13 @@
 kvbus_library(client_core SIMULATED
   SOURCES call_table.cc cluster_check.cc endpoints.cc failure.cc lease_keeper.cc scan_size.cc sequence_window.cc
           session.cc session_holds.cc session_members.cc session_probe.cc session_retry.cc stored_operation.cc watch_place.cc
+          operations.cc locks/claim.cc
   DEPENDS kvbus_wire)
 
 kvbus_library(client
   SOURCES backup.cc callbacks.cc client.cc client_impl.cc client_options.cc conditional_put.cc connection.cc election.cc
           endpoint_url.cc fork_detector.cc keep_alive.cc key_files.cc lock.cc lock_monitor.cc lock_state.cc loop.cc loop_gate.cc
-          operations.cc part_file.cc password.cc scan.cc watch_impl.cc watcher.cc
+          part_file.cc password.cc scan.cc watch_impl.cc watcher.cc
           recipes/cache.cc recipes/transaction.cc testing/node_process.cc testing/test_node.cc
   DEPENDS kvbus_client_core
   PRIVATE_DEPENDS kvbus_zmq)

@@ -64,6 +64,16 @@ Result<wire::Timeline> timeline(Client& client, const std::string& endpoint) {
     return Client::Impl::of(client).ask<wire::Timeline>(wire::TimelineRequest{}, {endpoint, timeout});
 }
 
+void txn_async(Client& client, const Txn& txn, Duration timeout, Client::OnTxn done) {
+    Client::Impl::of(client).submit(machine::without_session(txn_of(txn)), std::move(done),
+                                    {.timeout = timeout});
+}
+
+void wait_async(Client& client, const Claim& claim, Duration timeout, Client::OnCampaign done) {
+    Client::Impl::of(client).submit(machine::without_session(claim.wait()), std::move(done),
+                                    {.timeout = timeout});
+}
+
 void compact_async(Client& client, const machine::Compact& compact, Client::OnDone done) {
     Client::Impl::of(client).submit(machine::without_session(compact), std::move(done));
 }

@@ -12,6 +12,7 @@
 
 #include "base/time.h"
 #include "client/identity.h"
+#include "client/locks/claim.h"
 #include "client/password_proof.h"
 #include "client/watch_place.h"
 #include "wire/client_frames.h"
@@ -39,6 +40,8 @@ void status_async(Client& client, const std::string& endpoint, Duration timeout,
 
 [[nodiscard]] Result<wire::Timeline> timeline(Client& client, const std::string& endpoint);
 
+void txn_async(Client& client, const Txn& txn, Duration timeout, Client::OnTxn done);
+void wait_async(Client& client, const Claim& claim, Duration timeout, Client::OnCampaign done);
 void compact_async(Client& client, const machine::Compact& compact, Client::OnDone done);
 [[nodiscard]] Result<Done> migrate(Client& client, machine::MigrationStep step);
 

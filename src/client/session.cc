@@ -221,7 +221,8 @@ Session::Patience Session::patience_of(Instant now, const Call& call) const {
 void Session::append_request(Instant now, EndpointId endpoint, Slot slot) {
     Call& call = calls_[slot];
     const Patience patience = patience_of(now, call);
-    const wire::WriteSession session{options_.client, call.sequence, sequences_.first_unanswered()};
+    wire::WriteSession session;
+    if (call.sequence) session = {options_.client, call.sequence, sequences_.first_unanswered()};
     const std::uint64_t id = calls_.next_id(slot);
     call.operation.append_to(frame_, id, node_timeout_ms(patience.hold), session);
     ++frame_requests_;

@@ -13,6 +13,8 @@ Result<void> StoredOperation::store(const Operation& operation) {
         return wire::too_large("request", bytes(), wire::limits::request_bytes_max);
     may_be_held_ = resumes_watch_ = false;
     is_local_read_ = type() == wire::RequestType::range;
+    only_waits_ =
+        is_campaign() && std::get<machine::Campaign>(std::get<machine::Command>(operation).operation).token;
     if (type() == wire::RequestType::txn) {
         is_local_read_ =
             machine::only_reads(std::get<machine::Txn>(std::get<machine::Command>(operation).operation));

@@ -22,7 +22,8 @@ class StoredOperation : private wire::EncodedRequest {
 
     using EncodedRequest::append_to;
     using EncodedRequest::bytes;
-    using EncodedRequest::is_write;
+    // A wait for a lock takes no sequence: it would hold up the session's window for as long as it lasts.
+    [[nodiscard]] bool is_write() const { return EncodedRequest::is_write() && !only_waits_; }
     [[nodiscard]] bool is_watch() const { return type() == wire::RequestType::watch; }
     [[nodiscard]] bool may_be_held() const { return may_be_held_; }
     [[nodiscard]] bool resumes_watch() const { return resumes_watch_; }
@@ -48,6 +49,7 @@ class StoredOperation : private wire::EncodedRequest {
     bool may_be_held_ = false;
     bool resumes_watch_ = false;
     bool is_local_read_ = false;
+    bool only_waits_ = false;
 };
 
 }  // namespace kvbus::client

@@ -140,6 +140,8 @@ struct Campaign {
     std::string_view name;
     std::string_view value;
     LeaseId lease;
+    // Of a request that only waits until the key with this create revision is first. It stays out of the log.
+    Revision token{};
 };
 
 // Forgets what was overwritten or removed up to this revision, this one included: it can still be read, what

@@ -198,6 +198,12 @@ constexpr std::array mutants_in_order = std::to_array<MutantInfo>({
      "A candidate is told that it is first although another one came before it.",
      "Only the first in a lock's queue holds the lock."},
 
+    {Mutant::late_removal_undoes_newer_claim, "late-removal-undoes-newer-claim",
+     "The clean-up of a call that timed out removes the key with which its repeat holds the lock.",
+     "A removal applies only if no call has claimed the key since."},
+    {Mutant::withdrawal_removes_holder, "withdrawal-removes-holder",
+     "A call that is given up removes the key with which an earlier call holds the lock.",
+     "Only the call that created a key may withdraw it once it is first."},
     {Mutant::sessions_missing_from_snapshot, "sessions-missing-from-snapshot",
      "A snapshot does not hold the sessions.",
      "A snapshot holds the sessions, so that a retry is still known. Thesis §6.3"},

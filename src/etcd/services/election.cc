@@ -2,6 +2,7 @@
 #include <chrono>
 #include <utility>
 
+#include "client/extensions.h"
 #include "etcd/services/services.h"
 #include "etcd/services/translation.h"
 #include "machine/line.h"
@@ -12,6 +13,13 @@ namespace {
 constexpr std::chrono::seconds default_lease{60};
 constexpr std::chrono::seconds campaign_round{30};
 
+// Else the client would come to hold a lock of which it knows nothing. The lease ends what this misses.
+void withdraw(Call& call, const client::Claim& claim) {
+    constexpr std::chrono::minutes timeout{
+        1};  // the longest: a withdrawal is safe however late it is applied
+    if (claim.is_made()) client::txn_async(call.client(), claim.withdrawal(), timeout, [](const auto&) {});
+}
+
 // Waits to be the first of a queue, for as long as the client does.
 class Candidate final : public Handler {
   public:
@@ -19,69 +27,112 @@ class Candidate final : public Handler {
 
     void request(Message& message) override {
         request_ = std::move(static_cast<pb::Campaign&>(message));
-        if (request_.lease() != 0) return is_lock_ ? campaign() : update_value();
+        if (request_.lease() != 0) return begin();
         call_.client().grant_lease_async(default_lease, {},
                                          call_.on_result([this](Result<LeaseResult>& granted) {
                                              if (!granted) return call_.fail(granted.error());
                                              request_.set_lease(signed_of(granted->lease));
-                                             campaign();
+                                             begin();
                                          }));
     }
 
     // Not when the server stops: the client then asks another one, for the same place.
-    void abandoned() override { give_up_place(); }
+    void abandoned() override {
+        if (claim_) withdraw(call_, *claim_);
+    }
 
   private:
     // A second campaign with the same lease keeps its place, and takes the new value.
-    void update_value() {
-        const std::string key = machine::place_in_line(request_.name(), lease_id_of(request_.lease()));
-        const Txn txn{.compares = {value_of(key, Relation::not_equal, request_.value())},
-                      .success = {{TxnPut{key, request_.value(), {.ignore_lease = true}}}}};
-        call_.client().txn_async(txn, call_.on_result([this](Result<TxnResult>& updated) {
-            updated ? campaign() : call_.fail(updated.error());
-        }));
+    void begin() {
+        std::optional<std::string> value;
+        if (!is_lock_) value = std::move(*request_.mutable_value());
+        claim_ =
+            std::make_shared<client::Claim>(request_.name(), lease_id_of(request_.lease()), std::move(value));
+        if (const Result<void> valid = claim_->validate(); !valid) return call_.fail(valid.error());
+        claim_key();
     }
 
-    void campaign() {
-        call_.client().campaign_async(request_.name(), lease_id_of(request_.lease()), request_.value(),
-                                      campaign_round,
-                                      call_.on_result([this](Result<Candidacy>& first) { answered(first); }));
+    // The result is needed even if the call has ended meanwhile, and this handler with it.
+    void claim_key() {
+        auto done = [this, call = call_.shared_from_this(), claim = claim_](const Result<TxnResult>& result) {
+            if (result) claim->note(*result);
+            if (call->is_open()) return attempted(result);
+            if (!call->gateway().is_stopping) withdraw(*call, *claim);
+        };
+        client::txn_async(call_.client(), claim_->attempt(), campaign_round,
+                          call_.gateway().tasks.on_loop(std::move(done)));
     }
 
-    void answered(const Result<Candidacy>& first) {
-        has_waited_ = has_waited_ || (!first && first.error().code == Code::not_first);
-        if (!first && first.error().code == Code::not_first) return campaign();
-        if (!first) {
-            // A campaign that was refused may be the repeat of one that holds the lock.
-            if (has_waited_ || first.error().code == Code::outcome_unknown) give_up_place();
-            return call_.fail(first.error());
-        }
+    void attempted(const Result<TxnResult>& result) {
+        if (!result) return fail(result.error());
+        call_.gateway().cluster.note(result->header);
+        if (!claim_->is_made()) return claim_key();
+        wait();
+    }
+
+    void wait() {
+        client::wait_async(call_.client(), *claim_, campaign_round,
+                           call_.on_result([this](const Result<Candidacy>& first) {
+                               if (first) return confirm();
+                               if (first.error().code == Code::not_first) return wait();
+                               fail(first.error());
+                           }));
+    }
+
+    void confirm() {
+        call_.client().txn_async(
+            claim_->confirmation(), call_.on_result([this](const Result<TxnResult>& read) {
+                if (!read) return fail(read.error());
+                if (!read->succeeded)
+                    return fail({Code::place_lost, "the key " + claim_->key() + " is gone"});
+                answer(read->revision);
+            }));
+    }
+
+    void answer(Revision revision) {
         if (is_lock_) {
-            auto reply = reply_at<pb::LockReply>(first->header.revision);
-            reply.set_key(first->key);
+            auto reply = reply_at<pb::LockReply>(revision);
+            reply.set_key(claim_->key());
             return call_.answer(reply);
         }
-        auto reply = reply_at<pb::CampaignReply>(first->header.revision);
+        auto reply = reply_at<pb::CampaignReply>(revision);
         pb::LeaderKey& leader = *reply.mutable_leader();
         leader.set_name(request_.name());
-        leader.set_key(first->key);
-        leader.set_rev(signed_of(first->token));
+        leader.set_key(claim_->key());
+        leader.set_rev(signed_of(claim_->token()));
         leader.set_lease(request_.lease());
         call_.answer(reply);
     }
 
-    // Else the client would come to hold a lock of which it knows nothing. The lease ends what this misses.
-    void give_up_place() {
-        if (request_.lease() == 0) return;
-        call_.client().remove_async(machine::place_in_line(request_.name(), lease_id_of(request_.lease())),
-                                    {}, [](const auto&) {});
+    void fail(const Error& error) {
+        withdraw(call_, *claim_);
+        call_.fail(error);
     }
 
     Call& call_;
     bool is_lock_;
-    bool has_waited_ = false;
     pb::Campaign request_;
+    std::shared_ptr<client::Claim> claim_;
 };
+
+// Removes the key as a read finds it during the call, so that a late removal spares the claim of a later
+// call. Without a token, the key may have any create revision.
+void release(Call& call, const std::string& key, std::optional<Revision> token) {
+    call.client().get_async(
+        key, {.keys_only = true}, call.on_result([&call, key, token](const Result<GetResult>& read) {
+            if (!read) return call.fail(read.error());
+            if (read->kvs.empty() || (token && read->kvs.front().create_revision != *token))
+                return call.answer(reply_at<pb::Done>(read->header.revision));
+            const KeyValue& found = read->kvs.front();
+            auto done = [&call, key, created = found.create_revision](const Result<TxnResult>& removal) {
+                if (!removal) return call.fail(removal.error());
+                if (!removal->succeeded) return release(call, key, created);
+                call.answer(reply_at<pb::Done>(removal->revision));
+            };
+            call.client().txn_async(client::release_of(key, found.mod_revision),
+                                    call.on_result(std::move(done)));
+        }));
+}
 
 Txn while_leading(const pb::LeaderKey& leader, TxnOperation operation) {
     return {.compares = {create_revision_of(leader.key(), Relation::equal,
@@ -101,9 +152,7 @@ std::unique_ptr<Handler> open_campaign(Call& call) {
 
 void unlock(Call& call, pb::Delete& request) {
     if (request.key().empty()) return call.finish(errors::no_key);
-    call.client().remove_async(request.key(), {}, call.answer_with([](const RemoveResult& removed) {
-        return reply_at<pb::Done>(removed.revision);
-    }));
+    release(call, request.key(), std::nullopt);
 }
 
 void proclaim(Call& call, pb::Proclaim& request) {
@@ -121,9 +170,7 @@ void proclaim(Call& call, pb::Proclaim& request) {
 void resign(Call& call, pb::Proclaim& request) {
     if (!request.has_leader()) return call.finish(errors::no_leader_key);
     if (request.leader().key().empty()) return call.finish(errors::no_key);
-    call.client().txn_async(
-        while_leading(request.leader(), {TxnRemove{request.leader().key()}}),
-        call.answer_with([](const TxnResult& result) { return reply_at<pb::Done>(result.revision); }));
+    release(call, request.leader().key(), Revision{static_cast<std::uint64_t>(request.leader().rev())});
 }
 
 void election_leader(Call& call, pb::Campaign& request) {

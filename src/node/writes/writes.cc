@@ -8,6 +8,7 @@
 #include "base/mutant.h"
 #include "base/random.h"
 #include "base/sometimes.h"
+#include "machine/line.h"
 #include "node/apply.h"
 #include "raft/membership.h"
 
@@ -22,6 +23,11 @@ constexpr Duration unrecorded_max = std::chrono::minutes{5};  // of cluster time
 void suspend_all_pacing(Instant now, raft::Core& core) {
     for (const NodeId member : raft::members_of(core.membership()))
         core.suspend_pacing(now, member);
+}
+
+machine::Outcome outcome_of_wait(const machine::Campaign& wait) {
+    const machine::CampaignAnswer place{machine::place_in_line(wait.name, wait.lease), wait.token};
+    return {Code::ok, wait.token, 0, std::make_shared<const machine::Answer>(machine::Answer{place})};
 }
 
 }  // namespace
@@ -48,6 +54,8 @@ void Writes::serve(Instant now, Asker asker, Instant deadline, machine::Command&
     if (std::holds_alternative<machine::Campaign>(change) && !reads_.lock_queues().has_room())
         return answers_.overloaded(
             asker, "the node has too many candidates waiting; try again later, or another node");
+    if (const auto* campaign = std::get_if<machine::Campaign>(&change); campaign && campaign->token)
+        return reads_.lock_queues().add(std::move(asker), deadline, outcome_of_wait(*campaign));
     if (const auto refusal = refusal_by_level(now, asker, change)) return answers_.error(asker, *refusal);
     if (const auto refusal = full_disk_.refusal_of_write(now, change)) return answers_.error(asker, *refusal);
     if ((answers_.is_throttling() || proposals_.backlog_bytes() > config_.in_flight_bytes_max) &&

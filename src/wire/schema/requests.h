@@ -168,6 +168,7 @@ void fields(auto& io, Of<machine::Campaign> auto& campaign) {
     io("name", campaign.name, Size{.bytes_max = limits::name_of_line_bytes_max, .may_be_empty = false});
     io("value", campaign.value, short_value_size);
     io("lease", campaign.lease, names_a_lease);
+    if (io.rare(campaign.token.value != 0)) io("token", campaign.token);
 }
 
 template <>
