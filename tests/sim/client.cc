@@ -87,9 +87,9 @@ void SimulatedClient::write_once(std::string key, Duration timeout) {
     call(workload_.put(std::move(key)), timeout);
 }
 
-void SimulatedClient::call_once(const client::Operation& operation, Duration timeout, NodeId only) {
-    const auto nothing = [](const wire::Reply&) {};
-    call(operation, timeout, nothing, only);
+void SimulatedClient::call_once(const client::Operation& operation, Duration timeout, NodeId only,
+                                Candidate::Then then) {
+    call(operation, timeout, std::move(then), only);
 }
 
 void SimulatedClient::call(const client::Operation& operation, Duration timeout, Candidate::Then then,

@@ -32,7 +32,9 @@ class SimulatedClient {
     // A write in the end, to see whether the cluster takes one.
     void write_once(std::string key, Duration timeout);
     // A call that no other follows. With a node, exactly that one is asked, once.
-    void call_once(const client::Operation& operation, Duration timeout, NodeId only);
+    void call_once(
+        const client::Operation& operation, Duration timeout, NodeId only,
+        Candidate::Then then = [](const wire::Reply&) {});
     [[nodiscard]] bool is_idle() const { return calls_.empty(); }
     [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }
     [[nodiscard]] ClientConnections& connections() { return connections_; }

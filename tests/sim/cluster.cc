@@ -112,6 +112,7 @@ bool carries_chunk(std::string_view frame) {
 void Cluster::carry(NodeId from, NodeId to, std::string frame, node::Lane lane) {
     note(Noted::sent, from.value * 8 + to.value, frame);
     if (lane == node::Lane::bulk && on_chunk_ && carries_chunk(frame)) on_chunk_(from, to);
+    if (on_frame_) on_frame_(from, to, frame);
     const std::optional<Verb> trap = traps_.spring(from, to, frame);
     const PeerMessage message{.from = from, .to = to, .frame = frame, .is_held = trap == Verb::hold};
     deliver(message, lane, trap == Verb::hold || trap == Verb::lose);

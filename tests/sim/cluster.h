@@ -43,6 +43,10 @@ class Cluster {
     using OnChunk = std::function<void(NodeId holder, NodeId receiver)>;
     void watch_transfers(OnChunk on_chunk) { on_chunk_ = std::move(on_chunk); }
 
+    // Gets a copy of each frame between nodes.
+    using OnFrame = std::function<void(NodeId from, NodeId to, const std::string& frame)>;
+    void tap_frames(OnFrame on_frame) { on_frame_ = std::move(on_frame); }
+
     // Gets the frames that nodes send to this address.
     static constexpr std::string_view users_address = "users";
     void listen_for_users(std::function<void(std::string frame)> heard) {
@@ -103,6 +107,7 @@ class Cluster {
     std::vector<std::unique_ptr<SimulatedClient>> clients_;
     std::vector<std::unique_ptr<SimulatedWatcher>> watchers_;
     OnChunk on_chunk_;
+    OnFrame on_frame_;
     std::function<void(std::string)> on_users_reply_;
     std::uint64_t messages_ = 0;
     std::uint64_t crashes_ = 0;

@@ -30,18 +30,30 @@ struct FaultRange {
     std::uint64_t lasts_ms_min, lasts_ms_max;
 };
 constexpr FaultRange fault_ranges[] = {
-    {FaultKind::crash, 200, 15'000, 5, 8'000},          {FaultKind::crash_all, 5'000, 30'000, 5, 2'000},
-    {FaultKind::crash_lead, 200, 15'000, 5, 8'000},     {FaultKind::pause, 300, 20'000, 10, 6'000},
-    {FaultKind::isolate, 300, 20'000, 20, 8'000},       {FaultKind::split, 300, 20'000, 20, 8'000},
-    {FaultKind::bridge, 2'000, 20'000, 50, 8'000},      {FaultKind::clog, 500, 10'000, 10, 5'000},
-    {FaultKind::slow_disk, 1'000, 20'000, 100, 8'000},  {FaultKind::sync_error, 3'000, 30'000, 5, 5'000},
-    {FaultKind::full_disk, 3'000, 30'000, 100, 5'000},  {FaultKind::rot, 10'000, 60'000, 0, 0},
-    {FaultKind::drop_client, 500, 10'000, 0, 0},        {FaultKind::strand, 300, 10'000, 20, 4'000},
-    {FaultKind::comeback, 1'000, 15'000, 100, 8'000},   {FaultKind::leave_behind, 500, 10'000, 1'000, 20'000},
-    {FaultKind::crash_holder, 1'000, 10'000, 5, 8'000}, {FaultKind::crash_receiver, 1'000, 10'000, 5, 8'000},
-    {FaultKind::change_members, 200, 8'000, 0, 0},      {FaultKind::lose_member, 1'000, 20'000, 0, 0},
-    {FaultKind::stall_client, 500, 10'000, 20, 8'000},  {FaultKind::fill_up, 1'000, 20'000, 200, 10'000},
+    {FaultKind::crash, 200, 15'000, 5, 8'000},
+    {FaultKind::crash_all, 5'000, 30'000, 5, 2'000},
+    {FaultKind::crash_lead, 200, 15'000, 5, 8'000},
+    {FaultKind::pause, 300, 20'000, 10, 6'000},
+    {FaultKind::isolate, 300, 20'000, 20, 8'000},
+    {FaultKind::split, 300, 20'000, 20, 8'000},
+    {FaultKind::bridge, 2'000, 20'000, 50, 8'000},
+    {FaultKind::clog, 500, 10'000, 10, 5'000},
+    {FaultKind::slow_disk, 1'000, 20'000, 100, 8'000},
+    {FaultKind::sync_error, 3'000, 30'000, 5, 5'000},
+    {FaultKind::full_disk, 3'000, 30'000, 100, 5'000},
+    {FaultKind::rot, 10'000, 60'000, 0, 0},
+    {FaultKind::drop_client, 500, 10'000, 0, 0},
+    {FaultKind::strand, 300, 10'000, 20, 4'000},
+    {FaultKind::comeback, 1'000, 15'000, 100, 8'000},
+    {FaultKind::leave_behind, 500, 10'000, 1'000, 20'000},
+    {FaultKind::crash_holder, 1'000, 10'000, 5, 8'000},
+    {FaultKind::crash_receiver, 1'000, 10'000, 5, 8'000},
+    {FaultKind::change_members, 200, 8'000, 0, 0},
+    {FaultKind::lose_member, 1'000, 20'000, 0, 0},
+    {FaultKind::stall_client, 500, 10'000, 20, 8'000},
+    {FaultKind::fill_up, 1'000, 20'000, 200, 10'000},
     {FaultKind::pause_all, 8'000, 60'000, 100, 6'000},
+    {FaultKind::second_founding, 20'000, 120'000, 200, 4'000},
 };
 static_assert(std::size(fault_ranges) == fault_kinds);
 
@@ -215,6 +227,22 @@ void draw_standstills(Random dice, Plan& plan) {
     std::ranges::stable_sort(plan.faults, {}, &Fault::at);
 }
 
+// Round trips of up to a second, with the timing that an operator would choose for them, or somewhat less.
+void draw_distance(Random dice, Plan& plan) {
+    if (dice.chance(0.85) || plan.session_idle_us != Plan{}.session_idle_us) return;
+    plan.distance_us = magnitude(dice, 50'000, 500'000);
+    plan.heartbeat_us = plan.distance_us * dice.between(1, 2);
+    plan.election_us = 10 * plan.heartbeat_us;
+    plan.stall_us = 3 * plan.heartbeat_us;
+    plan.leader_timeout_us = 0;
+    plan.request_timeout_us += plan.election_us;
+    plan.call_timeout_us += plan.election_us;
+    // With the tiny windows of other plans, catching up would take hours.
+    for (std::uint64_t* bytes :
+         {&plan.append_bytes_max, &plan.follower_window_bytes, &plan.snapshot_chunk_bytes})
+        *bytes = std::max<std::uint64_t>(*bytes, 65'536);
+}
+
 }  // namespace
 
 void fit_changes_to_spares(Plan& plan) {
@@ -249,6 +277,10 @@ Plan draw_plan(std::uint64_t seed) {
     draw_spares(Random{dice.next()}, plan);
     if (dice.chance(0.5)) plan.upgrade_us = dice.below(plan.duration_us);
     if (dice.chance(0.5)) plan.keys_per_part = dice.between(1, 3);
+    draw_distance(Random{dice.next()}, plan);
+    plan.foundings = dice.chance(0.8) ? 1 : 0;
+    plan.campaigns_after_restart = dice.chance(0.8) ? 1 : 0;
+    if (plan.candidates > 0 && dice.chance(0.5)) plan.claimants = dice.between(1, 3);
     return plan;
 }
 

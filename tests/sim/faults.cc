@@ -82,6 +82,8 @@ void Faults::inflict(const Fault& fault) {
             return fill_up(dice, until);
         case FaultKind::pause_all:
             return cluster_.pause_all(until);
+        case FaultKind::second_founding:
+            return second_founding_.begin(dice, fault.lasts);
     }
 }
 

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "sim/cluster.h"
+#include "sim/founding/second_founding.h"
 #include "sim/plan.h"
 
 namespace kvbus::sim {
@@ -46,6 +47,7 @@ class Faults {
     };
     std::vector<Ambush> ambushes_;
     Cluster& cluster_;
+    SecondFounding second_founding_{cluster_};
 };
 
 }  // namespace kvbus::sim

@@ -132,6 +132,24 @@ void wait_for_write(Cluster& cluster, std::string_view what, const std::string& 
     });
 }
 
+// At each voter that runs, since followers and the leader take different paths.
+void wait_for_reads(Cluster& cluster) {
+    SimulatedClient& asker = *cluster.clients().back();
+    for (const auto& replica : cluster.replicas()) {
+        const std::uint64_t before = asker.acknowledged();
+        wait_for(cluster, "linearizable read at node " + std::to_string(replica->id().value),
+                 patience_of(cluster.plan()), [&] {
+                     if (!asker.is_idle()) return false;
+                     if (asker.acknowledged() > before || !replica->is_up() ||
+                         !raft::is_voter(cluster.checker().members(), replica->id()))
+                         return true;
+                     asker.call_once(wire::RangeRequest{{.key = "probe"}},
+                                     microseconds{2 * cluster.plan().election_us}, replica->id());
+                     return false;
+                 });
+    }
+}
+
 void serve_with_a_quorum(Cluster& cluster, bool may_change) {
     leave_a_quorum_alone(cluster, may_change);
     // Heartbeats of a dead leader that are under way still count for those who get them.
@@ -140,6 +158,7 @@ void serve_with_a_quorum(Cluster& cluster, bool may_change) {
         cluster, "leader", late + ten_elections(cluster.plan()), [&] { return is_led(cluster); },
         Patience::fixed);
     wait_for_write(cluster, "write that was acknowledged by a quorum", "probe");
+    if (cluster.plan().distance_us > 0) wait_for_reads(cluster);
     for (const auto& replica : cluster.replicas()) {
         replica->repair();
         replica->start();

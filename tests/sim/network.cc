@@ -49,6 +49,7 @@ Network::Network(const Plan& plan)
       replays_(plan.replays),
       client_us_(plan.delay_us),
       bulk_us_(plan.bulk_us),
+      distance_(microseconds{plan.distance_us}),
       reorder_(plan.reorder != 0),
       links_(nodes_ * nodes_) {
     // Some are good in one direction only.
@@ -67,7 +68,7 @@ const std::vector<Instant>& Network::send(Instant now, NodeId from, NodeId to, n
     arrivals_.clear();
     Link& link = this->link(from, to);
     if (now < link.cut_until || happens(link.loss)) return arrivals_;
-    Instant arrival = std::max(now, link.clogged_until) + delay(link.mean_us);
+    Instant arrival = std::max(now, link.clogged_until) + distance_ + delay(link.mean_us);
     if (lane == node::Lane::bulk && bulk_us_ > 0) arrival += delay(bulk_us_);
     Instant& last_arrival = link.last_arrival[lane == node::Lane::bulk ? 1 : 0];
     if (!reorder_) arrival = std::max(arrival, last_arrival);

@@ -55,6 +55,7 @@ class Network {
     std::uint64_t duplicates_, replays_;  // chances in millionths
     std::uint64_t client_us_;
     std::uint64_t bulk_us_;  // the mean of what comes on top of it
+    Duration distance_;
     bool reorder_;
     std::vector<Link> links_;
     std::vector<Instant> arrivals_;

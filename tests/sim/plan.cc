@@ -19,7 +19,7 @@ constexpr std::array<std::string_view, fault_kinds> fault_names{
     "crash",          "crash_all",   "crash_lead",   "pause",        "isolate",      "split",
     "bridge",         "clog",        "slow_disk",    "sync_error",   "full_disk",    "rot",
     "drop_client",    "strand",      "comeback",     "leave_behind", "crash_holder", "crash_receiver",
-    "change_members", "lose_member", "stall_client", "fill_up",      "pause_all"};
+    "change_members", "lose_member", "stall_client", "fill_up",      "pause_all",    "second_founding"};
 
 // The fields of a plan by their names in its text, for both directions.
 template <class P, class Visitor>
@@ -34,6 +34,8 @@ void visit_fields(P& plan, Visitor&& visit) {
     visit("stall_us", plan.stall_us);
     visit("leader_timeout_us", plan.leader_timeout_us);
     visit("pacing_us", plan.pacing_us);
+    visit("foundings", plan.foundings);
+    visit("campaigns_after_restart", plan.campaigns_after_restart);
     visit("log_window_bytes", plan.log_window_bytes);
     visit("append_bytes_max", plan.append_bytes_max);
     visit("follower_window_bytes", plan.follower_window_bytes);
@@ -46,6 +48,7 @@ void visit_fields(P& plan, Visitor&& visit) {
     visit("clock_drift_ppm_max", plan.clock_drift_ppm_max);
     visit("deaths_heard", plan.deaths_heard);
     visit("delay_us", plan.delay_us);
+    visit("distance_us", plan.distance_us);
     visit("loss", plan.loss);
     visit("duplicates", plan.duplicates);
     visit("replays", plan.replays);
@@ -81,6 +84,7 @@ void visit_fields(P& plan, Visitor&& visit) {
     visit("compactions", plan.compactions);
     visit("watchers", plan.watchers);
     visit("candidates", plan.candidates);
+    visit("claimants", plan.claimants);
     visit("users", plan.users);
     visit("lease_ttl_us_min", plan.lease_ttl_us_min);
     visit("ttl_us_max", plan.ttl_us_max);
@@ -210,6 +214,7 @@ std::string contradiction_in(const Plan& plan) {
     if (std::max({plan.clients, plan.raw_clients, plan.calls, plan.watchers, plan.candidates, plan.users}) >
         1000)
         return "clients, raw_clients, calls, watchers, candidates, users: at most 1000 each";
+    if (plan.claimants > 1000) return "claimants: at most 1000";
     if (plan.keys < 1 || plan.keys > 10'000) return "keys: 1 to 10000";
     if (plan.heartbeat_us == 0 || plan.election_us <= plan.heartbeat_us)
         return "election_us must be greater than heartbeat_us, and that than 0";

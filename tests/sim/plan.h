@@ -37,14 +37,15 @@ enum class FaultKind : std::uint8_t {
     comeback,      // the leader is stopped, and who is elected meanwhile dies when it goes on
     leave_behind,  // a node is away until the leader's log begins after what it has
     crash_holder,  // of a snapshot, in the midst of the next transfer
-    crash_receiver,  // of one
-    change_members,  // somebody joins, is removed, replaced or promoted, or is to lead
-    lose_member,     // a disk is lost for good; another node joins in its place
-    stall_client,    // what a client and one node, or all, say to each other waits
-    fill_up,         // disks of some nodes have little room, or none, and get it back
-    pause_all,       // every process is stopped, as when the host of all virtual machines stalls
+    crash_receiver,   // of one
+    change_members,   // somebody joins, is removed, replaced or promoted, or is to lead
+    lose_member,      // a disk is lost for good; another node joins in its place
+    stall_client,     // what a client and one node, or all, say to each other waits
+    fill_up,          // disks of some nodes have little room, or none, and get it back
+    pause_all,        // every process is stopped, as when the host of all virtual machines stalls
+    second_founding,  // a majority of the founders runs with empty disks for a while
 };
-inline constexpr std::size_t fault_kinds = 23;
+inline constexpr std::size_t fault_kinds = 24;
 [[nodiscard]] std::string_view name_of(FaultKind kind);
 
 struct Fault {
@@ -64,10 +65,12 @@ struct Plan {
     std::uint64_t upgrade_us = 0;  // founders that start before then run the release before, until they die
 
     std::uint64_t heartbeat_us = 50'000;
-    std::uint64_t election_us = 500'000;  // the least timeout; the greatest is twice that
-    std::uint64_t stall_us = 0;           // raft/silence.h; 0: off, as in the release before
-    std::uint64_t leader_timeout_us = 0;  // the same
-    std::uint64_t pacing_us = 0;          // raft/pacing.h; 0: off
+    std::uint64_t election_us = 500'000;        // the least timeout; the greatest is twice that
+    std::uint64_t stall_us = 0;                 // raft/silence.h; 0: off, as in the release before
+    std::uint64_t leader_timeout_us = 0;        // the same
+    std::uint64_t pacing_us = 0;                // raft/pacing.h; 0: off
+    std::uint64_t foundings = 0;                // whether nodes record and compare them (founding_guard.h)
+    std::uint64_t campaigns_after_restart = 0;  // raft::Config
     std::uint64_t log_window_bytes = 4096;
     std::uint64_t append_bytes_max = 4096;
     std::uint64_t follower_window_bytes = 65'536;
@@ -80,7 +83,8 @@ struct Plan {
     std::uint64_t clock_drift_ppm_max = 0;  // of each node, either way
     std::uint64_t deaths_heard = 1;         // whether the others learn at once that a process died
 
-    std::uint64_t delay_us = 300;  // of a message; an exponential one with this mean comes on top
+    std::uint64_t delay_us = 300;   // of a message; an exponential one with this mean comes on top
+    std::uint64_t distance_us = 0;  // that each message between nodes takes on top, even after the faults
     std::uint64_t loss = 0;
     std::uint64_t duplicates = 0;
     std::uint64_t replays = 0;  // duplicates up to three seconds late
@@ -123,6 +127,7 @@ struct Plan {
 
     std::uint64_t watchers = 0;
     std::uint64_t candidates = 0;  // for locks; there must be clients that ask for them
+    std::uint64_t claimants = 0;   // the same, but they repeat their calls elsewhere (locks/claimant.h)
     std::uint64_t users = 0;       // clients with keys (sim/users.h); with any, the nodes have keys too
 
     std::uint64_t lease_ttl_us_min = 2'000'000;  // machine::Limits
@@ -192,7 +197,8 @@ enum class Use : std::uint8_t {
     thinking,
     watcher,
     candidate,
-    users
+    users,
+    claimant
 };
 [[nodiscard]] Random stream(std::uint64_t seed, Use use, std::uint64_t which = 0);
 

@@ -123,6 +123,8 @@ node::Config Replica::config() const {
         config.raft.stall_min = microseconds{plan.stall_us};
         config.raft.leader_timeout = microseconds{plan.leader_timeout_us};
         config.raft.pacing_interval = microseconds{plan.pacing_us};
+        config.raft.campaigns_after_restart = plan.campaigns_after_restart != 0;
+        if (plan.foundings != 0) config.founding_id = config.session.value;
     }
     config.raft.append_bytes_max = plan.append_bytes_max;
     config.raft.follower_window_bytes = plan.follower_window_bytes;

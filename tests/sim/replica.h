@@ -48,6 +48,7 @@ class Replica final : private node::Transport, private node::Replies {
     [[nodiscard]] NodeId id() const { return id_; }
     [[nodiscard]] bool is_up() const { return node_ != nullptr; }
     [[nodiscard]] bool is_paused() const { return environment_.agenda.now() < paused_until_; }
+    [[nodiscard]] bool is_upgraded() const { return reads_ == machine::level_newest; }
     [[nodiscard]] bool is_removed() const { return removed_; }
     [[nodiscard]] bool is_damaged() const { return damaged_; }
     [[nodiscard]] bool has_joined() const { return has_joined_; }

@@ -19,6 +19,7 @@ StepChecker::StepChecker(std::span<const scenario::MemoryDisk> disks, const Plan
       agenda_(agenda),
       checker_(disks, founders_of(plan)),
       committed_(machine_limits(plan)),
+      is_founded_twice_(std::ranges::count(plan.faults, FaultKind::second_founding, &Fault::kind) > 0),
       bounded_history_(has_bounded_history(plan)),
       vote_lag_bytes_max_(sim::vote_lag_bytes_max(plan)),
       roles_(disks.size()),
@@ -124,7 +125,8 @@ void StepChecker::turned(NodeId id, const node::Node& node) {
     see_applied(id, node);
     compare_what_was_built(id, node);
     for (const Alarm& alarm : node.alarms(agenda_.now()))
-        if (alarm.type == "CORRUPT") throw Violation("an alarm is raised: " + alarm.message);
+        if (alarm.type == "CORRUPT" || (alarm.type == "SPLIT" && !is_founded_twice_))
+            throw Violation("an alarm is raised: " + alarm.message);
 }
 
 void StepChecker::see_applied(NodeId id, const node::Node& node) {

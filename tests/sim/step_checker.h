@@ -53,6 +53,7 @@ class StepChecker {
     const Agenda& agenda_;
     scenario::Checker checker_;
     Committed committed_;
+    bool is_founded_twice_;
     bool bounded_history_;
     std::uint64_t vote_lag_bytes_max_;
     Agreement agreement_;

@@ -13,6 +13,9 @@ void World::start() {
     cluster_.start();
     faults_.schedule();
     users_.start();
+    if (cluster_.plan().clients == 0) return;
+    for (std::uint64_t number = 1; number <= cluster_.plan().claimants; ++number)
+        claimants_.emplace_back(number, cluster_).start();
 }
 
 void World::perform_acts() {

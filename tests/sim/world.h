@@ -3,9 +3,11 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 
 #include "sim/cluster.h"
 #include "sim/faults.h"
+#include "sim/locks/claimant.h"
 #include "sim/plan.h"
 #include "sim/users.h"
 
@@ -42,6 +44,7 @@ class World {
     Cluster cluster_;
     Faults faults_;
     Users users_;
+    std::deque<Claimant> claimants_;
 };
 
 }  // namespace kvbus::sim
