@@ -37,6 +37,17 @@ TEST(HealthPages, ChecksCanBeExcludedOrAskedAlone) {
         EXPECT_EQ(health_at(target, {}), "none") << target;
 }
 
+TEST(HealthPages, MakeTheReadsThatTheyName) {
+    EXPECT_EQ(read_needed_by("/readyz", "", {}), HealthRead::linearizable);
+    EXPECT_EQ(read_needed_by("/health", "", {}), HealthRead::linearizable);
+    EXPECT_EQ(read_needed_by("/readyz", "exclude=linearizable_read", {}), HealthRead::serializable);
+    EXPECT_EQ(read_needed_by("/readyz", "", {.has_leader = false}), HealthRead::none) << "it fails at once";
+    for (const char* path : {"/livez", "/readyz/data_corruption", "/metrics"})
+        EXPECT_EQ(read_needed_by(path, "", {}), HealthRead::none) << path;
+    EXPECT_TRUE(
+        health_at("/readyz/linearizable_read", {.failed_read = HealthRead::linearizable}).starts_with("503"));
+}
+
 TEST(HealthPages, AFullMemberIsReadyButNotHealthy) {
     const Condition full{.alarms = {"NOSPACE"}};
     EXPECT_EQ(health_at("/readyz", full), "200 ok\n");

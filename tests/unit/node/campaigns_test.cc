@@ -241,5 +241,25 @@ TEST(CampaignLimits, ChangesThatNobodyCanTellAreFoundInTheMap) {
     EXPECT_EQ(end_of(cluster, 1, "3")->code, Code::ok);
 }
 
+TEST_F(Line, AWaitByTokenStaysOutOfTheLogAndCreatesNoKey) {
+    campaign(1);
+    campaign(2);
+    const auto wait = [&](std::uint64_t lease, Revision token) {
+        cluster.request(
+            2, std::to_string(lease),
+            {.id = 5,
+             .body = machine::without_session(machine::Campaign{"lock", "", LeaseId{lease}, token})});
+        cluster.settle();
+    };
+    const Index last = cluster.node(1).core().last();
+    wait(2, Revision{3});
+    wait(3, Revision{3});
+    EXPECT_EQ(cluster.node(1).core().last(), last);
+    EXPECT_THAT(told(3, 2), ElementsAre(name_of(Code::place_lost)));
+    EXPECT_THAT(told(2, 2), ElementsAre());
+    remove("lock/1");
+    EXPECT_THAT(told(2, 2), ElementsAre("lock/2 3"));
+}
+
 }  // namespace
 }  // namespace kvbus::node::testing

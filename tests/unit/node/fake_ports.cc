@@ -142,6 +142,7 @@ void Cluster::start(int i) {
     config.client_url = "tcp://" + config.name + ":4370";
     config.peer_url = "tcp://" + config.name + ":4371";
     config.session = ClientId{config.self.value * 1'000'000'000 + ++member.lives * 1'000'000};
+    if (config.founding_id != 0) config.founding_id = config.session.value;
     config.raft.self = config.self;
     config.raft.seed = static_cast<std::uint64_t>(i);
     Boot boot{.machine = machine::Machine(config.machine)};
@@ -186,13 +187,19 @@ void Cluster::restart(int i) {
 
 bool Cluster::move_once() {
     bool moved = false;
+    for (; !delayed_.empty() && delayed_.front().first <= now_; delayed_.pop_front())
+        deliver(static_cast<int>(delayed_.front().second.to.value), delayed_.front().second.bytes);
     for (std::size_t i = 0; i < members_.size(); ++i) {
         auto& from = *members_[i];
         for (auto& frame : std::exchange(from.transport.frames, {})) {
             moved = true;
             const auto to = static_cast<int>(frame.to.value);
             if (cut_.contains(to) || cut_.contains(static_cast<int>(i) + 1)) continue;
-            node(to).peer_frame(now_, frame.bytes);
+            if (delay_ > Duration{}) {
+                delayed_.emplace_back(now_ + delay_, std::move(frame));
+            } else {
+                node(to).peer_frame(now_, frame.bytes);
+            }
         }
         if (from.disk.held) continue;
         moved |= !from.disk.publications.empty() || !from.disk.loads.empty() || !from.disk.reads.empty();

@@ -126,8 +126,11 @@ class Cluster {
     // The reply to the request of this id, once; aborts the test's expectations when there is none.
     [[nodiscard]] std::vector<wire::Reply> replies(int node, const std::string& address);
 
+    [[nodiscard]] Config& config() { return config_; }  // of the nodes that start from now on
+
     void cut(int node) { cut_.insert(node); }
     void heal() { cut_.clear(); }
+    void set_round_trip(Duration round_trip) { delay_ = round_trip / 2; }  // not for elect()
 
     // The frames with such a body that a node has sent, in this life and earlier ones, lost or not.
     template <class Body>
@@ -161,6 +164,8 @@ class Cluster {
     std::vector<Member> founders_;
     std::vector<std::unique_ptr<OneNode>> members_;
     std::set<int> cut_;
+    Duration delay_{};
+    std::deque<std::pair<Instant, FakeTransport::Frame>> delayed_;  // with their times of arrival
     Instant now_{std::chrono::seconds{1}};
 };
 

@@ -152,6 +152,15 @@ TEST(Progress, ALostProbeIsRepeated) {
     EXPECT_TRUE(progress.may_send(0, window));
 }
 
+TEST(Progress, AHeartbeatReplyCountsThoughLaterHeartbeatsWereSent) {
+    Progress progress = fresh(5);
+    progress.sent(Index{4}, 0);
+    for (const std::uint64_t round : {1, 2, 3, 4})
+        progress.heartbeat_sent(round);
+    (void)progress.heartbeat_answered(2, Index{4});
+    EXPECT_TRUE(progress.may_send(0, window));
+}
+
 TEST(Progress, AnIdleFollowerIsNeverSuspected) {
     Progress progress = replicating(3, 3);
     progress.heartbeat_sent(1);

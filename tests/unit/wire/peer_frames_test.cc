@@ -270,5 +270,18 @@ TEST(PeerFramesDeathTest, AGapBetweenEntriesIsOurBug) {
     EXPECT_DEATH((void)encode_peer_frame(header, message(append)), "position");
 }
 
+TEST(LogIdentityInFrames, FollowsAlsoTheKindsThatLeaveOutFields) {
+    const LogIdentity identity{{4711, Index{2}}, Index{9}};
+    const ForwardedChange change{.id = 1, .change = {.kind = MemberChangeKind::remove, .member = NodeId{3}}};
+    for (const PeerBody& body : {PeerBody{Greeting{.name = "n1"}}, PeerBody{change}, PeerBody{Dismissal{}},
+                                 PeerBody{raft::Message{Term{1}, raft::HeartbeatReply{}}}}) {
+        const auto frame = decode_peer_frame(encode_peer_frame({.log = identity}, body));
+        ASSERT_TRUE(frame.ok()) << frame.error().message;
+        EXPECT_EQ(frame->header.log, identity);
+        EXPECT_EQ(encode_peer_frame({}, frame->body), encode_peer_frame({}, body));
+        EXPECT_FALSE(decode_peer_frame(encode_peer_frame({}, body))->header.log);
+    }
+}
+
 }  // namespace
 }  // namespace kvbus::wire

@@ -456,5 +456,32 @@ TEST(SnapshotOfADroppedReply, StillKeepsARetryFromBeingApplied) {
     EXPECT_EQ(built->apply(remove).code, Code::outcome_unknown);
 }
 
+TEST(RequestedCompaction, GetsTheSameAnswerFromAMachineAndFromItsSnapshot) {
+    machine::Machine first({.history = {.revisions_max = 2}});
+    first.raise_level(machine::level_requested_compaction);
+    for (int i = 0; i < 9; ++i)
+        (void)first.apply(machine::without_session(machine::Put{.key = "k"}));
+    const auto compact = [](machine::Machine& machine, std::uint64_t revision, bool accepts_automatic) {
+        return machine
+            .apply(machine::without_session(machine::Compact{Revision{revision}, accepts_automatic}))
+            .code;
+    };
+    EXPECT_EQ(compact(first, 5, false), Code::compacted);
+    EXPECT_EQ(compact(first, 5, true), Code::ok);
+
+    Snapshot snapshot = snapshot_of(first);
+    std::string manifest;
+    encode_manifest(manifest, snapshot.manifest);
+    snapshot.manifest = *decode_manifest(manifest);
+    auto second = built_from(snapshot);
+    ASSERT_TRUE(second.ok());
+    EXPECT_EQ(second->replica_hash(), first.replica_hash());
+    for (machine::Machine* machine : {&first, &*second}) {
+        EXPECT_EQ(compact(*machine, 5, true), Code::compacted);
+        EXPECT_EQ(compact(*machine, 6, true), Code::ok);
+        EXPECT_EQ(machine->compacted(), Revision{8});
+    }
+}
+
 }  // namespace
 }  // namespace kvbus::wire

@@ -1,0 +1,68 @@
+"""A client gives up a call at a member that is cut off, and goes on at another. The first call arrives late."""
+from base64 import b64decode
+from concurrent.futures import ThreadPoolExecutor
+
+from guarantees.fixture import ThreeMembers
+from harness.cluster import wait_for
+
+
+class LateCalls(ThreeMembers):
+    partitions = True
+
+    def setUp(self):
+        super().setUp()
+        self.begin()
+        for lease in (1, 2):
+            self.m1.LeaseGrant(ID=lease, TTL=600)
+        self.pool = ThreadPoolExecutor()
+        self.addCleanup(self.pool.shutdown, wait=False)
+
+    def queue(self, name):
+        reply = self.m1.Range(key=name + b"/", range_end=name + b"0", sort_target="CREATE", sort_order="ASCEND")
+        return [b64decode(kv["key"]) for kv in reply.get("kvs", [])]
+
+    def await_queue(self, name, keys):
+        wait_for(lambda: self.queue(name) == keys, lambda: f"{keys}, not {self.queue(name)}{self.logs()}")
+
+    def give_up_at_m3(self, method, **fields):
+        self.assertIsInstance(self.m3.attempt(method, timeout=0.3, **fields), str)
+
+    def heal(self):
+        """Returns when m3 has had the round trips for all steps of a call."""
+        self.links.heal()
+        for _ in range(4):
+            wait_for(lambda: isinstance(self.m3.attempt("Put", key=b"barrier"), dict), self.logs)
+
+    def test_they_undo_no_newer_call(self):
+        self.m1.Lock(name=b"unlock", lease=1)
+        leader = self.m1.Campaign(name=b"resign", lease=1, value=b"first")["leader"]
+        self.links.cut(["m3"])
+        self.give_up_at_m3("Lock", name=b"lock", lease=1)
+        self.give_up_at_m3("Unlock", key=b"unlock/1")
+        self.give_up_at_m3("Resign", leader=dict(key=b"resign/1", rev=int(leader["rev"])))
+        self.give_up_at_m3("Campaign", name=b"resign", lease=1, value=b"older")
+        self.give_up_at_m3("Lock", name=b"never-repeated", lease=1)
+
+        self.m1.Lock(name=b"lock", lease=1)
+        self.m1.Unlock(key=b"unlock/1")
+        self.m1.Lock(name=b"unlock", lease=1)
+        self.m1.Campaign(name=b"resign", lease=1, value=b"newer")
+        self.heal()
+        for name in (b"lock", b"unlock", b"resign"):
+            self.assertEqual(self.queue(name), [name + b"/1"])
+        self.assertEqual(b64decode(self.m2.Leader(name=b"resign")["kv"]["value"]), b"newer")
+        self.await_queue(b"never-repeated", [])
+
+    def test_a_repeated_wait_keeps_its_place(self):
+        self.m1.Lock(name=b"lock", lease=1)
+        impatient = self.client("m3")
+        self.pool.submit(impatient.attempt, "Lock", name=b"lock", lease=2)
+        self.await_queue(b"lock", [b"lock/1", b"lock/2"])
+        self.links.cut(["m3"])
+        impatient.channel.close()
+        repeat = self.pool.submit(self.m2.Lock, name=b"lock", lease=2)
+        wait_for(lambda: self.m1.Range(key=b"lock/2")["kvs"][0]["version"] == "2", self.logs)
+        self.heal()
+        self.assertFalse(repeat.done())
+        self.m1.Unlock(key=b"lock/1")
+        self.assertEqual(b64decode(repeat.result()["key"]), b"lock/2")

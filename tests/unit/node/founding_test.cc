@@ -1,0 +1,146 @@
+// Members that start with an empty directory or an old copy, beside members that have kept their data.
+#include <gmock/gmock.h>
+
+#include "node/membership/member_plan.h"
+#include "unit/node/fake_ports.h"
+
+namespace kvbus::node::testing {
+namespace {
+
+using std::chrono::seconds;
+using ::testing::HasSubstr;
+
+class Founding : public ::testing::Test {
+  protected:
+    Code write(int node, std::string_view key) {
+        cluster.request(node, "writer", put(1, key, "v"));
+        cluster.advance(seconds{6});
+        return end_of(cluster, node, "writer").value().code;
+    }
+    void restart_with(int node, const FakeDisk& disk) {
+        cluster.disk(node) = disk;
+        cluster.restart(node);
+    }
+    void found_again_without_node_1() {
+        cluster.cut(1);
+        cluster.restart(1);
+        for (const int node : {2, 3})
+            restart_with(node, {});
+        ASSERT_EQ(write(2, "new"), Code::ok);
+        cluster.heal();
+        cluster.advance(seconds{3});
+    }
+    void expect_two_histories() {
+        for (const int node : {1, 2, 3}) {
+            EXPECT_EQ(cluster.node(node).health(), Health::split) << node;
+            EXPECT_EQ(write(node, "later"), Code::unavailable);
+            EXPECT_EQ(version_of(cluster, node, "old"), node == 1 ? 1U : 0U);
+            EXPECT_EQ(version_of(cluster, node, "new"), node == 1 ? 0U : 1U);
+            EXPECT_FALSE(cluster.disk(node).corrupt);
+            EXPECT_THAT(cluster.node(node).alarms(cluster.now()).at(0).message,
+                        HasSubstr("Delete no data directory"));
+        }
+    }
+    void restart_all_as_release(bool knows_foundings) {
+        cluster.config().founding_id = knows_foundings ? 1 : 0;
+        for (const int node : {1, 2, 3})
+            cluster.restart(node);
+    }
+    wire::Founding founding_at(int node) {
+        return wire::founding_of(cluster.node(node).core().applied_membership());
+    }
+
+    Cluster cluster{3, Config{.founding_id = 1}};
+};
+
+TEST_F(Founding, TwoOfThemStayApartUntilTheDisksAreBack) {
+    ASSERT_EQ(write(1, "old"), Code::ok);
+    const FakeDisk second = cluster.disk(2), third = cluster.disk(3);
+    found_again_without_node_1();
+    expect_two_histories();
+
+    restart_with(2, second);
+    restart_with(3, third);
+    cluster.advance(seconds{3});
+    EXPECT_EQ(write(1, "old"), Code::ok);
+    EXPECT_EQ(version_of(cluster, 3, "old"), 2U);
+}
+
+TEST_F(Founding, OneSideServesOnceTheOtherHasStopped) {
+    ASSERT_EQ(write(1, "old"), Code::ok);
+    found_again_without_node_1();
+    cluster.cut(1);
+    for (const int node : {2, 3})
+        cluster.node(node).peer_lost(cluster.now(), NodeId{1});
+    cluster.settle();
+    EXPECT_EQ(write(3, "new"), Code::ok);
+}
+
+TEST_F(Founding, AnUpgradedClusterGetsOneAndKeepsItThroughARollback) {
+    restart_all_as_release(false);
+    ASSERT_EQ(write(1, "old"), Code::ok);
+    EXPECT_EQ(founding_at(1).id, 0U);
+    restart_all_as_release(true);
+    cluster.advance(seconds{3});
+    const wire::Founding first = founding_at(1);
+    EXPECT_NE(first.id, 0U);
+    for (const bool knows_foundings : {false, true}) {
+        restart_all_as_release(knows_foundings);
+        ASSERT_EQ(write(1, "more"), Code::ok);
+        EXPECT_EQ(founding_at(2), first);
+    }
+    found_again_without_node_1();
+    expect_two_histories();
+}
+
+TEST_F(Founding, DataOfAnOlderReleaseIsProtectedFromItsFirstStart) {
+    restart_all_as_release(false);
+    ASSERT_EQ(write(1, "old"), Code::ok);
+    ASSERT_EQ(write(1, "more"), Code::ok);
+    cluster.config().founding_id = 1;
+    found_again_without_node_1();
+    expect_two_histories();
+}
+
+TEST_F(Founding, EmptyMembersThatHearOneWithDataDoNotFoundAgain) {
+    cluster.elect(1);
+    ASSERT_EQ(write(1, "old"), Code::ok);
+    for (const int node : {2, 3})
+        restart_with(node, {});
+    cluster.advance(seconds{5});
+    EXPECT_EQ(write(2, "old"), Code::ok);
+    EXPECT_EQ(version_of(cluster, 3, "old"), 2U);
+}
+
+TEST_F(Founding, AnOldCopyAndAMemberThatLagsElectNobody) {
+    cluster.elect(1);
+    ASSERT_EQ(write(1, "old"), Code::ok);
+    const FakeDisk copy = cluster.disk(2);
+    cluster.cut(3);
+    ASSERT_EQ(write(1, "acknowledged"), Code::ok);
+    restart_with(2, copy);
+    cluster.advance(std::chrono::milliseconds{100});
+    cluster.heal();
+    cluster.cut(1);
+    EXPECT_EQ(write(3, "later"), Code::unavailable);
+
+    cluster.heal();
+    EXPECT_EQ(write(3, "later"), Code::ok);
+    EXPECT_EQ(version_of(cluster, 2, "acknowledged"), 1U);
+}
+
+TEST(FoundingRecord, OutlastsAnyNumberOfRemovedMembers) {
+    const wire::Founding founding{4711, Index{2}};
+    raft::Membership membership =
+        with_founding(wire::founding_membership({{{NodeId{1}, "n1", "tcp://n1:1"}}}), founding);
+    const StandingOf all_well = [](NodeId) { return Standing{true, true, false}; };
+    for (NodeId id{2}; id.value < 200; ++id.value)
+        for (const auto kind : {MemberChangeKind::add, MemberChangeKind::remove})
+            membership = plan(membership,
+                              {.kind = kind, .member = id, .name = "n2", .peer_url = "tcp://n2:1"}, all_well)
+                             ->value();
+    EXPECT_EQ(wire::founding_of(membership), founding);
+}
+
+}  // namespace
+}  // namespace kvbus::node::testing
