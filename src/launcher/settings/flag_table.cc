@@ -59,7 +59,7 @@ constexpr FlagGroup groups[] = {
      "each start verifies the stored data, and members compare their hashes every second"},
     {Effect::none, ordinary,
      "pre-vote? initial-election-tick-advance? enable-lease-checkpoint? enable-lease-checkpoint-persist? feature-gates",
-     "kvbus always uses pre-vote, stores the deadlines of leases, and has no feature gates"},
+     "kvbus always uses pre-vote, campaigns early after a restart, stores the deadlines of leases, and has no feature gates"},
     {Effect::none, ordinary,
      "grpc-keepalive-min-time~ grpc-keepalive-interval~ grpc-keepalive-timeout~ raft-read-timeout~ "
      "raft-write-timeout~ socket-reuse-port? socket-reuse-address?",
