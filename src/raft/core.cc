@@ -87,7 +87,8 @@ void handle(State& state, NodeId from, const AppendReply& reply) {
     if (state.leadership) handle_append_reply(state, from, reply);
 }
 void handle(State& state, NodeId from, const HeartbeatReply& reply) {
-    if (state.leadership) handle_heartbeat_reply(state, from, reply);
+    if (state.leadership) return handle_heartbeat_reply(state, from, reply);
+    hear_former_follower(state);
 }
 void handle(State& state, NodeId from, const ReadRequest& request) {
     suspend_pacing(state, from);

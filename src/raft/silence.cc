@@ -50,6 +50,11 @@ void end_silence(State& state) {
     silence.early_pre_vote = state.now + config.leader_timeout + rank * config.heartbeat_interval / 3;
 }
 
+void hear_former_follower(State& state) {
+    const bool has_led = state.kind == RoleKind::follower && !state.leader && state.vote == state.config.self;
+    if (has_led && state.config.stall_min > Duration{}) state.election.deadline = state.now;
+}
+
 // This node may have got one heartbeat more than the candidate.
 bool suspects_leader(const State& state) {
     const Duration silent = state.now - state.election.leader_heard;

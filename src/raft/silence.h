@@ -19,6 +19,10 @@ void excuse_own_stall(State& state, Instant time);
 // To be called for each message of the leader, before Election::leader_heard moves on.
 void end_silence(State& state);
 
+// To be called when a node that has stepped down gets a reply to one of its heartbeats. Its followers were
+// stalled and still take it for their leader, so it campaigns at once.
+void hear_former_follower(State& state);
+
 // Whether this node supports another node's early campaign.
 [[nodiscard]] bool suspects_leader(const State& state);
 

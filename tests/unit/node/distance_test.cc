@@ -34,6 +34,7 @@ class Distance : public ::testing::Test {
 
     Cluster cluster{3, Config{.raft = {.election_timeout_min = seconds{10},
                                        .election_timeout_max = seconds{20},
+                                       .stall_min = milliseconds{150},
                                        .campaigns_after_restart = true},
                               .read_probe_interval = seconds{1}}};
     int leader = 0;
@@ -73,6 +74,16 @@ TEST_F(Distance, ARestartOfAllWaitsForNoTimeoutAndARestartOfOneDisturbsNobody) {
     for (const int node : {1, 2, 3})
         cluster.restart(node);
     await_leader(seconds{1});
+}
+
+TEST_F(Distance, ALeaderThatGaveUpCampaignsWhenALateReplyArrives) {
+    const Term term = cluster.node(leader).core().role().term;
+    cluster.cut(leader);
+    cluster.advance(seconds{12});
+    ASSERT_EQ(cluster.node(leader).core().role().kind, raft::RoleKind::follower);
+    cluster.deliver(leader, cluster.frame(follower, leader, raft::Message{term, raft::HeartbeatReply{1}}));
+    cluster.step();
+    EXPECT_EQ(cluster.node(leader).core().role().kind, raft::RoleKind::pre_candidate);
 }
 
 TEST_F(Distance, AFollowerThatItsLeaderCannotHearIsNotReady) {
