@@ -41,8 +41,8 @@ class Transaction {
     // None: there is no such key, or the read has failed. After a failed read nothing is committed, whatever
     // the attempt returns, so the attempt need not check; it must only not crash on the missing value.
     [[nodiscard]] std::optional<std::string> get(std::string_view key);
-    // The key loses its lease or TTL, unless the options keep or replace it; prev_kv and ignore_value do not
-    // apply.
+    // The key loses its lease or TTL, unless the options keep or replace it. ignore_value and ignore_lease
+    // also keep what this attempt has put before. prev_kv has no effect; use get().
     void put(std::string_view key, std::string_view value, const PutOptions& options = {});
     void remove(std::string_view key);
 

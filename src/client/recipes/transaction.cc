@@ -10,8 +10,10 @@
 namespace kvbus {
 
 std::optional<std::string> Transaction::get(std::string_view key) {
-    if (const auto written = writes_.find(key); written != writes_.end())
-        return written->second ? std::optional(written->second->value) : std::nullopt;
+    if (const auto written = writes_.find(key); written != writes_.end()) {
+        if (!written->second) return std::nullopt;
+        if (!written->second->options.ignore_value) return written->second->value;
+    }
     auto read = reads_.find(key);
     if (read == reads_.end()) {
         if (failure_) return std::nullopt;
@@ -28,11 +30,26 @@ std::optional<std::string> Transaction::get(std::string_view key) {
     return read->second ? std::optional(read->second->value) : std::nullopt;
 }
 
+// Only one write of a key is sent, so a put takes over what it keeps from the write that it replaces.
 void Transaction::put(std::string_view key, std::string_view value, const PutOptions& options) {
-    writes_[std::string(key)] =
-        TxnPut{std::string(key),
-               std::string(value),
-               {.lease = options.lease, .ttl = options.ttl, .ignore_lease = options.ignore_lease}};
+    TxnPut put{std::string(key), std::string(value), options};
+    put.options.prev_kv = false;
+    const auto [written, is_first] = writes_.try_emplace(put.key);
+    std::optional<TxnPut>& earlier = written->second;
+    if (options.ignore_value && !is_first && !earlier && !failure_)
+        failure_ =
+            Error{Code::key_not_found, "ignore_value: the transaction has removed this key; give a value"};
+    // Options that contradict each other stay as they are, so that the commit is refused.
+    if (earlier && options.ignore_value && value.empty()) {
+        put.value = std::move(earlier->value);
+        put.options.ignore_value = earlier->options.ignore_value;
+    }
+    if (earlier && options.ignore_lease && !options.lease && options.ttl.count() == 0) {
+        put.options.lease = earlier->options.lease;
+        put.options.ttl = earlier->options.ttl;
+        put.options.ignore_lease = earlier->options.ignore_lease;
+    }
+    earlier = std::move(put);
 }
 
 void Transaction::remove(std::string_view key) {

@@ -116,5 +116,42 @@ TEST_F(TransactionTest, RetriesAfterAnyInterferenceAndWritesNothingOnFailure) {
     EXPECT_EQ(get(client, "written"), "none");
 }
 
+TEST_F(TransactionTest, APutKeepsTheValueOrLeaseThatTheAttemptSees) {
+    Result<TestNode> node = TestNode::start({.program = harness::kvd_path()});
+    ASSERT_TRUE(node) << node.error().message;
+    Client client({.endpoints = {node->endpoint()}, .timeout = 30s});
+    const auto outcome_of = [&](const std::function<void(Transaction&)>& write) {
+        const Result<Done> done = transact(client, [&](Transaction& transaction) -> Result<void> {
+            write(transaction);
+            return {};
+        });
+        return done ? Code::ok : done.error().code;
+    };
+    const LeaseId lease = client.grant_lease(1h)->lease;
+    put(client, "stored", "stored");
+    const auto keeps = [&](Transaction& transaction) {
+        transaction.put("stored", "", {.lease = lease, .ignore_value = true});
+        EXPECT_EQ(transaction.get("stored"), "stored");
+        transaction.put("value", "value");
+        transaction.put("value", "", {.lease = lease, .ignore_value = true});
+        transaction.put("lease", "first", {.lease = lease});
+        transaction.put("lease", "lease", {.ignore_lease = true});
+    };
+    ASSERT_EQ(outcome_of(keeps), Code::ok);
+    EXPECT_EQ(outcome_of([](Transaction& each) { each.put("missing", "", {.ignore_value = true}); }),
+              Code::key_not_found);
+    EXPECT_EQ(outcome_of([](Transaction& each) { each.put("stored", "new", {.ignore_value = true}); }),
+              Code::invalid_argument);
+    const auto keeps_removed = [](Transaction& transaction) {
+        transaction.remove("stored");
+        transaction.put("stored", "", {.ignore_value = true});
+    };
+    EXPECT_EQ(outcome_of(keeps_removed), Code::key_not_found);
+    for (const char* key : {"stored", "value", "lease"}) {
+        EXPECT_EQ(get(client, key), key);
+        EXPECT_EQ(client.get(key)->kvs.at(0).lease, lease);
+    }
+}
+
 }  // namespace
 }  // namespace kvbus
