@@ -20,6 +20,9 @@ namespace kvbus::kvctl {
 namespace {
 
 constexpr std::size_t ui_token_bytes = 16;
+constexpr unsigned ui_connections_max = 128;
+constexpr std::size_t ui_body_bytes_max = 15 << 20;
+static_assert(ui_body_bytes_max >= wire::limits::request_bytes_max / 2 * 3, "a value is sent in base64");
 
 struct UiFlags {
     std::uint16_t port = 0;
@@ -59,10 +62,10 @@ Finish serve_console(const Globals& globals, const UiFlags& flags) {
         stderr);
     serve_http(*listener,
                {.answer = [&](const http::Request& request) { return console.answer(request); },
-                .connections_max = 32,
-                .body_bytes_max = wire::limits::request_bytes_max / 2 * 3,
+                .connections_max = ui_connections_max,
+                .body_bytes_max = ui_body_bytes_max,
                 .headers = http::same_origin_headers},
-               [&] { return interruption.signal() != 0; });
+               console.token, [&] { return interruption.signal() != 0; });
     return {};
 }
 
