@@ -1,6 +1,6 @@
 # What a client decides, without I/O: the simulator's clients run it too.
 kvbus_library(client_core SIMULATED
-  SOURCES call_table.cc cluster_check.cc endpoints.cc failure.cc lease_keeper.cc scan_size.cc sequence_window.cc
+  SOURCES call_table.cc cluster_check.cc endpoints.cc failure.cc lease_keeper.cc paging/pager.cc sequence_window.cc
           session.cc session_holds.cc session_members.cc session_probe.cc session_retry.cc stored_operation.cc watch_place.cc
           operations.cc locks/claim.cc
   DEPENDS kvbus_wire)

@@ -41,7 +41,7 @@ kvbus_library(etcd
           snapshot/user_buckets.cc
           watch/encoded_events.cc watch/feeds.cc watch/relayed_watch.cc watch/watch_cursor.cc watch/watch_stream.cc
           replies/reply_budget.cc replies/large_reply.cc replies/sending.cc replies/spare_mappings.cc
-          ranges/paged_calls.cc ranges/pager.cc ranges/range_reader.cc ranges/range_stream.cc ranges/reply_filler.cc
+          ranges/paged_calls.cc ranges/range_reader.cc ranges/range_stream.cc ranges/reply_filler.cc limits/request_shape.cc
   DEPENDS kvbus_etcd_http kvbus_etcd_messages kvbus_etcd_tls kvbus_bolt kvbus_client_extensions kvbus_config kvbus_process
           kvbus_listener kvbus_net
   PRIVATE_DEPENDS CLI11::CLI11 fmt::fmt OpenSSL::SSL PkgConfig::CRYPT PkgConfig::SYSTEMD)

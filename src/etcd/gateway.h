@@ -14,6 +14,7 @@
 #include "etcd/certificates/certificate_users.h"
 #include "etcd/cluster_view.h"
 #include "etcd/leases/renewal_batch.h"
+#include "etcd/limits/shared_limits.h"
 #include "etcd/monitoring/call_meter.h"
 #include "etcd/monitoring/read_probe.h"
 #include "etcd/options.h"
@@ -57,7 +58,7 @@ struct Gateway {
     void end_lasting_calls();  // the server stops
 
     const Options& options;
-    std::size_t held_bytes = 0;  // of requests that are not whole, or wait
+    SharedLimits limits;
     Feeds feeds;
     std::size_t watches = 0;
     std::atomic<int> snapshots = 0;  // that are made or sent; any thread

@@ -21,6 +21,8 @@
 #include "base/log.h"
 #include "etcd/http/connection.h"
 #include "etcd/ports.h"
+#include "etcd/ranges/range_stream.h"
+#include "etcd/rpc/call.h"
 #include "etcd/rpc/router.h"
 #include "net/sockets.h"
 
@@ -72,7 +74,7 @@ class Server {
             wait();
             for (const int fd : std::exchange(due_, {}))
                 give_turn(fd);
-            gateway_.admit_waiting(monotonic_now());
+            admit_waiting();
         }
         if (const auto& fatal = gateway_.cluster.fatal_error()) return *fatal;
         return listening_;
@@ -116,6 +118,14 @@ class Server {
                 accept_from(fd, *port);
             }
         }
+    }
+
+    void admit_waiting() {
+        SharedLimits& limits = gateway_.limits;
+        limits.stream_requests.admit_waiting([](Call& call) { call.admit(); });
+        gateway_.admit_waiting(monotonic_now());
+        while (!limits.unstarted_streams.empty() && limits.unstarted_streams.front()())
+            limits.unstarted_streams.pop_front();
     }
 
     void tick() {
@@ -185,7 +195,9 @@ class Server {
         const std::string host = remote_address_of(fd);
         accepted.origin = Origin{host.empty() ? "unknown" : host.substr(0, wire::limits::name_bytes_max),
                                  tls != nullptr && gateway_.options.tls.names_users ? tls->common_name() : "",
-                                 accepted.is_monitoring};
+                                 accepted.is_monitoring, std::make_shared<ReadWindow<Call>>()};
+        accepted.origin->range_streams->limit_calls(
+            range_streams_per_connection(gateway_.options.reply_memory_max));
         return *accepted.origin;
     }
 

@@ -19,9 +19,9 @@ client::WatchPlace place_at(const HistoryRange& range, Revision first) {
 // The keys as of a revision, in the order in which they were put.
 Result<bool> visit_keys(Client& client, const HistoryRange& range, Revision at, const VisitChanges& visit) {
     std::vector<WatchEvent> changes;
-    RangePages pages(client, range.keys, at, page_keys);
+    client::Pager pages = pager_of(range.keys, at);
     while (true) {
-        auto page = pages.next();
+        auto page = pages.next(client);
         if (!page.ok()) return page.error();
         if (page->empty()) break;
         for (KeyValue& entry : *page) {

@@ -54,11 +54,11 @@ Finish diff(const Globals& globals, const DiffFlags& flags) {
 
     Progress progress("keys compared", now->keys);
     std::uint64_t compared = 0;
-    RangePages before(client, *range, *first, page_keys);
-    RangePages after(client, *range, now->revision, page_keys);
-    RevisionDiff changes([&] { return before.next(); },
+    client::Pager before = pager_of(*range, *first);
+    client::Pager after = pager_of(*range, now->revision);
+    RevisionDiff changes([&] { return before.next(client); },
                          [&] {
-                             auto page = after.next();
+                             auto page = after.next(client);
                              if (page.ok()) progress.at(compared += page->size());
                              return page;
                          });

@@ -24,7 +24,7 @@ void add_flags(CLI::App& app, ExportFlags& flags) {
     add_parsed(app, "--rev", flags.revision, parse_revision,
                {"REV", not_a_number, "As of this revision; 0: now"});
     add_parsed(app, "--limit", flags.limit, parse_decimal,
-               {"N", not_a_number, "Read N keys at a time; if not given: 1000"});
+               {"N", not_a_number, "Read at most N keys at a time; if not given: 1000"});
 }
 
 // The lease of a record decides how long it lives, so its own ttl is cleared. Adds the keys whose lease has
@@ -64,11 +64,11 @@ Finish export_keys(const Globals& globals, const ExportFlags& flags) {
     if (!size.ok()) return fail(size.error());
 
     Progress progress("keys exported", size->keys);
-    RangePages pages(client, *range, size->revision, flags.limit, true);
+    client::Pager pages = pager_of(*range, size->revision, true, flags.limit);
     std::ptrdiff_t gone = 0;
     std::uint64_t unleased = 0;
     for (std::uint64_t keys = 0;; progress.at(keys)) {
-        auto page = pages.next();
+        auto page = pages.next(client);
         if (!page.ok()) return fail(page.error());
         if (page->empty()) break;
         const auto lines = lines_of(client, *page, globals.print.text, unleased);
@@ -77,7 +77,7 @@ Finish export_keys(const Globals& globals, const ExportFlags& flags) {
         keys += page->size();
         gone += std::ranges::count_if(*page, [](const KeyValue& entry) { return entry.ttl.count() < 0; });
     }
-    if (!pages.with_ttl())
+    if (!pages.options().with_ttl)
         write_warning(
             "the node is too old to tell the times of put --ttl, so the lines lack them; upgrade it, or use "
             "snapshot save");

@@ -9,28 +9,9 @@
 namespace kvbus::kvctl {
 namespace {
 
-std::strong_ordering compare_by(SortTarget target, const KeyValue& a, const KeyValue& b) {
-    switch (target) {
-        case SortTarget::version:
-            return a.version <=> b.version;
-        case SortTarget::create_revision:
-            return a.create_revision <=> b.create_revision;
-        case SortTarget::mod_revision:
-            return a.mod_revision <=> b.mod_revision;
-        case SortTarget::value:
-            return a.value <=> b.value;
-        case SortTarget::key:
-            break;
-    }
-    return a.key <=> b.key;
-}
-
-// As a node does it: records that are equal come in the order of their keys.
 void sort_and_limit(GetResult& result, const GetOptions& options) {
     std::ranges::sort(result.kvs, [&](const KeyValue& a, const KeyValue& b) {
-        const auto order = compare_by(options.sort_target, a, b);
-        if (order == 0) return a.key < b.key;
-        return options.sort_order == SortOrder::descend ? order > 0 : order < 0;
+        return client::sorts_before(a, b, options);
     });
     if (options.limit == 0 || result.kvs.size() <= options.limit) return;
     result.kvs.resize(options.limit);
@@ -50,7 +31,6 @@ Result<GetResult> get_in_pages(Client& client, const std::string& key, const Get
     scan.keys_only = options.keys_only && options.sort_target != SortTarget::value;
     scan.revision = options.revision ? options.revision : whole->header.revision;
     scan.sort_order = SortOrder::none;
-    scan.sort_target = SortTarget::key;
     Progress progress("keys read", whole->count);
     std::uint64_t read = 0;
     const auto scanned = client.scan(key, scan, [&](std::vector<KeyValue>& page) {
@@ -76,22 +56,10 @@ Result<GetResult> get_whole(Client& client, const std::string& key, GetOptions o
     return result;
 }
 
-Result<std::vector<KeyValue>> RangePages::next() {
-    while (!finished_) {
-        auto page = client_.get(
-            range_.key,
-            {.range_end = range_.range_end, .limit = limit_, .revision = at_, .with_ttl = with_ttl_});
-        if (!page.ok() && page.error().code == Code::unsupported && std::exchange(with_ttl_, false)) continue;
-        if (!page.ok() && page.error().code == Code::too_large && limit_ > 1) {
-            limit_ /= 2;
-            continue;
-        }
-        if (!page.ok()) return page.error();
-        finished_ = !page->more || page->kvs.empty();
-        if (!finished_) range_.key = page->kvs.back().key + '\0';
-        return std::move(page->kvs);
-    }
-    return std::vector<KeyValue>{};
+client::Pager pager_of(const KeyRange& range, Revision at, bool with_ttl, std::uint64_t keys_max) {
+    return {range.key,
+            {.range_end = range.range_end, .revision = at, .with_ttl = with_ttl},
+            {.keys_max = keys_max, .is_ttl_optional = true}};
 }
 
 Result<RangeSize> size_of(Client& client, const KeyRange& range, Revision at) {

@@ -64,7 +64,7 @@ OrStatus<pb::RangeReply> paged_range(ReplyList& list, const std::string& key, co
     };
     if (auto failure = list.fill({.told = told}, add)) return *failure;
     const auto& summary = std::get<RangeSummary>(outcome);
-    GetResult rest{.header = {.revision = summary.revision}, .count = summary.count, .more = summary.more};
+    GetResult rest{.header = summary.header, .count = summary.count, .more = summary.more};
     return reply_of(rest);
 }
 
@@ -79,7 +79,7 @@ OrStatus<pb::DeleteReply> paged_delete(ReplyList& list, const std::string& key,
     if (auto failure = list.fill({}, add)) return *failure;
     const auto seen = std::get<RangeSummary>(outcome);
 
-    Compare has_no_later_put = mod_revision_of(key, Relation::less, seen.revision.value + 1);
+    Compare has_no_later_put = mod_revision_of(key, Relation::less, seen.header.revision.value + 1);
     has_no_later_put.range_end = options.range_end;
     const TxnOperation remove{TxnRemove{key, {.range_end = options.range_end}}};
     Result<TxnResult> done = list.caller.client.txn({{has_no_later_put}, {remove}, {remove}});

@@ -26,7 +26,7 @@ std::vector<Stretch> stretches_of(const StoreView& view, const std::string& key,
     for (const machine::KeySpan span : view.written) {
         const std::string first(span.key);
         for (const std::string& edge :
-             {first, span.is_point() ? key_after(first) : std::string(span.range_end)})
+             {first, span.is_point() ? client::key_after(first) : std::string(span.range_end)})
             if (whole.contains(edge)) starts.insert(edge);
     }
     std::vector<Stretch> stretches;
@@ -49,17 +49,18 @@ OrStatus<RangeSummary> read_by_key(const RangeReader& reader, const std::string&
         options.range_end = stretch.range_end;
         options.revision = stretch.revision;
         options.limit = has_limit ? left + 1 : 0;
-        for (Pager pager(stretch.key, options, range_page_bytes, reader.view.told); !pager.is_done();) {
+        client::Pager pager(
+            stretch.key, options,
+            {.keys = first_page_keys, .bytes = range_page_bytes, .revision_min = reader.view.told});
+        while (!pager.is_done()) {
             if (reader.caller.is_gone) return errors::timed_out;
-            Result<GetResult> page = reader.caller.client.get(pager.key(), pager.options());
-            const Pager::Verdict verdict = pager.judge(page);
-            if (verdict == Pager::Verdict::fail) return status_of(page.error());
-            if (verdict == Pager::Verdict::ask_again) continue;
+            Result<std::vector<KeyValue>> page = pager.next(reader.caller.client);
+            if (!page) return status_of(page.error());
             summary = pager.summary();
-            summary.more = page->kvs.size() > left;
-            if (summary.more) page->kvs.pop_back();
-            left -= page->kvs.size();
-            if (auto refusal = sink(page->kvs)) return *refusal;
+            summary.more = page->size() > left;
+            if (summary.more) page->pop_back();
+            left -= page->size();
+            if (auto refusal = sink(*page)) return *refusal;
             if (summary.more) return summary;
         }
     }
@@ -73,7 +74,7 @@ class RecordSorter {
 
     [[nodiscard]] std::optional<Status> add(std::span<KeyValue> page) {
         for (KeyValue& record : page) {
-            if (auto refusal = reply_.reserve(memory_of(record))) return refusal;
+            if (auto refusal = reply_.reserve(client::memory_of(record))) return refusal;
             records_.push_back(std::move(record));
         }
         if (options_.limit != 0 && records_.size() / 2 > options_.limit) sort_and_cut();
@@ -87,7 +88,7 @@ class RecordSorter {
             std::vector<KeyValue> part;
             for (std::size_t bytes = 0; !records_.empty() && bytes < range_page_bytes; records_.pop_front()) {
                 if (options_.keys_only) records_.front().value.clear();
-                bytes += memory_of(part.emplace_back(std::move(records_.front())));
+                bytes += client::memory_of(part.emplace_back(std::move(records_.front())));
             }
             if (auto refusal = sink(part)) return refusal;
         }
@@ -99,12 +100,10 @@ class RecordSorter {
   private:
     void sort_and_cut() {
         std::ranges::sort(records_, [this](const KeyValue& a, const KeyValue& b) {
-            const int order = machine::order_of(a, b, options_.sort_target);
-            if (order == 0) return a.key < b.key;
-            return options_.sort_order == SortOrder::descend ? order > 0 : order < 0;
+            return client::sorts_before(a, b, options_);
         });
         for (; options_.limit != 0 && records_.size() > options_.limit; records_.pop_back()) {
-            reply_.claim().resize(reply_.claim().bytes() - memory_of(records_.back()));
+            reply_.claim().resize(reply_.claim().bytes() - client::memory_of(records_.back()));
             has_cut_ = true;
         }
     }

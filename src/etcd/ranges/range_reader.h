@@ -8,12 +8,16 @@
 #include <string>
 #include <vector>
 
-#include "etcd/ranges/pager.h"
+#include "client/paging/pager.h"
 #include "etcd/replies/large_reply.h"
 #include "etcd/rpc/call.h"
 #include "machine/key_span.h"
 
 namespace kvbus::etcd {
+
+using client::RangeSummary;
+
+constexpr std::uint64_t first_page_keys = 8;  // few, since their size is not known yet
 
 // The store as an operation sees it. A transaction writes no key twice, so in its middle each key is either
 // as before the transaction or as after it.

@@ -1,12 +1,13 @@
 // One call of RangeStream. The next page is read when the client has taken the previous one, so the rest of
 // the range waits in the nodes' history. As in etcd, only the last message has the header, `more` and
 // `count`.
+#include "etcd/ranges/range_stream.h"
+
 #include <algorithm>
 #include <utility>
 #include <vector>
 
-#include "base/clock.h"
-#include "etcd/ranges/pager.h"
+#include "etcd/ranges/range_reader.h"
 #include "etcd/replies/stall_timer.h"
 #include "etcd/services/services.h"
 #include "etcd/services/translation.h"
@@ -17,45 +18,70 @@ namespace {
 
 constexpr std::size_t stream_page_bytes = 1 << 20;  // also of a message, unless one record is larger
 constexpr std::size_t stream_output_bytes = stream_unsent_max + stream_page_bytes;
+constexpr std::size_t stream_claim_bytes = stream_page_bytes + stream_output_bytes;
+constexpr std::size_t connection_range_streams_max = 256;
 
 class RangeStream final : public Handler {
   public:
     RangeStream(Call& call, const std::string& key, const GetOptions& options)
         : call_(call),
-          pager_(key, options, stream_page_bytes, call.gateway().told),
-          claim_(call.gateway().reply_budget) {}
+          pager_(key, options,
+                 {.keys = first_page_keys, .bytes = stream_page_bytes, .revision_min = call.gateway().told}),
+          claim_(call.gateway().reply_budget),
+          queue_(call.gateway().limits.unstarted_streams),
+          queued_(queue_.insert(queue_.end(), [this] { return try_start(); })) {}
+    ~RangeStream() override {
+        if (state_ == State::queued) queue_.erase(queued_);
+    }
 
     void request(Message& /*message*/) override {}
 
     void drained() override {
-        if (claim_.bytes() == 0 && !claim_.grow(stream_page_bytes + stream_output_bytes)) return;
         stall_.note_progress();
-        while (!is_asking_ && !call_.is_congested())
-            sent_ < page_.size() || pager_.is_done() ? send_some() : ask();
+        while (state_ == State::sending && !call_.is_congested()) {
+            if (sent_ == page_.size() && !pager_.is_done()) return ask();
+            send_some();
+        }
+        if (state_ == State::sent && !call_.is_congested()) call_.finish({});
     }
 
     void tick(Instant now) override {
-        if (claim_.bytes() == 0) now > start_by_ ? call_.finish(budget_is_taken) : drained();
         if (stall_.has_run_out(now)) call_.finish(errors::timed_out);
     }
 
+    [[nodiscard]] bool delay_stop() override { return state_ == State::sent; }
+
   private:
+    enum class State : std::uint8_t {
+        queued,   // It waits for memory.
+        asking,   // A node reads the next page.
+        sending,  // The client takes the page.
+        sent,     // It keeps its memory while the connection has much that is unread.
+    };
+    using Queue = decltype(SharedLimits::unstarted_streams);
+
+    bool try_start() {
+        if (!claim_.grow(stream_claim_bytes)) return false;
+        state_ = State::sending;
+        drained();
+        return true;
+    }
+
     void ask() {
-        is_asking_ = true;
+        state_ = State::asking;
         call_.client().get_async(pager_.key(), pager_.options(),
                                  call_.on_result([this](Result<GetResult>& page) { take(page); }));
     }
 
     void take(Result<GetResult>& page) {
-        const Pager::Verdict verdict = pager_.judge(page);
-        if (verdict == Pager::Verdict::fail) return call_.fail(page.error());
-        if (verdict == Pager::Verdict::ask_again) return ask();
-        is_asking_ = false;
+        if (!pager_.accept(page)) return ask();
+        if (!page) return call_.fail(page.error());
+        state_ = State::sending;
         page_ = std::move(page->kvs);
         sent_ = 0;
         std::size_t bytes = 0;
         for (const KeyValue& record : page_)
-            bytes += memory_of(record);
+            bytes += client::memory_of(record);
         claim_.resize(std::max(bytes, stream_page_bytes) + stream_output_bytes);
         drained();
     }
@@ -64,30 +90,36 @@ class RangeStream final : public Handler {
         pb::RangeStreamReply message;
         pb::RangeReply& part = *message.mutable_range_response();
         for (std::size_t bytes = 0; sent_ < page_.size(); ++sent_) {
-            bytes += memory_of(page_[sent_]);
+            bytes += client::memory_of(page_[sent_]);
             if (bytes > stream_page_bytes && !part.kvs().empty()) break;
             *part.add_kvs() = message_of(page_[sent_]);
         }
         if (sent_ < page_.size() || !pager_.is_done()) return call_.send(message);
         const RangeSummary& summary = pager_.summary();
-        part.mutable_header()->set_revision(signed_of(summary.revision));
+        part.mutable_header()->set_revision(signed_of(summary.header.revision));
         call_.complete(*part.mutable_header());
         part.set_more(summary.more);
         part.set_count(static_cast<std::int64_t>(summary.count));
-        call_.answer(message);
+        call_.send(message);
+        state_ = State::sent;
     }
 
     Call& call_;
-    Pager pager_;
-    ReplyBudget::Claim claim_;  // empty until the stream may start
-    Instant start_by_ = monotonic_now() + budget_wait_max;
+    client::Pager pager_;
+    ReplyBudget::Claim claim_;
+    Queue& queue_;
+    Queue::iterator queued_;
     StallTimer stall_;
     std::vector<KeyValue> page_;
     std::size_t sent_ = 0;  // records of the page
-    bool is_asking_ = false;
+    State state_ = State::queued;
 };
 
 }  // namespace
+
+std::size_t range_streams_per_connection(std::size_t reply_memory) {
+    return std::clamp<std::size_t>(reply_memory / 2 / stream_claim_bytes, 1, connection_range_streams_max);
+}
 
 void range_stream(Call& call, pb::Range& request) {
     if (const auto flaw = flaw_of(request)) return call.finish(*flaw);
@@ -95,7 +127,7 @@ void range_stream(Call& call, pb::Range& request) {
     if (!machine::is_in_key_order(options) || machine::has_filter(options))
         return call.finish(
             {GrpcCode::unimplemented, "kvbus: RangeStream neither sorts nor filters by revision; use Range"});
-    call.continue_with(std::make_unique<RangeStream>(call, request.key(), options)).drained();
+    call.continue_with(std::make_unique<RangeStream>(call, request.key(), options));
 }
 
 }  // namespace kvbus::etcd

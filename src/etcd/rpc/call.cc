@@ -12,7 +12,6 @@
 namespace kvbus::etcd {
 namespace {
 
-constexpr std::size_t held_by_all_max = 512 << 20;
 constexpr std::size_t unread_bytes_max = 128 << 20;  // of one connection
 
 // As in etcd, a stream that requires a leader outlasts three election timeouts without one.
@@ -29,13 +28,19 @@ Call::Call(Gateway& gateway, const Method& method, RequestHead head, const Origi
       head_(std::move(head)),
       host_(origin.host),
       certificate_name_(origin.certificate_name),
-      reads_(method.reads ? origin.reads : nullptr),
       responder_(&responder),
-      reader_(head_.is_grpc, gateway.options.request_bytes_max) {}
+      reader_(head_.is_grpc, gateway.options.request_bytes_max),
+      held_(gateway.limits.held_bytes, origin.held_bytes),
+      kept_(gateway.limits.held_bytes, origin.held_bytes),
+      waiting_call_(gateway.limits.waiting_calls, origin.waiting_calls),
+      waiting_bytes_(gateway.limits.waiting_bytes, origin.waiting_bytes) {
+    if (method.reads)
+        reads_ = method.has_reply_stream && method.run != nullptr ? origin.range_streams : origin.reads;
+}
 
 Call::~Call() {
     if (deadline_ != never) gateway_.timed_calls.erase(among_timed_);
-    gateway_.held_bytes -= held_;
+    end_wait();  // not before, since the client library may still have the request
     leave_admission();
 }
 
@@ -146,6 +151,8 @@ void Call::stop() {
 
 Handler& Call::continue_with(std::unique_ptr<Handler> handler) {
     gateway_.lasting_calls.push_back(weak_from_this());
+    leave_ordinary_calls();  // from here on the client sets the pace, and the reply budget is the limit
+    end_wait();
     handler_ = std::move(handler);
     return *handler_;
 }
@@ -156,7 +163,7 @@ void Call::receive(std::string_view piece) {
     if (!takes_requests()) return;
     reader_.append(piece);
     advance();
-    if (held_ > 0 && gateway_.held_bytes > held_by_all_max) finish(errors::too_many_requests);
+    if (held_.is_excessive()) finish(errors::too_many_requests);
 }
 
 void Call::end_of_body() {
@@ -196,7 +203,7 @@ bool Call::is_ready() {
         wait_ = Wait::admission;
         return false;
     }
-    if (handler_) return handler_->is_ready() && !is_congested();
+    if (is_stream() && !reads_) return handler_->is_ready() && !is_congested() && admit_stream_request();
     if (is_admitted_) return true;
     if (reads_ && !is_in_read_window_) {
         if (reads_->waiting() > 0 || !reads_->has_room()) {
@@ -207,7 +214,7 @@ bool Call::is_ready() {
         }
         enter_read_window();
     }
-    gateway_.admission.add(weak_from_this());
+    next_admission().add(weak_from_this());
     wait_ = Wait::admission;
     return false;
 }
@@ -229,6 +236,8 @@ void Call::dispatch(std::string_view bytes) {
     gateway_.meter.received_bytes += size;
     has_request_ = true;
     if (flaw) return finish(*flaw);
+    request_bytes_ = size;
+    if (handler_ && !is_stream() && !begin_wait(request->SpaceUsedLong())) return;
     if (handler_) return handler_->request(*request);
     gateway_.admission.enter(size);
     admitted_bytes_ = size;
@@ -245,7 +254,7 @@ void Call::note_end_of_requests() {
 void Call::account() {
     if (!takes_requests() && reader_.held_bytes() > 0)
         reader_ = MessageReader(head_.is_grpc, gateway_.options.request_bytes_max);
-    gateway_.held_bytes += reader_.held_bytes() - std::exchange(held_, reader_.held_bytes());
+    held_.set(reader_.held_bytes());
 }
 
 // --- replies -----------------------------------------------------------------------------------------------
@@ -271,7 +280,7 @@ void Call::begin_response() {
 void Call::send_message(const Message& message) {
     if (!is_open()) return;
     const std::string bytes = head_.is_grpc ? grpc_frame_of(message) : json_of(message);
-    note_reply_size(bytes.size());
+    if (!is_stream()) note_reply_size(bytes.size());
     gateway_.meter.sent_bytes += bytes.size();
     if (!head_.is_grpc && !method_.has_reply_stream) return responder_->respond(200, Content::json, bytes);
     begin_response();
@@ -346,8 +355,71 @@ void Call::release() {
     if (handler_) gateway_.tasks.post([call = shared_from_this()] { call->handler_.reset(); });
 }
 
-void Call::leave_admission() {
+// --- limits ------------------------------------------------------------------------------------------------
+
+void Call::note_decoded_size(std::size_t bytes) {
+    leave_ordinary_calls();
+    gateway_.admission.enter(admitted_bytes_.emplace(request_bytes_ + bytes));
+}
+
+void Call::note_kept_size(std::size_t bytes) {
+    if (is_in_read_window_) note_reply_size(bytes);
+    leave_read_window();
+    const bool has_grown = bytes > kept_.amount();
+    kept_.set(bytes);
+    if (has_grown && kept_.is_excessive()) finish(errors::too_many_requests);
+}
+
+void Call::leave_ordinary_calls() {
     if (const auto bytes = std::exchange(admitted_bytes_, std::nullopt)) gateway_.admission.leave(*bytes);
+}
+
+bool Call::begin_wait(std::size_t bytes) {
+    leave_ordinary_calls();
+    waiting_call_.set(handler_ ? 1 : 0);  // workers limit the number of their jobs themselves
+    waiting_bytes_.set(bytes);
+    divide_calls();
+    if (!waiting_call_.is_excessive() && !waiting_bytes_.is_excessive()) return true;
+    end_wait();
+    finish(errors::too_many_requests);
+    return false;
+}
+
+void Call::end_wait() {
+    waiting_call_.set(0);
+    waiting_bytes_.set(0);
+    divide_calls();
+}
+
+void Call::divide_calls() {
+    static_assert(2 * admitted_calls_max == all_groups_calls_max);
+    gateway_.admission.limit_calls(gateway_.limits.calls_per_group());
+    gateway_.limits.stream_requests.limit_calls(gateway_.limits.calls_per_group());
+}
+
+Admission<Call>& Call::next_admission() const {
+    return is_stream() ? gateway_.limits.stream_requests : gateway_.admission;
+}
+
+// While the limit is reached, streams take turns with one request each.
+bool Call::admit_stream_request() {
+    Admission<Call>& requests = gateway_.limits.stream_requests;
+    if (std::exchange(is_admitted_, false) || (requests.waiting() == 0 && requests.has_room())) return true;
+    requests.add(weak_from_this());
+    wait_ = Wait::admission;
+    return false;
+}
+
+// A stream sends a node at most a key and a range end, which it has made of its latest request.
+std::optional<std::size_t> Call::begin_stream_request() {
+    if (!is_stream()) return std::nullopt;
+    const std::size_t bytes = 2 * std::min(request_bytes_, wire::limits::key_bytes_max);
+    gateway_.limits.stream_requests.enter(bytes);
+    return bytes;
+}
+
+void Call::leave_admission() {
+    leave_ordinary_calls();
     if (std::exchange(is_among_json_calls_, false)) gateway_.json_calls.leave(0);
     leave_read_window();
 }
@@ -364,7 +436,7 @@ void Call::leave_read_window() {
     reads_->admit_waiting([](Call& next) {
         if (!next.is_open()) return;
         next.enter_read_window();
-        next.gateway_.admission.add(next.weak_from_this());
+        next.next_admission().add(next.weak_from_this());
     });
 }
 

@@ -22,6 +22,7 @@
 #include "etcd/rpc/methods.h"
 #include "etcd/rpc/origin.h"
 #include "etcd/rpc/read_window.h"
+#include "wire/limits.h"
 
 namespace kvbus::etcd {
 
@@ -97,6 +98,9 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     }
     void send_encoded(std::string_view bytes);  // a piece of the only reply
     void note_reply_size(std::size_t bytes);
+    void note_decoded_size(std::size_t bytes);  // that the request takes beyond its encoded size
+    // A stream has read, and now keeps so much memory. This ends the call if that is more than its share.
+    void note_kept_size(std::size_t bytes);
     // For a method with one request whose reply takes time to send. The handler gets no request.
     Handler& continue_with(std::unique_ptr<Handler> handler);
     void finish(const Status& status);
@@ -104,14 +108,15 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     Status note_refusal(const Status& status);  // of a node; returns it as etcd words it for this caller
     void take_requests();                       // the handler is ready again
 
-    // Callbacks for the client library. `use` gets the Result, on the loop thread.
+    // Callbacks for the client library. Each must be called once. `use` gets the Result, on the loop thread.
     template <class Use>
     [[nodiscard]] auto on_result(Use use) {
-        return gateway_.tasks.on_loop(
-            [call = shared_from_this(), use = std::move(use)](auto& result) mutable {
-                if (result.ok()) call->gateway_.cluster.note(result->header);
-                if (call->is_open()) use(result);
-            });
+        return gateway_.tasks.on_loop([call = shared_from_this(), use = std::move(use),
+                                       bytes = begin_stream_request()](auto& result) mutable {
+            if (bytes) call->gateway_.limits.stream_requests.leave(*bytes);
+            if (result.ok()) call->gateway_.cluster.note(result->header);
+            if (call->is_open()) use(result);
+        });
     }
     // The call ends with the error, or with the reply that `translate` makes of the value.
     template <class Translate>
@@ -129,6 +134,9 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     }
     template <class Job, class Use>
     void on_worker(Workers& workers, const std::string& subject, Job job, Use use) {
+        // The size is capped, so that the largest transaction fits if nothing else waits.
+        if (admitted_bytes_ && !begin_wait(std::min(*admitted_bytes_, wire::limits::request_bytes_max)))
+            return;
         auto end = gateway_.tasks.on_loop([call = shared_from_this(), use = std::move(use)](auto& outcome) {
             if (outcome.index() != 0) return call->finish(std::get<Status>(outcome));
             if (call->is_open()) use(std::get<0>(outcome));
@@ -174,6 +182,14 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void send_status(const Status& status);
     void release();
     void leave_admission();
+    void leave_ordinary_calls();
+    [[nodiscard]] bool begin_wait(std::size_t bytes);  // false: the call was refused
+    void end_wait();
+    void divide_calls();
+    [[nodiscard]] bool is_stream() const { return handler_ && method_.has_reply_stream; }
+    [[nodiscard]] Admission<Call>& next_admission() const;
+    [[nodiscard]] bool admit_stream_request();
+    [[nodiscard]] std::optional<std::size_t> begin_stream_request();
     void enter_read_window();
     void leave_read_window();
 
@@ -186,7 +202,8 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     std::shared_ptr<ReadWindow<Call>> reads_;
     Responder* responder_;
     MessageReader reader_;
-    std::size_t held_ = 0;  // as the gateway counts it
+    Quota::Charge held_, kept_, waiting_call_, waiting_bytes_;
+    std::size_t request_bytes_ = 0;  // of the latest request
     Instant started_{};
     Instant deadline_ = never;
     std::list<Call*>::iterator among_timed_;  // with a deadline

@@ -1,23 +1,24 @@
 #include "etcd/rpc/codec.h"
 
+#include <algorithm>
 #include <cstdint>
 
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/message.h>
 #include <google/protobuf/util/json_util.h>
 
+#include "etcd/etcd.pb.h"
 #include "etcd/http/framing.h"
+#include "etcd/limits/request_shape.h"
 #include "etcd/rpc/errors.h"
 #include "wire/big_endian.h"
-#include "wire/limits.h"
 
 namespace kvbus::etcd {
 namespace {
 
 namespace protobuf = google::protobuf;
 
-// Two messages for each transaction, and room for one that is too deep, which then gets etcd's error.
-constexpr int nesting_max = 4 * wire::limits::txn_depth_max;
+constexpr int printed_txn_depth_max = 30;  // libprotobuf prints at most 64 nested messages
 
 // The text of an error may quote anything, also half a character.
 std::string json_string(std::string_view text) {
@@ -34,19 +35,41 @@ std::string number_of(GrpcCode code) {
     return std::to_string(static_cast<int>(code));
 }
 
+int depth_of(const pb::TxnReply& txn) {
+    int inner = 0;
+    for (const pb::OperationReply& each : txn.responses())
+        if (each.has_response_txn()) inner = std::max(inner, depth_of(each.response_txn()));
+    return inner + 1;
+}
+
+std::string json_of_deep(const pb::TxnReply& txn) {
+    std::string text = R"({"header":)" + json_of(txn.header());
+    if (txn.succeeded()) text += R"(,"succeeded":true)";
+    text += R"(,"responses":[)";
+    for (const pb::OperationReply& each : txn.responses()) {
+        text += each.has_response_txn() ? R"({"response_txn":)" + json_of(each.response_txn()) + "}"
+                                        : json_of(each);
+        text += ',';
+    }
+    text.back() = ']';
+    return text + '}';
+}
+
 }  // namespace
 
 std::optional<Status> parse_binary(std::string_view bytes, Message& message) {
+    if (auto refusal = check_binary_shape(bytes, message)) return refusal;
     protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(bytes.data()),
                                       static_cast<int>(bytes.size()));
-    in.SetRecursionLimit(nesting_max);
+    in.SetRecursionLimit(message_depth_max);
     if (message.MergeFromCodedStream(&in) && in.ConsumedEntireMessage()) return std::nullopt;
-    return Status{GrpcCode::internal, "grpc: error unmarshalling request"};
+    return errors::malformed;
 }
 
 // libprotobuf can only pass over unknown fields together with unknown values of enumerations, and a misspelt
 // "GREATER" would then mean "EQUAL". So it does that only for a message that has an unknown field.
 std::optional<Status> parse_json(std::string_view text, Message& message) {
+    if (auto refusal = check_json_shape(text, message)) return refusal;
     protobuf::util::JsonParseOptions options;
     options.case_insensitive_enum_parsing = true;
     const auto parse = [&] {
@@ -73,6 +96,8 @@ std::string grpc_frame_of(const Message& message, std::size_t more_bytes) {
 }
 
 std::string json_of(const Message& message) {
+    const auto* txn = dynamic_cast<const pb::TxnReply*>(&message);
+    if (txn != nullptr && depth_of(*txn) > printed_txn_depth_max) return json_of_deep(*txn);
     protobuf::util::JsonPrintOptions options;
     options.preserve_proto_field_names = true;
     std::string text;

@@ -24,6 +24,7 @@ constexpr KnownError no_key{invalid_argument, "etcdserver: key is not provided"}
 constexpr KnownError key_not_found{invalid_argument, "etcdserver: key not found"};
 constexpr KnownError value_provided{invalid_argument, "etcdserver: value is provided"};
 constexpr KnownError lease_provided{invalid_argument, "etcdserver: lease is provided"};
+constexpr KnownError malformed{GrpcCode::internal, "grpc: error unmarshalling request"};
 constexpr KnownError too_many_operations{invalid_argument, "etcdserver: too many operations in txn request"};
 constexpr KnownError duplicate_key{invalid_argument, "etcdserver: duplicate key given in txn request"};
 constexpr KnownError invalid_sort{invalid_argument, "etcdserver: invalid sort option"};

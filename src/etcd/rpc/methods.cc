@@ -17,11 +17,17 @@ const Message& empty() {
 template <class Reply, class First, class Request>
 std::remove_const_t<Request> request_of(Reply (*)(First, Request&));
 
+// Their methods do not keep the decoded message, and are too frequent to measure it.
+template <class Request>
+constexpr bool is_key_request = std::is_same_v<Request, pb::Range> || std::is_same_v<Request, pb::Put> ||
+                                std::is_same_v<Request, pb::Delete> || std::is_same_v<Request, pb::Txn>;
+
 template <auto serve>
 constexpr Method unary(std::string_view grpc_path, std::string_view json_path) {
     using Request = decltype(request_of(serve));
     return {grpc_path, json_path, empty<Request>, [](Call& call, Message& message) {
                 auto& request = static_cast<Request&>(message);
+                if constexpr (!is_key_request<Request>) call.note_decoded_size(request.SpaceUsedLong());
                 if constexpr (std::is_invocable_v<decltype(serve), Call&, Request&>) {
                     serve(call, request);
                 } else {
@@ -40,6 +46,7 @@ constexpr Method reading(Method method) {
 // To the nodes, its requests are those of the method `rule`.
 constexpr Method streamed_form_of(std::string_view rule, Method method) {
     method.has_reply_stream = true;
+    method.reads = true;
     method.need = wire::access_rule_of(rule).need;
     return method;
 }
@@ -115,8 +122,8 @@ constexpr Method methods[] = {
                           Streams::none),
     unary<proclaim>("/v3electionpb.Election/Proclaim", "/election/proclaim"),
     unary<election_leader>("/v3electionpb.Election/Leader", "/election/leader"),
-    lasting<pb::Campaign>("/v3electionpb.Election/Observe", "/election/observe", open_observe,
-                          Streams::replies),
+    reading(lasting<pb::Campaign>("/v3electionpb.Election/Observe", "/election/observe", open_observe,
+                                  Streams::replies)),
     unary<resign>("/v3electionpb.Election/Resign", "/election/resign"),
 
     unary<check_health>("/grpc.health.v1.Health/Check", ""),

@@ -4,6 +4,7 @@
 #include <memory>
 #include <string>
 
+#include "etcd/limits/quota.h"
 #include "etcd/rpc/read_window.h"
 
 namespace kvbus::etcd {
@@ -12,9 +13,14 @@ class Call;
 
 struct Origin {
     std::string host;
-    std::string certificate_name{};  // empty unless the client's certificate names its user
-    bool is_monitoring = false;      // at listen-metrics-urls, which serves no method
+    std::string certificate_name{};                   // empty unless the client's certificate names its user
+    bool is_monitoring = false;                       // at listen-metrics-urls, which serves no method
+    std::shared_ptr<ReadWindow<Call>> range_streams;  // of a fixed size
     std::shared_ptr<ReadWindow<Call>> reads = std::make_shared<ReadWindow<Call>>();
+    // Its part of each quota of SharedLimits.
+    Quota::Account held_bytes = std::make_shared<std::size_t>();
+    Quota::Account waiting_calls = std::make_shared<std::size_t>();
+    Quota::Account waiting_bytes = std::make_shared<std::size_t>();
 };
 
 }  // namespace kvbus::etcd

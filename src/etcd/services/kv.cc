@@ -29,6 +29,16 @@ std::size_t bytes_put_by(const pb::Txn& txn) {
     return std::max(sum_of(txn.success()), sum_of(txn.failure()));
 }
 
+std::size_t memory_of_parts(const Txn& txn) {
+    std::size_t bytes = txn.compares.capacity() * sizeof(Compare);
+    for (const auto* branch : {&txn.success, &txn.failure}) {
+        bytes += branch->capacity() * sizeof(TxnOperation);
+        for (const TxnOperation& each : *branch)
+            if (const auto* inner = std::get_if<Txn>(&each.body)) bytes += memory_of_parts(*inner);
+    }
+    return bytes;
+}
+
 // The write is applied, so its reply is sent even if the budget lacks room.
 void answer_write(Call& call, auto reply) {
     if (!answer_within_budget(call, reply)) call.answer(reply);
@@ -165,6 +175,7 @@ void txn(Call& call, pb::Txn& request) {
         request.success_size() + request.failure_size() > 0 &&
         all_operations([](const pb::Operation& each) { return each.request_range().serializable(); });
     const auto native = std::make_shared<const Txn>(txn_of(request));
+    call.note_decoded_size(memory_of_parts(*native));
     is_serializable ? run_serializable(call, native) : run_txn(call, native, writes_nothing);
 }
 

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <map>
 
+#include "client/paging/pager.h"
 #include "etcd/services/services.h"
 #include "etcd/services/translation.h"
 #include "etcd/watch/relayed_watch.h"
@@ -55,8 +56,13 @@ class Observer final : public Handler {
 
     void tell() {
         const KeyValue* leader = nullptr;
-        for (const auto& [key, kv] : candidates_)
+        std::size_t bytes = 0;
+        for (const auto& [key, kv] : candidates_) {
+            bytes += key.size() + client::memory_of(kv);
             if (leader == nullptr || kv.create_revision < leader->create_revision) leader = &kv;
+        }
+        // The leader is also in `told_`, and may be in a reply that the client has not read.
+        call_.note_kept_size(bytes + 2 * client::memory_of(leader != nullptr ? *leader : told_));
         if (leader == nullptr || *leader == told_ || call_.is_congested()) return;
         KeyValue copy = told_ = *leader;
         auto reply = reply_at<pb::LeaderReply>(revision_);

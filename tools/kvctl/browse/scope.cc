@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "machine/auth.h"
+#include "wire/limits.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -50,7 +51,12 @@ std::vector<KeyRange> Scope::within(std::string_view prefix, std::string_view fr
     for (const KeyRange& range : ranges_) {
         const KeyRange part{std::max(range.key, first),
                             ends_before(range.range_end, end) ? range.range_end : end};
-        if (is_below(part.key, part.range_end)) parts.push_back(part);
+        if (!is_below(part.key, part.range_end)) continue;
+        // No valid range ends right after a key of the largest size, and a later end would not be permitted.
+        const std::string valid_end = part.range_end.substr(0, wire::limits::key_bytes_max);
+        const bool is_cut = valid_end != part.range_end && part.key <= valid_end;
+        if (!is_cut || part.key < valid_end) parts.push_back({part.key, valid_end});
+        if (is_cut) parts.push_back({valid_end, {}});
     }
     return parts;
 }

@@ -14,7 +14,7 @@ class Scope {
     Scope();  // all keys
     explicit Scope(const AuthResult& auth);
 
-    // Its parts within a prefix, from a key on: in order, apart from each other, and each with a range end.
+    // Its parts within a prefix, from a key on: in order, and apart from each other.
     [[nodiscard]] std::vector<KeyRange> within(std::string_view prefix, std::string_view from = {}) const;
 
   private:

@@ -68,9 +68,9 @@ Result<RevertPlan> plan_of(const UiCall& call) {
                      "you may read only parts of this folder; revert them one by one"};
     const KeyRange& range = parts->front();
     if (!call.revision()) return Error{Code::invalid_argument, "revision: is missing"};
-    RangePages past(call.client, range, call.revision(), page_keys, true);
+    client::Pager past = pager_of(range, call.revision(), true);
     Result<RevertPlan> plan = plan_revert(
-        call.client, range, [&] { return past.next(); },
+        call.client, range, [&] { return past.next(call.client); },
         {.restores_without_leases = call.number("withoutLeases") != 0, .base = call.revision("base")});
     if (plan || plan.error().code != Code::compacted) return plan;
     return Error{Code::compacted,

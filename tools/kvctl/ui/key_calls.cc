@@ -115,21 +115,22 @@ UiReply ui_sizes(const UiCall& call) {
 UiReply ui_search(const UiCall& call) {
     const Result<Scope> scope = scope_of(call.globals, call.client);
     if (!scope) return scope.error();
-    const std::string text = call.bytes("text");
+    const std::string text = call.bytes("text"), from = call.bytes("from");
     const Instant deadline = monotonic_now() + search_time_max;
     std::vector<std::string> found;
     std::string next;
     const auto look = [&](std::vector<KeyValue>& page) {
         for (const KeyValue& kv : page) {
+            const bool is_late = &kv == &page.back() && kv.key != from && monotonic_now() >= deadline;
+            if (is_late || found.size() == ui_page_entries) {
+                next = kv.key;
+                return false;
+            }
             if (contains_ignoring_case(kv.key, text)) found.push_back(kv.key);
-            if (found.size() < ui_page_entries && (&kv != &page.back() || monotonic_now() < deadline))
-                continue;
-            next = kv.key + '\0';
-            return false;
         }
         return true;
     };
-    for (const KeyRange& part : scope->within("", call.bytes("from"))) {
+    for (const KeyRange& part : scope->within("", from)) {
         const Result<Header> scanned = call.client.scan(
             part.key, {.range_end = part.range_end, .keys_only = true, .revision = call.revision()}, look);
         if (!scanned) return scanned.error();

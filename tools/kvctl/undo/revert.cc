@@ -96,11 +96,11 @@ Result<RevertPlan> plan_revert(Client& client, const KeyRange& range, const Page
     const Result<RangeSize> size = size_of(client, range, options.base);
     if (!size) return size.error();
     RevertPlan plan{range, size->revision, size->keys};
-    RangePages present(client, range, plan.base, page_keys, true);
+    client::Pager present = pager_of(range, plan.base, true);
     std::uint64_t compared = 0;
     RevisionDiff diff(
         [&] {
-            auto page = present.next();
+            auto page = present.next(client);
             if (page) options.progress(compared += page->size(), plan.keys);
             return page;
         },

@@ -57,6 +57,23 @@ std::string keys_text(std::size_t count) {
     return std::to_string(count) + (count == 1 ? " key" : " keys");
 }
 
+struct BackupReader {
+    const machine::Machine& store;
+
+    [[nodiscard]] Result<GetResult> get(const std::string& key, const GetOptions& options) const {
+        const machine::RangeResult found = store.range({.key = key,
+                                                        .range_end = options.range_end,
+                                                        .limit = options.limit,
+                                                        .revision = options.revision});
+        if (found.code != Code::ok) return Error{found.code, "--from: the backup's keys cannot be read"};
+        GetResult page{.more = found.more};
+        for (const machine::Record& record : found.records)
+            page.kvs.emplace_back(machine::owned(record)).ttl =
+                store.time_to_live(record.key, options.revision);
+        return page;
+    }
+};
+
 Result<PageSource> pages_of_backup(Client& client, const std::string& path, const KeyRange& range,
                                    Revision revision) {
     auto in = open_input(path);
@@ -72,26 +89,15 @@ Result<PageSource> pages_of_backup(Client& client, const std::string& path, cons
                          std::to_string(std::max<std::uint64_t>(store->compacted().value, 1)) + " to " +
                          std::to_string(store->revision().value)};
     return PageSource(
-        [store, revision, rest = std::optional(range)]() mutable -> Result<std::vector<KeyValue>> {
-            std::vector<KeyValue> page;
-            if (!rest) return page;
-            machine::RangeResult found{Code::too_large};
-            for (std::uint64_t limit = page_keys; found.code == Code::too_large; limit = (limit + 1) / 2)
-                found = store->range(
-                    {.key = rest->key, .range_end = rest->range_end, .limit = limit, .revision = revision});
-            for (const machine::Record& record : found.records)
-                page.emplace_back(machine::owned(record)).ttl = store->time_to_live(record.key, revision);
-            found.more ? void(rest->key = page.back().key + '\0') : rest.reset();
-            return page;
-        });
+        [store, pager = pager_of(range, revision)]() mutable { return pager.next(BackupReader{*store}); });
 }
 
 Result<RevertPlan> make_plan(const Globals& globals, const RevertFlags& flags, const KeyRange& range,
                              Revision revision) {
     Client& client = connect(globals);
-    RangePages past(client, range, revision, page_keys, true);
+    client::Pager past = pager_of(range, revision, true);
     const Result<PageSource> wanted = flags.backup ? pages_of_backup(client, *flags.backup, range, revision)
-                                                   : PageSource([&] { return past.next(); });
+                                                   : PageSource([&] { return past.next(client); });
     if (!wanted) return wanted.error();
     Progress progress("", 0);
     const auto report = [&](std::uint64_t count, std::uint64_t total) {

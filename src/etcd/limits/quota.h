@@ -1,0 +1,51 @@
+// An amount that all connections share, and that a few of them cannot use up. Pure; owned by the loop thread.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <utility>
+
+namespace kvbus::etcd {
+
+class Quota {
+  public:
+    // What one connection uses. Its calls may outlive it.
+    using Account = std::shared_ptr<std::size_t>;
+
+    // What one call uses, until it is destroyed.
+    class Charge {
+      public:
+        Charge(Quota& quota, Account account) : quota_(quota), account_(std::move(account)) {}
+        ~Charge() { set(0); }
+        Charge(const Charge&) = delete;
+        Charge& operator=(const Charge&) = delete;
+
+        [[nodiscard]] std::size_t amount() const { return amount_; }
+        void set(std::size_t amount) {
+            quota_.used_ += amount - amount_;
+            *account_ += amount - amount_;
+            amount_ = amount;
+        }
+
+        // The last quarter is only for connections that use a small part of what is still free.
+        [[nodiscard]] bool is_excessive() const {
+            constexpr std::size_t small_part = 16;
+            return amount_ > 0 && quota_.used_ > quota_.capacity_ / 4 * 3 &&
+                   quota_.used_ + *account_ * small_part > quota_.capacity_;
+        }
+
+      private:
+        Quota& quota_;
+        Account account_;
+        std::size_t amount_ = 0;
+    };
+
+    explicit Quota(std::size_t capacity) : capacity_(capacity) {}
+    [[nodiscard]] std::size_t used() const { return used_; }
+
+  private:
+    std::size_t capacity_;
+    std::size_t used_ = 0;
+};
+
+}  // namespace kvbus::etcd
