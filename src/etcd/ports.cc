@@ -18,6 +18,11 @@ Ports::Ports(const Options& options, std::function<void(int fd)> on_open) : on_o
 
 Result<void> Ports::update(bool is_migrating) {
     if (is_migrating && !is_migrating_) {
+        for (const Port& port : ports_) {
+            if (port.is_monitoring) continue;
+            Result<void> usable = http::Listener::try_bind(port.url.address, "listen-client-urls");
+            if (!usable && usable.error().code != Code::in_use) return usable;
+        }
         log_info("kvetcd keeps its client ports closed until kvbus-migrate has finished the cutover");
         has_migrated_ = true;
         has_logged_urls_ = false;

@@ -2,7 +2,7 @@
 //
 // The client ports are closed while the cluster migrates from etcd, since its data may be stale. From then on
 // etcd may still hold any of the addresses, so a port that is in use is tried again instead of being an
-// error.
+// error. Any other reason why a port cannot be bound is an error at once, while etcd still serves.
 #pragma once
 
 #include <functional>

@@ -45,22 +45,33 @@ Error listen_error(const wire::TcpUrl& address, std::string_view flag, int error
 }
 
 // An errno, or 0. SO_REUSEADDR does not let two listen on one address, as SO_REUSEPORT does.
-int listen_on(int fd, const addrinfo& address) {
+int bind_to(int fd, const addrinfo& address, bool listens) {
     const int on = 1, off = 0;
     if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0) return errno;
     if (address.ai_family == AF_INET6 && setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off) != 0)
         return errno;
-    if (bind(fd, address.ai_addr, address.ai_addrlen) != 0 || listen(fd, backlog) != 0) return errno;
+    if (bind(fd, address.ai_addr, address.ai_addrlen) != 0 || (listens && listen(fd, backlog) != 0))
+        return errno;
     return 0;
 }
 
 }  // namespace
 
 Result<Listener> Listener::open(const wire::TcpUrl& address, std::string_view flag) {
+    return bind_all(address, flag, true);
+}
+
+Result<void> Listener::try_bind(const wire::TcpUrl& address, std::string_view flag) {
+    const Result<Listener> bound = bind_all(address, flag, false);
+    return bound ? Result<void>{} : bound.error();
+}
+
+Result<Listener> Listener::bind_all(const wire::TcpUrl& address, std::string_view flag, bool listens) {
     if (address.host == "*") {
-        auto both = open({"::", address.port, true}, flag);
-        return both.ok() || both.error().code == Code::in_use ? std::move(both)
-                                                              : open({"0.0.0.0", address.port}, flag);
+        auto both = bind_all({"::", address.port, true}, flag, listens);
+        return both.ok() || both.error().code == Code::in_use
+                   ? std::move(both)
+                   : bind_all({"0.0.0.0", address.port}, flag, listens);
     }
     addrinfo hints{};
     hints.ai_family = address.ipv6 ? AF_INET6 : AF_UNSPEC;
@@ -81,7 +92,7 @@ Result<Listener> Listener::open(const wire::TcpUrl& address, std::string_view fl
     for (const addrinfo* each = found; each != nullptr; each = each->ai_next) {
         if (!tried.emplace(reinterpret_cast<const char*>(each->ai_addr), each->ai_addrlen).second) continue;
         const int fd = socket(each->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
-        error = fd < 0 ? errno : listen_on(fd, *each);
+        error = fd < 0 ? errno : bind_to(fd, *each, listens);
         if (error == 0) {
             listener.fds_.push_back(fd);
         } else if (fd >= 0) {

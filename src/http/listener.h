@@ -22,6 +22,9 @@ class Listener {
     // `flag`.
     [[nodiscard]] static Result<Listener> open(const wire::TcpUrl& address,
                                                std::string_view flag = "--listen-http");
+    // Has the errors of open(), but never listens, so it takes no connection from the address's present
+    // owner.
+    [[nodiscard]] static Result<void> try_bind(const wire::TcpUrl& address, std::string_view flag);
     ~Listener();
     Listener(Listener&& other) noexcept;
     Listener& operator=(Listener&&) = delete;
@@ -31,6 +34,8 @@ class Listener {
 
   private:
     Listener() = default;
+    [[nodiscard]] static Result<Listener> bind_all(const wire::TcpUrl& address, std::string_view flag,
+                                                   bool listens);
 
     std::vector<int> fds_;
 };
