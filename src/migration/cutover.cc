@@ -9,6 +9,8 @@
 #include "migration/fence.h"
 #include "migration/interruption.h"
 #include "migration/leases.h"
+#include "migration/members/kvbus_members.h"
+#include "migration/preflight.h"
 #include "migration/snapshot/download.h"
 #include "migration/stopping.h"
 #include "migration/users.h"
@@ -16,10 +18,16 @@
 namespace kvbus::migration {
 namespace {
 
-// The round under the fence has less to do than the one before it, which must have taken at most this long.
+// The round under the fence has less to do than the one before it, which must have taken at most this long,
+// plus the round trips that even a small round needs.
 constexpr Duration last_round_max = std::chrono::seconds{1};
+constexpr int round_trips_per_round = 6;
 constexpr int rounds_max = 30;
+// etcd may have to elect a leader first. That takes up to two election timeouts, of a second or ten round
+// trips.
 constexpr int lift_attempts = 5;
+constexpr Duration lift_pause = std::chrono::seconds{1};
+constexpr int round_trips_per_lift_pause = 6;
 
 // It changes with each change of users or roles. etcd 3.4 does not tell it.
 Result<std::uint64_t> auth_revision_of(Source& source) {
@@ -47,20 +55,29 @@ class Cutover {
 
     Result<void> run() {
         if (Result<void> prepared = prepare(); !prepared) return prepared;
-        Result<EtcdStop> stop = EtcdStop::prepare(options_, source_);
-        if (!stop) return stop.error();
+        Result<Clusters> clusters = check_clusters(options_, source_, target_);
+        if (!clusters) return clusters.error();
+        EtcdMembers& etcd = clusters->etcd;
         if (Result<void> converged = converge(); !converged) return converged;
 
         log_info("blocking writes in etcd; if this command is killed now, run it again");
         const Instant fenced = monotonic_now();
         Result<void> done = raise_fence(source_, fence_);
         if (done) done = verify();
-        if (done) done = stop->await(target_.revision());
-        if (!done) return undo(done.error(), *stop);
+        if (done) done = etcd.check_unchanged(source_);
+        if (done) done = recheck_kvbus_members(options_, target_, etcd.voters());
+        // etcd's graceful shutdown would wait for these connections.
+        follower_.close();
+        source_.connection().close();
+        if (done) done = stop_.await(etcd, target_.revision());
+        if (!done) return undo(done.error(), etcd);
         if (Result<void> opened = open_kvbus(options_, target_, source_.cluster()); !opened) return opened;
+        done = clusters->kvbus_urls.await_kvbus();
+        if (!done) return conclude(done);
         log_info(fmt::format("writes were blocked for {} ms", to_milliseconds(monotonic_now() - fenced)));
-        stop->await_command();
-        return {};
+        stop_.await_command();
+        done = etcd.check_not_restarted();
+        return conclude(done ? clusters->kvbus_urls.await_kvbus() : done);  // the command may have run long
     }
 
   private:
@@ -81,14 +98,24 @@ class Cutover {
         if (!done) return done;
         log_info(fmt::format("comparing all keys at revision {}", target_.revision().value));
         (void)follower_.take_touched();
-        return compare_all_keys(source_, target_);
+        done = compare_all_keys(source_, target_);
+        return done ? compare_changes() : done;  // with the leases, which count towards the quota
+    }
+
+    Result<void> measure_round_trip() {
+        const Instant begun = monotonic_now();
+        const Result<Revision> read = source_.revision();
+        Result<void> written = read ? target_.keep_following() : read.error();
+        round_trip_ = std::min<Duration>(round_trip_, monotonic_now() - begun);
+        return written;
     }
 
     Result<void> converge() {
         for (int round = 0; round < rounds_max; ++round) {
+            if (Result<void> measured = measure_round_trip(); !measured) return measured;
             const Instant begun = monotonic_now();
             if (Result<void> done = compare_changes(); !done) return done;
-            if (monotonic_now() - begun > last_round_max) continue;
+            if (monotonic_now() - begun > last_round_max + round_trips_per_round * round_trip_) continue;
             Result<void> same = check_users();
             if (!same && same.error().code == Code::compare_failed)
                 return Error{Code::unavailable, same.error().message};
@@ -137,31 +164,35 @@ class Cutover {
     }
 
     // The copy must not count as verified once etcd takes writes, and may while etcd cannot be reached.
-    Error undo(const Error& cause, const EtcdStop& stop) {
-        if (stop.cancel_command())
-            log_warn(
-                "the command of --stop-etcd is cancelled; check that all members of etcd run and are "
-                "enabled");
+    Error undo(const Error& cause, const EtcdMembers& etcd) {
+        stop_.cancel_command();
+        log_warn(cause.message + "; undoing the cutover");
         Options of_all_members = options_;
-        of_all_members.from = stop.urls();
+        if (!etcd.urls().empty()) of_all_members.from = etcd.urls();
         for (int attempt = 0; attempt < lift_attempts; ++attempt) {
             Result<Source> source = Source::connect(of_all_members, attempt);
             if (source && source->cluster() == source_.cluster()) {
                 (void)target_.keep_following();
                 if (lift_fence(*source, fence_)) return undone(cause, *source);
             }
-            (void)pause_for(std::chrono::milliseconds{300});
+            (void)pause_for(lift_pause + round_trips_per_lift_pause * round_trip_);
         }
-        return {Code::internal,
-                cause.message +
-                    ". Neither side takes writes now. Start etcd's members again, and then run "
-                    "the command again, or stay with etcd by 'etcdctl alarm disarm', as its user root"};
+        return {Code::internal, fmt::format("{}. Neither side takes writes now. {}. To stay with etcd, start "
+                                            "it and run 'etcdctl alarm disarm' as its user root",
+                                            cause.message, advice_while_both_closed)};
     }
 
     Error undone(const Error& cause, Source& source) const {
         if (const auto now = auth_revision_of(source); now && *now != auth_revision_)
             log_warn(
                 "etcd's users or roles were changed while it checked no permission for that; review them");
+        // A member that is shutting down still votes, so the lifted fence does not show that a quorum
+        // remains.
+        if (stop_.has_begun())
+            return {Code::internal, cause.message +
+                                        ". The cutover is undone, and kvbus stays closed. Enable and start "
+                                        "all members of etcd that were stopped, since etcd needs a majority "
+                                        "to take writes. Then run the command again to resume"};
         return {Code::internal, cause.message +
                                     ". The cutover is undone: etcd takes writes, and kvbus stays closed. Run "
                                     "the command again to resume"};
@@ -173,7 +204,9 @@ class Cutover {
     Follower& follower_;
     const FenceId fence_ = fence_of_run(target_.run());
     LeaseCopier leases_{source_, target_};
+    EtcdStop stop_{options_};
     std::uint64_t auth_revision_ = 0;
+    Duration round_trip_ = Duration::max();  // the fastest read of etcd with a write to kvbus
 };
 
 }  // namespace
@@ -190,12 +223,22 @@ Result<void> open_kvbus(const Options& options, Target& target, std::uint64_t so
         if (status && status->migration() == machine::MigrationPhase::finished) break;
         if (!is_transient(finished.error()) || monotonic_now() > deadline ||
             !pause_for(std::chrono::milliseconds{200}))
-            return Error{Code::internal,
-                         finished.error().message +
-                             ". etcd is stopped, and kvbus may still be closed. Leave etcd stopped, and "
-                             "run the command again"};
+            return Error{
+                Code::internal,
+                fmt::format("{}. etcd is stopped, and kvbus may be open or closed. Leave etcd stopped, start "
+                            "all members of kvbus, and use --open-without-etcd instead of --cutover",
+                            finished.error().message)};
     }
-    log_info("kvbus is open; the migration is finished");
+    log_info("kvbus is open");
+    return {};
+}
+
+Result<void> conclude(const Result<void>& checked, std::string_view message) {
+    if (!checked)
+        return Error{Code::internal,
+                     "kvbus has taken over, but the final check has failed: " + checked.error().message +
+                         ". Do not start etcd. Correct this, and run the command again to repeat the check"};
+    log_info("kvbus is open; " + std::string(message));
     return {};
 }
 

@@ -16,4 +16,13 @@ namespace kvbus::migration {
 // The last step alone. It is repeated until kvbus confirms it, or --timeout has passed.
 [[nodiscard]] Result<void> open_kvbus(const Options& options, Target& target, std::uint64_t source);
 
+// Logs the end of the migration if the checks of an open kvbus have passed. Errors: internal.
+[[nodiscard]] Result<void> conclude(const Result<void>& checked,
+                                    std::string_view message = "the migration is finished");
+
+// The way on from a verified copy, while neither side takes writes.
+constexpr std::string_view advice_while_both_closed =
+    "If all members of etcd have exited and nobody has disarmed its alarm, leave etcd stopped, and use "
+    "--open-without-etcd instead of --cutover. If in doubt, start etcd, and run the command again";
+
 }  // namespace kvbus::migration

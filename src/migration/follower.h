@@ -30,6 +30,7 @@ class Follower {
 
     // Since the previous call. Nothing is recorded before the first call.
     [[nodiscard]] Touched take_touched();
+    void close() { source_.connection().close(); }
 
   private:
     Follower(Source source, Target& target, Revision first);

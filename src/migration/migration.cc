@@ -9,6 +9,7 @@
 #include "migration/cutover.h"
 #include "migration/fence.h"
 #include "migration/interruption.h"
+#include "migration/members/kvbus_members.h"
 #include "migration/preflight.h"
 #include "migration/snapshot/copy.h"
 #include "migration/snapshot/download.h"
@@ -95,6 +96,11 @@ class Migration {
                          "may have newer "
                          "data; if it has not, run 'etcdctl alarm disarm' as etcd's user root"};
 
+        // A cutover checks again before its fence. The fence of an earlier run is lifted without delay.
+        if (options_.mode == Mode::dry_run || (options_.mode == Mode::cutover && fences->empty()))
+            if (const auto checked = check_clusters(options_, *source, target_); !checked)
+                return checked.error();
+
         std::optional<Snapshot> snapshot;
         if (status->migration() == MigrationPhase::none || options_.mode == Mode::dry_run) {
             Result<Snapshot> checked = download_and_check(*source, *status);
@@ -116,24 +122,29 @@ class Migration {
                                               : follow(*source, *follower);
     }
 
-    static Result<void> finished_before(const wire::NodeStatus& status, const Result<Source>& source) {
+    Result<void> finished_before(const wire::NodeStatus& status, const Result<Source>& source) {
         if (source && source->cluster() == status.migration_source)
             return Error{
                 Code::in_use,
                 "the migration was finished before, but its etcd runs again, and the two may differ. Stop "
                 "the one that your "
                 "clients have not written to; to migrate anew, start kvbus with empty data directories"};
-        log_info("kvbus is open; the migration was finished before");
-        return {};
+        return conclude(check_open_kvbus(status), "the migration was finished before");
+    }
+
+    // A member's URLs are known only once it has greeted the node that is asked.
+    Result<void> check_open_kvbus(const wire::NodeStatus& status) {
+        Result<void> done = check_kvbus_members(options_, target_, 0);
+        const auto urls = done ? ClientUrls::of(options_, target_, status.migration_source) : done.error();
+        done = urls ? urls->check_no_etcd() : urls.error();
+        return done ? urls->await_kvbus() : done;
     }
 
     static Error without_etcd(const wire::NodeStatus& status, const Error& why) {
         if (status.migration() != MigrationPhase::verified || why.code != Code::connection) return why;
         return {Code::internal,
-                fmt::format("{}. A cutover was interrupted when both sides were equal, at revision {}. Start "
-                            "etcd, and run the command again. "
-                            "Only if etcd cannot be started, use --open-without-etcd instead of --cutover",
-                            why.message, status.header.revision.value)};
+                fmt::format("{}. A cutover was interrupted when both sides were equal, at revision {}. {}",
+                            why.message, status.header.revision.value, advice_while_both_closed)};
     }
 
     Result<void> open_without_etcd(const wire::NodeStatus& status, const Result<Source>& source) {
@@ -141,10 +152,15 @@ class Migration {
         if (source) return Error{Code::in_use, "etcd is running; use --cutover"};
         if (status.migration() != MigrationPhase::verified)
             return Error{Code::in_use, "kvbus may lack writes of etcd; start etcd, and use --cutover"};
+        Result<void> done = check_etcd_refuses(options_);
+        const auto urls = done ? ClientUrls::of(options_, target_, status.migration_source) : done.error();
+        done = urls ? urls->check_no_etcd() : urls.error();
+        if (!done) return done;
         log_warn(fmt::format(
             "kvbus has etcd's writes up to revision {}; if etcd's alarm was disarmed, later ones are lost",
             status.header.revision.value));
-        return open_kvbus(options_, target_, status.migration_source);
+        if (done = open_kvbus(options_, target_, status.migration_source); !done) return done;
+        return conclude(check_open_kvbus(status));
     }
 
     Result<Snapshot> download_and_check(Source& source, const wire::NodeStatus& status) {

@@ -17,10 +17,10 @@ namespace kvbus::migration {
 namespace {
 
 struct Flags {
-    std::string from, user, password_file, to, keys, stop_command;
+    std::string from, user, password_file, to, keys, stop_command, assumed_stopped, skipped_urls;
     std::string timeout = "2m";
     TlsFiles tls;
-    bool is_dry_run = false, cuts_over = false, opens_without_etcd = false;
+    bool is_dry_run = false, cuts_over = false, opens_without_etcd = false, allows_fewer_voters = false;
 };
 
 Error wrong(const std::string& message) {
@@ -56,9 +56,17 @@ void declare_flags(CLI::App& app, Flags& flags) {
     option("--stop-etcd", "COMMAND", flags.stop_command,
            "A shell command that stops all members of etcd at the cutover (default: you stop them)");
     option("--timeout", "TIME", flags.timeout,
-           "How long to retry while a cluster fails, and to wait for etcd to stop (default: 2m)");
+           "How long to retry while a cluster fails, and to wait for etcd to stop and kvbus to answer "
+           "(default: 2m)");
+    option("--assume-stopped", "MEMBER,…", flags.assumed_stopped,
+           "Names or ids of etcd's members whose silence counts as a stop; one that still runs serves stale "
+           "data");
+    option("--skip-client-urls", "URL,…", flags.skipped_urls,
+           "Client URLs of kvbus that cannot be checked from this machine");
+    app.add_flag("--allow-fewer-voters", flags.allows_fewer_voters,
+                 "Accept a kvbus with fewer voting members than etcd has");
     app.add_flag("--open-without-etcd", flags.opens_without_etcd,
-                 "Finish an interrupted cutover although etcd cannot be started again; writes that etcd took "
+                 "Finish an interrupted cutover after all members of etcd have exited; writes that etcd took "
                  "after an 'alarm disarm' are lost")
         ->excludes(dry_run, cutover);
 }
@@ -103,8 +111,7 @@ Result<void> read_user(const Flags& flags, Options& options) {
 }
 
 Result<ClientOptions> target_of(const Flags& flags) {
-    ClientOptions target{
-        .timeout = std::chrono::seconds{30}, .connect_timeout = std::chrono::seconds{3}, .keys = flags.keys};
+    ClientOptions target{.timeout = std::chrono::seconds{30}, .keys = flags.keys};
     if (flags.to.empty() && flags.keys.empty()) return wrong("--to is required");
     if (!flags.to.empty() && flags.to.find("://") == std::string::npos) {
         std::error_code error;
@@ -121,7 +128,20 @@ Result<ClientOptions> target_of(const Flags& flags) {
             target.endpoints.emplace_back(endpoint);
     }
     target.stay_on_endpoints = !target.endpoints.empty() && target.endpoints.front().starts_with("ipc:");
+    // ZeroMQ's handshake with keys takes five round trips.
+    target.connect_timeout = std::chrono::seconds{target.stay_on_endpoints ? 3 : 15};
     return target;
+}
+
+Result<void> read_overrides(const Flags& flags, Options& options) {
+    options.allows_fewer_voters = flags.allows_fewer_voters;
+    for (const std::string_view member : list_items(flags.assumed_stopped))
+        if (!member.empty()) options.assumed_stopped.emplace(member);
+    if (flags.skipped_urls.empty()) return {};
+    Result<std::vector<EtcdUrl>> urls = parse_etcd_urls("--skip-client-urls", flags.skipped_urls);
+    if (!urls) return urls.error();
+    options.skipped_urls = std::move(*urls);
+    return {};
 }
 
 Result<Options> options_of(const Flags& flags) {
@@ -146,6 +166,7 @@ Result<Options> options_of(const Flags& flags) {
     if (!tls) return tls.error();
     options.tls = std::move(*tls);
     if (const Result<void> read = read_user(flags, options); !read) return read.error();
+    if (const Result<void> read = read_overrides(flags, options); !read) return read.error();
     return options;
 }
 

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -25,6 +26,9 @@ struct Options {
     ClientOptions to{};
     std::string stop_command{};
     Duration timeout{};
+    std::set<std::string> assumed_stopped{};  // names or hexadecimal ids of etcd's members
+    std::vector<EtcdUrl> skipped_urls{};
+    bool allows_fewer_voters = false;
 };
 
 // Also reads the files that the flags name. Errors: invalid_argument.

@@ -8,15 +8,19 @@
 #include "base/log.h"
 #include "bolt/etcd/users.h"
 #include "machine/weights.h"
+#include "migration/members/kvbus_members.h"
 #include "migration/users.h"
 
 namespace kvbus::migration {
 namespace {
 
+constexpr std::uint64_t quota_percent_warned = 80;
+constexpr std::uint64_t quota_percent_max = 95;  // above it, the alarm MEMORY would not clear
+
 struct Survey {
     Revision revision{1};
     std::uint64_t keys = 0;
-    std::uint64_t memory_bytes = 0;  // of the live keys
+    std::uint64_t memory_bytes = 0;  // of the live keys and the leases
     std::uint64_t events = 0;
     std::size_t longest_value_bytes = 0;
 };
@@ -34,9 +38,27 @@ Result<Survey> survey_of(const bolt::EtcdSnapshot& snapshot) {
     });
     if (!read) return read.error();
     survey.keys = value_bytes.size();
+    survey.memory_bytes = snapshot.leases.size() * machine::weights::lease;
     for (const auto& [key, bytes] : value_bytes)
         survey.memory_bytes += key.size() + bytes + machine::weights::live_key;
     return survey;
+}
+
+// History does not count, since kvbus compacts it to stay within the quota.
+Result<void> check_quota(std::uint64_t bytes, std::uint64_t quota) {
+    if (quota == 0) return {};
+    const std::uint64_t percent = (100 * bytes + quota - 1) / quota;
+    const std::string share =
+        fmt::format("kvbus has a quota of {} MiB, and etcd's keys and leases take {} % of it",
+                    (quota + (1 << 19)) >> 20, percent);
+    const std::string advice = "; raise quota-backend-bytes or memory-limit on all members";
+    if (percent > quota_percent_max) return Error{Code::no_space, share + advice};
+    if (percent > quota_percent_warned) {
+        log_warn(share + advice);
+    } else {
+        log_info(share);
+    }
+    return {};
 }
 
 // Later, a user that etcd lacks is one that etcd has deleted.
@@ -71,15 +93,22 @@ Result<void> check_fit(const bolt::EtcdSnapshot& snapshot, Target& target, const
                      fmt::format("etcd has a value of {} bytes, and kvbus takes {}; give each member of "
                                  "kvbus the max-request-bytes of etcd",
                                  survey->longest_value_bytes, target.value_bytes_max())};
-    if (status.memory_limit_bytes != 0 && survey->memory_bytes > status.memory_limit_bytes)
-        return Error{Code::no_space,
-                     fmt::format("etcd's keys take {} MiB, and kvbus has a quota of {} MiB; raise "
-                                 "quota-backend-bytes or memory-limit",
-                                 survey->memory_bytes >> 20, status.memory_limit_bytes >> 20)};
+    if (Result<void> fits = check_quota(survey->memory_bytes, status.memory_limit_bytes); !fits) return fits;
     const Result<std::vector<AuthChange>> changes = plan_users(target, *users);
     if (!changes) return changes.error();
     return status.migration() == machine::MigrationPhase::none ? check_no_own_users(*changes)
                                                                : Result<void>{};
+}
+
+Result<Clusters> check_clusters(const Options& options, Source& source, Target& target) {
+    Result<EtcdMembers> etcd = EtcdMembers::find(options, source);
+    if (!etcd) return etcd.error();
+    if (Result<void> ready = check_kvbus_members(options, target, etcd->voters()); !ready)
+        return ready.error();
+    Result<ClientUrls> urls = ClientUrls::of(options, target, source.cluster());
+    const Result<void> available = urls ? urls->check_available(etcd->urls()) : urls.error();
+    if (!available) return available.error();
+    return Clusters{std::move(*etcd), std::move(*urls)};
 }
 
 }  // namespace kvbus::migration

@@ -3,17 +3,17 @@
 #include <utility>
 
 #include "base/clock.h"
+#include "migration/grpc/dial.h"
 #include "migration/target.h"
 
 namespace kvbus::migration {
 namespace {
 
-constexpr Duration connect_timeout = std::chrono::seconds{5};
 constexpr std::size_t calls_in_flight_max = 64;
 
-Error at_member(const EtcdUrl& url, Error error) {
+Error at_member(const char* server, const EtcdUrl& url, Error error) {
     if (error.code == Code::closed) return error;
-    error.message = "etcd at " + text_of(url) + ": " + error.message;
+    error.message = std::string(server) + " at " + text_of(url) + ": " + error.message;
     if (error.code == Code::permission_denied)
         error.message += "; give --user, or --cert, of a user with the role root";
     return error;
@@ -34,9 +34,9 @@ Result<Source> Source::connect(const Options& options, std::size_t first) {
     std::string reasons;
     for (std::size_t tried = 0; tried < options.from.size(); ++tried) {
         const EtcdUrl& url = options.from[(first + tried) % options.from.size()];
-        Result<Connection> connection = Connection::open(url, options.tls, monotonic_now() + connect_timeout);
+        Result<Connection> connection = Connection::open(url, options.tls, monotonic_now() + answer_timeout);
         Result<Source> source = connection ? Result<Source>(Source(options, url, std::move(*connection)))
-                                           : at_member(url, connection.error());
+                                           : at_member("etcd", url, connection.error());
         const Result<void> greeted = source ? source->greet() : source.error();
         if (greeted) return source;
         if (!is_transient(greeted.error())) return greeted.error();
@@ -46,7 +46,7 @@ Result<Source> Source::connect(const Options& options, std::size_t first) {
 }
 
 Result<void> Source::greet() {
-    const Duration usual = std::exchange(timeout_, 2 * connect_timeout);
+    const Duration usual = std::exchange(timeout_, answer_timeout);
     if (Result<void> logged_in = log_in(); !logged_in) return logged_in;
     const Result<Revision> served = revision();
     timeout_ = usual;
@@ -54,14 +54,22 @@ Result<void> Source::greet() {
     return {};
 }
 
+Result<Source> Source::open(const Options& options, const EtcdUrl& url, Duration timeout,
+                            const char* server) {
+    Result<Connection> connection = Connection::open(url, options.tls, monotonic_now() + timeout);
+    if (!connection) return at_member(server, url, connection.error());
+    Source source(options, url, std::move(*connection));
+    source.server_ = server;
+    source.timeout_ = timeout;
+    source.needs_leader_ = false;
+    return source;
+}
+
 Result<Source> Source::connect_to(const EtcdUrl& url, Duration timeout) const {
-    Result<Connection> connection = Connection::open(url, options_->tls, monotonic_now() + timeout);
-    if (!connection) return at_member(url, connection.error());
-    Source other(*options_, url, std::move(*connection));
-    other.token_ = token_;
-    other.cluster_ = cluster_;
-    other.timeout_ = timeout;
-    other.needs_leader_ = false;
+    Result<Source> other = open(*options_, url, timeout);
+    if (!other) return other;
+    other->token_ = token_;
+    other->cluster_ = cluster_;
     return other;
 }
 
@@ -88,14 +96,15 @@ Result<Revision> Source::revision() {
     if (!reply) return reply.error();
     if (cluster_ == 0) cluster_ = reply->header().cluster_id();
     if (reply->header().cluster_id() == cluster_) return Revision(reply->header().revision());
-    return at_member(url_, {Code::wrong_cluster, "it belongs to another cluster now"});
+    return at_member(server_, url_, {Code::wrong_cluster, "it belongs to another cluster now"});
 }
 
 // A token expires, also when users or roles change.
 Result<std::vector<std::string>> Source::exchange(std::string_view method,
                                                   const std::vector<std::string>& requests) {
     Result<std::vector<std::string>> replies = try_exchange(method, requests);
-    if (replies || replies.error().code != Code::unauthenticated || token_.empty()) return replies;
+    const Code needs_login = token_.empty() ? Code::permission_denied : Code::unauthenticated;
+    if (replies || replies.error().code != needs_login || options_->user.empty()) return replies;
     if (const Result<void> logged_in = log_in(); !logged_in) return logged_in.error();
     return try_exchange(method, requests);
 }
@@ -109,10 +118,10 @@ Result<std::vector<std::string>> Source::try_exchange(std::string_view method,
             calls.push_back(connection_.start(method, requests[calls.size()], token_, needs_leader_));
         const Instant deadline = monotonic_now() + timeout_;
         auto reply = connection_.next(calls[replies.size()], deadline);
-        if (!reply) return at_member(url_, reply.error());
+        if (!reply) return at_member(server_, url_, reply.error());
         if (!*reply) return not_of_etcd();
         if (const auto end = connection_.next(calls[replies.size()], deadline); !end)
-            return at_member(url_, end.error());
+            return at_member(server_, url_, end.error());
         replies.push_back(std::move(**reply));
     }
     return replies;
@@ -124,13 +133,13 @@ CallId Source::open_stream(std::string_view method, const google::protobuf::Mess
 
 Result<bool> Source::read(CallId stream, google::protobuf::MessageLite& message, Instant deadline) {
     const auto bytes = connection_.next(stream, deadline);
-    if (!bytes) return at_member(url_, bytes.error());
+    if (!bytes) return at_member(server_, url_, bytes.error());
     if (*bytes && !message.ParseFromString(**bytes)) return not_of_etcd();
     return bytes->has_value();
 }
 
 Error Source::not_of_etcd() const {
-    return at_member(url_, {Code::malformed, "its reply is not one of etcd's v3 API"});
+    return at_member(server_, url_, {Code::malformed, "its reply is not one of etcd's v3 API"});
 }
 
 }  // namespace kvbus::migration

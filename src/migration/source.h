@@ -26,12 +26,20 @@ class Source {
   public:
     // Logs in at the first URL of --from that has a leader. `first` is the position to try first.
     [[nodiscard]] static Result<Source> connect(const Options& options, std::size_t first);
-    // Another connection with the same token, for calls that a member answers by itself.
+    // For calls that a member answers by itself. It logs in when it must. Errors name the member as `server`,
+    // a literal.
+    [[nodiscard]] static Result<Source> open(const Options& options, const EtcdUrl& url, Duration timeout,
+                                             const char* server = "etcd");
+    // The same, with this connection's token. Any thread.
     [[nodiscard]] Result<Source> connect_to(const EtcdUrl& url, Duration timeout) const;
 
     [[nodiscard]] const EtcdUrl& url() const { return url_; }
     [[nodiscard]] std::uint64_t cluster() const { return cluster_; }
     [[nodiscard]] Result<Revision> revision();  // linearizable
+    [[nodiscard]] Result<pb::StatusReply> status() {
+        return call<pb::StatusReply>("Maintenance/Status", pb::Empty());
+    }
+    [[nodiscard]] Connection& connection() { return connection_; }
 
     template <class Reply>
     [[nodiscard]] Result<Reply> call(std::string_view method, const google::protobuf::MessageLite& request) {
@@ -68,6 +76,7 @@ class Source {
     [[nodiscard]] Error not_of_etcd() const;
 
     const Options* options_;
+    const char* server_ = "etcd";
     EtcdUrl url_;
     Connection connection_;
     std::string token_;

@@ -1,48 +1,36 @@
-// Waits until no member of etcd answers. A fenced member would still serve reads and renew leases, which
+// Has etcd stopped, and waits for the proof. A fenced member would still serve reads and renew leases, which
 // would be stale as soon as kvbus is open.
 #pragma once
 
 #include <optional>
-#include <vector>
 
 #include <sys/types.h>
 
-#include "migration/source.h"
+#include "migration/members/etcd_members.h"
 
 namespace kvbus::migration {
 
 class EtcdStop {
   public:
-    // Connects to the URLs of --from and to those that the members advertise, as far as they answer from
-    // here.
-    [[nodiscard]] static Result<EtcdStop> prepare(const Options& options, Source& source);
+    explicit EtcdStop(const Options& options) : options_(&options) {}
 
     // Starts the command of --stop-etcd, if there is one. etcd is fenced at this revision.
-    // Errors: compare_failed (etcd takes writes again), timeout, io (the command has failed), closed.
-    [[nodiscard]] Result<void> await(Revision revision);
-    // etcd takes seconds to exit after it has stopped answering.
+    // Errors: those of EtcdMembers::running(), timeout, io (the command has failed).
+    [[nodiscard]] Result<void> await(EtcdMembers& etcd, Revision revision);
+    // Whether members may have been stopped, by the command or by the operator.
+    [[nodiscard]] bool has_begun() const { return has_begun_; }
+    // The command may have more to do after etcd has stopped.
     void await_command() const;
-    // Kills the command and its children. Returns whether it was started.
-    [[nodiscard]] bool cancel_command() const;
-    [[nodiscard]] std::vector<EtcdUrl> urls() const;  // of all members that have answered
+    // Kills the command and its children.
+    void cancel_command() const;
 
   private:
-    struct Member {
-        EtcdUrl url;
-        std::optional<Source> connection{};
-        bool has_reported_fence = false;
-    };
-    EtcdStop(const Options& options, Source& source) : options_(&options), source_(&source) {}
-    // None: it does not answer as a member of this etcd.
-    [[nodiscard]] Result<std::optional<pb::StatusReply>> status_of(Member& member);
-    // The URLs of the members that still answer.
-    [[nodiscard]] Result<std::string> check_members(Revision revision);
     [[nodiscard]] Result<void> start_command();
-    [[nodiscard]] bool has_command_failed(int wait_options) const;
+    // None: it still runs. 0 also if there is no command.
+    [[nodiscard]] std::optional<int> command_status(int wait_options) const;
 
     const Options* options_;
-    Source* source_;
-    std::vector<Member> members_;
+    bool has_begun_ = false;
     pid_t command_ = 0;  // once it is started
 };
 

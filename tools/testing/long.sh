@@ -48,6 +48,7 @@ long_proofs=(
     'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_member.large_cluster_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest migration.kubernetes_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest migration.patroni_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest migration.distance_test'
     '../tests/etcd/kubernetes_storage/run.py .'
     '../tests/etcd/end_to_end/run.py .'
     'env KVBUS_TEST_REQUESTS=50000 ctest -V -R differential_test'

@@ -44,7 +44,8 @@ Error error_of(const OpenCall& call) {
     const auto says = [&](std::string_view text) { return call.status_text.find(text) != std::string::npos; };
     if (call.status.empty()) return {Code::connection, "the call ended without a gRPC status"};
     Code code = Code::internal;
-    if (call.status == "1" || call.status == "4" || call.status == "14" || says("too many requests"))
+    if (call.status == "1" || call.status == "4" || call.status == "14" || says("too many requests") ||
+        says("not supported for learner"))
         code = Code::unavailable;
     if (call.status == "7" || says("permission denied") || says("user name is empty") ||
         says("user not found"))
@@ -197,6 +198,20 @@ Result<std::optional<std::string>> Connection::next(CallId id, Instant deadline)
         if (Result<void> waited = state_->transport.wait(!state_->output.empty(), deadline); !waited)
             return waited.error();
     }
+}
+
+IdleState Connection::poll_idle() {
+    if (state_->transport.state() == IdleState::closed_by_server) return IdleState::closed_by_server;
+    Result<bool> has_arrived = true;
+    while (has_arrived && *has_arrived)
+        has_arrived = state_->receive();
+    if (nghttp2_session_want_read(state_->session.get()) == 0) return IdleState::closed_by_server;
+    if (has_arrived) (void)state_->send();
+    return state_->transport.state();
+}
+
+void Connection::close() {
+    state_->transport.close();
 }
 
 }  // namespace kvbus::migration

@@ -30,6 +30,10 @@ class Connection {
     // unavailable, unauthenticated, permission_denied, compacted, damaged, unsupported or internal.
     [[nodiscard]] Result<std::optional<std::string>> next(CallId call, Instant deadline);
 
+    // For a connection without calls. It answers the server's pings, and does not wait.
+    [[nodiscard]] IdleState poll_idle();
+    void close();  // later calls fail
+
   private:
     struct State;
     explicit Connection(std::unique_ptr<State> state);

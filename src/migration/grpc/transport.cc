@@ -1,8 +1,9 @@
 #include "migration/grpc/transport.h"
 
-#include <algorithm>
 #include <array>
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
@@ -10,14 +11,12 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "migration/interruption.h"
-#include "net/sockets.h"
+#include "migration/grpc/dial.h"
 
 namespace kvbus::migration {
 namespace {
 
 constexpr std::array<unsigned char, 3> http2_protocol{2, 'h', '2'};
-constexpr Duration wait_max = std::chrono::milliseconds{200};  // a signal may go to another thread
 
 // Empty if OpenSSL has none.
 std::string take_tls_reason() {
@@ -62,10 +61,12 @@ Transport::Transport(Descriptor socket)
     : socket_(std::move(socket)), chain_(BIO_new_socket(socket_.fd(), BIO_NOCLOSE)) {}
 
 Result<Transport> Transport::open(const EtcdUrl& url, const TlsContext& tls, Instant deadline) {
-    Result<Descriptor> socket = connect_tcp(url.address);
-    if (!socket) return Error{Code::connection, socket.error().message};
-    tune_for_peer(*socket);
-    Transport transport(std::move(*socket));
+    Result<Dialed> dialed = dial(url.address, deadline);
+    if (!dialed) return dialed.error();
+    if (!dialed->socket) return Error{Code::connection, dialed->failure};
+    const int on = 1;
+    setsockopt(dialed->socket.fd(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+    Transport transport(std::move(dialed->socket));
     const Result<void> ready =
         url.has_tls ? transport.shake_hands(url.address.host, tls, deadline) : Result<void>{};
     if (!ready) return ready.error();
@@ -115,10 +116,19 @@ Result<std::size_t> Transport::outcome_of(long count) const {
 }
 
 Result<void> Transport::wait(bool to_write, Instant deadline) const {
-    pollfd ready{socket_.fd(), static_cast<short>(to_write ? POLLIN | POLLOUT : POLLIN), 0};
-    const Duration left = std::clamp<Duration>(deadline - monotonic_now(), {}, wait_max);
-    poll(&ready, 1, static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(left).count()));
-    return check_interruption();
+    const Result<bool> polled =
+        poll_socket(socket_, static_cast<short>(to_write ? POLLIN | POLLOUT : POLLIN), deadline);
+    return polled ? Result<void>{} : polled.error();
+}
+
+IdleState Transport::state() const {
+    pollfd ended{socket_.fd(), POLLRDHUP, 0};
+    if (poll(&ended, 1, 0) <= 0) return IdleState::open;
+    return ended.revents == POLLRDHUP ? IdleState::closed_by_server : IdleState::broken;
+}
+
+void Transport::close() {
+    shutdown(socket_.fd(), SHUT_RDWR);
 }
 
 }  // namespace kvbus::migration

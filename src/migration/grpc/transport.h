@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <span>
 #include <string>
@@ -26,6 +27,12 @@ struct TlsFiles {
 using TlsContext = std::shared_ptr<ssl_ctx_st>;
 [[nodiscard]] Result<TlsContext> make_tls_context(const TlsFiles& files);  // Errors: invalid_argument
 
+enum class IdleState : std::uint8_t {
+    open,
+    closed_by_server,  // by TCP's FIN or HTTP/2's GOAWAY
+    broken,            // by a reset, which a firewall may have sent
+};
+
 // Errors: connection; unauthenticated, when either side refuses the other's certificate.
 class Transport {
   public:
@@ -36,6 +43,8 @@ class Transport {
     [[nodiscard]] Result<std::size_t> write(std::string_view bytes);
     // Until the socket is ready, the deadline has passed, or a moment. Errors: closed (interruption.h).
     [[nodiscard]] Result<void> wait(bool to_write, Instant deadline) const;
+    [[nodiscard]] IdleState state() const;
+    void close();
 
   private:
     struct FreeChain {

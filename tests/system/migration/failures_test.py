@@ -9,11 +9,6 @@ from migration.fixture import FINISHED, MigrationCase
 
 
 class Failures(MigrationCase):
-    def start_both(self, count=1):
-        self.start_etcd(count)
-        self.start_kvbus()
-        self.put("first", "key", node="m1")
-
     def churn(self, dice, rounds=3, size=100):
         """Returns the revision."""
         for _ in range(rounds):
@@ -22,10 +17,6 @@ class Failures(MigrationCase):
                 {"request_put": {"key": b64(f"key{number}"), "value": b64(dice.randbytes(size))}}
                 for number in dice.sample(range(1000), 100)]}, node="m1")
         return int(reply["header"]["revision"])
-
-    def await_stop_request(self, flags=""):
-        self.spawn("cutover", ["bash", "-c", "exec " + self.migrate(f"--cutover {flags}")], "stop all members of etcd now")
-        self.ctl_fails("m1", "del first", "corrupt")
 
     def ends_equal(self):
         expected = self.contents()
@@ -119,7 +110,7 @@ class Failures(MigrationCase):
         self.ctl("m1", "alarm disarm")
         self.put("late", "write", node="m1")
         self.kill("e1")
-        self.says(self.cutover(), 1, "Start etcd, and run the command again")
+        self.says(self.cutover(), 1, "start etcd, and run the command again")
         self.restart_etcd()
         self.ends_equal()
 

@@ -6,6 +6,7 @@ import json
 import os
 import shlex
 import subprocess
+import sys
 import threading
 import time
 import unittest
@@ -43,12 +44,15 @@ class MigrationCase(MemberCase):
     def url(self, name):
         return f"{self.scheme}://127.0.0.1:{self.port_of(name)}"
 
+    def listen_urls(self, name):
+        return self.url(name)
+
     def start_etcd(self, count=1, *flags):
         self.names = [f"m{number}" for number in range(1, count + 1)]
-        peers = {name: f"http://127.0.0.1:{reserve_ports(1)}" for name in self.names}
+        peers = self.etcd_peers = {name: f"http://127.0.0.1:{reserve_ports(1)}" for name in self.names}
         for name, peer in peers.items():
             self.etcd_commands["e" + name[1:]] = [
-                "etcd", f"--name={name}", f"--data-dir=e{name[1:]}.data", f"--listen-client-urls={self.url(name)}",
+                "etcd", f"--name={name}", f"--data-dir=e{name[1:]}.data", f"--listen-client-urls={self.listen_urls(name)}",
                 f"--advertise-client-urls={self.url(name)}", f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}",
                 "--initial-cluster=" + ",".join(map("=".join, peers.items())), *flags]
         self.restart_etcd()
@@ -63,23 +67,44 @@ class MigrationCase(MemberCase):
     def start_kvbus(self, *flags):
         for name in self.names:
             self.run_member(name, *self.first_start(name, self.names), "--initial-cluster-state=migration",
-                            f"--listen-client-urls={self.url(name)}", f"--advertise-client-urls={self.url(name)}", *flags, wait=False)
+                            f"--listen-client-urls={self.listen_urls(name)}", f"--advertise-client-urls={self.url(name)}", *flags, wait=False)
         for name in self.names:
             self.wait_for_log(name, "ready to serve")
+
+    def start_both(self, count=1):
+        self.start_etcd(count)
+        self.start_kvbus()
+        self.put("first", "key", node="m1")
+
+    def start_proxy(self, target="m1", delay=0):
+        """Returns its URL."""
+        arguments = map(str, (self.port_of("proxy"), self.port_of(target), delay))
+        self.spawn("proxy", [sys.executable, Path(__file__).with_name("proxy.py"), *arguments], "listening")
+        return self.url("proxy")
 
     def migrate(self, flags=""):
         return f"kvbus-migrate --from {','.join(map(self.url, self.names))} --to m1.etcd {flags}"
 
+    def stopping_by(self, script, flags=""):
+        return self.migrate(f"--cutover --stop-etcd {shlex.quote(script)} {flags}")
+
+    def await_stop_request(self, flags=""):
+        self.spawn("cutover", ["bash", "-c", "exec " + self.migrate(f"--cutover {flags}")], "stop all members of etcd now")
+        self.ctl_fails("m1", "del first", "corrupt")
+
+    def stays_closed(self, reason):
+        wait_for(lambda: reason in self.log("cutover") or self.nodes["cutover"].poll() is not None, self.logs)
+        self.says(self.natively("put key value"), 4, "takes no other writes")
+        self.assertIn(reason, self.log("cutover"))
+
     def cutover(self, flags="", signal="KILL"):
         pids = " ".join(str(self.nodes[name].pid) for name in self.etcd_commands)
-        return self.migrate(f"--cutover --stop-etcd {shlex.quote(f'kill -{signal} {pids}')} {flags}")
+        return self.stopping_by(f"kill -{signal} {pids}", flags)
 
     def cut_over(self, flags="", **options):
         """Returns the log of kvbus-migrate."""
         log = self.sh(self.cutover(flags, **options) + " 2>&1")
         self.assertIn(FINISHED, log)
-        for name in self.names:
-            self.wait_for_log(name, "serves etcd's clients")
         return log
 
     def await_exit(self, name, status, text):

@@ -1,0 +1,65 @@
+#include "migration/grpc/dial.h"
+
+#include <algorithm>
+#include <memory>
+
+#include <netdb.h>
+#include <poll.h>
+#include <sys/socket.h>
+
+#include "base/clock.h"
+#include "migration/interruption.h"
+
+namespace kvbus::migration {
+namespace {
+
+constexpr Duration wait_max = std::chrono::milliseconds{200};  // a signal may go to another thread
+
+// An errno, or 0.
+Result<int> connect_until(const Descriptor& socket, const addrinfo& address, Instant deadline) {
+    if (!socket || (connect(socket.fd(), address.ai_addr, address.ai_addrlen) != 0 && errno != EINPROGRESS))
+        return errno;
+    do {
+        const Result<bool> is_ready = poll_socket(socket, POLLOUT, deadline);
+        if (!is_ready) return is_ready.error();
+        if (!*is_ready) continue;
+        int error = 0;
+        socklen_t size = sizeof error;
+        return getsockopt(socket.fd(), SOL_SOCKET, SO_ERROR, &error, &size) == 0 ? error : errno;
+    } while (monotonic_now() < deadline);
+    return ETIMEDOUT;
+}
+
+}  // namespace
+
+Result<Dialed> dial(const wire::TcpUrl& url, Instant deadline) {
+    const addrinfo hints{.ai_flags = AI_NUMERICSERV, .ai_socktype = SOCK_STREAM};
+    addrinfo* found = nullptr;
+    if (getaddrinfo(url.host.c_str(), std::to_string(url.port).c_str(), &hints, &found) != 0)
+        return Dialed{.failure = "its name does not resolve"};
+    const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> addresses(found, freeaddrinfo);
+    bool is_refused = false, is_silent = false;
+    std::string failure;
+    for (const addrinfo* address = found; address != nullptr; address = address->ai_next) {
+        const Duration for_others =
+            address->ai_next != nullptr ? (deadline - monotonic_now()) / 2 : Duration{};
+        Descriptor connected(socket(address->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+        const Result<int> error = connect_until(connected, *address, deadline - for_others);
+        if (!error) return error.error();
+        if (*error == 0) return Dialed{std::move(connected)};
+        is_refused = is_refused || *error == ECONNREFUSED;
+        is_silent = is_silent || *error == ETIMEDOUT || *error == EHOSTUNREACH;
+        failure = "cannot connect: " + std::generic_category().message(*error);
+    }
+    return Dialed{.is_refused = is_refused && !is_silent, .failure = failure};
+}
+
+Result<bool> poll_socket(const Descriptor& socket, short events, Instant deadline) {
+    pollfd ready{socket.fd(), events, 0};
+    const Duration left = std::clamp<Duration>(deadline - monotonic_now(), {}, wait_max);
+    poll(&ready, 1, static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(left).count()));
+    if (Result<void> goes_on = check_interruption(); !goes_on) return goes_on.error();
+    return ready.revents != 0;
+}
+
+}  // namespace kvbus::migration
