@@ -18,6 +18,7 @@
 #include <future>
 #include <list>
 #include <mutex>
+#include <stop_token>
 #include <string>
 #include <string_view>
 #include <type_traits>
@@ -26,10 +27,12 @@
 
 #include <kvbus/client.h>
 #include <kvbus/future.h>
+#include <kvbus/lock.h>
 
 namespace kvbus {
 
-// Any threads at once. The client outlives it. The destructor waits for the work of run().
+// Any threads at once. The client outlives it. The destructor asks the work of run() to stop, and waits for
+// it.
 class AsyncClient {
     template <class Options>
     static inline const Options no_options{};  // no temporary, for the sake of those compilers
@@ -42,6 +45,7 @@ class AsyncClient {
 
   public:
     explicit AsyncClient(Client& client) : client_(client) {}
+    ~AsyncClient() { closing_.request_stop(); }
 
     Future<PutResult> put(std::string_view key, std::string_view value,
                           const PutOptions& options = no_options<PutOptions>) {
@@ -136,16 +140,36 @@ class AsyncClient {
 
     // For anything that only has a blocking form, such as Lock::acquire(), Watcher::next() or save_backup():
     // runs it on a thread of its own. `work` returns a Result, and does not throw.
+    //
+    // A result whose future is gone is destroyed, which releases a lock. If `work` returns a Lock or a
+    // Leadership, destroying the future or this object also cancels the wait for it.
     template <class Work, class T = typename ValueOf<std::invoke_result_t<Work&>>::Type>
     Future<T> run(Work work) {
-        return Future<T>([&](auto done) {
+        return run([work = std::move(work)]([[maybe_unused]] const std::stop_token& stop) mutable {
+            if constexpr (std::is_same_v<T, Lock> || std::is_same_v<T, Leadership>)
+                detail::default_stop_token() = stop;
+            return work();
+        });
+    }
+    // The same for work that takes a token. A stop is requested when the future or this object is destroyed.
+    template <class Work>
+    requires(!std::is_invocable_v<Work&>) auto run(Work work) {
+        std::stop_source source;
+        Future<typename ValueOf<std::invoke_result_t<Work&, std::stop_token>>::Type> future([&](auto done) {
+            // Its parameters end with the call, whereas captures would live until the worker is removed.
+            const auto body = [source, closing = closing_.get_token()](Work own_work,
+                                                                       decltype(done) own_done) mutable {
+                const std::stop_callback forward(closing, [&source] { source.request_stop(); });
+                own_done(own_work(source.get_token()));
+            };
             const std::lock_guard lock(mutex_);
             workers_.remove_if([](const std::future<void>& worker) {
                 return worker.wait_for(std::chrono::seconds{0}) == std::future_status::ready;
             });
-            workers_.push_back(
-                std::async(std::launch::async, [work = std::move(work), done]() mutable { done(work()); }));
+            workers_.push_back(std::async(std::launch::async, body, std::move(work), std::move(done)));
         });
+        future.stop_when_destroyed(source);
+        return future;
     }
 
     // These use run(), and `visit` is called on that thread.
@@ -170,6 +194,7 @@ class AsyncClient {
 
   private:
     Client& client_;
+    std::stop_source closing_;
     std::mutex mutex_;
     std::list<std::future<void>> workers_;  // last, since destroying one waits for it
 };

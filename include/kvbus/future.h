@@ -18,6 +18,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <stop_token>
 #include <utility>
 
 #include <kvbus/error.h>
@@ -31,7 +32,8 @@ using Executor = std::function<void(std::function<void()>)>;
 // Whether this thread runs the callbacks of a client.
 [[nodiscard]] bool is_client_thread();
 
-// One thread at a time. The result is taken once. Destroying a future does not cancel its call.
+// One thread at a time. The result is taken once. Destroying a future does not cancel its call, except as
+// AsyncClient::run() describes.
 template <class T>
 class [[nodiscard]] Future {
   public:
@@ -88,6 +90,12 @@ class [[nodiscard]] Future {
     Result<T> await_resume() { return get(); }
 
   private:
+    friend class AsyncClient;
+
+    void stop_when_destroyed(std::stop_source source) {
+        state_ = {state_.get(), [kept = state_, source](State*) mutable { source.request_stop(); }};
+    }
+
     struct State {
         std::mutex mutex;
         std::condition_variable completed;

@@ -19,6 +19,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 
@@ -57,7 +58,7 @@ struct LockOptions {
     LeaseId lease{};                        // use this one instead; the caller keeps it alive
     std::optional<std::chrono::milliseconds> timeout{};  // to wait in line; none: for ever
     // Called at most once, on the client's thread, when the lock is lost: see Lock::lost(). Not called once
-    // the holder unlocks.
+    // the holder unlocks, nor for a call that fails.
     KeepAlive::OnLost lost{};
 };
 
@@ -65,9 +66,15 @@ struct LockOptions {
 class Lock {
   public:
     // Waits through failures of nodes too, as long as the lease may last. However it fails, the place in line
-    // is given up. Errors: timeout, lease_not_found, place_lost, and those of all calls.
+    // is given up. A lock that is lost during the wait is an error.
+    // Errors: timeout, lease_not_found, place_lost, and those of all calls.
     [[nodiscard]] static Result<Lock> acquire(Client& client, std::string_view name,
                                               LockOptions options = {});
+    // The same, but a stop request ends the wait with Code::closed. It has no effect on a lock that is held.
+    // With LockOptions::lease the call removes its key first, which takes ClientOptions::timeout in an
+    // outage.
+    [[nodiscard]] static Result<Lock> acquire_cancellable(Client& client, std::string_view name,
+                                                          LockOptions options, const std::stop_token& stop);
     Lock(Lock&&) noexcept;
     Lock& operator=(Lock&&) noexcept;
     ~Lock();  // unlocks, without waiting for an answer
@@ -95,6 +102,9 @@ class Leadership {
     // Waits until this candidate leads. Errors as of Lock::acquire.
     [[nodiscard]] static Result<Leadership> campaign(Client& client, std::string_view election,
                                                      std::string_view value, LockOptions options = {});
+    [[nodiscard]] static Result<Leadership> campaign_cancellable(Client& client, std::string_view election,
+                                                                 std::string_view value, LockOptions options,
+                                                                 const std::stop_token& stop);
     Leadership(Leadership&&) noexcept;
     Leadership& operator=(Leadership&&) noexcept;
     ~Leadership();  // resigns, without waiting for an answer
@@ -116,8 +126,14 @@ class Leadership {
 
 // Calls back with the leader's key, when it is known and whenever it or its value has changed. Of changes in
 // quick succession it reports the last. It is not called while there is no leader. An error is the last call,
-// as with a watch.
+// as with a watch; a compaction is none.
 using OnLeader = std::function<void(Result<KeyValue>)>;
 [[nodiscard]] Watch observe(Client& client, std::string_view election, OnLeader changed);
 
+namespace detail {
+
+// Ends this thread's waits for locks that have no token of their own. AsyncClient::run() sets it.
+[[nodiscard]] std::stop_token& default_stop_token();
+
+}  // namespace detail
 }  // namespace kvbus

@@ -21,6 +21,10 @@
 // asks for more only once the callback has returned: a slow one delays itself alone, and memory stays
 // bounded. All watches of a client share its connections; it has at most ClientOptions::watches_max at once,
 // which do not count as calls under way.
+//
+// Every node keeps compacted events for at least 10 s, so that an idle watch survives a failure of its node
+// just after a compaction. This covers the last 4,096 revisions, at up to 400 writes a second. A node that
+// restarts lacks the events that were compacted before its last snapshot.
 #pragma once
 
 #include <chrono>
@@ -59,9 +63,9 @@ struct WatchBatch {
 };
 
 // Called on the client's thread. An error is the last call: compacted, with first_revision from which a watch
-// can begin; future_revision; invalid_argument; too_large (a key over 32 KiB); overloaded (too many watches);
-// wrong_cluster; closed. One that keeps the watch from beginning at all may come on the calling thread,
-// before watch() returns.
+// can begin; future_revision; invalid_argument; too_large (a key over 32 KiB); overloaded (too many watches,
+// of this client or at the node); wrong_cluster; closed. One that keeps the watch from beginning at all may
+// come on the calling thread, before watch() returns.
 using OnWatch = std::function<void(Result<WatchBatch>)>;
 
 // Destroying it ends the watch. The destructor waits for a running callback, unless that callback calls it.

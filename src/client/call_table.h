@@ -46,6 +46,7 @@ struct CallState {
     std::uint64_t first_id = 0;  // 0: not sent yet
     std::uint64_t id = 0;
     std::uint32_t tries = 0;
+    Instant first_sent_at;
     Instant sent_at;                 // the latest try
     std::uint64_t sent_in_term = 0;  // of the newest leader known then; 0: none
 
@@ -54,6 +55,7 @@ struct CallState {
     EndpointId abandoned_at;          // a stalled node that may still answer an earlier try
     bool internal = false;            // the session's own
     bool maybe_applied = false;       // a try that is over may have had its effect
+    bool timed_out = false;           // a try got no result in its time
     bool outstanding = false;         // the latest try is not answered
     std::optional<Error> last_error;  // that answered the latest try, when it is not outstanding
 

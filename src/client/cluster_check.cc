@@ -6,8 +6,8 @@
 namespace kvbus::client {
 namespace {
 
-constexpr Duration first_answer_wait = std::chrono::milliseconds{250};
-constexpr Duration further_answers_wait = std::chrono::milliseconds{50};
+constexpr Duration first_answer_wait = std::chrono::seconds{3};
+constexpr Duration further_answers_wait = std::chrono::milliseconds{50};  // or as long as the first took
 
 }  // namespace
 
@@ -20,13 +20,14 @@ bool ClusterCheck::has_question_for(EndpointId endpoint) const {
 
 void ClusterCheck::asked(Instant now, EndpointId endpoint) {
     given_[endpoint.value - 1].stage = Stage::asked;
+    if (deadline_ == never) asked_at_ = now;
     deadline_ = std::min(deadline_, now + patience_);
 }
 
 void ClusterCheck::answered(Instant now, EndpointId endpoint, std::optional<Header> header) {
     if (endpoint.value > given_.size() || given_[endpoint.value - 1].stage != Stage::asked) return;
     given_[endpoint.value - 1] = {Stage::answered, header};
-    deadline_ = std::min(deadline_, now + further_answers_wait);
+    deadline_ = std::min(deadline_, now + std::max(further_answers_wait, now - asked_at_));
 }
 
 void ClusterCheck::disconnected(EndpointId endpoint) {

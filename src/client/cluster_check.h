@@ -47,6 +47,7 @@ class ClusterCheck {
 
     std::vector<Given> given_;  // by endpoint
     Duration patience_;         // from the first question on
+    Instant asked_at_{};
     Instant deadline_ = never;
 };
 

@@ -28,6 +28,11 @@ struct Observation {
     std::optional<KeyValue> told{};
 
     void watched(const Result<WatchBatch>& batch) {
+        if (!batch.ok() && batch.error().code == Code::compacted) {  // an observer needs no history
+            stale = true;
+            watch->skip_to_present();
+            return watch->next();
+        }
         if (!batch.ok()) return changed(batch.error());
         stale |= !batch->events.empty();
         if (!stale) return watch->next();

@@ -12,6 +12,8 @@ namespace {
 // Given and learned ones, and those that status calls named; members come and go, so more than there are
 // members.
 constexpr std::size_t endpoints_max = 4 * wire::limits::members_max;
+// A given endpoint that could not serve is tried again after this time, if another member can.
+constexpr Duration fallback_time = std::chrono::seconds{10};
 
 }  // namespace
 
@@ -134,6 +136,7 @@ bool Endpoints::learn(EndpointId from, const Header& header, const Error* refusa
     }
     if (leader_news || endpoint.node != header.node) {
         if (endpoint.node && endpoint.node != header.node) endpoint.node_changed = true;
+        if (endpoint.node != header.node) endpoint.has_left = false;
         endpoint.node = header.node;
         place_leader();
     }
@@ -184,9 +187,15 @@ bool Endpoints::usable(EndpointId id) const {
         return endpoint.general && endpoint.connected && !endpoint.foreign;
     };
     if (!serves(at(id))) return false;
-    return at(id).given || !stay_on_given_ || std::ranges::none_of(endpoints_, [&](const Endpoint& endpoint) {
-               return endpoint.given && serves(endpoint);
-           });
+    return !at(id).has_left || std::ranges::none_of(endpoints_, [&](const Endpoint& endpoint) {
+        return !endpoint.has_left && serves(endpoint);
+    });
+}
+
+bool Endpoints::keeps_to_given(Instant now) const {
+    for (EndpointId id{1}; id.value <= endpoints_.size(); ++id.value)
+        if (at(id).given && good(id, now - fallback_time)) return true;
+    return false;
 }
 
 bool Endpoints::good(EndpointId id, Instant now) const {
@@ -195,14 +204,18 @@ bool Endpoints::good(EndpointId id, Instant now) const {
 
 std::optional<EndpointId> Endpoints::target(Instant now) {
     if (leader_endpoint_ && good(leader_endpoint_, now)) return current_ = leader_endpoint_;
-    if (current_ && good(current_, now)) return current_;
+    const auto is_preferred = [&](EndpointId id) {
+        if (!stay_on_given_ || !falls_back_) return good(id, now);
+        return at(id).given ? good(id, now - fallback_time) : good(id, now) && !keeps_to_given(now);
+    };
+    if (current_ && is_preferred(current_)) return current_;
 
     // The next in turn, so that clients spread; when all are suspect, the one that has been so for longest.
     EndpointId best;
     for (std::size_t step = 1; step <= endpoints_.size(); ++step) {
         const EndpointId id((current_.value + step - 1) % endpoints_.size() + 1);
         if (!usable(id)) continue;
-        if (good(id, now)) return current_ = id;
+        if (is_preferred(id)) return current_ = id;
         if (!best || at(id).suspect_until < at(best).suspect_until) best = id;
     }
     if (!best) return std::nullopt;

@@ -24,8 +24,8 @@ class Endpoints {
   public:
     Endpoints(const std::vector<std::string>& given, bool stay_on_given);
 
-    // Of a session that stays on the given endpoints: it uses the other members while none of those is
-    // usable.
+    // Of a session that stays on the given endpoints: it uses the other members while none of those
+    // serves.
     void fall_back_on_members() { falls_back_ = true; }
     // The first given endpoint is the local node, which serves reads.
     void read_locally() { reads_locally_ = true; }
@@ -44,6 +44,7 @@ class Endpoints {
     [[nodiscard]] bool wanted(EndpointId id) const { return at(id).general || at(id).pinned; }
     [[nodiscard]] bool is_connected(EndpointId id) const { return at(id).connected; }
     [[nodiscard]] NodeId node(EndpointId id) const { return at(id).node; }  // none while unknown
+    [[nodiscard]] Revision revision() const { return revision_; }
     // The highest term in which a reply has named a leader; 0: none has.
     [[nodiscard]] std::uint64_t leader_term() const { return leader_term_; }
 
@@ -117,6 +118,7 @@ class Endpoints {
     [[nodiscard]] EndpointId find(std::string_view url) const;  // none when unknown
     [[nodiscard]] bool usable(EndpointId id) const;
     [[nodiscard]] bool good(EndpointId id, Instant now) const;
+    [[nodiscard]] bool keeps_to_given(Instant now) const;
     void place_leader();
     void doubt(EndpointId id);
 

@@ -60,7 +60,9 @@ Result<wire::NodeStatus> defragment(Client& client, const std::string& endpoint)
 
 Result<wire::Timeline> timeline(Client& client, const std::string& endpoint) {
     if (const Result<void> valid = validate_endpoint_url(endpoint); !valid) return valid.error();
-    constexpr Duration timeout = std::chrono::seconds{1};  // the other members can tell the same
+    const Loop* loop = Client::Impl::of(client).loop();
+    if (loop == nullptr) return Client::Impl::of(client).reason();
+    const Duration timeout = loop->timeout() / 2;  // the other members can tell the same
     return Client::Impl::of(client).ask<wire::Timeline>(wire::TimelineRequest{}, {endpoint, timeout});
 }
 

@@ -22,7 +22,7 @@ namespace kvbus::client {
 [[nodiscard]] Result<void> check_key_file(const std::string& path);
 // As Client(shared, token), with what a gateway knows of its own client.
 [[nodiscard]] std::unique_ptr<Client> acting_as(Client& shared, Identity identity);
-// A client that stays on its endpoints uses the other members while none of those is reachable.
+// A client that stays on its endpoints uses the other members while none of those can serve.
 void fall_back_on_members(Client& client);
 // The first endpoint is the node on this machine, and serves reads and watches while it is up to date. The
 // caller asks that node for its status regularly, which shows when it is up to date again.

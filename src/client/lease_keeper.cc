@@ -23,7 +23,7 @@ bool leaves_hope(Code code) {
 std::optional<std::chrono::milliseconds> LeaseKeeper::send(Instant now) {
     if (now >= expires_) return std::nullopt;
     sent_ = now;
-    const Duration patience = std::min({ttl_ / keep_alives_per_ttl, expires_ - now, interval_max});
+    const Duration patience = std::min(expires_ - now, interval_max);  // the session retries meanwhile
     return std::max(std::chrono::duration_cast<std::chrono::milliseconds>(patience), 1ms);
 }
 

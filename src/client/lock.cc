@@ -4,12 +4,22 @@
 
 namespace kvbus {
 
+std::stop_token& detail::default_stop_token() {
+    thread_local std::stop_token token;
+    return token;
+}
+
 // --- Lock ------------------------------------------------------------------------------------------------
 
 Lock::Lock(std::unique_ptr<State> state) : state_(std::move(state)) {}
 
 Result<Lock> Lock::acquire(Client& client, std::string_view name, LockOptions options) {
-    Result<std::unique_ptr<State>> state = State::take(client, name, {}, std::move(options));
+    return acquire_cancellable(client, name, std::move(options), detail::default_stop_token());
+}
+
+Result<Lock> Lock::acquire_cancellable(Client& client, std::string_view name, LockOptions options,
+                                       const std::stop_token& stop) {
+    Result<std::unique_ptr<State>> state = State::take(client, name, {}, std::move(options), stop);
     if (!state.ok()) return state.error();
     return Lock(std::move(*state));
 }
@@ -46,7 +56,13 @@ Leadership::Leadership(Lock lock) : lock_(std::move(lock)) {}
 
 Result<Leadership> Leadership::campaign(Client& client, std::string_view election, std::string_view value,
                                         LockOptions options) {
-    auto state = Lock::State::take(client, election, value, std::move(options));
+    return campaign_cancellable(client, election, value, std::move(options), detail::default_stop_token());
+}
+
+Result<Leadership> Leadership::campaign_cancellable(Client& client, std::string_view election,
+                                                    std::string_view value, LockOptions options,
+                                                    const std::stop_token& stop) {
+    auto state = Lock::State::take(client, election, value, std::move(options), stop);
     if (!state.ok()) return state.error();
     return Leadership(Lock(std::move(*state)));
 }
@@ -66,12 +82,7 @@ bool Leadership::lost() const {
 }
 
 Result<void> Leadership::proclaim(std::string_view value) {
-    const Lock::State& state = *lock_.state_;
-    const TxnOperation put{TxnPut{state.key, std::string(value), {.lease = state.lease}}};
-    const Result<TxnResult> proclaimed = state.client.txn(state.if_held(put));
-    if (!proclaimed.ok()) return proclaimed.error();
-    if (!proclaimed->succeeded) return client::place_lost(state.key);
-    return {};
+    return lock_.state_->proclaim(value);
 }
 
 Result<void> Leadership::resign() {

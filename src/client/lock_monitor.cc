@@ -5,8 +5,6 @@
 namespace kvbus::client {
 namespace {
 
-// Most locks are released sooner, and then cost no request here.
-constexpr Duration first_read_delay = std::chrono::milliseconds{100};
 constexpr Duration reread_pause = std::chrono::seconds{1};
 constexpr Duration reason_timeout = std::chrono::milliseconds{500};  // the holder has to stop soon
 constexpr Duration monitor_timeout = std::chrono::minutes{1};  // the session tries node after node meanwhile
@@ -23,9 +21,14 @@ void LockMonitor::start(const Candidacy& place, LeaseId granted) {
     read_after(first_read_delay);
 }
 
+bool LockMonitor::hand_over() {
+    Stage expected = Stage::waiting;
+    return !lost_ && stage_.compare_exchange_strong(expected, Stage::held);
+}
+
 void LockMonitor::lose(Error reason) {
     lost_ = true;
-    if (!is_reported_.exchange(true)) on_lost_(std::move(reason));
+    if (stage_.exchange(Stage::ended) == Stage::held) on_lost_(std::move(reason));
 }
 
 void LockMonitor::read_after(Duration pause) {

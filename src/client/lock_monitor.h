@@ -1,11 +1,12 @@
 // Notices that a lock's key is gone: reads the key, then watches it from that revision on. When the watch
 // fails, as after a compaction, it reads again. An outage alone loses no lock: the lease decides that.
 //
-// Runs on the loop thread; lose(), lost() and cancel() are for any thread. Always true: the callback runs at
-// most once, and never after cancel().
+// Runs on the loop thread; all but start() is for any thread. Always true: the callback runs at most once,
+// only after a successful hand_over(), and never after cancel().
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <utility>
@@ -17,6 +18,9 @@
 
 namespace kvbus::client {
 
+// Most locks are released sooner, and then cost no request here.
+constexpr Duration first_read_delay = std::chrono::milliseconds{100};
+
 [[nodiscard]] Error place_lost(const std::string& key);
 
 class LockMonitor : public std::enable_shared_from_this<LockMonitor> {
@@ -26,11 +30,15 @@ class LockMonitor : public std::enable_shared_from_this<LockMonitor> {
 
     // `granted`: the lease that was granted for the lock; none when the caller brought one.
     void start(const Candidacy& place, LeaseId granted);
+    // The caller is about to get the lock. False: it is lost already.
+    [[nodiscard]] bool hand_over();
     void lose(Error reason);
     [[nodiscard]] bool lost() const { return lost_ || gate_->is_inherited(); }
     void cancel() { on_lost_.cancel(); }
 
   private:
+    enum class Stage : std::uint8_t { waiting, held, ended };
+
     void read_after(Duration pause);
     void read();
     void watch(Revision from, std::uint64_t offset);
@@ -41,7 +49,7 @@ class LockMonitor : public std::enable_shared_from_this<LockMonitor> {
     std::shared_ptr<LoopGate> gate_;
     GuardedCallback<void(Error)> on_lost_;
     std::atomic<bool> lost_ = false;
-    std::atomic<bool> is_reported_ = false;
+    std::atomic<Stage> stage_ = Stage::waiting;
     Candidacy place_;
     LeaseId granted_;
 };

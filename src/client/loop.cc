@@ -91,6 +91,7 @@ Result<void> Loop::enqueue(const Operation& operation, Callback& done, const Rou
     StoredOperation stored;
     if (Result<void> valid = stored.store(operation); !valid.ok()) return valid;
     stored.identity = route.identity;
+    stored.stop = route.stop;
     if (!route.background && waiting_.fetch_add(1, std::memory_order_relaxed) >= waiting_max_) {
         waiting_.fetch_sub(1, std::memory_order_relaxed);
         return Error{Code::overloaded, "this client has " + std::to_string(waiting_max_) +
@@ -222,6 +223,12 @@ void Loop::handshake_failed(EndpointId endpoint, Link& link, std::string_view re
 // work.
 void Loop::deliver_completions() {
     completions_ = session_.take_completions(std::move(completions_));
+    Revision highest = std::max(revision(), session_.endpoints().revision());
+    for (const Completion& completion : completions_) {  // a follower may answer a write before it applies it
+        if (const auto* outcome = std::get_if<machine::Outcome>(&completion.reply.body))
+            highest = std::max(highest, outcome->revision);
+    }
+    revision_ = highest;
     const std::size_t per_send =
         callbacks_per_send(session_.calls_under_way() + completions_.size(), !key_.secret_key.empty());
     std::size_t delivered = 0;
@@ -246,7 +253,8 @@ void Loop::keep_connections() {
         }
         if (may_have_moved(i) && link.next_look_up <= now_) look_up(i);
         if (!is_down(i) || link.next_try > now_) continue;
-        link.next_try = now_ + renewal_interval;
+        // A handshake takes up to five round trips, and a client of distant nodes has a longer timeout.
+        link.next_try = now_ + std::clamp(timeout_ / 2, renewal_interval, 2 * renewal_interval);
         if (!link.address.empty()) open(i);
     }
 }

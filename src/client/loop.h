@@ -36,6 +36,7 @@ struct Route {
     // Sent by something that has one call under way at most, so that it needs no other bound on what waits.
     bool background = false;
     SharedIdentity identity{};
+    std::stop_token stop{};  // once requested, no further try is sent; not for calls from the loop thread
 };
 
 class Loop {
@@ -57,6 +58,8 @@ class Loop {
     // On the loop thread only.
     void call_at(Instant due, std::function<void()> call) { timers_.add(due, std::move(call)); }
     [[nodiscard]] Duration timeout() const { return timeout_; }
+    // Any thread. The highest in any reply so far: a write that begins now gets a higher one.
+    [[nodiscard]] Revision revision() const { return revision_; }
     // Any thread. See Endpoints::fall_back_on_members().
     void fall_back_on_members() { falls_back_ = true; }
     // Any thread. See Endpoints::read_locally().
@@ -121,6 +124,7 @@ class Loop {
     std::atomic<bool> falls_back_ = false;
     std::atomic<bool> reads_locally_ = false;
     std::atomic<std::size_t> cancelled_watches_ = 0;
+    std::atomic<Revision> revision_{};
 
     zmq::Context context_;
     OwnKey key_;

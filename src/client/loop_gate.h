@@ -12,6 +12,7 @@
 
 #include "base/time.h"
 #include "client/fork_detector.h"
+#include "client/locks/key_users.h"
 #include "client/loop.h"
 
 namespace kvbus::client {
@@ -50,6 +51,7 @@ class LoopGate {
     [[nodiscard]] Quota& watches() { return shared_->watches; }
     [[nodiscard]] std::size_t watches_max() const { return shared_->watches_max; }
     [[nodiscard]] Quota& lock_watches() { return shared_->lock_watches; }
+    [[nodiscard]] KeyUsers& key_users() { return shared_->key_users; }
 
   private:
     struct Shared {
@@ -59,6 +61,7 @@ class LoopGate {
         std::size_t watches_max = 0;
         Quota watches{};
         Quota lock_watches{lock_watches_max};
+        KeyUsers key_users;
     };
     std::shared_ptr<Shared> shared_;
     SharedIdentity identity_;

@@ -16,6 +16,7 @@ constexpr std::size_t request_overhead = 128;  // more than the head and the ses
 constexpr std::size_t bearer_bytes_max = request_overhead + wire::token_bytes_max;
 constexpr std::size_t frame_bytes_kept = 256 << 10;  // a larger buffer is given back
 constexpr std::size_t internal_calls = 1;            // the fetch of the members
+constexpr int overlapping_tries_max = 8;             // of one call that nodes may still answer
 
 std::uint32_t node_timeout_ms(Duration timeout) {
     return static_cast<std::uint32_t>(std::clamp<std::int64_t>(to_milliseconds(timeout), 1, 60'000));
@@ -71,6 +72,7 @@ void Session::start(Instant now, Token token, StoredOperation& operation, Instan
         if (std::optional<Error> error = too_much_under_way(is_watch)) return refuse(token, *error);
     }
     if (is_watch) ++watches_;
+    if (!is_watch) bytes_ += operation.bytes();
     if (operation.may_be_held()) ++holdable_watches_;
     const EndpointId first =
         only || !operation.is_local_read() || !check_.has_passed() ? only : endpoints_.local(now);
@@ -81,7 +83,6 @@ void Session::start(Instant now, Token token, StoredOperation& operation, Instan
     call.deadline = deadline;
     call.only = only;
     call.internal = internal;
-    bytes_ += call.operation.bytes();
     const Instant unsent_until = is_watch ? deadline : std::min(deadline, now + options_.connect_timeout);
     calls_.append(first ? lists(first).pinned : queued_, slot, unsent_until);
 }
@@ -174,6 +175,11 @@ bool Session::pack_held(Instant now, EndpointId endpoint) {
 // Moves a call from its list into the frame; a write for which no sequence number is left is held instead.
 bool Session::pack(Instant now, EndpointId endpoint, Slot slot) {
     Call& call = calls_[slot];
+    if (call.operation.stop.stop_requested()) {
+        calls_.remove(slot);
+        fail(slot, failure_from_answer(call, {Code::closed, "the call was cancelled"}));
+        return true;
+    }
     if (!may_send(call)) {
         withhold(now, slot);
         return true;
@@ -205,16 +211,24 @@ void Session::append_bearer(const SharedIdentity& identity) {
     frame_identity_ = identity;
 }
 
-// A node is asked to answer a little before the client stops waiting, so that its word is heard.
+// A node is asked to answer a little before the client stops waiting, so that its word is heard. After a
+// timeout the cluster may just be slow: a node then keeps the request while the client tries other nodes.
 Session::Patience Session::patience_of(Instant now, const Call& call) const {
     const bool is_watch = call.operation.is_watch();
     // Another try of a very long request would only add to what is slow.
     const auto shares =
         static_cast<Duration::rep>(1 + call.operation.bytes() / wire::limits::batch_bytes_max);
-    const Duration longest = shares * options_.try_timeout + (is_watch ? options_.watch_wait : Duration{});
+    const Duration try_timeout =
+        std::max(direct_timeout_.value(), call.operation.is_direct() ? Duration{} : quorum_timeout_.value());
+    const Duration longest = shares * try_timeout + (is_watch ? options_.watch_wait : Duration{});
     const bool one_try = call.only || call.operation.is_campaign();
     const Instant until = one_try ? call.deadline : std::min(call.deadline, now + longest);
-    const Duration hold = until - now - (until - now) / 10;
+    const Duration span = call.timed_out && !one_try
+                              ? std::min(call.deadline - now, overlapping_tries_max * longest)
+                              : until - now;
+    const Duration hold =
+        span - std::max(span / 10, std::min(span / 4, direct_timeout_.response_time() * 5 / 4));
+    if (call.operation.is_member_change()) return {now + span, hold};  // a node admits few at once
     return {until, is_watch ? std::min(hold, options_.watch_wait) : hold};
 }
 
@@ -230,6 +244,7 @@ void Session::append_request(Instant now, EndpointId endpoint, Slot slot) {
     call.asked = endpoint;
     call.outstanding = true;
     call.last_error.reset();
+    if (call.tries == 1) call.first_sent_at = now;
     call.sent_at = now;
     call.sent_in_term = endpoints_.leader_term();
     Lists& asked = lists(endpoint);
@@ -249,7 +264,7 @@ void Session::complete(Slot slot, wire::Reply&& reply) {
         completions_.push_back({call.token, std::move(reply)});
     }
     if (call.sequence) sequences_.close(call.sequence);
-    bytes_ -= call.operation.bytes();
+    if (!call.operation.is_watch()) bytes_ -= call.operation.bytes();
     if (call.operation.is_watch()) --watches_;
     if (call.operation.may_be_held()) --holdable_watches_;
     calls_.release(slot);

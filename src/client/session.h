@@ -42,6 +42,7 @@
 #include "client/endpoints.h"
 #include "client/sequence_window.h"
 #include "client/stored_operation.h"
+#include "client/timing/try_timeout.h"
 #include "wire/client_frames.h"
 
 namespace kvbus::client {
@@ -58,7 +59,7 @@ struct SessionOptions {
     std::uint64_t bytes_max = 64 << 20;                   // of the encoded calls under way
     std::size_t watches_max = client::watches_max;        // under way at once, apart from the other calls
     Duration connect_timeout = std::chrono::minutes{1};   // how long a call waits for any connection
-    Duration try_timeout = std::chrono::seconds{1};       // then another endpoint is tried
+    Duration try_timeout = std::chrono::seconds{1};       // at least; then another endpoint is tried
     Duration watch_wait = std::chrono::seconds{5};        // how long a node may hold a watch
     Duration backoff_min = std::chrono::milliseconds{4};  // before the next try of what was refused; doubles,
     Duration backoff_max = std::chrono::milliseconds{250};  // up to this
@@ -138,7 +139,8 @@ class Session {
         CallList sent;
         CallList parked;
         Hold hold;
-        Instant probe_at = never;  // when `sent` is next searched for an overdue call
+        Instant hold_sent_at = never;  // the oldest unanswered request, also of an abandoned hold
+        Instant probe_at = never;      // when `sent` is next searched for an overdue call
     };
     struct Patience {  // with a try
         Instant until;
@@ -163,6 +165,7 @@ class Session {
 
     // session_retry.cc: what a reply, a lost connection or the passage of time means for it
     void answered(Instant now, EndpointId from, wire::Reply&& reply);
+    void measure(Instant now, const Call& call, std::uint64_t answered_id);
     void refused(Instant now, Slot slot, Error error);
     [[nodiscard]] bool awaits_newer_cursor(Instant now, Slot slot);
     void leave(EndpointId endpoint, std::string_view reason);
@@ -178,6 +181,7 @@ class Session {
 
     // session_probe.cc: whether another node leads by now
     [[nodiscard]] const Call* oldest_prompt_call(EndpointId endpoint);
+    [[nodiscard]] Duration probe_interval() const;
     void plan_probe(Instant now, EndpointId slow);
     [[nodiscard]] bool has_probe_for(EndpointId endpoint);
     void append_probe();
@@ -194,13 +198,15 @@ class Session {
     [[nodiscard]] bool may_refresh() const;
     void refresh_members(Instant now);
     void refresh_members_soon();  // though no more often than a try may take
-    void learn_members(Instant now, const wire::MembersReply& reply);
+    void learn_members(Instant now, const Header& header, const wire::MembersReply& reply);
     // A node ends the connection at a longer message than it takes. Its answer to members tells how long.
     [[nodiscard]] bool may_send(const Call& call) const;
     void withhold(Instant now, Slot slot);  // a call that may not be sent
     void try_again_if_taken(Slot slot);
 
     SessionOptions options_;
+    TryTimeout direct_timeout_{options_.try_timeout};  // of requests that a node answers by itself
+    TryTimeout quorum_timeout_{options_.try_timeout};  // of all others
     Random random_;
     Endpoints endpoints_;
     ClusterCheck check_;

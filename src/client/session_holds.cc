@@ -29,12 +29,15 @@ void Session::append_hold_if_due(Instant now, EndpointId endpoint) {
     }
     wire::append_request(frame_, {.id = hold_request_id, .body = wire::HoldWatchesRequest{hold.restarts}});
     ++frame_requests_;
-    hold = {.due = now + options_.try_timeout, .awaits_reply = true, .ids_end = calls_.ids_end()};
+    lists(endpoint).hold_sent_at = std::min(lists(endpoint).hold_sent_at, now);
+    hold = {.due = now + direct_timeout_.value(), .awaits_reply = true, .ids_end = calls_.ids_end()};
 }
 
 // A node that has refused the request may still hold the watches, so the next one restarts.
 void Session::hold_answered(Instant now, EndpointId from, const wire::Reply& reply) {
     Lists& asked = lists(from);
+    if (asked.hold_sent_at != never)
+        direct_timeout_.add_sample(now - std::exchange(asked.hold_sent_at, never));
     if (asked.hold.due == never) return;
     const auto* answer = std::get_if<wire::HoldWatchesReply>(&reply.body);
     asked.hold.due = now + options_.watch_wait;
@@ -53,7 +56,7 @@ void Session::tick_hold(Instant now, EndpointId endpoint) {
     if (now < hold.due) return;
     if (!std::exchange(hold.awaits_reply, true)) {
         hold.is_due = true;
-        hold.due = now + options_.try_timeout;
+        hold.due = now + direct_timeout_.value();
         return;
     }
     suspect_stall(now, endpoint);

@@ -26,22 +26,24 @@ void Session::refresh_members(Instant now) {
     refreshed_at_ = now;
     refresh_at_ = now + options_.try_timeout;                      // if it fails
     (void)spare_.store(wire::MembersRequest{.subscribes = true});  // it cannot be invalid
-    start(now, {}, spare_, now + options_.try_timeout, {}, true);
+    start(now, {}, spare_, now + refresh_interval_max, {}, true);
 }
 
 void Session::refresh_members_soon() {
     refresh_at_ = std::min(refresh_at_, refreshed_at_ + options_.try_timeout);
 }
 
-void Session::learn_members(Instant now, const wire::MembersReply& reply) {
+void Session::learn_members(Instant now, const Header& header, const wire::MembersReply& reply) {
     // A node that is behind must not take back the next key.
     if (!reply.cluster_keys.empty() && reply.as_of >= cluster_keys_as_of_) {
         options_.cluster_keys = reply.cluster_keys;
         cluster_keys_as_of_ = reply.as_of;
     }
-    members_as_of_ = reply.as_of;
     request_bytes_max_ = std::min<std::uint64_t>(reply.request_bytes_max, wire::limits::request_bytes_max);
     asks_request_bytes_max_ = false;
+    // A node that was removed while it was down keeps its old list for ever.
+    if (!header.leader && reply.as_of < members_as_of_) return;
+    members_as_of_ = reply.as_of;
     const bool all_are_placed = endpoints_.learn(reply.members);
     for (EndpointId id{1}; id.value <= endpoints_.count(); ++id.value) {
         if (endpoints_.is_connected(id) && !endpoints_.wanted(id))

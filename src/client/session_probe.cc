@@ -8,7 +8,7 @@
 namespace kvbus::client {
 namespace {
 
-constexpr std::chrono::milliseconds probe_interval{300};  // a node holds a probe until the next one is sent
+constexpr std::chrono::milliseconds probe_interval_min{300};
 
 // A change of members may itself bring the new leader, and its own reply then follows.
 bool may_move(const Call& call) {
@@ -27,13 +27,18 @@ const Call* Session::oldest_prompt_call(EndpointId endpoint) {
     return nullptr;
 }
 
+// A node holds a probe until the next one is sent.
+Duration Session::probe_interval() const {
+    return probe_interval_min * (quorum_timeout_.value() / options_.try_timeout);
+}
+
 void Session::plan_probe(Instant now, EndpointId slow) {
     Instant& probe_at = lists(slow).probe_at;
     if (now < probe_at) return;
     const Call* oldest = oldest_prompt_call(slow);
     probe_at = oldest != nullptr ? oldest->sent_at + options_.probe_after : never;
     if (now < probe_at) return;
-    probe_at = now + probe_interval;
+    probe_at = now + probe_interval();
     if (const auto other = endpoints_.next_usable(probe_to_, slow)) {
         probe_about_ = slow;
         probe_to_ = *other;
@@ -49,7 +54,8 @@ void Session::append_probe() {
     wire::RequestBody read = wire::RangeRequest{{.key = "probe", .count_only = true}};
     if (!options_.cluster_keys.empty())
         read = wire::LeaseStatusRequest{LeaseId{1}};  // which every user may ask
-    wire::append_request(frame_, {.id = no_call, .timeout_ms = probe_interval.count(), .body = read});
+    const auto timeout_ms = static_cast<std::uint32_t>(to_milliseconds(probe_interval()));
+    wire::append_request(frame_, {.id = no_call, .timeout_ms = timeout_ms, .body = read});
     ++frame_requests_;
     probe_about_ = {};
 }

@@ -5,6 +5,8 @@
 
 #include "client/failure.h"
 #include "client/session.h"
+#include "wire/rules.h"
+#include "wire/watch_limit.h"
 
 namespace kvbus::client {
 
@@ -17,6 +19,12 @@ constexpr unsigned backoff_doublings_max = 16;
 bool worth_another_try(Code code) {
     return code == Code::overloaded || code == Code::unavailable || code == Code::timeout ||
            code == Code::outcome_unknown;
+}
+
+// Whether a refusal is the call's result, whichever try it answers.
+bool settles(const Call& call, const Error& error) {
+    if (call.operation.is_watch() || call.operation.is_member_change()) return false;
+    return machine::is_evaluated(error.code) && !wire::is_beyond_setting(error);
 }
 
 }  // namespace
@@ -42,6 +50,7 @@ void Session::leave(EndpointId endpoint, std::string_view reason) {
     if (endpoints_.is_connected(endpoint)) refresh_members_soon();
     endpoints_.disconnected(endpoint, reason);
     check_.disconnected(endpoint);
+    lists(endpoint).hold_sent_at = never;
     for (const Slot slot : calls_.take_all(lists(endpoint).sent))
         unanswered(slot);
     abandon_hold(endpoint);
@@ -87,18 +96,27 @@ void Session::answered(Instant now, EndpointId from, wire::Reply&& reply) {
         ++bad_replies_;
         return;
     }
+    if (refusal == nullptr || !worth_another_try(refusal->code)) measure(now, call, reply.head.id);
     if (Error* error = std::get_if<Error>(&reply.body)) {
-        // Only the latest try's refusal counts: an earlier one was given up, and may have been applied for
-        // all we know.
-        if (call.outstanding && reply.head.id == call.id) refused(now, slot, std::move(*error));
+        // Other refusals of an earlier try say nothing about the later ones, which may yet be applied.
+        if ((call.outstanding && reply.head.id == call.id) || settles(call, *error))
+            refused(now, slot, std::move(*error));
         return;
     }
     // What a node without a leader tells is true, but little will come of asking it again.
     if (call.operation.is_watch() && !reply.head.header.leader)
         endpoints_.suspect(from, now + options_.try_timeout);
     calls_.remove(slot);
-    if (call.internal) learn_members(now, std::get<wire::MembersReply>(reply.body));
+    if (call.internal) learn_members(now, reply.head.header, std::get<wire::MembersReply>(reply.body));
     complete(slot, std::move(reply));
+}
+
+// Requests that are meant to wait say nothing about the network. A watch without a cursor does not wait.
+void Session::measure(Instant now, const Call& call, std::uint64_t answered_id) {
+    const StoredOperation& operation = call.operation;
+    if (call.only || operation.is_campaign() || (operation.is_watch() && operation.is_local_read())) return;
+    (operation.is_direct() ? direct_timeout_ : quorum_timeout_)
+        .add_sample(now - (answered_id == call.id ? call.sent_at : call.first_sent_at));
 }
 
 // What a node makes of the addressee of a frame, or of a probe.
@@ -107,7 +125,7 @@ void Session::heard_unasked(Instant now, EndpointId from, const wire::Reply& rep
         reply.head.type == wire::RequestType::range || reply.head.type == wire::RequestType::lease_status;
     if (is_probe) return leave_deposed(now, reply.head.header);
     const auto* members = std::get_if<wire::MembersReply>(&reply.body);
-    if (members != nullptr) learn_members(now, *members);
+    if (members != nullptr) learn_members(now, reply.head.header, *members);
     const auto* error = std::get_if<Error>(&reply.body);
     if (error != nullptr && error->code == Code::unsupported) endpoints_.reads_no_addressee(from);
 }
@@ -124,8 +142,10 @@ void Session::refused(Instant now, Slot slot, Error error) {
     if (error.code == Code::compacted && call.operation.resumes_watch() && awaits_newer_cursor(now, slot))
         return;
     if (!worth_another_try(error.code)) return fail(slot, failure_from_answer(call, error));
+    if (wire::is_watch_limit(error) && !call.operation.resumes_watch()) return fail(slot, std::move(error));
 
     if (error.code == Code::outcome_unknown) call.maybe_applied = true;
+    call.timed_out = error.code == Code::outcome_unknown || error.code == Code::timeout;
     // An overloaded node is not left for another: that one would only pass the request on to it.
     if (error.code == Code::unavailable) endpoints_.suspect(call.asked, now + options_.backoff_max);
     call.last_error = std::move(error);
@@ -207,6 +227,7 @@ void Session::tick_sent(Instant now, EndpointId endpoint) {
         if (out_of_time) {
             expire(slot);
         } else {
+            calls_[slot].timed_out = true;
             unanswered(slot);
         }
     }

@@ -15,6 +15,8 @@ Result<void> StoredOperation::store(const Operation& operation) {
     is_local_read_ = type() == wire::RequestType::range;
     only_waits_ =
         is_campaign() && std::get<machine::Campaign>(std::get<machine::Command>(operation).operation).token;
+    const auto* range = std::get_if<wire::RangeRequest>(&operation);
+    is_direct_ = range != nullptr ? range->serializable : is_watch() || type() == wire::RequestType::members;
     if (type() == wire::RequestType::txn) {
         is_local_read_ =
             machine::only_reads(std::get<machine::Txn>(std::get<machine::Command>(operation).operation));

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <stop_token>
 #include <string>
 
 #include <kvbus/error.h>
@@ -30,15 +31,19 @@ class StoredOperation : private wire::EncodedRequest {
     // Whether any node serves it from its own state. A watch from now on is not such a read: a node that lags
     // would begin it with writes that were acknowledged before.
     [[nodiscard]] bool is_local_read() const { return is_local_read_; }
+    // Whether the node answers without a round trip to other nodes.
+    [[nodiscard]] bool is_direct() const { return is_direct_; }
     [[nodiscard]] bool is_campaign() const { return type() == wire::RequestType::campaign; }
     [[nodiscard]] bool is_member_change() const { return type() == wire::RequestType::member_change; }
 
     void clear() {
         EncodedRequest::clear();
         identity.reset();
+        stop = {};
     }
 
     SharedIdentity identity;
+    std::stop_token stop;  // once requested, no further try is sent
 
     // Whether the reply can be the answer.
     [[nodiscard]] bool fits(const wire::Reply& reply) const;
@@ -50,6 +55,7 @@ class StoredOperation : private wire::EncodedRequest {
     bool resumes_watch_ = false;
     bool is_local_read_ = false;
     bool only_waits_ = false;
+    bool is_direct_ = false;
 };
 
 }  // namespace kvbus::client

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "wire/watch_limit.h"
+
 namespace kvbus {
 namespace {
 
@@ -51,6 +53,7 @@ void Watch::Impl::next() {
             self->answered(std::move(answer));
         });
     wire::WatchRequest request = place_.request();
+    request.no_wait = !place_.has_begun();  // only a watch that has begun may resume at a compacted cursor
     request.may_be_held = may_be_held_ && request.from && !request.no_wait;
     is_asking_ = request.may_be_held;
     const Result<void> sent = (place_.has_begun() ? later_gate_ : gate_)
@@ -71,7 +74,8 @@ void Watch::Impl::cancel() {
 void Watch::Impl::answered(Result<client::WatchAnswer> answer) {
     is_asking_ = false;
     if (!answer.ok()) {
-        if (client::is_final(answer.error().code)) return fail(answer.error());
+        if (client::is_final(answer.error().code) || wire::is_watch_limit(answer.error()))
+            return fail(answer.error());
         return next();
     }
     std::optional<WatchBatch> batch = place_.advance(answer->header, std::move(answer->reply));

@@ -41,7 +41,8 @@ class Watch::Impl : public std::enable_shared_from_this<Watch::Impl> {
     // False: the watch neither knows its first revision nor has failed within that time.
     [[nodiscard]] bool await_revision(Duration timeout);
     void next();
-    void next_and_go_on();  // with Pace::automatic
+    void skip_to_present() { place_.skip_to_present(); }  // next() may then follow an error
+    void next_and_go_on();                                // with Pace::automatic
     // Waits for a `tell` that is running, unless called in it.
     void cancel();
 

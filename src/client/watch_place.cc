@@ -9,6 +9,12 @@ namespace kvbus::client {
 
 WatchPlace::WatchPlace(std::string_view key, const WatchOptions& options) : key_(key), options_(options) {}
 
+void WatchPlace::skip_to_present() {
+    options_.revision = {};
+    offset_ = 0;
+    in_fragment_ = false;
+}
+
 wire::WatchRequest WatchPlace::request() const {
     return {.key = key_,
             .range_end = options_.range_end,

@@ -19,6 +19,7 @@ class WatchPlace {
     WatchPlace(std::string_view key, const WatchOptions& options);
 
     void resume() { resumes_ = true; }  // the first request continues an earlier watch
+    void skip_to_present();
     [[nodiscard]] bool has_begun() const { return begun_; }
     [[nodiscard]] bool has_revision() const { return options_.revision.value != 0; }
     [[nodiscard]] wire::WatchRequest request() const;  // with views into this

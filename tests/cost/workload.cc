@@ -17,6 +17,7 @@ namespace {
 using namespace kvbus;
 
 constexpr std::uint64_t keys = 1024;
+constexpr std::uint64_t warm_up = 5 * keys;  // puts; more than FailoverWindow::revisions_max
 constexpr std::uint64_t operations = 1024;
 std::uint64_t allocations = 0;
 
@@ -153,11 +154,11 @@ int main(int argc, char** argv) {
     set_log_level(LogLevel::error);
     const bool is_put = std::string(argv[1]) == "put";
     Cluster cluster;
-    cluster.serve(frames_of(true, 1, 2 * keys, 256));
+    cluster.serve(frames_of(true, 1, warm_up, 256));
     cluster.leader().reply_bytes = 0;
-    measured_part(cluster, frames_of(is_put, 2 * keys + 1, 2 * keys + operations, std::stoul(argv[2])));
+    measured_part(cluster, frames_of(is_put, warm_up + 1, warm_up + operations, std::stoul(argv[2])));
     const std::uint64_t revision = cluster.leader().node->machine().revision().value;
-    KV_CHECK(is_put ? revision == 1 + 2 * keys + operations : cluster.leader().reply_bytes > 256 * operations,
+    KV_CHECK(is_put ? revision == 1 + warm_up + operations : cluster.leader().reply_bytes > 256 * operations,
              "not all operations were served");
     std::printf("%lu %lu\n", operations, allocations);
 }

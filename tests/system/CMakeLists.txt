@@ -86,7 +86,7 @@ foreach(function accept4 recv crypto_box_open)
   set_target_properties(kvd_hiding_${function} PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR})
   add_dependencies(system_test kvd_hiding_${function})
 endforeach()
-kvbus_test(recipes_test SOURCES system_test.cc recipes/cache_test.cc recipes/future_test.cc recipes/transaction_test.cc
+kvbus_test(recipes_test SOURCES system_test.cc recipes/cache_test.cc recipes/future_test.cc recipes/lock_test.cc recipes/transaction_test.cc
   LINKS system_harness THREADS)
 kvbus_python_test(bundled_loader system-core -m unittest portability.loader_test)
 
@@ -182,7 +182,7 @@ foreach(part seeing settings backups)
 endforeach()
 kvbus_python_test(operating_large_backups system-memory -m unittest operating.large_backups_test FIXTURES etcd)
 add_dependencies(tests_system-memory product)
-foreach(part access addresses certificates crowd failures inputs lockout watches)
+foreach(part access addresses certificates continuity crowd failures inputs lockout watches)
   kvbus_python_test(deployment_${part} system -m unittest deployment.${part}_test FIXTURES etcd)
 endforeach()
 

@@ -1,6 +1,7 @@
 #include "kvctl/place_in_line.h"
 
 #include <future>
+#include <stop_token>
 #include <utility>
 
 #include <kvbus/lock.h>
@@ -26,7 +27,7 @@ Finish end_command(ChildProcess& child, int status) {
     return ended.ok() ? Finish{status, {}, {}} : fail(exit_lost, ended.error().message);
 }
 
-// kvctl has a lease of its own, because revoking it is the way to end a campaign that waits.
+// kvctl has a lease of its own, so that it can wait for its revocation before it exits.
 struct Candidate {
     const Globals& globals;
     Interruption& interruption;
@@ -37,20 +38,26 @@ struct Candidate {
 
     [[nodiscard]] Result<Leadership> wait(const PlaceFlags& flags, const std::string& value) {
         Client& client = connect_for_long(globals);
+        std::stop_source stop;
         auto campaign = std::async(std::launch::async, [&] {
-            return Leadership::campaign(client, flags.name, value,
-                                        {.lease = lease,
-                                         .timeout = flags.timeout,
-                                         .lost = [this](const Error&) { key_removed.set_value(); }});
+            return Leadership::campaign_cancellable(
+                client, flags.name, value,
+                {.lease = lease,
+                 .timeout = flags.timeout,
+                 .lost = [this](const Error&) { key_removed.set_value(); }},
+                stop.get_token());
         });
-        bool revoked = false;
         while (campaign.wait_for(between_looks) != std::future_status::ready) {
-            const bool give_up = interruption.signal() != 0 || keep_alive.lost();
-            if (give_up && !std::exchange(revoked, true)) (void)client.revoke_lease(lease);
+            if (interruption.signal() != 0 || keep_alive.lost()) stop.request_stop();
         }
         auto place = campaign.get();
         const std::string name = '"' + flags.name + '"';
         if (interruption.signal() != 0) return Error{Code::closed, "interrupted while waiting for " + name};
+        if (place.ok() ? keep_alive.lost()
+                       : place.error().code == Code::closed || place.error().code == Code::lease_not_found)
+            return Error{Code::lease_not_found,
+                         "the session expired during the wait for " + name +
+                             "; try again, with a longer --ttl if outages last this long"};
         if (place.ok() || !flags.timeout) return place;
         const Code code = place.error().code;
         if (code != Code::timeout && code != Code::not_first && code != Code::outcome_unknown) return place;

@@ -28,7 +28,7 @@ class Session {
 
     // The same as last time while endpoints, keys and timeouts are the same.
     [[nodiscard]] Client& client(const Globals& globals);
-    // From now on the client uses other members while none of its endpoints is reachable.
+    // From now on the client uses other members while none of its endpoints can serve.
     void outlive_endpoints() { outlives_endpoints_ = true; }
     // For Globals::user. Without a password it is the token of that user's last login, or one is asked for.
     [[nodiscard]] Result<std::string> log_in(const Globals& globals, std::optional<std::string> password);

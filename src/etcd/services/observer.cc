@@ -28,6 +28,9 @@ class Observer final : public Handler {
         watch_.stop();
         call_.client().get_async(
             line_.key, {.range_end = line_.range_end}, call_.on_result([this](Result<GetResult>& line) {
+                // A stream that has begun outlasts an outage, as its watch would.
+                if (!line && revision_ && category_of(line.error().code) == Category::unavailable)
+                    return load();
                 if (!line) return call_.fail(line.error());
                 candidates_.clear();
                 for (const KeyValue& kv : line->kvs)

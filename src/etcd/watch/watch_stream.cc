@@ -14,6 +14,7 @@
 #include "etcd/services/translation.h"
 #include "etcd/watch/relayed_watch.h"
 #include "etcd/watch/watch_cursor.h"
+#include "wire/watch_limit.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -23,6 +24,11 @@ constexpr WatchId no_watch = -1;  // of a refusal, and of progress for all
 constexpr int resumed_at_once = 4;
 constexpr Duration last_notices_wait_max = std::chrono::seconds{1};
 constexpr std::size_t unsent_events_max = 16 << 20;  // above it even a batch that has come is left for later
+constexpr std::size_t watch_key_bytes_max = 48 << 20;  // of all streams; one user's share at a node
+
+std::size_t key_bytes_of(const pb::WatchCreate& request) {
+    return request.key().size() + request.range_end().size();
+}
 
 WatchOptions watch_options(const pb::WatchCreate& request, Revision from) {
     const auto filters = [&](pb::WatchCreate::Filter kind) {
@@ -46,7 +52,10 @@ std::vector<WatchEvent> without_previous_at(Revision compacted, std::vector<Watc
 class WatchStream final : public Handler {
   public:
     explicit WatchStream(Call& call) : call_(call), next_notices_(monotonic_now() + notice_interval()) {}
-    ~WatchStream() override { call_.gateway().watches -= watches_.size(); }
+    ~WatchStream() override {
+        while (!watches_.empty())
+            forget(watches_.begin()->first);
+    }
 
     void request(Message& message) override {
         auto& request = static_cast<pb::WatchRequest&>(message);
@@ -125,6 +134,10 @@ class WatchStream final : public Handler {
         if (request.start_revision() < 0) return refuse(errors::compacted.text);
         if (request.watch_id() != 0 && watches_.contains(request.watch_id()))
             return refuse(errors::duplicate_watch_id);
+        const std::size_t bytes = key_bytes_of(request);
+        if (bytes > wire::short_watch_bytes && call_.gateway().feeds.key_bytes + bytes > watch_key_bytes_max)
+            return refuse(cancel_reason_of(errors::too_many_requests));
+        call_.gateway().feeds.key_bytes += bytes;
         WatchId id = request.watch_id();
         if (id == 0) {
             while (watches_.contains(next_id_))
@@ -147,7 +160,7 @@ class WatchStream final : public Handler {
                           [this, &watch, from](const Result<FeedBatch>& batch) {
                               if (!batch && batch.error().code == batch_left_out)
                                   return watch.cursor ? pause(watch, paused_) : try_from(watch, from);
-                              if (watch.cursor) return take(watch, batch);
+                              if (watch.cursor) return take(watch, from, batch);
                               if (batch && !batch->header.leader && call_.needs_leader())
                                   return call_.finish(errors::no_leader);
                               batch ? take_first(watch, from, *batch) : take_refusal(watch, batch.error());
@@ -203,7 +216,10 @@ class WatchStream final : public Handler {
         tell(no_watch, std::move(reply));
     }
 
-    void forget(WatchId id) { call_.gateway().watches -= watches_.erase(id); }
+    void forget(WatchId id) {
+        call_.gateway().feeds.key_bytes -= key_bytes_of(watches_.at(id).request);
+        call_.gateway().watches -= watches_.erase(id);
+    }
 
     void cancel(WatchId id, pb::WatchReply reply) {
         forget(id);
@@ -239,7 +255,12 @@ class WatchStream final : public Handler {
         }
     }
 
-    void take(Entry& watch, const Result<FeedBatch>& batch) {
+    void take(Entry& watch, Revision from, const Result<FeedBatch>& batch) {
+        // Probes advance the cursor but not the feed, so only a refusal of the cursor itself is final.
+        if (!batch && batch.error().code == Code::compacted && watch.cursor->next() > from) {
+            pause(watch, paused_);
+            return resume(1);
+        }
         const bool was_behind = is_behind(watch);
         batch ? advance(watch, *batch) : end(watch, batch.error());
         resume(2);
@@ -272,7 +293,7 @@ class WatchStream final : public Handler {
     void end(const Entry& watch, const Error& error) {
         if (error.code == Code::compacted) return cancel_as_compacted(watch, error);
         call_.note_refusal(status_of(error));
-        if (error.code != Code::permission_denied)
+        if (error.code != Code::permission_denied && !wire::is_watch_limit(error))
             return call_.finish({GrpcCode::unavailable, "kvbus: " + error.message});
         pb::WatchReply reply;
         reply.set_cancel_reason(cancel_reason_of(status_of(error)));

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "node/reads/watch_failover.h"
 
 namespace kvbus::kvd {
 namespace {
@@ -74,6 +75,7 @@ void ProcessHeap::return_freed() {
 void ProcessHeap::replayed(machine::Machine& machine, std::uint64_t entry_bytes) {
     if (machine.hole_bytes() > budget_.holes) machine.defragment(machine.hole_bytes() - budget_.holes);
     machine.limit_retained_events(budget_.watch_cache);
+    machine.retain_events_from(node::FailoverWindow::earliest(machine.revision()));
     unmeasured_bytes_ += entry_bytes;
     if (unmeasured_bytes_ < budget_.freed / 2) return;
     unmeasured_bytes_ = 0;

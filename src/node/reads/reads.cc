@@ -10,6 +10,7 @@
 #include "base/sometimes.h"
 #include "machine/permissions.h"
 #include "node/reads/usage.h"
+#include "wire/watch_limit.h"
 
 namespace kvbus::node {
 namespace {
@@ -442,11 +443,12 @@ void Reads::begin_watch(const Asker& asker, Instant deadline, const wire::WatchR
                            " is not reached yet, nor can it have been told; the store is at " +
                            std::to_string(now.value));
     } else if (!watch.from) {
+        if (!watches_.has_room(asker, watch)) return answers_.overloaded(asker, wire::watch_limit_message);
         if (answers_.admit_reply(asker)) watches_.begin_after(now, asker, answers_);
     } else if (watch.from <= replica_.machine.compacted() && !watch.resumes && watch.offset == 0) {
         Watches::refuse_as_compacted(asker, watch.from, replica_.machine.compacted(), answers_);
     } else if (!watches_.add(asker, deadline, watch)) {
-        answers_.overloaded(asker, "the node has too many watches waiting; try again later, or another node");
+        answers_.overloaded(asker, wire::watch_limit_message);
     }
     replica_.machine.retain_events_from(watches_.oldest_needed());
 }

@@ -8,11 +8,25 @@
 #include "base/sometimes.h"
 #include "machine/permissions.h"
 #include "wire/limits.h"
+#include "wire/watch_limit.h"
 
 namespace kvbus::node {
 namespace {
 
 constexpr Duration hold_check_interval = std::chrono::seconds{1};
+
+// New watches with long keys can fill the limit. A reserve above it keeps running watches going, and a
+// second one admits ordinary keys.
+std::uint64_t reserve_for(std::uint64_t key_bytes, bool resumes, std::uint64_t limit) {
+    const std::uint64_t reserve = limit / 8;
+    if (reserve < wire::short_watch_bytes) return 0;
+    if (key_bytes <= wire::short_watch_bytes) return 2 * reserve;
+    return resumes ? reserve : 0;
+}
+
+std::uint64_t whole_reserve(std::uint64_t limit) {
+    return reserve_for(0, true, limit);
+}
 
 wire::WatchRequest options_of(wire::WatchRequest request) {
     request.key = request.range_end = {};
@@ -24,6 +38,11 @@ wire::WatchRequest options_of(wire::WatchRequest request) {
 }
 
 }  // namespace
+
+// A user's share is three quarters of the limit plus the reserve, since all clients of a kvetcd may be one
+// user.
+Watches::Watches(const Limits& limits)
+    : limits_(limits), shares_(limits.requests, limits.bytes + whole_reserve(limits.bytes) * 4 / 3) {}
 
 void Watches::refuse_as_compacted(const Asker& asker, Revision from, Revision compacted, Answers& answers) {
     sometimes(Sometimes::watch_place_compacted);
@@ -45,10 +64,19 @@ bool Watches::is_ahead(const wire::WatchRequest& request, Revision revision) {
     return WatchPosition{request.from, request.offset} > WatchPosition::after(revision);
 }
 
+bool Watches::has_room(const Asker& asker, const wire::WatchRequest& request) {
+    const std::uint64_t bytes = request.key.size() + request.range_end.size();
+    const std::uint64_t reserve = reserve_for(bytes, request.resumes, limits_.bytes);
+    if (size_ >= limits_.requests || bytes_ + bytes > limits_.bytes + reserve) return false;
+    const std::uint64_t must_be_free = bytes + whole_reserve(limits_.bytes) - reserve;
+    if (!shares_.take(asker.by, must_be_free)) return false;
+    shares_.give_back(asker.by, must_be_free);
+    return true;
+}
+
 bool Watches::add(Asker asker, Instant deadline, const wire::WatchRequest& request) {
     const std::uint64_t bytes = request.key.size() + request.range_end.size();
-    if (size_ >= limits_.requests || bytes_ + bytes > limits_.bytes || !shares_.take(asker.by, bytes))
-        return false;
+    if (!has_room(asker, request) || !shares_.take(asker.by, bytes)) return false;
     ++size_;
     bytes_ += bytes;
     arrivals_.push_back({.key = std::string(request.key),
@@ -119,7 +147,12 @@ void Watches::fall_behind(WatchGroups taken) {
 
 void Watches::answer(Instant now, const machine::Machine& machine, Answers& answers) {
     if (!holds_.empty() || groups_to_check_ > 0) expire_orphans(now);
+    if (leader_loss_.is_due(now, answers.head({}).header.leader != NodeId{})) {
+        while (!caught_up_.empty())
+            outbox_.add(caught_up_.take_any(WatchPosition::after(machine.revision())));
+    }
     serve(now, machine, answers);
+    oldest_for_failover_ = failover_window_.advance(now, machine.compacted(), machine.revision());
     update_oldest_needed(now, machine.revision());
 }
 

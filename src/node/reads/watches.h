@@ -6,6 +6,7 @@
 // once, with the position from which to ask on.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -15,6 +16,7 @@
 #include "node/pending.h"
 #include "node/reads/awaited_watches.h"
 #include "node/reads/history_scan.h"
+#include "node/reads/watch_failover.h"
 #include "node/reads/watch_holds.h"
 #include "node/reads/watch_set.h"
 #include "wire/client_frames.h"
@@ -28,11 +30,12 @@ class Watches {
         std::uint64_t bytes = 0;  // of their keys
         WatchPace pace{};
     };
-    explicit Watches(const Limits& limits) : limits_(limits) {}
+    explicit Watches(const Limits& limits);
 
     // Whether the map is not as far as the position that is asked for.
     [[nodiscard]] static bool is_ahead(const wire::WatchRequest& request, Revision revision);
 
+    [[nodiscard]] bool has_room(const Asker& asker, const wire::WatchRequest& request);
     // The position must not be ahead of the map. False when there are too many already.
     [[nodiscard]] bool add(Asker asker, Instant deadline, const wire::WatchRequest& request);
 
@@ -60,8 +63,10 @@ class Watches {
     // Answers a request that names no position with the one after `revision`.
     void begin_after(Revision revision, const Asker& asker, Answers& answers);
     static void refuse_as_compacted(const Asker& asker, Revision from, Revision compacted, Answers& answers);
-    // No watch of this node needs an earlier event.
-    [[nodiscard]] WatchPosition oldest_needed() const { return oldest_needed_; }
+    // No watch needs an earlier event, whether it is at this node or about to move here.
+    [[nodiscard]] WatchPosition oldest_needed() const {
+        return std::min(oldest_needed_, oldest_for_failover_);
+    }
     // When answer() has something to do, though nothing was applied.
     [[nodiscard]] Instant deadline() const;
     [[nodiscard]] std::size_t size() const { return size_; }
@@ -84,7 +89,7 @@ class Watches {
     }
 
     Limits limits_;
-    Shares shares_{limits_.requests, limits_.bytes};
+    Shares shares_;
     std::size_t size_ = 0;
     std::uint64_t bytes_ = 0;  // of the keys of all
 
@@ -97,6 +102,9 @@ class Watches {
     HistoryScan recent_{limits_.pace};
     HistoryScan distant_{limits_.pace};
     AwaitedWatches awaited_;
+    FailoverWindow failover_window_;
+    WatchPosition oldest_for_failover_;
+    LeaderLoss leader_loss_;
     WatchHolds holds_;
     Instant next_hold_check_{};
     std::size_t groups_to_check_ = 0;  // for orphans

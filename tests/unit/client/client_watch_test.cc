@@ -73,10 +73,10 @@ class ClientWatchTest : public ClientTest {
             std::this_thread::yield();
         }
     }
-    // Two batches of one change for the only watcher, which nobody takes.
+    // Two batches of one change for the only watcher, which nobody takes. Its first request does not wait.
     static void fill(Client& client, const FakeServer& node) {
         for (int i = 0; i < 2; ++i) {
-            wait_until([&] { return node.watches() == static_cast<std::size_t>(i) + 1; }, "its request");
+            wait_until([&] { return node.watches() == static_cast<std::size_t>(i) + 2; }, "its request");
             put_all(client, i, i + 1);
         }
         ASSERT_TRUE(client.get("k").ok());  // answered after what the put made known
@@ -251,7 +251,7 @@ TEST_F(ClientWatchTest, AWatcherHoldsTwoBatchesAndThenAsksForNoMore) {
     fill(client, *node);
     for (int i = 2; i < 10; ++i)
         put_all(client, i, i + 1);
-    EXPECT_EQ(node->watches(), 2U) << "it is full";
+    EXPECT_EQ(node->watches(), 3U) << "it is full";
 
     std::vector<std::string> values;
     while (values.size() < 10) {

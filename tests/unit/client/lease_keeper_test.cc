@@ -12,10 +12,10 @@ constexpr Instant start = Instant{} + 24h;
 
 TEST(LeaseKeeper, AsksAgainAfterAThirdOfTheTtl) {
     LeaseKeeper keeper(start, 9s);
-    EXPECT_EQ(keeper.send(start), 3s);
+    EXPECT_EQ(keeper.send(start), 9s) << "a slow reply counts while the lease lasts";
     EXPECT_EQ(keeper.confirmed(start + 1s, 9s), start + 3s);
     EXPECT_EQ(keeper.expires(), start + 9s) << "counted from when it was sent";
-    EXPECT_EQ(keeper.send(start + 3s), 3s);
+    EXPECT_EQ(keeper.send(start + 3s), 6s);
     EXPECT_EQ(keeper.confirmed(start + 4s, 9s), start + 6s);
     EXPECT_EQ(keeper.expires(), start + 12s);
 }
@@ -37,7 +37,7 @@ TEST(LeaseKeeper, TriesAgainUntilTheTtlHasPassed) {
     LeaseKeeper keeper(start, 12s);
     EXPECT_TRUE(keeper.send(start));
     EXPECT_TRUE(keeper.confirmed(start, 12s));
-    EXPECT_EQ(keeper.send(start + 4s), 4s);
+    EXPECT_EQ(keeper.send(start + 4s), 8s);
     EXPECT_EQ(keeper.failed(start + 8s, Code::outcome_unknown), start + 9s);
     EXPECT_EQ(keeper.send(start + 9s), 3s) << "no longer than the lease lasts";
     EXPECT_EQ(keeper.failed(start + 11s + 500ms, Code::connection), start + 12s);

@@ -263,5 +263,50 @@ TEST_F(SessionMembersTest, ANodeGivenUnderAnotherNameIsNotConnectedToTwice) {
     EXPECT_THAT(wanted(), testing::ElementsAre("tcp://localhost:4370", url(2)));
 }
 
+// As kvctl's commands that run for long.
+class SessionFallback : public SessionMembersTest {
+  protected:
+    SessionFallback() {
+        options.stay_on_endpoints = true;
+        leader = 2;
+        start();
+        session->fall_back_on_members();
+        connect(1);
+        answer_members(1, one_sent_to(1), three());
+        connect(2);
+    }
+    void announce(std::uint64_t from, const std::vector<Member>& members, Index as_of) {
+        std::string frame;
+        wire::append_members_reply(frame, head(from, {}, wire::RequestType::members), members, as_of, {},
+                                   wire::limits::usual_request_bytes);
+        receive(from, frame);
+    }
+};
+
+TEST_F(SessionFallback, ARemovedNodeThatReturnsGetsNoCallAndItsListIsIgnored) {
+    lose(1);
+    announce(2, {member(2, url(2))}, Index{20});
+    connect(1);
+    leader = 0;
+    announce(1, {member(1, url(1)), member(3, url(3))}, Index{10});
+    put("a");
+    expect_silence(1);
+    one_sent_to(2);
+}
+
+TEST_F(SessionFallback, AGivenNodeThatIsCutOffOrFrozenIsLeftForAWhile) {
+    for (const bool is_frozen : {false, true}) {
+        put("a");
+        const wire::Request first = one_sent_to(1);
+        if (!is_frozen) refuse(1, first, Code::unavailable);
+        advance(1s);
+        answer(2, one_sent_to(2));
+        advance(5s);
+        put("b");
+        answer(2, one_sent_to(2));
+        advance(10s);
+    }
+}
+
 }  // namespace
 }  // namespace kvbus::client

@@ -1,5 +1,6 @@
 // Requests that a node may hold: watches and campaigns.
 #include "unit/client/session_fixture.h"
+#include "wire/watch_limit.h"
 
 namespace kvbus::client {
 namespace {
@@ -184,6 +185,23 @@ TEST_F(SessionWatchTest, ACampaignMovesWithItsSequence) {
     EXPECT_EQ(command_of(second).sequence, command_of(first).sequence);
     refuse(2, second, Code::not_first);
     EXPECT_EQ(outcome(), Code::not_first);
+}
+
+TEST_F(SessionWatchTest, TheKeysOfWatchesTakeNoRoomFromOtherCalls) {
+    options.bytes_max = 1;
+    start_connected();
+    watch(7);
+    put("a");
+    EXPECT_THAT(outcomes(), IsEmpty());
+}
+
+TEST_F(SessionWatchTest, TheNodesLimitEndsANewWatchButNotARunningOne) {
+    start_connected();
+    watch(7);
+    submit(wire::WatchRequest{.key = "k", .from = Revision{7}, .resumes = true});
+    for (const wire::Request& request : sent_to(1))
+        refuse(1, request, Code::overloaded, wire::watch_limit_message);
+    EXPECT_THAT(outcomes(), ElementsAre(Pair(1, Code::overloaded)));
 }
 
 }  // namespace

@@ -91,6 +91,15 @@ TEST_F(HeldWatches, AreAnsweredByANodeWithoutALeader) {
     EXPECT_EQ(waiting(), 0U);
 }
 
+TEST_F(HeldWatches, AreAnsweredOnceWhenTheLeaderIsLost) {
+    cluster.cut(2);
+    cluster.advance(3s);
+    EXPECT_EQ(answer().next, Revision{3});
+    watch("idle");
+    cluster.advance(3s);
+    EXPECT_EQ(waiting(), 1U);
+}
+
 TEST_F(HeldWatches, GetANewCursorBeforeCompactionReachesTheOldOne) {
     for (int i = 0; i < 10; ++i)
         write(machine::Put{"other", "v"});
@@ -108,9 +117,9 @@ TEST_P(CompactedCursor, ARepeatedRequestMakesTheNodeAnswerTheWaitingOnes) {
     watch("idle", "c", false);
     watch("idle", "another client");
     watch("another key");
-    for (int i = 0; i < 10; ++i)
-        write(machine::Put{"other", "v"});
-    write(machine::Compact{Revision{12}});
+    for (int i = 0; i < 5000; ++i)  // beyond the failover window
+        cluster.request(1, "writer", {.id = 1, .body = machine::without_session(machine::Put{"other", "v"})});
+    write(machine::Compact{Revision{5002}});
     cluster.advance(2s);
     const wire::WatchRequest again{
         .key = "idle", .from = Revision{3}, .no_wait = GetParam(), .resumes = true};
@@ -120,8 +129,8 @@ TEST_P(CompactedCursor, ARepeatedRequestMakesTheNodeAnswerTheWaitingOnes) {
     const auto replies = cluster.replies(2, "c");
     ASSERT_EQ(replies.size(), 3U);
     EXPECT_EQ(std::get<Error>(replies[0].body).code, Code::compacted);
-    EXPECT_EQ(std::get<wire::WatchReply>(replies[1].body).next, Revision{13});
-    EXPECT_EQ(std::get<wire::WatchReply>(replies[2].body).next, Revision{13});
+    EXPECT_EQ(std::get<wire::WatchReply>(replies[1].body).next, Revision{5003});
+    EXPECT_EQ(std::get<wire::WatchReply>(replies[2].body).next, Revision{5003});
     EXPECT_EQ(waiting(), 2U);
 }
 

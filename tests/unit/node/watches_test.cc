@@ -258,7 +258,7 @@ TEST_F(Watching, WhatDidNotFitAndIsCompactedInTheSameTurnIsNotPassedOver) {
     compact_all(3);
     compact_all(4);
     EXPECT_THAT(must_tell(again).events, ElementsAre("2 put k2=v")) << "it keeps up";
-    cluster.advance(std::chrono::seconds{7});
+    cluster.advance(std::chrono::seconds{21});  // beyond the failover window
     const Told rest = must_tell(again);
     ASSERT_TRUE(rest.error);
     EXPECT_EQ(rest.error->code, Code::compacted);
@@ -306,6 +306,7 @@ TEST_F(Watching, APlaceThatNobodyCanHaveToldIsOfTheFuture) {
 TEST_F(Watching, WithoutALeaderItIsStillServedAndTold) {
     put("a");
     cluster.cut(1);
+    cluster.advance(seconds{2});  // the loss of the leader answers earlier requests
     ask({.key = "a", .from = Revision{3}}, 1, "w", 3000);
     cluster.advance(seconds{2});
     EXPECT_FALSE(told());
@@ -315,6 +316,25 @@ TEST_F(Watching, WithoutALeaderItIsStillServedAndTold) {
     ASSERT_TRUE(late);
     EXPECT_TRUE(late->events.empty());
     EXPECT_EQ(late->header.leader, NodeId{});
+}
+
+TEST(WatchKeyLimit, RefusesNewLongKeysBeforeRunningWatchesAndThoseBeforeShortKeys) {
+    Cluster cluster(1, Config{.watches_bytes_max = 8000});
+    cluster.elect(1);
+    const auto is_refused = [&](std::size_t bytes, Revision from, bool resumes) {
+        const std::string key(bytes, 'k');
+        cluster.request(1, "c",
+                        {.id = 1, .body = wire::WatchRequest{.key = key, .from = from, .resumes = resumes}});
+        cluster.settle();
+        const auto replies = cluster.replies(1, "c");
+        return !replies.empty() && std::holds_alternative<Error>(replies[0].body);
+    };
+    EXPECT_FALSE(is_refused(8000, Revision{2}, false));
+    EXPECT_TRUE(is_refused(257, Revision{2}, false));
+    EXPECT_TRUE(is_refused(257, {}, false)) << "a watch from now on";
+    EXPECT_FALSE(is_refused(1000, Revision{2}, true));
+    EXPECT_TRUE(is_refused(257, Revision{2}, true));
+    EXPECT_FALSE(is_refused(256, Revision{2}, false));
 }
 
 TEST_F(Watching, LongHistoryIsLookedThroughInSteps) {
