@@ -11,14 +11,15 @@ constexpr int unread_frames_max = 32;
 }  // namespace
 
 Result<Connection> Connection::open(const zmq::Context& context, const std::string& url, const OwnKey& own,
-                                    const std::string& cluster_key) {
+                                    const std::string& cluster_key, const LinkTimeouts& timeouts) {
     const zmq::Options options{.type = zmq::Type::dealer,
                                .frame_bytes_max = wire::limits::reply_frame_bytes_max,
                                .received_max = unread_frames_max,
                                .sent_max = 256,
                                .linger_ms = 200,  // for the last requests
                                .reconnect_ms_max = 100,
-                               .curve = {own.secret_key, own.public_key, cluster_key}};
+                               .curve = {own.secret_key, own.public_key, cluster_key},
+                               .timeouts = timeouts};
     auto socket = zmq::Socket::connect(context, url, options);
     if (!socket) return socket.error();
     return Connection(std::move(*socket), own.path);

@@ -30,7 +30,8 @@ class Connection {
   public:
     // The host of `url` is an address.
     [[nodiscard]] static Result<Connection> open(const zmq::Context& context, const std::string& url,
-                                                 const OwnKey& own, const std::string& cluster_key);
+                                                 const OwnKey& own, const std::string& cluster_key,
+                                                 const LinkTimeouts& timeouts);
 
     [[nodiscard]] zmq::Socket& socket() { return socket_; }
     [[nodiscard]] std::optional<LinkEvent> next_event();

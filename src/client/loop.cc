@@ -52,6 +52,13 @@ int poll_timeout(Instant now, Instant deadline) {
     return static_cast<int>(std::min<std::int64_t>(milliseconds, 60'000));
 }
 
+// A client of distant nodes has a longer timeout, of ten round trips or more. Handshakes take up to seven.
+LinkTimeouts link_timeouts_for(Duration timeout) {
+    constexpr Duration handshake_max = std::chrono::seconds{12};
+    const Duration handshake = std::clamp(timeout * 3 / 5, LinkTimeouts{}.handshake, handshake_max);
+    return {.connect = handshake / 2, .handshake = handshake};
+}
+
 }  // namespace
 
 Result<std::unique_ptr<Loop>> Loop::start(SessionOptions options, Duration timeout, OwnKey key) {
@@ -253,8 +260,7 @@ void Loop::keep_connections() {
         }
         if (may_have_moved(i) && link.next_look_up <= now_) look_up(i);
         if (!is_down(i) || link.next_try > now_) continue;
-        // A handshake takes up to five round trips, and a client of distant nodes has a longer timeout.
-        link.next_try = now_ + std::clamp(timeout_ / 2, renewal_interval, 2 * renewal_interval);
+        link.next_try = now_ + std::max(renewal_interval, link_timeouts_for(timeout_).handshake);
         if (!link.address.empty()) open(i);
     }
 }
@@ -316,8 +322,8 @@ std::string Loop::cluster_key_for(const Link& link) const {
 
 void Loop::open(std::size_t link) {
     links_[link].cluster_key = cluster_key_for(links_[link]);
-    Result<Connection> connection =
-        Connection::open(context_, links_[link].address, key_, links_[link].cluster_key);
+    Result<Connection> connection = Connection::open(context_, links_[link].address, key_,
+                                                     links_[link].cluster_key, link_timeouts_for(timeout_));
     if (connection.ok()) {
         links_[link].connection.emplace(std::move(*connection));
         links_[link].events_pending = true;
