@@ -137,6 +137,8 @@ void Gateway::tick(Instant now) {
         client::read_serializable(*root, "health", {.count_only = true}, {.url = cluster.own_endpoint()},
                                   [](const Result<GetResult>&) {});
     certificate_users.tick();
+    for (const auto& retry : std::exchange(retries, {}))
+        retry();
     for (Call* call : timed_calls)
         call->check_deadline(now);
     reply_budget.release_idle_spares(now);

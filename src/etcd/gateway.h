@@ -83,7 +83,8 @@ struct Gateway {
     Workers password_workers;
     Workers reply_workers;  // may wait for the reply budget
     CertificateUsers certificate_users;
-    RenewalBatch renewals;  // holds calls
+    RenewalBatch renewals;                       // holds calls
+    std::vector<std::function<void()>> retries;  // run at the next tick; they hold calls too
 };
 
 }  // namespace kvbus::etcd

@@ -14,10 +14,17 @@ constexpr std::chrono::seconds default_lease{60};
 constexpr std::chrono::seconds campaign_round{30};
 
 // Else the client would come to hold a lock of which it knows nothing. The lease ends what this misses.
-void withdraw(Call& call, const client::Claim& claim) {
+void withdraw(Call& call, const std::shared_ptr<const client::Claim>& claim) {
     constexpr std::chrono::minutes timeout{
         1};  // the longest: a withdrawal is safe however late it is applied
-    if (claim.is_made()) client::txn_async(call.client(), claim.withdrawal(), timeout, [](const auto&) {});
+    if (!claim || !claim->is_made()) return;
+    // Thousands of callers may leave at once, which is more than the client library takes.
+    auto done = [call = call.shared_from_this(), claim](const Result<TxnResult>& result) {
+        if (!result && result.error().code == Code::overloaded)
+            call->gateway().retries.emplace_back([call, claim] { withdraw(*call, claim); });
+    };
+    client::txn_async(call.client(), claim->withdrawal(), timeout,
+                      call.gateway().tasks.on_loop(std::move(done)));
 }
 
 // Waits to be the first of a queue, for as long as the client does.
@@ -37,9 +44,7 @@ class Candidate final : public Handler {
     }
 
     // Not when the server stops: the client then asks another one, for the same place.
-    void abandoned() override {
-        if (claim_) withdraw(call_, *claim_);
-    }
+    void abandoned() override { withdraw(call_, claim_); }
 
   private:
     // A second campaign with the same lease keeps its place, and takes the new value.
@@ -57,7 +62,7 @@ class Candidate final : public Handler {
         auto done = [this, call = call_.shared_from_this(), claim = claim_](const Result<TxnResult>& result) {
             if (result) claim->note(*result);
             if (call->is_open()) return attempted(result);
-            if (!call->gateway().is_stopping) withdraw(*call, *claim);
+            if (!call->gateway().is_stopping) withdraw(*call, claim);
         };
         client::txn_async(call_.client(), claim_->attempt(), campaign_round,
                           call_.gateway().tasks.on_loop(std::move(done)));
@@ -105,7 +110,7 @@ class Candidate final : public Handler {
     }
 
     void fail(const Error& error) {
-        withdraw(call_, *claim_);
+        withdraw(call_, claim_);
         call_.fail(error);
     }
 
