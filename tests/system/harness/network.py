@@ -4,16 +4,16 @@ Each member's processes run with a group id of their own. nftables marks a conne
 which member accepted it. Faults apply to packets, so TCP handshakes, resets and retransmissions behave as on a real link.
 The test's own connections are never affected.
 """
+import atexit
 import ctypes
 import fcntl
 import functools
 import itertools
 import os
-import queue
 import struct
 import subprocess
+import sys
 import threading
-import time
 import unittest
 from collections.abc import Iterable
 from pathlib import Path
@@ -39,20 +39,11 @@ def _start_delay_line(seconds: float) -> None:
         Path("/proc/sys/net/ipv4/conf", setting).write_text(str(value))
     _run("ip -batch -", f"link set lo mtu {MTU}", f"link set delay up mtu {MTU} txqueuelen 10000", "route add default dev delay table 1",
          f"rule add pref 1 fwmark {DELAYED} lookup 1", "rule add pref 2 lookup local", "rule delete pref 0")
-    in_flight: queue.SimpleQueue[tuple[bytes, float]] = queue.SimpleQueue()
-
-    def receive() -> None:
-        while True:
-            in_flight.put((os.read(device, MTU), time.monotonic() + seconds))
-
-    def deliver() -> None:
-        while True:
-            packet, due = in_flight.get()
-            time.sleep(max(0, due - time.monotonic()))
-            os.write(device, packet)
-
-    for work in (receive, deliver):
-        threading.Thread(target=work, daemon=True).start()
+    # A thread would compete with the test for the interpreter's lock, and fall behind.
+    line = subprocess.Popen([sys.executable, "-I", Path(__file__).with_name("delay_line.py"), str(device), str(seconds)],
+                            stdin=subprocess.PIPE, pass_fds=[device], start_new_session=True)
+    os.close(device)
+    atexit.register(line.communicate)
 
 
 @functools.cache
