@@ -66,7 +66,7 @@ shard_embedded() { release_tests embedded git; }
 shard_memory() { release_tests memory; }
 
 # These tests wait for nearly all of their time, so many run at once.
-shard_conditions() { KVBUS_TEST_JOBS=${KVBUS_TEST_JOBS:-10} release_tests conditions "${packages_of_system_tests[@]}"; }
+shard_conditions() { KVBUS_TEST_JOBS=${KVBUS_TEST_JOBS:-8} release_tests conditions "${packages_of_system_tests[@]}"; }
 
 # System tests wait for much of their time. The linters use that time to fill their cache, at the lowest priority.
 start_linters_early() {
