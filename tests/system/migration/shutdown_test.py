@@ -40,7 +40,7 @@ class Shutdown(Issuer, MigrationCase):
 
     def test_a_quiet_etcd_exits_while_the_command_waits_for_that(self):
         self.start_both()
-        self.background("cutover", self.stopping_by(f"kill -TERM {self.nodes['e1'].pid}; until [ -e exited ]; do sleep 0.1; done"))
+        self.background("cutover", self.stopping_by(f"kill -TERM {self.nodes['e1'].pid}; until [ -e exited ] || [ ! -d {self.dir} ]; do sleep 0.1; done"))
         self.nodes["e1"].wait(PATIENCE)
         (self.dir / "exited").touch()
         self.await_exit("cutover", 0, FINISHED)
