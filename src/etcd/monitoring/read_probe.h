@@ -8,8 +8,9 @@
 #include <memory>
 #include <vector>
 
+#include <kvbus/client.h>
+
 #include "etcd/tasks.h"
-#include "kvbus/client.h"
 
 namespace kvbus::etcd {
 
