@@ -55,6 +55,7 @@ class Founding : public ::testing::Test {
 
 TEST_F(Founding, TwoOfThemStayApartUntilTheDisksAreBack) {
     ASSERT_EQ(write(1, "old"), Code::ok);
+    ASSERT_EQ(write(1, "stores the commit index"), Code::ok);
     const FakeDisk second = cluster.disk(2), third = cluster.disk(3);
     found_again_without_node_1();
     expect_two_histories();

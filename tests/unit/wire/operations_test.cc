@@ -186,8 +186,8 @@ TEST(Operations, OfALaterVersionAreReadWithoutWhatIsNew) {
         const std::string bytes = request_of(example.operation);
         const auto longer = oracle::edited(bytes, oracle::Edit::one_more);
         // Optional elements come first: nil is no options.
-        const bool is_short =
-            example.fields == "'k' 'v'" || example.fields == "'a' 'b'" || example.type == "8";
+        const bool is_short = example.fields == "'k' 'v'" || example.fields == "'a' 'b'" ||
+                              example.type == "8" || example.type == "12" || example.type == "16";
         EXPECT_EQ(request_again(longer.at(0)), is_short && example.type != "6" ? std::string() : bytes);
     }
     const auto later = oracle::write([](auto& packer) {  // [1 8 7 0 0 0 0 [] [[7 'k' 5 nil]] [] false nil]

@@ -145,14 +145,17 @@ TEST(PeerFrames, EveryTruncationIsRefused) {
 }
 
 TEST(PeerFrames, FieldsOfALaterVersionAreSkipped) {
+    PeerHeader complete = header;
+    complete.log.emplace();
     for (const FrameExample& example : frame_examples()) {
-        std::string bytes = encode_peer_frame(header, example.body);
-        ASSERT_NE(bytes[0], '\x9f');          // the longest array with a head of one byte
+        std::string bytes = encode_peer_frame(complete, example.body);
+        // The longest array with a head of one byte needs a longer head.
+        if (bytes[0] == '\x9f') bytes.replace(0, 1, std::string{'\xdc', 0, 15});
         ++bytes[bytes[0] == '\xdc' ? 2 : 0];  // one element more
         bytes += oracle::write([](auto& packer) { packer.pack("new"); });
         const auto frame = decode_peer_frame(bytes);
         ASSERT_TRUE(frame.ok()) << example.wire;
-        EXPECT_EQ(encode_peer_frame(frame->header, frame->body), encode_peer_frame(header, example.body));
+        EXPECT_EQ(encode_peer_frame(frame->header, frame->body), encode_peer_frame(complete, example.body));
     }
 }
 
