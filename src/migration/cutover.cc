@@ -175,6 +175,8 @@ class Cutover {
                 (void)target_.keep_following();
                 if (lift_fence(*source, fence_)) return undone(cause, *source);
             }
+            log_warn(fmt::format("attempt {} of {} to unblock etcd has failed{}", attempt + 1, lift_attempts,
+                                 source ? "" : ": " + source.error().message));
             (void)pause_for(lift_pause + round_trips_per_lift_pause * round_trip_);
         }
         return {Code::internal, fmt::format("{}. Neither side takes writes now. {}. To stay with etcd, start "
