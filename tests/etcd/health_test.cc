@@ -48,6 +48,13 @@ TEST(HealthPages, MakeTheReadsThatTheyName) {
         health_at("/readyz/linearizable_read", {.failed_read = HealthRead::linearizable}).starts_with("503"));
 }
 
+TEST(HealthPages, ARecoveredMemberThatTheOldOnesStillGreetIsReady) {
+    EXPECT_EQ(health_at("/readyz", {.alarms = {"SPLIT"}}), "200 ok\n");
+    Condition refusing{.alarms = {"SPLIT"}};
+    refusing.failed_read = HealthRead::linearizable;
+    EXPECT_NE(health_at("/readyz", refusing).find("ALARM SPLIT"), std::string::npos);
+}
+
 TEST(HealthPages, AFullMemberIsReadyButNotHealthy) {
     const Condition full{.alarms = {"NOSPACE"}};
     EXPECT_EQ(health_at("/readyz", full), "200 ok\n");

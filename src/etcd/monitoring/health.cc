@@ -40,7 +40,9 @@ Check linearizable_read(const Condition& condition) {
 }
 
 std::vector<Check> readiness_checks(const Condition& condition) {
-    const bool is_split = std::ranges::count(condition.alarms, "SPLIT") > 0;
+    // A member that was recovered by force-new-cluster has this alarm while the old ones run, yet serves.
+    const bool is_split = std::ranges::count(condition.alarms, "SPLIT") > 0 &&
+                          (!condition.has_leader || condition.failed_read != HealthRead::none);
     return {{"data_corruption", std::ranges::count(condition.alarms, "CORRUPT") > 0 ? "ALARM CORRUPT" : ""},
             serializable_read(condition),
             linearizable_read(condition),

@@ -15,7 +15,8 @@ constexpr Duration just_begun = std::chrono::minutes{1};
 constexpr std::string_view way_out =
     "it serves nothing. Start it again: it builds its state anew from its disk, and serves once that "
     "compares equal. If the alarm stays, its disk holds the difference: rebuild it from the others, with an "
-    "empty data directory, as the runbook says under 'A state that differs'";
+    "empty data directory, as the runbook says under 'A state that differs'. Keep the old directory: if "
+    "other nodes were started from old copies, it has writes that they lack";
 
 std::string_view advice_in_outage(bool disk_is_empty, bool is_under_kvbus_etcd) {
     if (disk_is_empty && is_under_kvbus_etcd)
@@ -160,8 +161,9 @@ void HealthMonitor::look_for_strangers(Instant now) {
     alarms_.raise(now, AlarmType::split,
                   "node " + config_.name +
                       " began a cluster of its own, and is taken for a member of another one by " + others +
-                      ". If it is: stop it, empty its data directory, and start it with the same "
-                      "--initial-cluster as they have. If not: have them remove who was at " +
+                      ". If it is: stop it, move its data directory aside, and start it with the same "
+                      "--initial-cluster as they have. If not, as after a forced recovery: stop those nodes, "
+                      "or have them remove who was at " +
                       config_.peer_url);
 }
 
