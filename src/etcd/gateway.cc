@@ -131,6 +131,7 @@ std::vector<Alarm> Gateway::alarms_with(std::vector<Alarm> of_node) const {
 }
 
 void Gateway::tick(Instant now) {
+    stalls.note_running(now);
     if (cluster.state_bytes() + refused_bytes <= options.quota_bytes) refused_bytes = 0;
     // Only a reply tells a client that its local node is up to date again.
     if (cluster.tick(now) && root && !options.sockets)

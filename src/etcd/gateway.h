@@ -21,6 +21,7 @@
 #include "etcd/replies/reply_budget.h"
 #include "etcd/rpc/admission.h"
 #include "etcd/rpc/gathering.h"
+#include "etcd/rpc/stall_tracker.h"
 #include "etcd/rpc/workers.h"
 #include "etcd/tasks.h"
 #include "etcd/watch/feeds.h"
@@ -66,6 +67,7 @@ struct Gateway {
     ReplyBudget reply_budget{options.reply_memory_max};  // any thread
     Gathering gathering;
     CallMeter meter;
+    StallTracker stalls;
     Admission<Call> json_calls{options.streams_max.value_or(UINT32_MAX), SIZE_MAX};
     LogGate quota_gate{std::chrono::minutes{1}};
     std::size_t refused_bytes = 0;  // of that write; 0: none, or the alarm was disarmed

@@ -209,6 +209,7 @@ foreach(condition rtt1000 rtt300 rtt120 no_quorum slow_disk repeats memory ipv6 
   set_property(TEST conditions_${condition}_fixture APPEND PROPERTY ENVIRONMENT KVBUS_TEST_CONDITION=${condition})
 endforeach()
 set_tests_properties(conditions_rtt120_KvbusEtcd_3 PROPERTIES LABELS system)
+kvbus_python_test(guarantees_outage system-conditions -m unittest guarantees.outage_test FIXTURES etcd)
 add_custom_target(tests_system-conditions)
 add_dependencies(tests_system-conditions product preload_slow_disk)
 

@@ -52,6 +52,7 @@ void Call::start() {
             {GrpcCode::invalid_argument, "grpc-timeout: is a number and a unit, such as 5S or 250m"});
     if (head_.timeout) {
         deadline_ = started_ + *head_.timeout;
+        earliest_deadline_ = gateway_.stalls.note_running(started_) + *head_.timeout;
         among_timed_ = gateway_.timed_calls.insert(gateway_.timed_calls.end(), this);
     }
     if (head_.needs_leader && !gateway_.cluster.has_leader()) return finish(errors::no_leader);
@@ -117,6 +118,10 @@ void Call::authorize(std::string_view rule, std::function<void()> then) {
 void Call::send_away(const Status& status) {
     if (is_open() && handler_) handler_->abandoned();
     finish(status);
+}
+
+bool Call::may_be_overdue() const {
+    return monotonic_now() >= earliest_deadline_;
 }
 
 void Call::check_deadline(Instant now) {
@@ -377,7 +382,9 @@ void Call::leave_ordinary_calls() {
 bool Call::begin_wait(std::size_t bytes) {
     leave_ordinary_calls();
     waiting_call_.set(handler_ ? 1 : 0);  // workers limit the number of their jobs themselves
-    waiting_bytes_.set(bytes);
+    // Small requests are limited by their number alone, so that large ones cannot crowd out logins and locks.
+    constexpr std::size_t small_request_bytes = 512;
+    waiting_bytes_.set(bytes > small_request_bytes ? bytes : 0);
     divide_calls();
     if (!waiting_call_.is_excessive() && !waiting_bytes_.is_excessive()) return true;
     end_wait();

@@ -50,6 +50,9 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void admit_among_json_calls();
     void tick(Instant now);
     void check_deadline(Instant now);
+    // Whether the deadline may have passed at the client, which counts the time that this process stood
+    // still.
+    [[nodiscard]] bool may_be_overdue() const;
     void stop();  // the server does
 
     // --- for the method ---
@@ -206,6 +209,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     std::size_t request_bytes_ = 0;  // of the latest request
     Instant started_{};
     Instant deadline_ = never;
+    Instant earliest_deadline_ = never;
     std::list<Call*>::iterator among_timed_;  // with a deadline
     std::unique_ptr<Client> as_caller_;       // none: the cluster has no users
     std::unique_ptr<Client> on_stream_;

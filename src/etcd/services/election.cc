@@ -12,18 +12,18 @@ namespace {
 
 constexpr std::chrono::seconds default_lease{60};
 constexpr std::chrono::seconds campaign_round{30};
+// The longest timeout of a write. A claim can be withdrawn only once its result is known.
+constexpr std::chrono::minutes claim_timeout{1};
 
 // Else the client would come to hold a lock of which it knows nothing. The lease ends what this misses.
 void withdraw(Call& call, const std::shared_ptr<const client::Claim>& claim) {
-    constexpr std::chrono::minutes timeout{
-        1};  // the longest: a withdrawal is safe however late it is applied
     if (!claim || !claim->is_made()) return;
     // Thousands of callers may leave at once, which is more than the client library takes.
     auto done = [call = call.shared_from_this(), claim](const Result<TxnResult>& result) {
         if (!result && result.error().code == Code::overloaded)
             call->gateway().retries.emplace_back([call, claim] { withdraw(*call, claim); });
     };
-    client::txn_async(call.client(), claim->withdrawal(), timeout,
+    client::txn_async(call.client(), claim->withdrawal(), claim_timeout,
                       call.gateway().tasks.on_loop(std::move(done)));
 }
 
@@ -59,17 +59,24 @@ class Candidate final : public Handler {
 
     // The result is needed even if the call has ended meanwhile, and this handler with it.
     void claim_key() {
+        if (call_.may_be_overdue()) return call_.finish(errors::timed_out);
         auto done = [this, call = call_.shared_from_this(), claim = claim_](const Result<TxnResult>& result) {
             if (result) claim->note(*result);
             if (call->is_open()) return attempted(result);
             if (!call->gateway().is_stopping) withdraw(*call, claim);
         };
-        client::txn_async(call_.client(), claim_->attempt(), campaign_round,
+        client::txn_async(call_.client(), claim_->attempt(), claim_timeout,
                           call_.gateway().tasks.on_loop(std::move(done)));
     }
 
+    // An attempt with an unknown outcome may still take the lock, so the call then outlasts the outage.
     void attempted(const Result<TxnResult>& result) {
-        if (!result) return fail(result.error());
+        if (!result) {
+            const Category category = category_of(result.error().code);
+            may_have_claimed_ |= category == Category::outcome_unknown;
+            const bool is_outage = category == Category::outcome_unknown || category == Category::unavailable;
+            return may_have_claimed_ && is_outage ? claim_key() : fail(result.error());
+        }
         call_.gateway().cluster.note(result->header);
         if (!claim_->is_made()) return claim_key();
         wait();
@@ -116,15 +123,26 @@ class Candidate final : public Handler {
 
     Call& call_;
     bool is_lock_;
+    bool may_have_claimed_ = false;
     pb::Campaign request_;
     std::shared_ptr<client::Claim> claim_;
 };
+
+// As in etcd, a user who may write the key but not read it can break the lock.
+void remove_unread(Call& call, const std::string& key) {
+    call.client().txn_async({.success = {{TxnRemove{key}}}}, call.answer_with([](const TxnResult& removal) {
+        return reply_at<pb::Done>(removal.revision);
+    }));
+}
 
 // Removes the key as a read finds it during the call, so that a late removal spares the claim of a later
 // call. Without a token, the key may have any create revision.
 void release(Call& call, const std::string& key, std::optional<Revision> token) {
     call.client().get_async(
         key, {.keys_only = true}, call.on_result([&call, key, token](const Result<GetResult>& read) {
+            if (call.may_be_overdue()) return call.finish(errors::timed_out);
+            if (!read && !token && read.error().code == Code::permission_denied)
+                return remove_unread(call, key);
             if (!read) return call.fail(read.error());
             if (read->kvs.empty() || (token && read->kvs.front().create_revision != *token))
                 return call.answer(reply_at<pb::Done>(read->header.revision));

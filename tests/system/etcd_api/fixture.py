@@ -155,9 +155,9 @@ class Http2:
     def send(self, kind, flags, stream, payload):
         self.connection.sendall(struct.pack(">I", len(payload))[1:] + struct.pack(">BBI", kind, flags, stream) + payload)
 
-    def open(self, path, data=b"", flags=0):
+    def open(self, path, data=b"", flags=0, headers=()):
         self.stream += 2
-        fields = {":method": "POST", ":path": path, "content-type": "application/grpc"}
+        fields = {":method": "POST", ":path": path, "content-type": "application/grpc", **dict(headers)}
         block = b"".join(bytes([0, len(name)]) + name.encode() + bytes([len(value)]) + value.encode() for name, value in fields.items())
         self.send(self.HEADERS, self.END_HEADERS, self.stream, block)
         self.send(self.DATA, flags, self.stream, data)

@@ -1,9 +1,15 @@
 """A client gives up a call at a member that is cut off, and goes on at another. The first call arrives late."""
+import signal
+import time
 from base64 import b64decode
 from concurrent.futures import ThreadPoolExecutor
 
+from etcd_api.fixture import Http2, grpc_message
+from etcd_api.grpc_client import PATHS
 from guarantees.fixture import ThreeMembers
 from harness.cluster import wait_for
+from harness.processes import signal_unit
+from limits.fixture import encoded
 
 
 class LateCalls(ThreeMembers):
@@ -66,3 +72,25 @@ class LateCalls(ThreeMembers):
         self.assertFalse(repeat.done())
         self.m1.Unlock(key=b"lock/1")
         self.assertEqual(b64decode(repeat.result()["key"]), b"lock/2")
+
+    def test_an_unlock_whose_deadline_passed_at_a_frozen_member(self):
+        self.m1.Lock(name=b"lock", lease=1)
+        connection = Http2(self.raw("m3"))  # It sends no cancellation.
+        connection.ping()
+        signal_unit(self.nodes["m3"], signal.SIGSTOP)
+        connection.open(PATHS["Unlock"][0], grpc_message(encoded("Unlock", key=b"lock/1")), Http2.END_STREAM, {"grpc-timeout": "1S"})
+        time.sleep(1)  # the deadline
+        self.m1.Unlock(key=b"lock/1")
+        self.m1.Lock(name=b"lock", lease=1)
+        signal_unit(self.nodes["m3"], signal.SIGCONT)
+        self.heal()
+        self.assertEqual(self.queue(b"lock"), [b"lock/1"])
+
+    def test_a_user_who_cannot_read_the_key_can_unlock(self):
+        self.m1.Lock(name=b"lock", lease=1)
+        for command in ("user add root:secret", "user grant-role root root", "user add writer:secret", "role add writer",
+                        "role grant-permission writer write lock/1", "user grant-role writer writer", "auth enable"):
+            self.ctl("m1", command)
+        token = self.m1.Authenticate(name="writer", password="secret")["token"]
+        self.m1.channel.unary_unary(PATHS["Unlock"][0])(encoded("Unlock", key=b"lock/1"), metadata=[("token", token)])
+        self.assertEqual(self.ctl("m1", "--user root:secret get lock/1"), "")

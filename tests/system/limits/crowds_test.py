@@ -15,6 +15,16 @@ class Crowds(LimitsCase):
             self.put("k", "v")
         self.assert_serves_others()
 
+    def test_large_campaigns_on_many_connections(self):
+        self.serve()
+        etcd = self.client()
+        etcd.Lock(name=b"l", lease=int(etcd.LeaseGrant(TTL=600)["ID"]))
+        for size in (MIB >> shift for shift in range(12)):
+            for _ in range(24):
+                self.unread_calls("Campaign", [encoded("Campaign", name=b"l", value=bytes(size))])
+        etcd.Lock(name=b"a name of ordinary length" * 8)
+        self.assert_serves_others()
+
     def test_one_lock_waiter_holds_up_no_write(self):
         self.serve()
         etcd = self.client()

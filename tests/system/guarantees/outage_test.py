@@ -1,0 +1,22 @@
+"""A call for a lock during an outage that outlasts the longest timeout of a write."""
+import signal
+import time
+
+from guarantees.fixture import ThreeMembers
+from harness.processes import signal_unit
+from limits.fixture import begin, encoded, outcome_of
+
+
+class LongOutage(ThreeMembers):
+    def test_a_lock_does_not_fail_while_its_key_may_still_be_written(self):
+        self.begin()
+        self.m1.LeaseGrant(ID=1, TTL=600)
+        for name in ("m2", "m3"):
+            signal_unit(self.nodes[name], signal.SIGSTOP)
+        lock = begin(self.m1, "Lock", encoded("Lock", name=b"lock", lease=1))
+        time.sleep(65)  # the outage
+        for name in ("m2", "m3"):
+            signal_unit(self.nodes[name], signal.SIGCONT)
+        has_succeeded = outcome_of(lock) == "ok"
+        self.eventually(f"etcdctl --endpoints {self.url('m1')} put other value")
+        self.assertEqual("lock/1" in self.keys("m1"), has_succeeded)
