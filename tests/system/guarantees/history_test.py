@@ -61,6 +61,7 @@ class OneHistory(ThreeMembers):
         self.sh("rm -r m2.etcd && mv copy m2.etcd")
         self.run_member("m2", wait=False)
         self.wait_for_log("m2", "it is an older copy")
+        wait_for(lambda: self.page("m2", "/livez")[0] == 200, self.logs)
         self.assertEqual(self.page("m2", "/readyz")[0], 503)
 
     def test_every_member_refuses_a_repeated_compaction(self):

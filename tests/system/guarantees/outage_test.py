@@ -3,6 +3,7 @@ import signal
 import time
 
 from guarantees.fixture import ThreeMembers
+from harness.cluster import wait_for
 from harness.processes import signal_unit
 from limits.fixture import begin, encoded, outcome_of
 
@@ -18,5 +19,5 @@ class LongOutage(ThreeMembers):
         for name in ("m2", "m3"):
             signal_unit(self.nodes[name], signal.SIGCONT)
         has_succeeded = outcome_of(lock) == "ok"
-        self.eventually(f"etcdctl --endpoints {self.url('m1')} put other value")
+        wait_for(lambda: isinstance(self.m1.attempt("Put", key=b"other"), dict), self.logs)
         self.assertEqual("lock/1" in self.keys("m1"), has_succeeded)

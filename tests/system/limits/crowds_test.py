@@ -19,7 +19,7 @@ class Crowds(LimitsCase):
         self.serve()
         etcd = self.client()
         etcd.Lock(name=b"l", lease=int(etcd.LeaseGrant(TTL=600)["ID"]))
-        for size in (MIB >> shift for shift in range(12)):
+        for size in (MIB >> shift for shift in range(18)):
             for _ in range(24):
                 self.unread_calls("Campaign", [encoded("Campaign", name=b"l", value=bytes(size))])
         etcd.Lock(name=b"a name of ordinary length" * 8)
