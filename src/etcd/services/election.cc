@@ -144,12 +144,13 @@ void release(Call& call, const std::string& key, std::optional<Revision> token) 
             if (!read && !token && read.error().code == Code::permission_denied)
                 return remove_unread(call, key);
             if (!read) return call.fail(read.error());
-            if (read->kvs.empty() || (token && read->kvs.front().create_revision != *token))
-                return call.answer(reply_at<pb::Done>(read->header.revision));
-            const KeyValue& found = read->kvs.front();
+            // A removal that can match no key is sent all the same, since it checks the permission to write.
+            const bool is_held =
+                !read->kvs.empty() && (!token || read->kvs.front().create_revision == *token);
+            const KeyValue found = is_held ? read->kvs.front() : KeyValue{};
             auto done = [&call, key, created = found.create_revision](const Result<TxnResult>& removal) {
                 if (!removal) return call.fail(removal.error());
-                if (!removal->succeeded) return release(call, key, created);
+                if (!removal->succeeded && created) return release(call, key, created);
                 call.answer(reply_at<pb::Done>(removal->revision));
             };
             call.client().txn_async(client::release_of(key, found.mod_revision),
