@@ -15,6 +15,8 @@ Plan plan_of_second_founding(const Plan& first, std::uint64_t seed) {
             .clients = 1,
             .calls = 1,
             .think_us = first.election_us / 2,
+            // A node without data may join either side, whose leader then heeds its memory limit.
+            .scarce_memory = first.scarce_memory,
             .faults = {{.kind = FaultKind::second_founding}}};
 }
 
