@@ -1,5 +1,6 @@
 // Replicas that compare themselves: endpoint hashkv, and what becomes of one whose state is another.
 #include <filesystem>
+#include <map>
 #include <string>
 
 #include "system/system_test.h"
@@ -30,11 +31,27 @@ class VerificationTest : public SystemTest {
             (void)cluster_.stop(node);
     }
 
-    // A whole history of the cluster, in directories of its own: this key with this value, and all stopped.
-    // The log's end tells whether it is as long as another, in the same term.
-    std::string live(const std::string& history, const std::string& value) {
+    void use_directories(const std::string& history) {
         for (int node = 0; node < cluster_.size(); ++node)
             cluster_.set_data_dir(node, dir_ / (history + harness::Cluster::name(node)));
+    }
+    // Histories with different foundings would refuse each other before they compare their states.
+    void found_origin() {
+        use_directories("origin");
+        cluster_.start_all();
+        Client client({.endpoints = cluster_.endpoints()});
+        put(client, "key", "first");
+        cluster_.wait_for_agreement();
+        stop_all();
+    }
+
+    // A history of the cluster, in copies of the origin: this key with this value, and all stopped.
+    // The log's end tells whether it is as long as another, in the same term.
+    std::string live(const std::string& history, const std::string& value) {
+        use_directories(history);
+        for (int node = 0; node < cluster_.size(); ++node)
+            fs::copy(dir_ / ("origin" + harness::Cluster::name(node)), cluster_.data_dir(node),
+                     fs::copy_options::recursive);
         cluster_.start_all();
         Client client({.endpoints = cluster_.endpoints()});
         put(client, "key", value);
@@ -71,12 +88,17 @@ TEST_F(VerificationTest, HashkvComparesAllNodes) {
 // A backup of another history of the same cluster was put back at one node: the log looks as it should, and
 // says something else.
 TEST_F(VerificationTest, ANodeWithAnotherHistoryIsFoundServesNothingAndCanBeRebuilt) {
-    const std::string end = live("a", "right");
-    int tries = 0;
-    while (live("b" + std::to_string(tries), "wrong") != end)
-        ASSERT_LT(++tries, 20) << "no second history ended at " << end;
+    found_origin();
+    std::map<std::string, std::string> right_by_end;
+    std::string end;
+    for (int tries = 0; !right_by_end.contains(end); ++tries) {
+        ASSERT_LT(tries, 20) << "no two histories ended alike";
+        const std::string right = "a" + std::to_string(tries);
+        right_by_end[live(right, "right")] = right;
+        end = live("b" + std::to_string(tries), "wrong");
+    }
     for (const int node : {0, 1})
-        cluster_.set_data_dir(node, dir_ / ("a" + harness::Cluster::name(node)));
+        cluster_.set_data_dir(node, dir_ / (right_by_end[end] + harness::Cluster::name(node)));
     for (int node = 0; node < cluster_.size(); ++node)
         cluster_.start(node);
     harness::wait_for("the alarm", harness::patience, [&]() -> std::string {
