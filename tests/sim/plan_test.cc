@@ -178,7 +178,8 @@ TEST(Plan, EachKindOfFaultHasItsName) {
                                                        {lose_member, "lose_member"},
                                                        {stall_client, "stall_client"},
                                                        {fill_up, "fill_up"},
-                                                       {pause_all, "pause_all"}};
+                                                       {pause_all, "pause_all"},
+                                                       {second_founding, "second_founding"}};
     EXPECT_EQ(std::size(names), fault_kinds);
     for (const auto& [kind, name] : names)
         EXPECT_EQ(name_of(kind), name);
