@@ -93,7 +93,8 @@ class [[nodiscard]] Future {
     friend class AsyncClient;
 
     void stop_when_destroyed(std::stop_source source) {
-        state_ = {state_.get(), [kept = state_, source](State*) mutable { source.request_stop(); }};
+        state_ = {state_.get(),
+                  [kept = state_, source = std::move(source)](State*) mutable { source.request_stop(); }};
     }
 
     struct State {
