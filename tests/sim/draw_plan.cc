@@ -241,6 +241,7 @@ void draw_distance(Random dice, Plan& plan) {
     for (std::uint64_t* bytes :
          {&plan.append_bytes_max, &plan.follower_window_bytes, &plan.snapshot_chunk_bytes})
         *bytes = std::max<std::uint64_t>(*bytes, 65'536);
+    plan.follower_window_bytes = std::max(plan.follower_window_bytes, 8 * plan.value_bytes_max);
 }
 
 }  // namespace
