@@ -97,7 +97,7 @@ Instant HealthMonitor::deadline() const {
 // stores that state.
 bool HealthMonitor::verify(Instant now) {
     const std::span<const NodeId> voters = replica_.core.membership().voters;
-    verifier_.set_round_trip(members_.round_trip());
+    if (replica_.leads()) verifier_.set_round_trip(members_.round_trip());
     verifier_.turn(now, replica_.leads() ? voters : std::span<const NodeId>{},
                    replica_.applied.term == replica_.role.term);
     for (const auto& [to, body] : verifier_.take_messages())

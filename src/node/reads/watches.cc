@@ -173,6 +173,10 @@ void Watches::expire_orphans(Instant now) {
 // Queued groups are not sorted by position. While there are some, the former bound still holds.
 void Watches::update_oldest_needed(Instant now, Revision revision) {
     const WatchPosition awaited = awaited_.oldest(now);
+    if (size_ == 0) {
+        oldest_needed_ = awaited;
+        return;
+    }
     if (!arrivals_.empty() || !outbox_.groups.empty() || !recent_.outbox().groups.empty() ||
         !distant_.outbox().groups.empty())
         return;
