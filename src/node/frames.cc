@@ -208,7 +208,7 @@ std::string_view Node::State::check_founding(Instant now, const wire::PeerFrame&
     const FoundingGuard::Verdict verdict = founding.judge(frame);
     if (verdict == FoundingGuard::Verdict::accept) return {};
     if (verdict == FoundingGuard::Verdict::foreign) health.on_other_founding(now, frame);
-    return "its sender's log does not have this node's founding";
+    return "its sender's log lacks an epoch of this node's log";
 }
 
 void Node::State::deliver(Instant now, NodeId from, wire::PeerBody& body) {

@@ -74,7 +74,7 @@ kvbus_test(system_test
           kvctl_data_test.cc kvctl_history_test.cc kvctl_lease_test.cc kvctl_lock_test.cc kvctl_repl_test.cc kvctl_test.cc
           kvctl_watch_test.cc library_test.cc lost_disk_test.cc membership_test.cc memory_limit_test.cc quorum_test.cc raw_client_test.cc refusal_test.cc snapshot_test.cc verification_test.cc
           portability/overrides_test.cc
-  LINKS system_harness LABEL system-core)
+  LINKS system_harness kvbus_storage LABEL system-core)
 target_compile_definitions(system_test
   PRIVATE KVBUS_TEST_PYTHON="${debian_python}" KVBUS_TEST_SCRIPTS="${CMAKE_CURRENT_SOURCE_DIR}"
           KVBUS_TEST_VARIANTS="${CMAKE_CURRENT_BINARY_DIR}")

@@ -1,8 +1,8 @@
 // Replicas that compare themselves: endpoint hashkv, and what becomes of one whose state is another.
 #include <filesystem>
-#include <map>
 #include <string>
 
+#include "storage/log_store.h"
 #include "system/system_test.h"
 
 namespace kvbus {
@@ -31,35 +31,28 @@ class VerificationTest : public SystemTest {
             (void)cluster_.stop(node);
     }
 
-    void use_directories(const std::string& history) {
-        for (int node = 0; node < cluster_.size(); ++node)
-            cluster_.set_data_dir(node, dir_ / (history + harness::Cluster::name(node)));
-    }
-    // Histories with different foundings would refuse each other before they compare their states.
-    void found_origin() {
-        use_directories("origin");
-        cluster_.start_all();
-        Client client({.endpoints = cluster_.endpoints()});
-        put(client, "key", "first");
-        cluster_.wait_for_agreement();
-        stop_all();
-    }
-
-    // A history of the cluster, in copies of the origin: this key with this value, and all stopped.
-    // The log's end tells whether it is as long as another, in the same term.
-    std::string live(const std::string& history, const std::string& value) {
-        use_directories(history);
-        for (int node = 0; node < cluster_.size(); ++node)
-            fs::copy(dir_ / ("origin" + harness::Cluster::name(node)), cluster_.data_dir(node),
-                     fs::copy_options::recursive);
-        cluster_.start_all();
-        Client client({.endpoints = cluster_.endpoints()});
-        put(client, "key", value);
-        cluster_.wait_for_agreement();
-        const auto status = cluster_.status(0);
-        if (!status.ok()) throw harness::Failure(status.error().message);
-        stop_all();
-        return std::to_string(status->header.term) + "/" + std::to_string(status->last);
+    // Writes the log of a stopped node again with one text replaced, and with valid checksums.
+    void falsify_log(int node, std::string_view right, std::string_view wrong) {
+        const auto skip = [](machine::Machine&, const raft::Entry&) { return Result<void>{}; };
+        const auto original =
+            storage::LogStore::open({.dir = cluster_.data_dir(node), .provisional = true}, skip);
+        ASSERT_TRUE(original.ok()) << original.error().message;
+        const storage::Recovered& stored = original->recovered;
+        raft::Write write{
+            .hard_state = stored.hard_state,
+            .append = original->store->read({.first = Index{1}, .last = stored.last, .bytes_max = 1 << 20})
+                          .value()};
+        for (raft::Entry& entry : write.append) {
+            std::string data(entry.data.view());
+            if (const std::size_t at = data.find(right); at != std::string::npos)
+                entry.data = Blob::copy_of(data.replace(at, right.size(), wrong));
+        }
+        cluster_.set_data_dir(node, dir_ / "falsified");
+        const auto copy = storage::LogStore::open(
+            {.dir = cluster_.data_dir(node), .identity = original->identity, .membership = stored.membership},
+            skip);
+        ASSERT_TRUE(copy.ok()) << copy.error().message;
+        ASSERT_TRUE(copy->store->write({&write, 1}).ok());
     }
 
     harness::Cluster cluster_;
@@ -85,20 +78,16 @@ TEST_F(VerificationTest, HashkvComparesAllNodes) {
     EXPECT_EQ(alarms(), "");
 }
 
-// A backup of another history of the same cluster was put back at one node: the log looks as it should, and
-// says something else.
+// The log of one node looks as it should, and says something else.
 TEST_F(VerificationTest, ANodeWithAnotherHistoryIsFoundServesNothingAndCanBeRebuilt) {
-    found_origin();
-    std::map<std::string, std::string> right_by_end;
-    std::string end;
-    for (int tries = 0; !right_by_end.contains(end); ++tries) {
-        ASSERT_LT(tries, 20) << "no two histories ended alike";
-        const std::string right = "a" + std::to_string(tries);
-        right_by_end[live(right, "right")] = right;
-        end = live("b" + std::to_string(tries), "wrong");
+    cluster_.start_all();
+    {
+        Client writer({.endpoints = cluster_.endpoints()});
+        put(writer, "key", "right");
     }
-    for (const int node : {0, 1})
-        cluster_.set_data_dir(node, dir_ / (right_by_end[end] + harness::Cluster::name(node)));
+    cluster_.wait_for_agreement();
+    stop_all();
+    ASSERT_NO_FATAL_FAILURE(falsify_log(2, "right", "wrong"));
     for (int node = 0; node < cluster_.size(); ++node)
         cluster_.start(node);
     harness::wait_for("the alarm", harness::patience, [&]() -> std::string {
@@ -109,7 +98,7 @@ TEST_F(VerificationTest, ANodeWithAnotherHistoryIsFoundServesNothingAndCanBeRebu
     EXPECT_EQ(std::count(listed.begin(), listed.end(), '\n'), 1) << listed;
     for (const auto* text : {"node n3", "differs", "runbook"})
         EXPECT_NE(listed.find(text), std::string::npos) << listed;
-    // The alarm may come from the cluster time in an earlier entry, before any node has applied the put.
+
     harness::wait_for("the keys to differ", harness::patience, [&]() -> std::string {
         const auto refused =
             refuses(kvctl({"endpoint", "hashkv"}), exit_unhealthy, {"differ at log index", "alarm list"});

@@ -47,13 +47,14 @@ std::string advice_for_old_copy(bool is_under_kvbus_etcd) {
 
 std::string describe_second_founding(const std::string& name, const std::string& others,
                                      const machine::Machine& machine) {
-    return "the cluster was founded twice: node " + name + " (" + std::to_string(machine.key_count()) +
-           " keys at revision " + std::to_string(machine.revision().value) + ") has another history than " +
-           others +
+    return "the cluster was founded twice, or started from old copies: node " + name + " (" +
+           std::to_string(machine.key_count()) + " keys at revision " +
+           std::to_string(machine.revision().value) + ") has another history than " + others +
            ", and serves nothing while both run. Delete no data directory: each side holds writes that the "
            "other lacks. "
            "Stop the members whose history you do not want, usually those that started with an empty "
-           "directory, and check that their volumes are mounted (RECOVERY.md, A cluster that was founded "
+           "or old directory, and check that their volumes are mounted (RECOVERY.md, A cluster that was "
+           "founded "
            "twice)";
 }
 

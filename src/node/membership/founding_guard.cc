@@ -9,14 +9,20 @@
 namespace kvbus::node {
 namespace {
 
-// Two logs with different foundings differ from the earlier of those entries on.
-Index first_difference(const wire::Founding& one, const wire::Founding& other) {
-    if (one.id == 0) return other.index;
-    if (other.id == 0) return one.index;
-    return std::min(one.index, other.index);
+// The first index at which the logs are known to differ, because only one of them has an epoch there.
+std::optional<Index> first_difference(std::span<const wire::Epoch> own, const wire::LogIdentity& other) {
+    if (own.empty()) return other.founding.id == 0 ? std::nullopt : std::optional(other.founding.index);
+    if (other.founding.id == 0) return own.front().index;
+    if (other.founding != own.front()) return std::min(own.front().index, other.founding.index);
+    if (other.newest.id == 0 || other.newest == own.back()) return std::nullopt;
+
+    const bool may_be_forgotten = own.size() == wire::epochs_max && other.newest.index < own[1].index;
+    if (may_be_forgotten) return own[1].index;
+    const auto shared = std::ranges::find(own, other.newest);
+    return shared == own.end() ? other.newest.index : std::next(shared)->index;
 }
 
-// A follower that lacks the founding sends only these, and must be heard so that it can catch up.
+// A follower that lacks an epoch sends only these, and must be heard so that it can catch up.
 bool is_from_follower(const raft::Message& message) {
     return std::holds_alternative<raft::VoteReply>(message.body) ||
            std::holds_alternative<raft::AppendReply>(message.body) ||
@@ -26,38 +32,49 @@ bool is_from_follower(const raft::Message& message) {
 
 }  // namespace
 
-const wire::Founding& FoundingGuard::founding() const {
+const std::vector<wire::Epoch>& FoundingGuard::epochs() const {
     const raft::Membership& membership = replica_.core.membership();
     if (membership.directory != directory_) {
         directory_ = membership.directory;
-        founding_ = wire::founding_of(membership);
+        epochs_ = wire::epochs_of(membership);
     }
-    return founding_;
+    return epochs_;
 }
 
 void FoundingGuard::turn(Instant now) {
     raft::Core& core = replica_.core;
-    if (config_.founding_id == 0 || !replica_.leads() || founding().id != 0 || !core.may_reconfigure())
-        return;
-    (void)core.reconfigure(now, with_founding(core.membership(), {config_.founding_id, core.last() + 1}));
+    if (allows_proposals() || !replica_.leads()) return;
+    const auto own = std::ranges::find(epochs(), config_.founding_id, &wire::Epoch::id);
+    if (own != epochs_.end()) {
+        is_current_ = own->index <= core.commit();
+    } else if (core.may_reconfigure()) {
+        (void)core.reconfigure(now, with_epoch(core.membership(), {config_.founding_id, core.last() + 1}));
+    }
 }
 
 bool FoundingGuard::allows_proposals() const {
-    return config_.founding_id == 0 || (founding().id != 0 && founding_.index <= replica_.core.commit());
+    return config_.founding_id == 0 || is_current_;
 }
 
 std::optional<wire::LogIdentity> FoundingGuard::identity() const {
     if (config_.founding_id == 0) return std::nullopt;
-    return wire::LogIdentity{founding(), replica_.core.commit()};
+    if (epochs().empty()) return wire::LogIdentity{.commit = replica_.core.commit()};
+    return wire::LogIdentity{epochs_.front(), replica_.core.commit(), epochs_.back(), is_current_};
 }
 
-FoundingGuard::Verdict FoundingGuard::judge(const wire::PeerFrame& frame) const {
+FoundingGuard::Verdict FoundingGuard::judge(const wire::PeerFrame& frame) {
     if (mutated(Mutant::foundings_not_compared)) return Verdict::accept;
     const std::optional<wire::LogIdentity> own = identity();
     const std::optional<wire::LogIdentity>& other = frame.header.log;
-    if (!own || !other || own->founding == other->founding) return Verdict::accept;
+    if (!own || !other) return Verdict::accept;
+    const std::optional<Index> known_difference = first_difference(epochs_, *other);
+    if (!known_difference) {
+        // A node that has caught up with a running cluster is no old copy, so a failover needs no new epoch.
+        is_current_ = is_current_ || (other->is_current && replica_.core.last() >= other->commit);
+        return Verdict::accept;
+    }
 
-    const Index difference = first_difference(own->founding, other->founding);
+    const Index difference = *known_difference;
     bool is_proven = own->commit >= difference && other->commit >= difference;
     if (mutated(Mutant::uncommitted_founding_counts))
         is_proven = own->founding.id != 0 && other->founding.id != 0;

@@ -1,8 +1,10 @@
-// Keeps the log of this node apart from the logs of other foundings (wire/founding/founding.h). Raft takes
-// entries with the same term and index for equal, which holds only within one founding. Loop thread.
+// Keeps the log of this node apart from logs with other epochs (wire/founding/founding.h). Raft takes
+// entries with the same term and index for equal, which holds only while no majority has lost or turned back
+// its data. Loop thread.
 //
-// Always: a leader proposes no write before the founding is committed. A log whose founding may still be
-// replaced therefore has no write behind it, and nodes of one cluster never judge each other foreign.
+// Always: after a start of the cluster, a leader proposes no write before it has committed a new epoch. An
+// epoch that may still be replaced therefore has no write behind it, and nodes of one history never judge
+// each other foreign.
 #pragma once
 
 #include "node/node.h"
@@ -15,7 +17,7 @@ class FoundingGuard {
   public:
     FoundingGuard(const Config& config, Replica& replica) : config_(config), replica_(replica) {}
 
-    // A leader appends the founding, if its log has none.
+    // A leader begins an epoch, unless the newest one is current.
     void turn(Instant now);
     [[nodiscard]] bool allows_proposals() const;
 
@@ -27,16 +29,17 @@ class FoundingGuard {
         drop,     // The sender is either deposed or foreign, and must not change this log.
         foreign,  // Both nodes have committed entries that contradict each other.
     };
-    [[nodiscard]] Verdict judge(const wire::PeerFrame& frame) const;
+    [[nodiscard]] Verdict judge(const wire::PeerFrame& frame);
 
   private:
-    [[nodiscard]] const wire::Founding& founding() const;
+    [[nodiscard]] const std::vector<wire::Epoch>& epochs() const;
     [[nodiscard]] bool matches_entry_from(Index first, const raft::Message& message) const;
 
     const Config& config_;
     Replica& replica_;
-    mutable Blob directory_;  // from which founding_ was decoded
-    mutable wire::Founding founding_;
+    bool is_current_ = false;  // as in wire::LogIdentity
+    mutable Blob directory_;   // from which epochs_ was decoded
+    mutable std::vector<wire::Epoch> epochs_;
 };
 
 }  // namespace kvbus::node

@@ -84,7 +84,13 @@ class Draft {
         return membership_.voters.size() > voters;
     }
 
-    void add(const wire::Founding& founding) { directory_.push_back(wire::record_of(founding)); }
+    void add(const wire::Epoch& epoch) {
+        if (std::cmp_equal(std::ranges::count_if(directory_, wire::is_epoch), wire::epochs_max)) {
+            const auto founding = std::ranges::find_if(directory_, wire::is_epoch);
+            directory_.erase(std::find_if(founding + 1, directory_.end(), wire::is_epoch));
+        }
+        directory_.push_back(wire::record_of(epoch));
+    }
 
     // The directory remembers who was removed, the last ones at least, to tell them.
     [[nodiscard]] raft::Membership take() {
@@ -94,7 +100,7 @@ class Draft {
         auto surplus = std::ranges::count_if(directory_, is_gone) -
                        static_cast<std::ptrdiff_t>(limits::removed_members_max);
         std::erase_if(directory_, [&](const MemberRecord& record) {
-            return is_gone(record) && !wire::is_founding(record) && surplus-- > 0;
+            return is_gone(record) && !wire::is_epoch(record) && surplus-- > 0;
         });
         membership_.directory = wire::encode_directory(directory_);
         return std::move(membership_);
@@ -261,10 +267,10 @@ std::optional<raft::Membership> with_new_addresses(const raft::Membership& membe
     return wanted;
 }
 
-raft::Membership with_founding(const raft::Membership& membership, const wire::Founding& founding) {
+raft::Membership with_epoch(const raft::Membership& membership, const wire::Epoch& epoch) {
     const StandingOf not_needed;
     Draft draft(membership, not_needed);
-    draft.add(founding);
+    draft.add(epoch);
     return draft.take();
 }
 

@@ -39,8 +39,7 @@ using StandingOf = std::function<Standing(NodeId)>;
 [[nodiscard]] std::optional<raft::Membership> with_new_addresses(const raft::Membership& membership,
                                                                  const std::vector<Member>& moved);
 
-[[nodiscard]] raft::Membership with_founding(const raft::Membership& membership,
-                                             const wire::Founding& founding);
+[[nodiscard]] raft::Membership with_epoch(const raft::Membership& membership, const wire::Epoch& epoch);
 
 // Whether the node was a member, and is none any more.
 [[nodiscard]] bool was_removed(const raft::Membership& membership, NodeId node);

@@ -1,6 +1,5 @@
 #include "wire/founding/founding.h"
 
-#include <algorithm>
 #include <charconv>
 
 #include "base/check.h"
@@ -8,27 +7,34 @@
 namespace kvbus::wire {
 namespace {
 
-constexpr std::string_view founding_name = "(founding)";  // no member can have this name
+constexpr std::string_view epoch_name = "(founding)";  // no member can have this name
 
 }  // namespace
 
-MemberRecord record_of(const Founding& founding) {
-    return {NodeId{founding.id}, std::string(founding_name), std::to_string(founding.index.value)};
+MemberRecord record_of(const Epoch& epoch) {
+    return {NodeId{epoch.id}, std::string(epoch_name), std::to_string(epoch.index.value)};
 }
 
-bool is_founding(const MemberRecord& record) {
-    return record.name == founding_name;
+bool is_epoch(const MemberRecord& record) {
+    return record.name == epoch_name;
 }
 
-Founding founding_of(const raft::Membership& membership) {
+std::vector<Epoch> epochs_of(const raft::Membership& membership) {
     const auto directory = decode_directory(membership.directory.view());
     KV_CHECK(directory.ok(), "the directory was checked before it came into the log");
-    const auto record = std::ranges::find_if(*directory, is_founding);
-    if (record == directory->end()) return {};
-    Founding founding{record->id.value, {}};
-    const std::string& index = record->peer_url;
-    std::from_chars(index.data(), index.data() + index.size(), founding.index.value);
-    return founding;
+    std::vector<Epoch> epochs;
+    for (const MemberRecord& record : *directory) {
+        if (!is_epoch(record)) continue;
+        epochs.push_back({record.id.value, {}});
+        const std::string& index = record.peer_url;
+        std::from_chars(index.data(), index.data() + index.size(), epochs.back().index.value);
+    }
+    return epochs;
+}
+
+Epoch founding_of(const raft::Membership& membership) {
+    const std::vector<Epoch> epochs = epochs_of(membership);
+    return epochs.empty() ? Epoch{} : epochs.front();
 }
 
 }  // namespace kvbus::wire

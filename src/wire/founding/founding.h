@@ -1,34 +1,42 @@
-// Tells apart the logs of clusters that were founded from the same settings, and so have the same cluster id,
-// member ids, terms and indexes. Pure.
+// Tells apart logs that have the same cluster id, member ids, terms and indexes: those of clusters that were
+// founded from the same settings, or started from copies of the same directories. Pure.
 #pragma once
 
 #include <cstdint>
+#include <vector>
 
 #include "raft/types.h"
 #include "wire/members.h"
 
 namespace kvbus::wire {
 
-// A leader whose log has no founding appends one, as part of a membership entry.
-struct Founding {
+// The first leader after a start of the cluster begins an epoch, as part of a membership entry. The first
+// epoch of a log is its founding.
+struct Epoch {
     std::uint64_t id = 0;  // random; 0: the log has none yet
     Index index;           // of that entry
 
-    friend bool operator==(const Founding&, const Founding&) = default;
+    friend bool operator==(const Epoch&, const Epoch&) = default;
 };
+
+// A log remembers its founding and its newest epochs.
+constexpr std::size_t epochs_max = 16;
 
 // What each frame between nodes says about the log of its sender.
 struct LogIdentity {
-    Founding founding;  // committed or not
+    Epoch founding;  // committed or not
     Index commit;
+    Epoch newest{};           // committed or not; release 0.19.0 sends none
+    bool is_current = false;  // The cluster has not been stopped since the newest epoch was committed.
 
     friend bool operator==(const LogIdentity&, const LogIdentity&) = default;
 };
 
-// The founding is stored in the directory of members, in the form of a removed member. Every release passes
+// An epoch is stored in the directory of members, in the form of a removed member. Every release passes
 // such a record on, so it needs no cluster level, which a cluster with an absent founder cannot raise.
-[[nodiscard]] MemberRecord record_of(const Founding& founding);
-[[nodiscard]] bool is_founding(const MemberRecord& record);
-[[nodiscard]] Founding founding_of(const raft::Membership& membership);
+[[nodiscard]] MemberRecord record_of(const Epoch& epoch);
+[[nodiscard]] bool is_epoch(const MemberRecord& record);
+[[nodiscard]] std::vector<Epoch> epochs_of(const raft::Membership& membership);  // the oldest first
+[[nodiscard]] Epoch founding_of(const raft::Membership& membership);
 
 }  // namespace kvbus::wire

@@ -23,6 +23,10 @@ void fields(auto& io, Of<LogIdentity> auto& log) {
     io("founding_id", log.founding.id);
     io("founding_index", log.founding.index);
     io("commit", log.commit);
+    io.optional();
+    io("epoch_id", log.newest.id);
+    io("epoch_index", log.newest.index);
+    io("is_current", log.is_current);
 }
 
 // --- Raft --------------------------------------------------------------------------------------------------

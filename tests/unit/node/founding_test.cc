@@ -21,11 +21,11 @@ class Founding : public ::testing::Test {
         cluster.disk(node) = disk;
         cluster.restart(node);
     }
-    void found_again_without_node_1() {
+    void found_again_without_node_1(const FakeDisk& second = {}, const FakeDisk& third = {}) {
         cluster.cut(1);
         cluster.restart(1);
-        for (const int node : {2, 3})
-            restart_with(node, {});
+        restart_with(2, second);
+        restart_with(3, third);
         ASSERT_EQ(write(2, "new"), Code::ok);
         cluster.heal();
         cluster.advance(seconds{3});
@@ -46,7 +46,8 @@ class Founding : public ::testing::Test {
         for (const int node : {1, 2, 3})
             cluster.restart(node);
     }
-    wire::Founding founding_at(int node) {
+    std::size_t epochs_at(int node) { return wire::epochs_of(cluster.node(node).core().membership()).size(); }
+    wire::Epoch founding_at(int node) {
         return wire::founding_of(cluster.node(node).core().applied_membership());
     }
 
@@ -67,6 +68,44 @@ TEST_F(Founding, TwoOfThemStayApartUntilTheDisksAreBack) {
     EXPECT_EQ(version_of(cluster, 3, "old"), 2U);
 }
 
+TEST_F(Founding, AMajorityOfOldCopiesStaysApartFromTheNewestMember) {
+    for (const bool has_restarted_since_the_copy : {false, true}) {
+        for (const int node : {1, 2, 3})
+            restart_with(node, {});
+        ASSERT_EQ(write(1, "shared"), Code::ok);
+        const FakeDisk second = cluster.disk(2), third = cluster.disk(3);
+        if (has_restarted_since_the_copy) restart_all_as_release(true);
+        for (const auto* key : {"old", "more", "stores the commit index"})
+            ASSERT_EQ(write(1, key), Code::ok);
+        found_again_without_node_1(second, third);
+        expect_two_histories();
+    }
+}
+
+TEST_F(Founding, AMemberThatMissedMoreEpochsThanALogRemembersCatchesUp) {
+    for (std::size_t start = 0; start < wire::epochs_max + 4; ++start) {
+        if (start == 2) cluster.cut(3);
+        restart_all_as_release(true);
+        cluster.advance(seconds{2});
+    }
+    EXPECT_EQ(epochs_at(1), wire::epochs_max);
+    cluster.heal();
+    EXPECT_EQ(write(3, "later"), Code::ok);
+    EXPECT_EQ(version_of(cluster, 3, "later"), 1U);
+}
+
+TEST_F(Founding, AFailoverBeginsNoEpoch) {
+    cluster.elect(1);
+    for (const int node : {2, 3}) {
+        cluster.restart(node);
+        cluster.advance(seconds{1});
+    }
+    cluster.cut(1);
+    cluster.advance(seconds{2});
+    EXPECT_EQ(write(2, "later"), Code::ok);
+    EXPECT_EQ(epochs_at(2), 1U);
+}
+
 TEST_F(Founding, OneSideServesOnceTheOtherHasStopped) {
     ASSERT_EQ(write(1, "old"), Code::ok);
     found_again_without_node_1();
@@ -83,7 +122,7 @@ TEST_F(Founding, AnUpgradedClusterGetsOneAndKeepsItThroughARollback) {
     EXPECT_EQ(founding_at(1).id, 0U);
     restart_all_as_release(true);
     cluster.advance(seconds{3});
-    const wire::Founding first = founding_at(1);
+    const wire::Epoch first = founding_at(1);
     EXPECT_NE(first.id, 0U);
     for (const bool knows_foundings : {false, true}) {
         restart_all_as_release(knows_foundings);
@@ -131,9 +170,9 @@ TEST_F(Founding, AnOldCopyAndAMemberThatLagsElectNobody) {
 }
 
 TEST(FoundingRecord, OutlastsAnyNumberOfRemovedMembers) {
-    const wire::Founding founding{4711, Index{2}};
+    const wire::Epoch founding{4711, Index{2}};
     raft::Membership membership =
-        with_founding(wire::founding_membership({{{NodeId{1}, "n1", "tcp://n1:1"}}}), founding);
+        with_epoch(wire::founding_membership({{{NodeId{1}, "n1", "tcp://n1:1"}}}), founding);
     const StandingOf all_well = [](NodeId) { return Standing{true, true, false}; };
     for (NodeId id{2}; id.value < 200; ++id.value)
         for (const auto kind : {MemberChangeKind::add, MemberChangeKind::remove})

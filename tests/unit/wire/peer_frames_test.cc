@@ -274,7 +274,7 @@ TEST(PeerFramesDeathTest, AGapBetweenEntriesIsOurBug) {
 }
 
 TEST(LogIdentityInFrames, FollowsAlsoTheKindsThatLeaveOutFields) {
-    const LogIdentity identity{{4711, Index{2}}, Index{9}};
+    const LogIdentity identity{{4711, Index{2}}, Index{9}, {815, Index{7}}, true};
     const ForwardedChange change{.id = 1, .change = {.kind = MemberChangeKind::remove, .member = NodeId{3}}};
     for (const PeerBody& body : {PeerBody{Greeting{.name = "n1"}}, PeerBody{change}, PeerBody{Dismissal{}},
                                  PeerBody{raft::Message{Term{1}, raft::HeartbeatReply{}}}}) {
