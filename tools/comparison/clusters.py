@@ -193,11 +193,14 @@ class Etcd(Side):
     def scheme(self) -> str:
         return "https" if self.has_tls or self.is_encrypted else "http"
 
+    def create_certificate(self) -> None:
+        self.cluster.sh("test -e tls.crt || openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test "
+                        "-addext subjectAltName=IP:127.0.0.1 -keyout tls.key -out tls.crt")
+
     def tls_flags(self) -> list[str]:
         if self.scheme() == "http":
             return []
-        self.cluster.sh("test -e tls.crt || openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test "
-                        "-addext subjectAltName=IP:127.0.0.1 -keyout tls.key -out tls.crt")
+        self.create_certificate()
         return ["--cert-file=tls.crt", "--key-file=tls.key"]
 
     def leads(self, node: int) -> bool:

@@ -9,6 +9,7 @@ import tables
 from clusters import NODES, PORTS, REFERENCE_ETCD, Etcd, Failure, Kvbus, Kvetcd, Run, Side, output_of, rows_with
 from harness.cluster import BUILD
 
+FLEETLOAD = BUILD / "bin/fleetload"
 ROWS = {
     "put, 1 client": "put --connections=1",
     "put, 12 clients": "put --connections=12",
@@ -23,10 +24,14 @@ ROWS = {
 }
 
 
-def measure(side: Side, row: str, flags: Namespace) -> Run:
+def ports_from_leader(side: Side) -> str:
     leader = side.leader()  # gets the first connection, so that a single client has the same place on every side
-    ports = ",".join(str(side.base_port + (leader + node) % NODES) for node in range(NODES))
-    run = json.loads(output_of(BUILD / "bin/fleetload", "grpc" if isinstance(side, Etcd) else "native", *ROWS[row].split(),
+    return ",".join(str(side.base_port + (leader + node) % NODES) for node in range(NODES))
+
+
+def measure(side: Side, row: str, flags: Namespace) -> Run:
+    ports = ports_from_leader(side)
+    run = json.loads(output_of(FLEETLOAD, "grpc" if isinstance(side, Etcd) else "native", *ROWS[row].split(),
                                f"--ports={ports}", f"--pids={side.pids()}", f"--seconds={flags.seconds / 2}", seconds=flags.seconds))
     if run["errors"]:
         raise Failure(f"{run['errors']} calls to {side.name} failed in the row '{row}'")

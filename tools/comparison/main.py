@@ -6,6 +6,7 @@ import argparse
 import json
 import os
 import resource
+import shlex
 import signal
 import subprocess
 import sys
@@ -19,6 +20,7 @@ import encryption
 import fleet
 import gateway
 import kvctl_start
+import member.runner
 import scaling
 import scaling_plot
 import steal
@@ -43,31 +45,33 @@ def bounded(kind: type, least: float, most: float) -> Callable[[str], float]:
 
 
 def programs_directory(text: str) -> Path:
-    for program in ("kvd", "kvctl", "kvbench"):
-        if not os.access(Path(text, program), os.X_OK):
-            raise argparse.ArgumentTypeError(f"{text} has no {program}; it takes a directory like build/bin")
     return Path(text).resolve()
 
 
 def parse_flags() -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="tools/compare", description=__doc__)
     parser.add_argument("--rounds", type=bounded(int, 1, 100), default=5, help="runs of each load (default: 5)")
-    parser.add_argument("--seconds", type=bounded(float, 0.5, 600), default=5,
+    parser.add_argument("--seconds", type=bounded(float, 0.5, 600),
                         help="measured time with many puts in flight, which must span snapshots; "
-                             "other runs take half of it (default: 5)")
+                             "other runs take half of it (default: 5); with --member or --slow-disks, "
+                             "the time of every row (default: 5 to 90, by row)")
     parser.add_argument("--base-port", type=bounded(int, 1024, 65536 - ALL_PORTS), default=21400, metavar="PORT",
                         help=f"the first of {ALL_PORTS} ports on 127.0.0.1 (default: 21400)")
     parser.add_argument("--programs", type=programs_directory, metavar="DIR",
-                        help="take kvd, kvctl and kvbench from here instead of building them")
+                        help="take kvd, kvctl, kvbench and kvbus-etcd from here instead of building them")
     parser.add_argument("--json", type=Path, default=Path(os.devnull), metavar="FILE",
                         help="also write each run to this file, one line each")
     parser.add_argument("--baseline", type=programs_directory, metavar="DIR",
-                        help="the build in DIR in place of etcd, to find regressions; alone or with --fleet")
+                        help="the build in DIR in place of etcd, to find regressions; alone or with --fleet; "
+                             "with --member or --slow-disks, a further column")
     alone = parser.add_argument_group("other benchmarks, in place of the one with a pipelining client")
     mode = alone.add_mutually_exclusive_group()
     mode.add_argument("--fleet", nargs="*", metavar="ROW", help="many clients and steady rates; all rows, or those with these words")
     mode.add_argument("--workloads", nargs="*", metavar="ROW",
                       help="Kubernetes, a service registry, an idle cluster and others; all rows, or those with these words")
+    mode.add_argument("--member", nargs="*", metavar="ROW",
+                      help="kvbus-etcd and etcd with the same command line, by thread; all rows, or those with these words")
+    mode.add_argument("--slow-disks", nargs="*", metavar="ROW", help="like --member, on disks that are slow or stall; needs root")
     for flag, report, text in (("--gateway", gateway.report, "kvetcd beside etcd, with and without TLS"),
                                ("--encryption", encryption.report, "the cost of encryption and RBAC"),
                                ("--kvctl", kvctl_start.report, "kvctl put beside etcdctl put, from start to exit")):
@@ -78,9 +82,21 @@ def parse_flags() -> argparse.Namespace:
                       help="throughput and memory by keys, value size and clients, one run each; draws them too")
     alone.add_argument("--keys-max", type=bounded(int, 10**4, 10**7), default=10**7, metavar="N",
                        help="of --scaling (default: 10000000, which takes 9 GiB of memory)")
+    alone.add_argument("--no-etcd", action="store_true", help="of --member and --slow-disks: leave etcd out")
+    alone.add_argument("--member-flags", type=shlex.split, default=[], metavar="FLAGS",
+                       help="of --member and --slow-disks: more flags for the build under test, as in --member-flags='--a=1 --b=2'")
     flags = parser.parse_args()
+    flags.runs_members = flags.member is not None or flags.slow_disks is not None
+    if not flags.runs_members:
+        flags.seconds = flags.seconds or 5
+        if flags.no_etcd or flags.member_flags:
+            parser.error("--no-etcd and --member-flags go with --member or --slow-disks")
+    for flag, directory in (("--programs", flags.programs), ("--baseline", flags.baseline)):
+        for program in ["kvbus-etcd", "kvctl"] if flags.runs_members else ["kvd", "kvctl", "kvbench"]:
+            if directory and not os.access(directory / program, os.X_OK):
+                parser.error(f"argument {flag}: {directory} has no {program}; it takes a directory like build/bin")
     if flags.baseline and (flags.report or flags.scaling or flags.growth is not None or flags.workloads is not None):
-        parser.error("--baseline goes alone or with --fleet; to measure another build, use --programs DIR")
+        parser.error("--baseline goes alone or with --fleet, --member or --slow-disks; to measure another build, use --programs DIR")
     return flags
 
 
@@ -180,6 +196,8 @@ def measure_scaling(flags: argparse.Namespace, cleanup: ExitStack) -> str:
 def chosen_report(flags: argparse.Namespace) -> Callable[[argparse.Namespace, ExitStack], str]:
     if flags.scaling:
         return measure_scaling
+    if flags.runs_members:
+        return member.runner.report
     if flags.baseline:
         return baseline.report
     if flags.workloads is not None:
@@ -198,8 +216,10 @@ def main() -> None:
         if flags.growth is not None:
             become_growth_benchmark(flags)
         report = chosen_report(flags)
-        if report not in (measure_scaling, encryption.report, baseline.report):
+        if report not in (measure_scaling, encryption.report, baseline.report) and not flags.no_etcd:
             prepare("etcd")
+        if flags.runs_members:
+            prepare("member" if flags.slow_disks is None else "disks")
         require_free(range(flags.base_port, flags.base_port + ALL_PORTS))
         ticks = steal.cpu_ticks()
         with ExitStack() as cleanup:

@@ -32,6 +32,7 @@ declare -A proof_of=(
     [build-essential]="program ${CXX:-c++}" [ninja-build]='program ninja' [protobuf-compiler]='program protoc'
     [iproute2]='program ip' [nftables]='program nft' [procps]='program ps' [golang-go]='program go' [man-db]='program man'
     [abigail-tools]='program abidiff' [systemd]='program systemd-analyze' [libclang-rt-dev]='program clang++'
+    [libfuse3-dev]='header fuse3/fuse.h' [e2fsprogs]='program mkfs.ext4'
     [ccache]=optional [file]=optional [lintian]=optional
 )
 

@@ -30,6 +30,16 @@ def next_tally(generator: subprocess.Popen[bytes]) -> Run:
     raise Failure("the load generator has failed; the reason stands above")
 
 
+def start_generator(side: Side, row: Row, endpoints: list[str], cleanup: ExitStack) -> subprocess.Popen[bytes]:
+    """Returns after the warm-up."""
+    generator = cleanup.enter_context(subprocess.Popen(
+        generator_command(side, row, endpoints), stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0))
+    cleanup.callback(generator.kill)
+    next_tally(generator)
+    time.sleep(row.warm_up)
+    return generator
+
+
 def measure(side: Side, row: Row, seconds: float) -> Run:
     with ExitStack() as cleanup:
         side.is_encrypted = row.is_encrypted
@@ -38,11 +48,7 @@ def measure(side: Side, row: Row, seconds: float) -> Run:
         endpoints = {"all": side.clients, "leader": [side.clients[leader]], "follower": [side.clients[leader - 1]]}[row.through]
         if row.round_trip:
             endpoints = [cleanup.enter_context(slow_link(endpoints[0], row.round_trip))]
-        generator = cleanup.enter_context(subprocess.Popen(
-            generator_command(side, row, endpoints), stdin=subprocess.PIPE, stdout=subprocess.PIPE, bufsize=0))
-        cleanup.callback(generator.kill)
-        next_tally(generator)
-        time.sleep(row.warm_up)
+        generator = start_generator(side, row, endpoints, cleanup)
         next_tally(generator)
         before = meters.read(side, NAMES[leader])
         time.sleep(seconds)

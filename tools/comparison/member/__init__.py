@@ -1,0 +1,1 @@
+"""`tools/compare --member` and `--slow-disks`: kvbus-etcd and etcd with the same command line."""

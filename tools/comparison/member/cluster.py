@@ -1,0 +1,98 @@
+"""Three members of kvbus-etcd or etcd, from one command line, with mutual TLS between them as under kubeadm."""
+import json
+import re
+import signal
+import ssl
+from collections.abc import Sequence
+from contextlib import ExitStack
+from pathlib import Path
+from urllib.request import urlopen
+
+from clusters import NAMES, NODES, PORTS, Etcd, Run, output_of
+from harness.cluster import Cluster, wait_for
+from workloads import meters
+
+CALL_TIMEOUT_SECONDS = 10
+PEER_TLS = ["--peer-cert-file=tls.crt", "--peer-key-file=tls.key", "--peer-trusted-ca-file=tls.crt", "--peer-client-cert-auth"]
+
+
+class Members(Etcd):
+    def __init__(self, name: str, program: Path, base_port: int, extra_flags: Sequence[str] = ()) -> None:
+        super().__init__(program.parent, base_port)
+        self.name, self.program, self.extra_flags = name, program, extra_flags
+        self.disks: Cluster | None = None  # see disks.mount
+
+    def version(self) -> str:
+        return re.findall(r"(?:etcd|kvbus) Version: (\S+)", output_of(self.program, "--version"))[-1]
+
+    def data_dir(self, node: int) -> Path:
+        return (self.disks or self.cluster).dir / NAMES[node] / "data"
+
+    def metrics_url(self, node: int) -> str:
+        return f"http://127.0.0.1:{self.base_port + PORTS + node}"
+
+    def start_empty(self, cleanup: ExitStack) -> None:
+        super().start_empty(cleanup)
+        for name in NAMES:
+            cleanup.callback(self.cluster.kill_unit, name)
+        self.wait_until_healthy()
+
+    def start_nodes(self) -> None:
+        self.create_certificate()
+        for node in range(NODES):
+            self.start_node(node)
+
+    def start_node(self, node: int) -> None:
+        peers = [f"https://127.0.0.1:{self.base_port + NODES + each}" for each in range(NODES)]
+        name, client, peer = NAMES[node], self.urls()[node], peers[node]
+        self.cluster.spawn(name, [
+            self.program, f"--name={name}", f"--data-dir={self.data_dir(node)}", f"--listen-client-urls={client}",
+            f"--advertise-client-urls={client}", f"--listen-peer-urls={peer}", f"--initial-advertise-peer-urls={peer}",
+            "--initial-cluster=" + ",".join(map("=".join, zip(NAMES, peers))), f"--listen-metrics-urls={self.metrics_url(node)}",
+            "--snapshot-count=10000", "--log-level=error", *PEER_TLS, *self.tls_flags(), *self.extra_flags])
+
+    def stall_disk(self, node: int) -> None:
+        assert self.disks
+        self.disks.nodes[NAMES[node]].send_signal(signal.SIGUSR1)
+
+    def page(self, node: int, path: str) -> str:
+        with urlopen(self.metrics_url(node) + path, timeout=CALL_TIMEOUT_SECONDS) as page:
+            return page.read().decode()
+
+    def is_healthy(self, node: int) -> bool:
+        self.require_running()
+        try:
+            return bool(self.page(node, "/health"))
+        except OSError:
+            return False
+
+    def wait_until_healthy(self) -> None:
+        wait_for(lambda: all(map(self.is_healthy, range(NODES))), lambda: f"healthy members{self.cluster.logs()}")
+
+    def status(self, node: int) -> Run:
+        context = ssl.create_default_context(cafile=self.cluster.dir / "tls.crt")
+        with urlopen(self.urls()[node] + "/v3/maintenance/status", b"{}", CALL_TIMEOUT_SECONDS, context=context) as reply:
+            return json.load(reply)
+
+    def leads(self, node: int) -> bool:
+        status = self.status(node)
+        return status.get("leader") == status["header"]["member_id"]
+
+    def term(self) -> int:
+        return max(int(self.status(node)["raftTerm"]) for node in range(NODES))
+
+    def snapshot_mark(self, node: int) -> int:
+        """Grows with each snapshot that the member takes."""
+        if self.program.name == "etcd":
+            return int(self.page(node, "/metrics").partition("\netcd_snap_fsync_duration_seconds_count ")[2].split()[0])
+        status = output_of(self.programs / "kvctl", f"--endpoints=ipc://{self.data_dir(node)}/kvbus.run/root", "endpoint", "status", "-w", "json")
+        return json.loads(status)[0]["Status"].get("snapshotIndex", 0)
+
+    def snapshot_marks(self) -> set[tuple[int, int]]:
+        return {(node, self.snapshot_mark(node)) for node in range(NODES)}
+
+    def processes(self, names: Sequence[str] = NAMES) -> list[int]:
+        return [pid for name in names for pid in meters.process_tree(self.cluster.nodes[name].pid)]
+
+    def pids(self) -> str:
+        return ",".join(map(str, self.processes()))

@@ -1,0 +1,112 @@
+"""The rows, and a table for each. Every run has a new cluster, and the programs take turns."""
+import json
+import shlex
+import sys
+import time
+from argparse import Namespace
+from collections.abc import Callable
+from contextlib import ExitStack
+from functools import partial
+from signal import SIGKILL, SIGSTOP
+from statistics import median
+from typing import NamedTuple
+
+import tables
+from clusters import NODES, REFERENCE_ETCD, Run, rows_with
+from member import disks
+from member.cluster import Members
+from member.faults import FAILOVERS, failover, on_slow_disks
+from member.loads import closed_loop, steady
+from workloads.rows import ROWS as WORKLOADS
+
+
+class Row(NamedTuple):
+    load: Callable[[Members, float], Run]
+    seconds: float
+    has_tls: bool = False  # towards clients
+
+
+SMALL_KUBERNETES = "--kinds=leases:100:470:20:3,pods:3000:10000:10:3,events:1000:700:10:0 --idle-watches=162 --gets=0.13"
+LEASE_FLOOD = "--kinds=" + ",".join(f"leases{number}:1000:470:1000000:3" for number in range(10))
+
+# kvbus takes a snapshot after 112 MiB of log. The rows that write over 1 MB a second last that long; the others would need many minutes.
+ROWS = {
+    "idle": Row(partial(steady, "", 3), 10, has_tls=True),
+    "Kubernetes, 100 nodes": Row(partial(steady, SMALL_KUBERNETES, 30), 20, has_tls=True),
+    "Kubernetes, 5,000 nodes": Row(partial(steady, WORKLOADS["Kubernetes, 5,000 nodes"].flags, 30), 90, has_tls=True),
+    "Lease flood, 200 writers": Row(partial(steady, LEASE_FLOOD, 30), 30, has_tls=True),
+    "put, 1 client": Row(partial(closed_loop, "put", 1), 5),
+    "put, 1,000 clients": Row(partial(closed_loop, "put", 1000), 20),
+    "get, 1 client": Row(partial(closed_loop, "get", 1), 5),
+    "get, 1,000 clients": Row(partial(closed_loop, "get", 1000), 5),
+    "silent leader": Row(partial(failover, SIGSTOP), 8),
+    "killed leader": Row(partial(failover, SIGKILL), 8),
+}
+SLOW_DISK_ROWS = {
+    "steady, 40 writes a second": Row(partial(on_slow_disks, 0.5, 0), 15),
+    "the leader's disk stalls": Row(partial(on_slow_disks, 0.5, 1), 15),
+    "all disks stall": Row(partial(on_slow_disks, 0.5, NODES), 15),
+    "full speed, 20 writers": Row(partial(on_slow_disks, 0, 0), 70),
+}
+TOTALS = ("new terms", "failed calls", FAILOVERS)  # A median would hide what happened in only one round.
+
+
+def measure(side: Members, row: Row, flags: Namespace) -> Run:
+    with ExitStack() as cleanup:
+        side.has_tls = row.has_tls
+        side.disks = None if flags.slow_disks is None else disks.mount(cleanup)
+        began = time.monotonic()
+        side.start_empty(cleanup)
+        start_seconds, term = time.monotonic() - began, side.term()
+        try:
+            run = row.load(side, flags.seconds or row.seconds)
+        finally:
+            side.require_running()
+        run |= {"new terms": side.term() - term, "first start, s": start_seconds}
+    return run
+
+
+def summary(runs: list[Run], figure: str) -> float | None:
+    values = [run[figure] for run in runs if figure in run]
+    return None if not values else sum(values) if figure in TOTALS else median(values)
+
+
+def cell(value: float | None) -> str:
+    return "" if value is None else f"{value:,.0f}" if value >= 100 else f"{round(value, 3):.3g}"
+
+
+def table(title: str, runs: dict[str, list[Run]]) -> str:
+    """Ratios are those of the first program to each other one. The threads come last, sorted by name."""
+    rows = [[title, *runs, *(f"ratio to {name}" for name in list(runs)[1:])]]
+    figures = dict.fromkeys(figure for own in runs.values() for run in own for figure in run)
+    for figure in sorted(figures, key=lambda figure: figure if figure.startswith("thread ") else ""):
+        ours, *others = values = [summary(own, figure) for own in runs.values()]
+        if any(values) or not figure.startswith("thread "):
+            rows.append([figure + ", in all rounds" * (figure in TOTALS), *map(cell, values),
+                         *("" if ours is None or theirs is None else tables.ratio(ours, theirs) for theirs in others)])
+    return tables.markdown(rows)
+
+
+def report(flags: Namespace, cleanup: ExitStack) -> str:
+    """Prints each table when it is complete, so that a failure in a later row does not lose it."""
+    lines = cleanup.enter_context(flags.json.open("w"))
+    words, rows = (flags.member, ROWS) if flags.slow_disks is None else (flags.slow_disks, SLOW_DISK_ROWS)
+    sides = [Members("kvbus-etcd", flags.programs / "kvbus-etcd", flags.base_port, flags.member_flags)]
+    if flags.baseline:
+        sides.append(Members("baseline", flags.baseline / "kvbus-etcd", flags.base_port))
+    if not flags.no_etcd:
+        sides.append(Members("etcd", REFERENCE_ETCD / "etcd", flags.base_port))
+    programs = ", ".join(shlex.join([side.name, side.version(), *side.extra_flags]) for side in sides)
+    for name in rows_with(words, rows):
+        runs: dict[str, list[Run]] = {side.name: [] for side in sides}
+        for number in range(1, flags.rounds + 1):
+            for side in sides if number % 2 else sides[::-1]:
+                began = time.monotonic()
+                run = measure(side, rows[name], flags)
+                runs[side.name].append(run)
+                print(f"[{number}/{flags.rounds}] {side.name:10} {name}: took {time.monotonic() - began:.1f} s", file=sys.stderr)
+                print(json.dumps({"row": name, "peer": side.name} | run), file=lines, flush=True)
+        print(table(f"{name} ({flags.seconds or rows[name].seconds:g} s)", runs), end="\n\n", flush=True)
+    note = ("CPU, wake-ups and written bytes are sums over the three members." if flags.slow_disks is None else
+            f"Each disk takes {disks.FLUSH_MS} ms for a flush, and writes {disks.MB_PER_SECOND} MB a second.")
+    return f"{programs}; medians of {flags.rounds}. {note}"
