@@ -22,19 +22,11 @@ class Mailbox {
         {
             const std::lock_guard lock(mutex_);
             if (items_.size() >= count_max_) return false;
-            was_empty = items_.empty() && !is_corked_;
+            was_empty = items_.empty();
             items_.push_back(std::move(item));
         }
         if (was_empty) wake_.wake();
         return true;
-    }
-
-    // What `push_many` pushes wakes the reader once, at its end. Else the reader may run off with the first
-    // item alone. One thread at a time.
-    void corked(const auto& push_many) {
-        (void)set_corked(true);
-        push_many();
-        if (set_corked(false)) wake_.wake();
     }
 
     // Everything that waits, in order of arrival. The vector that is passed in is emptied and its memory
@@ -50,17 +42,9 @@ class Mailbox {
     [[nodiscard]] int fd() const { return wake_.fd(); }
 
   private:
-    // Whether an item waits.
-    [[nodiscard]] bool set_corked(bool is_corked) {
-        const std::lock_guard lock(mutex_);
-        is_corked_ = is_corked;
-        return !items_.empty();
-    }
-
     std::size_t count_max_;
     std::mutex mutex_;
     std::vector<T> items_;
-    bool is_corked_ = false;
     Wake wake_;
 };
 

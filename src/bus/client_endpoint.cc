@@ -29,6 +29,11 @@ ClientEndpoint::ClientEndpoint(LoopStats& stats, std::uint64_t queue_bytes_max, 
       queue_bytes_max_(queue_bytes_max),
       intake_({.sender_bytes = queue_bytes_max / shares_of_a_queue, .bytes = queue_bytes_max}) {}
 
+void ClientEndpoint::limit_queue(std::uint64_t bytes) {
+    queue_bytes_max_ = bytes;
+    intake_.set_limits({.sender_bytes = bytes / shares_of_a_queue, .bytes = bytes});
+}
+
 Result<void> ClientEndpoint::listen(const zmq::Context& context, const Port& port,
                                     std::size_t frame_bytes_max, bool has_zap_handler) {
     const Listener::Options options{.name = "client",

@@ -47,6 +47,7 @@ class ClientEndpoint final : public node::Replies {
     }
     [[nodiscard]] bool close(std::uint32_t connection) override;
 
+    void limit_queue(std::uint64_t bytes);
     [[nodiscard]] std::size_t connection_count() const { return listener_->connections().count(); }
 
     void poll_for(PollSet& polled) const { listener_->poll_for(polled); }

@@ -22,6 +22,7 @@ class Intake {
         std::size_t bytes = 0;
     };
     explicit Intake(const Limits& limits) : limits_(limits) {}
+    void set_limits(const Limits& limits) { limits_ = limits; }
 
     struct Waiting {
         node::Route route;

@@ -7,11 +7,11 @@
 #include <string>
 #include <string_view>
 
+#include "base/polling/poll_set.h"
 #include "base/time.h"
 #include "bus/connections.h"
 #include "bus/handler.h"
 #include "bus/interpose/door.h"
-#include "bus/poll_set.h"
 #include "bus/url.h"
 #include "wire/auth.h"
 #include "zmq/socket.h"

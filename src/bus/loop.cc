@@ -6,7 +6,9 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "bus/bridge/bridged_port.h"
 #include "bus/client_endpoint.h"
+#include "bus/local/local_port.h"
 #include "bus/peer_mesh.h"
 #include "bus/zap_handler.h"
 
@@ -48,9 +50,11 @@ struct Source {
 // The first one is the main port. The routes of each other one have its caller as their key.
 std::vector<ClientEndpoint::Port> client_ports(const BusOptions& options) {
     std::vector<ClientEndpoint::Port> ports;
+    if (options.sockets && options.sockets->path.empty()) return ports;
     if (options.sockets) {
         for (const std::string_view name : {wire::gateway_socket, wire::root_socket, wire::joiner_socket})
-            ports.push_back({.url = options.sockets->url_of(name), .caller = name});
+            if (options.network == nullptr || name == wire::root_socket)
+                ports.push_back({.url = options.sockets->url_of(name), .caller = name});
         return ports;
     }
     ports.push_back({text_of(options.listen_client), options.keys ? options.keys->server_secret_key : ""});
@@ -66,7 +70,10 @@ struct Loop::State final : node::Replies {
         std::unique_ptr<ClientEndpoint> endpoint;
     };
 
-    State(const zmq::Context& context, const BusOptions& options) : peers(context, options, stats) {}
+    State(const zmq::Context& context, const BusOptions& options)
+        : local(std::make_unique<LocalPort>(stats, options.queue_bytes_max)),
+          network(options.network),
+          peers(context, options, stats) {}
 
     [[nodiscard]] Result<void> listen(const zmq::Context& context, const BusOptions& options);
     void send(const node::Route& route, std::string body) override {
@@ -79,35 +86,38 @@ struct Loop::State final : node::Replies {
         return endpoint_of(route).take_loss(route);
     }
     [[nodiscard]] std::vector<node::OpenConnection> connections() const override {
-        std::vector<node::OpenConnection> all;
+        std::vector<node::OpenConnection> all = local->connections();
         for (const ClientPort& port : clients)
             std::ranges::move(port.endpoint->connections(), std::back_inserter(all));
         return all;
     }
     [[nodiscard]] std::string address_of(std::uint32_t connection) const override {
-        std::string address;
+        std::string address = local->address_of(connection);
         for (const ClientPort& port : clients)
             address += port.endpoint->address_of(connection);
         return address;
     }
     [[nodiscard]] bool close(std::uint32_t connection) override {
-        return std::ranges::any_of(clients,
-                                   [&](const ClientPort& port) { return port.endpoint->close(connection); });
+        return local->close(connection) || std::ranges::any_of(clients, [&](const ClientPort& port) {
+                   return port.endpoint->close(connection);
+               });
     }
     void conserve_memory(bool conserves) override {
         for (const ClientPort& port : clients)
             port.endpoint->conserve_memory(conserves);
     }
     [[nodiscard]] std::uint64_t buffered_bytes() const override {
-        std::uint64_t bytes = 0;
+        std::uint64_t bytes = local->buffered_bytes();
         for (const ClientPort& port : clients)
             bytes += port.endpoint->buffered_bytes();
         return bytes;
     }
     [[nodiscard]] bool pile_up() const override {
-        return std::ranges::any_of(clients, [](const ClientPort& port) { return port.endpoint->pile_up(); });
+        return local->pile_up() ||
+               std::ranges::any_of(clients, [](const ClientPort& port) { return port.endpoint->pile_up(); });
     }
-    [[nodiscard]] ClientEndpoint& endpoint_of(const node::Route& route) const {
+    [[nodiscard]] node::Replies& endpoint_of(const node::Route& route) const {
+        if (LocalPort::is_local(route)) return *local;
         const auto other =
             std::ranges::find(clients.begin() + 1, clients.end(), route.key(), &ClientPort::caller);
         return *(other == clients.end() ? clients.front() : *other).endpoint;
@@ -119,6 +129,9 @@ struct Loop::State final : node::Replies {
     LoopStats stats;
     std::optional<ZapHandler> zap;    // with keys
     std::vector<ClientPort> clients;  // see client_ports()
+    std::unique_ptr<LocalPort> local;
+    Network* network;
+    std::optional<BridgedPort> bridged_port;  // with a network
     PeerMesh peers;
     std::vector<Source> sources;
     PollSet polled;
@@ -135,13 +148,22 @@ Result<void> Loop::State::listen(const zmq::Context& context, const BusOptions& 
     }
     for (const ClientEndpoint::Port& port : client_ports(options)) {
         auto endpoint = std::make_unique<ClientEndpoint>(stats, options.queue_bytes_max, options.timeouts);
-        if (Result<void> listening =
-                endpoint->listen(context, port, options.client_frame_bytes_max, zap.has_value());
-            !listening)
+        Result<void> listening =
+            endpoint->listen(context, port, options.client_frame_bytes_max, zap.has_value());
+        if (listening) {
+            clients.push_back({port.caller, std::move(endpoint)});
+        } else if (network != nullptr) {
+            log_warn("the filesystem of the data directory does not take the Unix socket " + port.url +
+                     ", so kvctl cannot reach this member; name another directory with --socket-dir");
+        } else {
             return listening;
-        clients.push_back({port.caller, std::move(endpoint)});
+        }
     }
-    return peers.listen();
+    if (network == nullptr) return peers.listen();
+    Result<SocketPair> sockets = SocketPair::open(context);
+    if (!sockets) return sockets.error();
+    bridged_port.emplace(std::move(*sockets), options, local->listener(), stats);
+    return {};
 }
 
 Result<std::unique_ptr<Loop>> Loop::open(const BusOptions& options) {
@@ -161,6 +183,21 @@ node::Transport& Loop::transport() {
 }
 node::Replies& Loop::replies() {
     return *state_;
+}
+
+const std::shared_ptr<LocalListener>& Loop::local_listener() const {
+    return state_->local->listener();
+}
+
+void Loop::limit_queues(std::uint64_t bytes) {
+    state_->local->limit_queue(bytes);
+    for (const State::ClientPort& port : state_->clients)
+        port.endpoint->limit_queue(bytes);
+}
+
+void Loop::flush() {
+    state_->peers.flush();
+    state_->local->flush();
 }
 
 void Loop::change_over() {
@@ -190,15 +227,25 @@ void Loop::run(Handler& handler) {
         state.dispatch(handler);
         state.now = monotonic_now();  // handling what came in may have taken milliseconds
         handler.turn(state.now);
+        flush();
         ++state.stats.turns;
         turn_end = monotonic_now();
         state.gauge.add(turn_end - turn_begin, turn_end);
     }
+    state.local->shut_down();
+    if (state.network != nullptr) state.network->close_port();
+    state.bridged_port.reset();
 }
 
 void Loop::State::wait(Instant from, Instant deadline) {
     polled.clear();
     peers.poll_for(polled);
+    local->poll_for(polled);
+    deadline = std::min(deadline, local->deadline());
+    if (bridged_port) {
+        bridged_port->poll_for(polled);
+        deadline = std::min(deadline, bridged_port->deadline());
+    }
     if (zap) {
         zap->poll_for(polled);
         deadline = std::min(deadline, zap->deadline());
@@ -213,7 +260,9 @@ void Loop::State::wait(Instant from, Instant deadline) {
 }
 
 void Loop::State::dispatch(Handler& handler) {
+    if (bridged_port) bridged_port->turn(now, polled, handler);
     peers.turn(now, polled, handler);
+    local->turn(now, polled, handler);
     for (const ClientPort& port : clients)
         port.endpoint->turn(now, polled, handler);
     if (zap) zap->turn(now, polled, handler);

@@ -23,6 +23,9 @@
 
 namespace kvbus::bus {
 
+class LocalListener;
+class Network;
+
 struct BusOptions {
     wire::TcpUrl listen_client;
     wire::TcpUrl listen_peer;
@@ -38,6 +41,8 @@ struct BusOptions {
     std::uint64_t peer_unsent_bytes_max = 64 << 20;
     std::optional<wire::SocketDirectory> sockets{};  // in place of all ports
     LinkTimeouts timeouts{};
+    // Carries the traffic of peers, and outlives the loop. Of `sockets`, only that of root is then opened.
+    Network* network = nullptr;
 };
 
 // Counts since open().
@@ -72,13 +77,16 @@ class Loop {
 
     [[nodiscard]] node::Transport& transport();
     [[nodiscard]] node::Replies& replies();
+    [[nodiscard]] const std::shared_ptr<LocalListener>& local_listener() const;
+    void limit_queues(std::uint64_t bytes);  // changes BusOptions::queue_bytes_max for clients
+    void flush();                            // sends what would otherwise wait for the end of this turn
     void change_over();  // to PeerSockets::dealer_router, after this turn; may be repeated
 
     // Before run(): calls `readable` in every turn in which `fd` is readable. The descriptor stays the
     // caller's.
     void add_source(int fd, std::function<void()> readable);
 
-    void run(Handler& handler);  // until stop()
+    void run(Handler& handler);  // until stop(); then closes the local and the bridged port
     void stop();                 // ends run() after the turn in which it is called
 
     [[nodiscard]] Instant now() const;  // of this turn

@@ -13,22 +13,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration reconnect_pause = 20ms;
-constexpr Duration failure_pause = 200ms;
 constexpr Duration change_over_pause = 500ms;  // for the peer to reach the level, too
 constexpr int dealers_refused_to_warn = 5;
 constexpr int handshakes_failed_to_warn = 10;
 constexpr Duration replaced_stays = 1s;
-
-// A process that is killed takes up to tens of milliseconds to free its memory, and its sockets outlive that:
-// the first probes come quickly, and leave off once the peer must be alive after all.
-constexpr Duration quick_probe_interval = 200us;
-constexpr Duration quick_probes_end = 200ms;
-constexpr Duration probe_interval_max = 1s;
-
-Duration probe_interval(Duration since_end) {
-    return since_end < quick_probes_end ? quick_probe_interval : std::min(since_end, probe_interval_max);
-}
 
 }  // namespace
 
@@ -37,8 +25,7 @@ PeerLink::PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane 
     : context_(std::move(context)),
       options_{.frame_bytes_max = 1 << 10,  // the peer sends nothing back
                .received_max = 1,
-               // Chunks are bounded by their number, other frames by unsent_bytes_max.
-               .sent_max = lane == node::Lane::bulk ? 4 : 0,
+               .sent_max = lane == node::Lane::bulk ? queued_chunks_max : 0,
                .io_thread = io_thread,
                .curve = curve,
                .timeouts = timeouts},
@@ -46,7 +33,8 @@ PeerLink::PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane 
       tunnel_(std::move(tunnel)),
       url_(tunnel_ ? tunnel_->sockets.url_of(tunnel_->route.own_socket()) : text_of(address)),
       own_server_key_(curve.server_key),
-      probed_(lane == node::Lane::control ? socket_address(address) : std::nullopt) {}
+      logs_(lane == node::Lane::control),
+      crash_detector_(lane, address, timeouts.connect) {}
 
 bool PeerLink::send(std::string frame, node::Lane lane, std::uint64_t unsent_bytes_max) {
     auto& socket = connected_ ? connected_ : connecting_;  // which may have connected since the last turn
@@ -57,17 +45,17 @@ bool PeerLink::send(std::string frame, node::Lane lane, std::uint64_t unsent_byt
 void PeerLink::poll_for(PollSet& polled) const {
     if (connecting_) polled.add(connecting_->events_fd());
     if (connected_) polled.add(connected_->events_fd());
-    if (probe_.pending()) polled.add(probe_.fd(), POLLOUT);
+    crash_detector_.poll_for(polled);
 }
 
 Instant PeerLink::deadline() const {
-    return std::min({next_connect_, next_probe_, replaced_until_});
+    return std::min({next_connect_, crash_detector_.deadline(), replaced_until_});
 }
 
 void PeerLink::turn(Instant now, const PollSet& polled, PeerSockets own, Handler& handler) {
     if (connected_ && polled.is_ready(connected_->events_fd())) read_connected(now);
     if (connecting_ && polled.is_ready(connecting_->events_fd())) read_connecting(now);
-    if (next_probe_ != never) probe(now, handler);
+    if (crash_detector_.has_found_crash(now)) handler.peer_lost(now, peer_.id);
     if (own == PeerSockets::dealer_router && is_connected_by_push() && !connecting_)
         next_connect_ = std::min(next_connect_, now + change_over_pause);
     if (now >= next_connect_) connect(now, own, handler);
@@ -113,8 +101,7 @@ void PeerLink::read_connecting(Instant now) {
         tries_other_type_ = false;
         dealers_refused_ = handshakes_failed_ = 0;
         is_refused_ = false;
-        probe_.cancel();
-        next_probe_ = never;
+        crash_detector_.connected();
         return read_connected(now);
     }
 }
@@ -125,7 +112,7 @@ void PeerLink::read_connected(Instant now) {
         connected_.reset();
         connecting_.reset();
         next_connect_ = now + reconnect_pause;
-        if (probed_) next_probe_ = ended_at_ = now;
+        crash_detector_.disconnected(now);
     }
 }
 
@@ -135,8 +122,7 @@ void PeerLink::handshake_failed(Instant now, zmq::Event::Failure failure) {
     if (!is_refused_) ++server_keys_tried_;
     const bool has_keys = !own_server_key_.empty();
     if (!has_keys && failure != Failure::mechanism) return;
-    if (!probed_ || is_refused_ || ++handshakes_failed_ < handshakes_failed_to_warn || !gate_.pass(now))
-        return;
+    if (!logs_ || is_refused_ || ++handshakes_failed_ < handshakes_failed_to_warn || !gate_.pass(now)) return;
     log_warn("node " + peer_.name + " at " + url_ +
              (has_keys ? " ends each handshake: it has no keys, those of another cluster, or does not know "
                          "this node's yet"
@@ -148,34 +134,11 @@ void PeerLink::retry(Instant now) {
     if (!connected_) {
         tries_other_type_ = !tries_other_type_;
         next_connect_ = tries_other_type_ ? now : now + failure_pause;
-    } else if (probed_ && ++dealers_refused_ >= dealers_refused_to_warn && gate_.pass(now)) {
+    } else if (logs_ && ++dealers_refused_ >= dealers_refused_to_warn && gate_.pass(now)) {
         // The greeting of an older release, which would name it, cannot reach this node's ROUTER.
         log_warn(peer_.name +
                  " runs kvbus with a PULL socket, below the cluster's level. Unless it is still catching up, "
                  "its release cannot follow; install a newer release there");
-    }
-}
-
-void PeerLink::probe(Instant now, Handler& handler) {
-    using Outcome = ConnectProbe::Outcome;
-    const bool due = now >= next_probe_;
-    Outcome outcome = Outcome::pending;
-    if (probe_.pending()) {
-        outcome = probe_.check();
-        if (outcome == Outcome::pending && due) {
-            probe_.cancel();
-            outcome = Outcome::failed;
-        }
-    } else if (due && probed_) {
-        next_probe_ = now + options_.timeouts.connect;
-        outcome = probe_.start(*probed_);
-    }
-
-    if (outcome == Outcome::refused) {
-        next_probe_ = never;
-        handler.peer_lost(now, peer_.id);
-    } else if (outcome != Outcome::pending) {
-        next_probe_ = now + probe_interval(now - ended_at_);
     }
 }
 

@@ -1,4 +1,4 @@
-// The connection over which this node sends one lane's frames to one peer. Loop thread.
+// A Link that libzmq's I/O thread carries. Loop thread.
 //
 // The peer listens with a ROUTER or with a PULL socket (peer_port.h). The link tries the type that matches
 // this node's own port, and the other one after a failed handshake. At the change-over, PUSH carries the
@@ -9,10 +9,6 @@
 //
 // Each connection has a new socket, since libzmq gives up for good after a protocol error, and a random
 // routing id, so that it shares none with a connection that the peer still believes alive.
-//
-// The control lane notices within milliseconds that the peer's process died: the connection ended, and the
-// port refuses a new one. Either alone says little, since connections break, and a dying process may still
-// accept a connection or two. Safety does not rest on it.
 #pragma once
 
 #include <chrono>
@@ -23,11 +19,12 @@
 #include <kvbus/types.h>
 
 #include "base/log.h"
+#include "base/polling/poll_set.h"
 #include "base/time.h"
-#include "bus/connect_probe.h"
 #include "bus/handler.h"
+#include "bus/links/crash_detector.h"
+#include "bus/links/link.h"
 #include "bus/peer_sockets.h"
-#include "bus/poll_set.h"
 #include "bus/url.h"
 #include "node/ports.h"
 #include "wire/local/socket_directory.h"
@@ -35,7 +32,7 @@
 
 namespace kvbus::bus {
 
-class PeerLink {
+class PeerLink final : public Link {
   public:
     struct Tunnel {
         wire::SocketDirectory sockets;
@@ -46,16 +43,15 @@ class PeerLink {
     PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane lane, const TcpUrl& address,
              const zmq::Curve& curve, std::optional<Tunnel> tunnel, const LinkTimeouts& timeouts);
 
-    [[nodiscard]] bool send(std::string frame, node::Lane lane,
-                            std::uint64_t unsent_bytes_max);  // false: dropped
+    [[nodiscard]] bool send(std::string frame, node::Lane lane, std::uint64_t unsent_bytes_max) override;
 
-    void poll_for(PollSet& polled) const;
-    [[nodiscard]] Instant deadline() const;
-    void turn(Instant now, const PollSet& polled, PeerSockets own, Handler& handler);
+    void poll_for(PollSet& polled) const override;
+    [[nodiscard]] Instant deadline() const override;
+    void turn(Instant now, const PollSet& polled, PeerSockets own, Handler& handler) override;
 
-    [[nodiscard]] bool is_connected() const { return connected_.has_value(); }
-    [[nodiscard]] bool is_refused() const { return is_refused_; }  // the peer does not know this node's key
-    [[nodiscard]] bool is_connected_by_push() const {
+    [[nodiscard]] bool is_connected() const override { return connected_.has_value(); }
+    [[nodiscard]] bool is_refused() const override { return is_refused_; }
+    [[nodiscard]] bool is_connected_by_push() const override {
         return connected_ && connected_type_ == zmq::Type::push;
     }
 
@@ -65,7 +61,6 @@ class PeerLink {
     void read_connecting(Instant now);
     void read_connected(Instant now);
     void retry(Instant now);
-    void probe(Instant now, Handler& handler);
 
     zmq::Context context_;
     zmq::Options options_;  // of connecting_
@@ -90,10 +85,8 @@ class PeerLink {
     Instant next_connect_ = at_once;
     Instant replaced_until_ = never;
 
-    std::optional<SocketAddress> probed_;  // none on the bulk lane
-    ConnectProbe probe_;
-    Instant ended_at_;
-    Instant next_probe_ = never;  // while one is pending: when it counts as failed
+    bool logs_;  // One lane logs for both.
+    CrashDetector crash_detector_;
 };
 
 }  // namespace kvbus::bus

@@ -5,6 +5,8 @@
 
 #include <fmt/format.h>
 
+#include "bus/bridge/bridged_link.h"
+
 namespace kvbus::bus {
 
 constexpr Duration look_up_interval = std::chrono::seconds{1};
@@ -20,14 +22,28 @@ PeerMesh::PeerMesh(const zmq::Context& context, const BusOptions& options, LoopS
       timeouts_(options.timeouts),
       stats_(stats),
       sockets_(options.peer_sockets),
-      port_(context,
-            options.sockets ? options.sockets->url_of(wire::peer_socket) : text_of(options.listen_peer),
-            io_thread_, options.keys ? options.keys->server_secret_key : "", options.queue_bytes_max,
-            timeouts_, stats) {}
+      network_(options.network) {
+    if (network_ != nullptr) return;
+    port_.emplace(context,
+                  options.sockets ? options.sockets->url_of(wire::peer_socket) : text_of(options.listen_peer),
+                  io_thread_, options.keys ? options.keys->server_secret_key : "", options.queue_bytes_max,
+                  timeouts_, stats);
+}
+
+Result<void> PeerMesh::listen() {
+    return port_ ? port_->use(sockets_) : Result<void>{};
+}
+
+void PeerMesh::flush() {
+    for (const Peer& peer : peers_)
+        if (peer.control) peer.control->flush();
+    for (const Peer& peer : peers_)
+        if (peer.bulk) peer.bulk->flush();
+}
 
 void PeerMesh::send(NodeId to, std::string frame, node::Lane lane) {
     const auto peer = std::ranges::find(peers_, to, [](const Peer& each) { return each.node.id; });
-    PeerLink* link =
+    Link* link =
         peer == peers_.end() ? nullptr : (lane == node::Lane::bulk ? peer->bulk : peer->control).get();
     const bool sent = link != nullptr && link->send(std::move(frame), lane, unsent_bytes_max_);
     ++(sent ? stats_.peer_frames_out : stats_.peer_frames_dropped);
@@ -46,7 +62,7 @@ void PeerMesh::resolve_again(NodeId node) {
 }
 
 void PeerMesh::update(Instant now) {
-    if (const auto used = port_.use(sockets_); !used && port_gate_.pass(now)) log_warn(used.error().message);
+    if (const auto used = listen(); !used && port_gate_.pass(now)) log_warn(used.error().message);
     if (wanted_) choose(*std::exchange(wanted_, std::nullopt));
     take_addresses(now);
     for (Peer& peer : peers_) {
@@ -57,7 +73,7 @@ void PeerMesh::update(Instant now) {
 }
 
 void PeerMesh::poll_for(PollSet& polled) const {
-    port_.poll_for(polled);
+    if (port_) port_->poll_for(polled);
     polled.add(resolver_.fd());
     for (const Peer& peer : peers_) {
         if (!peer.control) continue;
@@ -67,7 +83,7 @@ void PeerMesh::poll_for(PollSet& polled) const {
 }
 
 Instant PeerMesh::deadline() {
-    Instant first = port_.deadline();
+    Instant first = port_ ? port_->deadline() : never;
     for (const Peer& peer : peers_) {
         if (peer.lacks_address()) first = std::min(first, peer.next_look_up);
         if (peer.control) first = std::min({first, peer.control->deadline(), peer.bulk->deadline()});
@@ -76,8 +92,8 @@ Instant PeerMesh::deadline() {
 }
 
 void PeerMesh::turn(Instant now, const PollSet& polled, Handler& handler) {
-    port_.turn(now, polled, handler);
-    bool may_have_older_peer = port_.has_refused_handshake();
+    if (port_) port_->turn(now, polled, handler);
+    bool may_have_older_peer = port_ && port_->has_refused_handshake();
     stats_.peers_connected = stats_.peers_refusing = 0;
     for (const Peer& peer : peers_) {
         if (!peer.control) continue;
@@ -135,10 +151,15 @@ void PeerMesh::open_links(Peer& peer, const TcpUrl& address) {
     peer.address = address;
     std::optional<PeerLink::Tunnel> tunnel;
     if (socket_directory_) tunnel = PeerLink::Tunnel{*socket_directory_, {wire::peer_socket, peer.url}};
-    peer.control = std::make_unique<PeerLink>(context_, io_thread_, peer.node, node::Lane::control, address,
-                                              curve_, tunnel, timeouts_);
-    peer.bulk = std::make_unique<PeerLink>(context_, io_thread_, peer.node, node::Lane::bulk, address, curve_,
-                                           tunnel, timeouts_);
+    const auto open = [&](node::Lane lane) -> std::unique_ptr<Link> {
+        if (network_ != nullptr)
+            return std::make_unique<BridgedLink>(
+                context_, *network_, BridgedLink::Target{peer.node.id, peer.url, address}, lane, timeouts_);
+        return std::make_unique<PeerLink>(context_, io_thread_, peer.node, lane, address, curve_, tunnel,
+                                          timeouts_);
+    };
+    peer.control = open(node::Lane::control);
+    peer.bulk = open(node::Lane::bulk);
 }
 
 }  // namespace kvbus::bus

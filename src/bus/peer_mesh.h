@@ -30,8 +30,8 @@ namespace kvbus::bus {
 class PeerMesh final : public node::Transport {
   public:
     PeerMesh(const zmq::Context& context, const BusOptions& options,
-             LoopStats& stats);                                          // counts into `stats`
-    [[nodiscard]] Result<void> listen() { return port_.use(sockets_); }  // errors: in_use, io
+             LoopStats& stats);           // counts into `stats`
+    [[nodiscard]] Result<void> listen();  // errors: in_use, io
 
     // Both take effect at the next update().
     void connect(std::span<const Member> nodes) override { wanted_.emplace(nodes.begin(), nodes.end()); }
@@ -41,6 +41,8 @@ class PeerMesh final : public node::Transport {
     void send(NodeId to, std::string frame, node::Lane lane) override;
 
     [[nodiscard]] std::uint64_t send_failures(NodeId peer) const;
+
+    void flush();
 
     // In this order, once per turn.
     void update(Instant now);
@@ -58,8 +60,8 @@ class PeerMesh final : public node::Transport {
         std::uint64_t send_failures = 0;
         Instant next_look_up;
         LogGate gate{std::chrono::minutes{1}};
-        TcpUrl address;                           // of the links
-        std::unique_ptr<PeerLink> control, bulk;  // both, once there is an address
+        TcpUrl address;                       // of the links
+        std::unique_ptr<Link> control, bulk;  // both, once there is an address
 
         // A name may stand for another address by now, as long as the known one does not answer.
         [[nodiscard]] bool lacks_address() const {
@@ -79,7 +81,8 @@ class PeerMesh final : public node::Transport {
     LinkTimeouts timeouts_;
     LoopStats& stats_;
     PeerSockets sockets_;
-    PeerPort port_;
+    Network* network_;
+    std::optional<PeerPort> port_;  // With a network, the loop has a BridgedPort instead.
     LogGate port_gate_{std::chrono::minutes{1}};
     std::optional<std::vector<Member>> wanted_;
     std::vector<Peer> peers_;

@@ -11,8 +11,8 @@
 #include <string>
 #include <string_view>
 
+#include "base/polling/poll_set.h"
 #include "bus/handler.h"
-#include "bus/poll_set.h"
 #include "zmq/socket.h"
 
 namespace kvbus::bus {

@@ -10,7 +10,8 @@ namespace kvbus {
 namespace {
 
 // The key file may fill in `endpoints`.
-Result<std::unique_ptr<client::Loop>> start_loop(ClientOptions options, std::vector<std::string>& endpoints) {
+Result<std::unique_ptr<client::Loop>> start_loop(ClientOptions options, std::vector<std::string>& endpoints,
+                                                 const client::Hosting& hosting) {
     const Result<wire::KeyFile> keys =
         options.keys.empty() ? wire::KeyFile{} : client::read_key_file(options.keys);
     if (!keys) return keys.error();
@@ -26,11 +27,12 @@ Result<std::unique_ptr<client::Loop>> start_loop(ClientOptions options, std::vec
     session.token = options.token;
     for (const std::string& key : {keys->server_key, keys->next_server_key})
         if (!key.empty()) session.cluster_keys.push_back(key);
-    session.seed = random_seed();
+    session.seed = hosting.seed.value_or(random_seed());
+    session.client = ClientId{hosting.seed.value_or(0)};
     while (!session.client)
         session.client = ClientId{random_seed()};
     return client::Loop::start(std::move(session), options.timeout,
-                               {options.keys, keys->public_key, keys->secret_key});
+                               {options.keys, keys->public_key, keys->secret_key}, hosting);
 }
 
 Result<client::Loop*> kept_in(std::unique_ptr<client::Loop>& owner,
@@ -42,9 +44,9 @@ Result<client::Loop*> kept_in(std::unique_ptr<client::Loop>& owner,
 
 }  // namespace
 
-Client::Impl::Impl(const ClientOptions& options)
+Client::Impl::Impl(const ClientOptions& options, const client::Hosting& hosting)
     : endpoints_(options.endpoints),
-      loop_(kept_in(own_loop_, start_loop(options, endpoints_))),
+      loop_(kept_in(own_loop_, start_loop(options, endpoints_, hosting))),
       gate_(std::make_shared<client::LoopGate>(loop(), options.watches_max)) {}
 
 // A node skips a bearer that it cannot read, and the call would be made as the user before it in the frame.
@@ -55,6 +57,10 @@ Client::Impl::Impl(const Impl& shared, client::Identity identity)
         loop_ = Error{Code::unauthenticated, "the token is not one that log_in() gave; log in again"};
     gate_ = loop_.ok() ? shared.gate_->acting_as(std::move(identity))
                        : std::make_shared<client::LoopGate>(nullptr);
+}
+
+std::unique_ptr<Client> Client::Impl::hosted(const ClientOptions& options, const client::Hosting& hosting) {
+    return std::unique_ptr<Client>(new Client(std::in_place, std::make_unique<Impl>(options, hosting)));
 }
 
 std::unique_ptr<Client> Client::Impl::acting_as(Client& shared, client::Identity identity) {

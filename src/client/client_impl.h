@@ -19,10 +19,12 @@ namespace kvbus {
 
 class Client::Impl {
   public:
-    explicit Impl(const ClientOptions& options);
+    explicit Impl(const ClientOptions& options, const client::Hosting& hosting = {});
     Impl(const Impl& shared, client::Identity identity);
     ~Impl();
     [[nodiscard]] static Impl& of(Client& client) { return *client.impl_; }
+    [[nodiscard]] static std::unique_ptr<Client> hosted(const ClientOptions& options,
+                                                        const client::Hosting& hosting);
     // For a gateway: as Client(shared, token), with what the gateway knows of its own client.
     [[nodiscard]] static std::unique_ptr<Client> acting_as(Client& shared, client::Identity identity);
     // Waits until a watch without a revision has one, so that it misses no later write.

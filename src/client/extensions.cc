@@ -27,8 +27,12 @@ void read_locally(Client& client) {
     if (Loop* loop = Client::Impl::of(client).loop()) loop->read_locally();
 }
 
-void send_together(Client& client, const std::function<void()>& submit) {
-    Client::Impl::of(client).loop()->corked(submit);
+std::unique_ptr<Client> make_hosted(const ClientOptions& options, const Hosting& hosting) {
+    return Client::Impl::hosted(options, hosting);
+}
+
+Driven* loop_of(Client& client) {
+    return Client::Impl::of(client).loop();
 }
 
 Result<wire::NodeStatus> full_status(Client& client, const std::string& endpoint) {

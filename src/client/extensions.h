@@ -12,6 +12,7 @@
 
 #include "base/time.h"
 #include "client/identity.h"
+#include "client/links/hosting.h"
 #include "client/locks/claim.h"
 #include "client/password_proof.h"
 #include "client/watch_place.h"
@@ -27,8 +28,10 @@ void fall_back_on_members(Client& client);
 // The first endpoint is the node on this machine, and serves reads and watches while it is up to date. The
 // caller asks that node for its status regularly, which shows when it is up to date again.
 void read_locally(Client& client);
-// The calls that `submit` makes leave in one frame. One thread at a time.
-void send_together(Client& client, const std::function<void()>& submit);
+
+[[nodiscard]] std::unique_ptr<Client> make_hosted(const ClientOptions& options, const Hosting& hosting);
+// What an event loop has to drive for a client without its own thread. Null if the options were invalid.
+[[nodiscard]] Driven* loop_of(Client& client);
 
 // Client::status(), with the figures that the public struct lacks.
 [[nodiscard]] Result<wire::NodeStatus> full_status(Client& client, const std::string& endpoint);

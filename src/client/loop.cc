@@ -7,15 +7,14 @@
 #include <system_error>
 #include <utility>
 
-#include <poll.h>
 #include <pthread.h>
 
 #include <kvbus/future.h>
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "client/links/links.h"
 #include "client/send_interval.h"
-#include "wire/tcp_url.h"
 
 namespace {
 thread_local bool runs_a_loop = false;
@@ -28,43 +27,28 @@ bool kvbus::is_client_thread() {
 namespace kvbus::client {
 namespace {
 
-constexpr int frames_per_turn_max = 256;  // of one connection: the others and sending get their turn too
-// Of those frames. Decoded replies wait for their callbacks, and should stay in the processor's cache:
-// otherwise a client gets slower just when it has fallen behind.
-constexpr std::size_t bytes_per_turn_max = 128 << 10;
-constexpr std::size_t fixed_fds = 3;
-constexpr std::size_t fds_per_link = 2;
-
-// libzmq connects again by itself, but not to what has once spoken something else.
-constexpr Duration renewal_interval = std::chrono::seconds{5};
-constexpr Duration knock_interval = std::chrono::seconds{1};  // after a refusal: the key may have been added
-constexpr Duration other_key_pause = std::chrono::milliseconds{50};
-constexpr Duration look_up_interval = std::chrono::seconds{1};
-
 // poll() does not count the time that the machine sleeps, in which a lease may end. Who keeps one alive looks
 // at the clock this often.
 constexpr Duration glance_interval = std::chrono::seconds{1};
 
-int poll_timeout(Instant now, Instant deadline) {
-    if (deadline == never) return -1;
-    if (deadline <= now) return 0;
-    const std::int64_t milliseconds = to_milliseconds(deadline - now) + 1;  // rounded up: never early
-    return static_cast<int>(std::min<std::int64_t>(milliseconds, 60'000));
-}
-
-// A client of distant nodes has a longer timeout, of ten round trips or more. Handshakes take up to seven.
-LinkTimeouts link_timeouts_for(Duration timeout) {
-    constexpr Duration handshake_max = std::chrono::seconds{12};
-    const Duration handshake = std::clamp(timeout * 3 / 5, LinkTimeouts{}.handshake, handshake_max);
-    return {.connect = handshake / 2, .handshake = handshake};
+// Deadlines within one millisecond share a wake-up.
+Duration wait_time(Instant now, Instant deadline) {
+    if (deadline <= now) return {};
+    return std::chrono::ceil<std::chrono::milliseconds>(
+        std::min<Duration>(deadline - now, std::chrono::minutes{1}));
 }
 
 }  // namespace
 
-Result<std::unique_ptr<Loop>> Loop::start(SessionOptions options, Duration timeout, OwnKey key) {
-    Result<zmq::Context> context = zmq::make_context();
-    if (!context.ok()) return context.error();
-    std::unique_ptr<Loop> loop(new Loop(std::move(options), timeout, std::move(*context), std::move(key)));
+Result<std::unique_ptr<Loop>> Loop::start(SessionOptions options, Duration timeout, OwnKey key,
+                                          const Hosting& hosting) {
+    std::unique_ptr<Loop> loop(new Loop(std::move(options), timeout, !key.secret_key.empty()));
+    auto links = hosting.dial ? make_pipe_links(loop->session_, hosting.dial)
+                              : make_zmq_links(loop->session_, timeout, std::move(key));
+    if (!links.ok()) return links.error();
+    loop->links_ = std::move(*links);
+    if (!hosting.has_own_thread) return loop;
+    loop->has_own_thread_ = true;
     try {
         loop->thread_ = std::thread([&loop = *loop] { loop.run(); });
     } catch (const std::system_error& error) {
@@ -73,26 +57,33 @@ Result<std::unique_ptr<Loop>> Loop::start(SessionOptions options, Duration timeo
     return loop;
 }
 
-Loop::Loop(SessionOptions options, Duration timeout, zmq::Context context, OwnKey key)
+Loop::Loop(SessionOptions options, Duration timeout, bool is_encrypted)
     : timeout_(timeout),
       waiting_max_(options.calls_max),
       mailbox_(SIZE_MAX),  // bounded by waiting_max_, and by what sends in the background
-      context_(std::move(context)),
-      key_(std::move(key)),
+      is_encrypted_(is_encrypted),
       session_(std::move(options)) {}
 
 Loop::~Loop() {
-    KV_CHECK(!on_loop_thread(), "a client must not be destroyed in one of its callbacks");
+    KV_CHECK(!has_own_thread_ || !on_loop_thread(), "a client must not be destroyed in one of its callbacks");
     stopping_ = true;
     stop_.wake();
     if (thread_.joinable()) thread_.join();
-    links_.clear();  // sockets before their context
+    if (!has_own_thread_ && links_) close();
 }
 
 Result<void> Loop::enqueue(const Operation& operation, Callback& done, const Route& route) {
     const Duration timeout = route.timeout.value_or(timeout_);
     if (on_loop_thread() && !route.identity) {
         session_.submit(now_, callbacks_.add(std::move(done)), operation, now_ + timeout, route.url);
+        return {};
+    }
+    if (on_loop_thread()) {
+        if (Result<void> valid = spare_.store(operation); !valid.ok()) return valid;
+        spare_.identity = route.identity;
+        spare_.stop = route.stop;
+        session_.submit_stored(now_, callbacks_.add(std::move(done)), spare_, now_ + timeout, route.url);
+        spare_.clear();
         return {};
     }
     StoredOperation stored;
@@ -124,50 +115,48 @@ void Loop::run() {
     sigfillset(&all);
     pthread_sigmask(SIG_BLOCK, &all, nullptr);  // signals are the program's business, on its own threads
 
-    now_ = monotonic_now();
-    while (!stopping_) {
-        keep_connections();
-        wait();
-        if (cancelled_watches_ > 0) session_.note_cancelled_watches(cancelled_watches_.exchange(0));
-        session_.tick(now_);
-        timers_.run(now_);
-        deliver_completions();
-        send();
+    for (PollSet polled; !stopping_; polled.clear()) {
+        polled.add(stop_.fd());
+        poll_for(polled);
+        polled.wait(wait_time(monotonic_now(), deadline()));
+        receive(monotonic_now(), polled);
+        send(now_);
     }
+    close();
+}
+
+void Loop::close() {
+    driver_ = std::this_thread::get_id();
     take_submissions();
-    send();  // a lock that was given up just now does not stay held until its lease ends
+    send(now_);  // a lock that was given up just now does not stay held until its lease ends
     session_.close();
     deliver_completions();
     session_.close();  // what callbacks started meanwhile
     deliver_completions();
 }
 
-// Waits until something comes in or is due, and takes it in.
-void Loop::wait() {
-    fds_.assign({{stop_.fd(), POLLIN, 0}, {mailbox_.fd(), POLLIN, 0}, {resolver_.fd(), POLLIN, 0}});
-    bool pending = false;
-    for (Link& link : links_) {
-        fds_.push_back({link.connection ? link.connection->socket().fd() : -1, POLLIN, 0});
-        fds_.push_back({link.connection ? link.connection->socket().events_fd() : -1, POLLIN, 0});
-        pending |= link.frames_pending || link.events_pending;
-    }
-    const Instant now = monotonic_now();
-    Instant deadline = std::min({session_.deadline(), timers_.deadline(), next_try()});
-    if (timers_.deadline() != never) deadline = std::min(deadline, now + glance_interval);
-    (void)poll(fds_.data(), fds_.size(), pending ? 0 : poll_timeout(now, deadline));
-    now_ = monotonic_now();
+void Loop::poll_for(PollSet& polled) {
+    if (falls_back_) session_.fall_back_on_members();
+    if (reads_locally_) session_.read_locally();
+    polled.add(mailbox_.fd());
+    links_->poll_for(polled);
+}
 
-    if (fds_[1].revents != 0) take_submissions();
-    for (std::size_t i = 0; i < links_.size(); ++i) {
-        Link& link = links_[i];
-        if (!link.connection) continue;
-        const EndpointId endpoint{i + 1};
-        const bool news = link.events_pending || fds_[fixed_fds + i * fds_per_link + 1].revents != 0;
-        // Frames first: what came before the connection was lost is still an answer.
-        if (news || link.frames_pending || fds_[fixed_fds + i * fds_per_link].revents != 0)
-            receive(endpoint, link, news ? SIZE_MAX : bytes_per_turn_max);
-        if (news) take_events(endpoint, link);
-    }
+Instant Loop::deadline() const {
+    const Instant next_timer =
+        timers_.deadline() == never ? never : std::min(timers_.deadline(), now_ + glance_interval);
+    return std::min({session_.deadline(), links_->deadline(), next_timer});
+}
+
+void Loop::receive(Instant now, const PollSet& polled) {
+    driver_.store(std::this_thread::get_id(), std::memory_order_relaxed);
+    now_ = now;
+    if (polled.is_ready(mailbox_.fd())) take_submissions();
+    links_->receive(now, polled);
+    if (cancelled_watches_ > 0) session_.note_cancelled_watches(cancelled_watches_.exchange(0));
+    session_.tick(now);
+    timers_.run(now);
+    deliver_completions();
 }
 
 void Loop::take_submissions() {
@@ -181,51 +170,6 @@ void Loop::take_submissions() {
     submissions_.clear();
 }
 
-void Loop::receive(EndpointId endpoint, Link& link, std::size_t bytes_max) {
-    std::size_t bytes = 0;
-    for (int count = 0; count < frames_per_turn_max && bytes < bytes_max; ++count) {
-        const auto frame = link.connection->socket().receive();
-        if (!frame) {
-            link.frames_pending = false;
-            return;
-        }
-        bytes += frame->bytes.size();
-        session_.received(now_, endpoint, frame->bytes);
-    }
-    link.frames_pending = true;
-}
-
-void Loop::take_events(EndpointId endpoint, Link& link) {
-    link.events_pending = false;
-    while (const std::optional<LinkEvent> event = link.connection->next_event()) {
-        if (event->up) {
-            link.keys_failed = 0;
-            session_.connected(now_, endpoint);
-        } else if (event->is_refused) {
-            link.next_try = now_ + knock_interval;
-            session_.refused_by(endpoint, event->reason);
-        } else if (event->is_handshake_failed) {
-            handshake_failed(endpoint, link, event->reason);
-        } else {
-            if (session_.endpoints().is_connected(endpoint)) link.next_try = now_ + renewal_interval;
-            session_.disconnected(endpoint, event->reason);
-        }
-    }
-}
-
-// During a rotation the node may have any of the cluster's keys. Calls fail only when all were tried.
-void Loop::handshake_failed(EndpointId endpoint, Link& link, std::string_view reason) {
-    if (link.cluster_key == cluster_key_for(link)) {
-        ++link.handshakes_failed;
-        ++link.keys_failed;
-    }
-    if (link.cluster_key != cluster_key_for(link))
-        link.next_try = std::min(link.next_try, now_ + other_key_pause);
-    if (link.keys_failed < session_.cluster_keys().size()) return;
-    link.keys_failed = 0;
-    session_.disconnected(endpoint, reason);
-}
-
 // Once per turn: a callback that starts a call which fails at once must not keep the loop from its other
 // work.
 void Loop::deliver_completions() {
@@ -237,114 +181,13 @@ void Loop::deliver_completions() {
     }
     revision_ = highest;
     const std::size_t per_send =
-        callbacks_per_send(session_.calls_under_way() + completions_.size(), !key_.secret_key.empty());
+        callbacks_per_send(session_.calls_under_way() + completions_.size(), is_encrypted_);
     std::size_t delivered = 0;
     for (Completion& completion : completions_) {
         deliver(callbacks_.take(completion.token), std::move(completion.reply));
-        if (++delivered % per_send == 0 && !stopping_) send();
+        if (++delivered % per_send == 0 && !stopping_) send(now_);
     }
     completions_.clear();
-}
-
-void Loop::keep_connections() {
-    if (falls_back_) session_.fall_back_on_members();
-    if (reads_locally_) session_.read_locally();
-    links_.resize(std::max(links_.size(), session_.endpoints().count()));
-    take_addresses();
-    for (std::size_t i = 0; i < links_.size(); ++i) {
-        const EndpointId endpoint{i + 1};
-        Link& link = links_[i];
-        if (!session_.endpoints().wanted(endpoint)) {
-            link.close();
-            continue;
-        }
-        if (may_have_moved(i) && link.next_look_up <= now_) look_up(i);
-        if (!is_down(i) || link.next_try > now_) continue;
-        link.next_try = now_ + std::max(renewal_interval, link_timeouts_for(timeout_).handshake);
-        if (!link.address.empty()) open(i);
-    }
-}
-
-bool Loop::may_have_moved(std::size_t link) const {
-    return is_down(link) || session_.endpoints().has_other_node(EndpointId{link + 1});
-}
-
-bool Loop::is_down(std::size_t link) const {
-    const EndpointId endpoint{link + 1};
-    return session_.endpoints().wanted(endpoint) && !session_.endpoints().is_connected(endpoint);
-}
-
-Instant Loop::next_try() const {
-    Instant first = never;
-    for (std::size_t i = 0; i < links_.size(); ++i) {
-        if (is_down(i)) first = std::min(first, links_[i].next_try);
-        if (may_have_moved(i)) first = std::min(first, links_[i].next_look_up);
-    }
-    return first;
-}
-
-// libzmq is given addresses only: it would look a name up on the thread that all connections share.
-void Loop::look_up(std::size_t link) {
-    const std::string& text = session_.endpoints().url(EndpointId{link + 1});
-    const auto url = wire::tcp_url_of(text);
-    if (url && !is_address(url->host)) {
-        links_[link].next_look_up = now_ + (is_down(link) ? look_up_interval : renewal_interval);
-        resolver_.look_up(url->host, url->port, now_);
-    } else {
-        links_[link].next_look_up = never;
-        links_[link].address = text;
-    }
-}
-
-void Loop::take_addresses() {
-    for (const LookUp& found : resolver_.take()) {
-        for (std::size_t i = 0; i < links_.size(); ++i) {
-            const EndpointId endpoint{i + 1};
-            const auto url = wire::tcp_url_of(session_.endpoints().url(endpoint));
-            if (!url || url->host != found.host || url->port != found.port || !may_have_moved(i)) continue;
-            if (found.address.empty()) {
-                if (is_down(i)) session_.disconnected(endpoint, "host name not found: " + found.failure);
-                continue;
-            }
-            const std::string address = text_of(
-                wire::TcpUrl{found.address, found.port, found.address.find(':') != found.address.npos});
-            if (std::exchange(links_[i].address, address) == address) continue;
-            session_.moved(endpoint);
-            links_[i].next_try = now_;
-        }
-    }
-}
-
-std::string Loop::cluster_key_for(const Link& link) const {
-    const std::vector<std::string>& keys = session_.cluster_keys();
-    return keys.empty() ? "" : keys[link.handshakes_failed % keys.size()];
-}
-
-void Loop::open(std::size_t link) {
-    links_[link].cluster_key = cluster_key_for(links_[link]);
-    Result<Connection> connection = Connection::open(context_, links_[link].address, key_,
-                                                     links_[link].cluster_key, link_timeouts_for(timeout_));
-    if (connection.ok()) {
-        links_[link].connection.emplace(std::move(*connection));
-        links_[link].events_pending = true;
-    } else {
-        session_.disconnected(EndpointId{link + 1}, connection.error().message);
-    }
-}
-
-void Loop::send() {
-    for (std::size_t i = 0; i < links_.size(); ++i) {
-        Link& link = links_[i];
-        const EndpointId endpoint{i + 1};
-        if (!link.connection || !session_.has_frame(now_, endpoint)) continue;
-        zmq::Socket& socket = link.connection->socket();
-        while (socket.writable()) {
-            const std::string_view frame = session_.next_frame(now_, endpoint);
-            if (frame.empty()) break;
-            (void)socket.send_copy(frame);  // a failure shows as a lost connection
-        }
-        link.frames_pending |= socket.may_have_input();
-    }
 }
 
 }  // namespace kvbus::client

@@ -12,8 +12,8 @@ struct Unit {
     double nanoseconds;
 };
 constexpr Unit units[] = {{"ns", 1},  {"us", 1e3}, {"\u00b5s", 1e3}, {"ms", 1e6},
-                          {"s", 1e9}, {"m", 60e9}, {"h", 3600e9}};
-constexpr double nanoseconds_max = 1e18;  // 31 years
+                          {"s", 1e9}, {"m", 60e9}, {"h", 3600e9},    {"d", 86'400e9}};
+constexpr double nanoseconds_max = 4.3e18;  // 2^32 seconds
 
 }  // namespace
 

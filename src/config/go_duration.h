@@ -1,4 +1,5 @@
-// Durations in Go's syntax, as the users of etcd and etcdctl write them: 0, 500ms, 1m30s, 1.5h. Pure.
+// Durations in Go's syntax, as the users of etcd and etcdctl write them: 0, 500ms, 1m30s, 1.5h. The unit d,
+// of 24 hours, is an addition. Pure.
 #pragma once
 
 #include <optional>

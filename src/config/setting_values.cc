@@ -1,8 +1,10 @@
 #include "config/setting_values.h"
 
 #include <algorithm>
+#include <cmath>
 #include <cstdint>
 
+#include "config/go_duration.h"
 #include "wire/limits.h"
 
 namespace kvbus {
@@ -23,10 +25,14 @@ std::vector<std::string_view> list_items(std::string_view text) {
 Result<std::uint64_t> parse_bytes(const std::string& text) {
     const auto number = leading_number<std::uint64_t>(text);
     if (number && number->second.empty() && number->first < (std::uint64_t{1} << 62)) return number->first;
-    if (number && number->first < (std::uint64_t{1} << 32)) {
-        if (number->second == "KiB") return number->first << 10;
-        if (number->second == "MiB") return number->first << 20;
-        if (number->second == "GiB") return number->first << 30;
+    constexpr std::pair<std::string_view, double> units[] = {
+        {"", 1}, {"KiB", 0x1p10}, {"MiB", 0x1p20}, {"GiB", 0x1p30}};
+    const auto real = leading_number<double>(std::string_view(text).substr(text.starts_with('+') ? 1 : 0));
+    for (const auto& [unit, factor] : units) {
+        if (!real || real->second != unit) continue;
+        const double bytes = real->first * factor;
+        if (bytes >= 0 && bytes < 0x1p62 && (!unit.empty() || std::trunc(bytes) == bytes))
+            return static_cast<std::uint64_t>(std::ceil(bytes));
     }
     return Error{Code::invalid_argument, "'" + text + "' is not a size such as 64MiB or 1GiB"};
 }
@@ -39,15 +45,7 @@ Result<std::size_t> parse_request_bytes(const std::string& text) {
 }
 
 Result<Duration> parse_duration(const std::string& text) {
-    constexpr std::uint32_t hours_max = 10 * 366 * 24;  // any more, and nanoseconds would not fit
-    const auto number = leading_number<std::uint32_t>(text);
-    if (number) {
-        if (number->second == "ms") return Duration{std::chrono::milliseconds{number->first}};
-        if (number->second == "s") return Duration{std::chrono::seconds{number->first}};
-        if (number->second == "m") return Duration{std::chrono::minutes{number->first}};
-        if (number->second == "h" && number->first <= hours_max)
-            return Duration{std::chrono::hours{number->first}};
-    }
+    if (const std::optional<Duration> duration = parse_go_duration(text)) return *duration;
     return Error{Code::invalid_argument, "'" + text + "' is not a time such as 50ms, 5s, 2m or 24h"};
 }
 

@@ -1,4 +1,4 @@
-// Numbers, times and lists as the settings of kvd and kvetcd have them. Pure.
+// Numbers, times and lists as the settings of all programs have them. Pure.
 #pragma once
 
 #include <charconv>
@@ -27,13 +27,13 @@ std::optional<std::pair<Number, std::string_view>> leading_number(std::string_vi
 // The parts between commas, without the blanks and line ends around them.
 [[nodiscard]] std::vector<std::string_view> list_items(std::string_view text);
 
-// "64MiB", "1GiB", plain bytes.
+// "64MiB", "1.5GiB", or bytes, also as Helm prints them: 8.589934592e+09.
 [[nodiscard]] Result<std::uint64_t> parse_bytes(const std::string& text);
 
 // Of max-request-bytes, which kvetcd reads too. The error says what is expected.
 [[nodiscard]] Result<std::size_t> parse_request_bytes(const std::string& text);
 
-// "50ms", "5s", "2m", "24h".
+// In the syntax of go_duration.h.
 [[nodiscard]] Result<Duration> parse_duration(const std::string& text);
 
 }  // namespace kvbus

@@ -42,11 +42,12 @@ kvbus_library(etcd
           watch/encoded_events.cc watch/feeds.cc watch/relayed_watch.cc watch/watch_cursor.cc watch/watch_stream.cc
           replies/reply_budget.cc replies/large_reply.cc replies/sending.cc replies/spare_mappings.cc
           ranges/paged_calls.cc ranges/range_reader.cc ranges/range_stream.cc ranges/reply_filler.cc limits/request_shape.cc
+          limits/shared_limits.cc threads/api_loop.cc threads/startup.cc
   DEPENDS kvbus_etcd_http kvbus_etcd_messages kvbus_etcd_tls kvbus_bolt kvbus_client_extensions kvbus_config kvbus_process
           kvbus_listener kvbus_net
-  PRIVATE_DEPENDS CLI11::CLI11 fmt::fmt OpenSSL::SSL PkgConfig::CRYPT PkgConfig::SYSTEMD)
+  PRIVATE_DEPENDS fmt::fmt OpenSSL::SSL PkgConfig::CRYPT)
 set_target_properties(kvbus_etcd PROPERTIES UNITY_BUILD_BATCH_SIZE 15)
-set_source_files_properties(options.cc PROPERTIES COMPILE_OPTIONS "${quick_to_compile}")
+set_source_files_properties(command_line.cc PROPERTIES COMPILE_OPTIONS "${quick_to_compile}")
 
-add_executable(kvetcd main.cc)
-target_link_libraries(kvetcd PRIVATE kvbus_etcd)
+add_executable(kvetcd main.cc command_line.cc)
+target_link_libraries(kvetcd PRIVATE kvbus_etcd CLI11::CLI11 PkgConfig::SYSTEMD)

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/clock.h"
 #include "client/extensions.h"
 
 namespace kvbus::etcd {
@@ -13,8 +12,8 @@ constexpr Duration probe_interval = std::chrono::milliseconds{500};
 
 }  // namespace
 
-ClusterView::ClusterView(Client& client, Tasks& tasks, std::string own_endpoint)
-    : client_(client), tasks_(tasks), own_endpoint_(std::move(own_endpoint)) {}
+ClusterView::ClusterView(Client& client, Tasks& tasks, std::string own_endpoint, Clock now)
+    : client_(client), tasks_(tasks), own_endpoint_(std::move(own_endpoint)), now_(std::move(now)) {}
 
 void ClusterView::note(const Header& header) {
     if (header_.cluster && header.cluster != header_.cluster) return;
@@ -24,7 +23,7 @@ void ClusterView::note(const Header& header) {
     if (!own_status_) header_.node = header.node;
     if (!header.leader) return;
     header_.leader = header.leader;
-    leader_seen_ = monotonic_now();
+    leader_seen_ = now_();
 }
 
 void ClusterView::note(const wire::NodeStatus& status) {
@@ -40,6 +39,13 @@ void ClusterView::note(const wire::NodeStatus& status) {
     own_status_ = status;
     own_answered_ = any_answered_;
     header_.node = status.header.node;
+}
+
+void ClusterView::note(LeaderState state) {
+    is_cut_off_ = state == LeaderState::cut_off;
+    leader_lost_ = state == LeaderState::known ? never : std::min(leader_lost_, now_());
+    if (state == LeaderState::known) leader_seen_ = now_();
+    next_probes_ = at_once;
 }
 
 bool ClusterView::tick(Instant now) {
@@ -61,10 +67,10 @@ void ClusterView::probe_own_node() {
 
 void ClusterView::ask_status(const std::string& endpoint, std::function<void(bool has_answered)> done) {
     client::full_status_async(client_, endpoint,
-                              tasks_.on_loop([this, asked = monotonic_now(), done = std::move(done)](
+                              tasks_.on_loop([this, asked = now_(), done = std::move(done)](
                                                  const Result<wire::NodeStatus>& status) {
                                   if (status) {
-                                      round_trip_ = monotonic_now() - asked;
+                                      round_trip_ = now_() - asked;
                                       note(*status);
                                   }
                                   done(status.ok());
@@ -86,7 +92,7 @@ void ClusterView::probe_other_node() {
 }
 
 void ClusterView::note_answer() {
-    any_answered_ = monotonic_now();
+    any_answered_ = now_();
     if (!std::exchange(outage_, {}).empty()) log_info("kvetcd reaches its cluster again");
 }
 
@@ -101,7 +107,7 @@ void ClusterView::note_outage(const Error& error) {
     } else if (error.code == Code::unauthenticated) {
         fatal_error_ = Error{error.code, "no node accepts its gateway-key any more (" + error.message +
                                              "); it exits, and reads that file when it is started again"};
-    } else if (outage_gate_.pass(monotonic_now())) {
+    } else if (outage_gate_.pass(now_())) {
         log_warn("kvetcd reaches no node: " + error.message);
     }
 }
@@ -111,15 +117,15 @@ Duration ClusterView::answer_lasts() const {
 }
 
 const wire::NodeStatus* ClusterView::own_status() const {
-    return own_status_ && monotonic_now() - own_answered_ < answer_lasts() ? &*own_status_ : nullptr;
+    return own_status_ && now_() - own_answered_ < answer_lasts() ? &*own_status_ : nullptr;
 }
 
 bool ClusterView::hears_any_node() const {
-    return monotonic_now() - any_answered_ < answer_lasts();
+    return now_() - any_answered_ < answer_lasts();
 }
 
 bool ClusterView::has_leader() const {
-    return time_without_leader(monotonic_now()) < answer_lasts();
+    return !is_cut_off_ && time_without_leader(now_()) < answer_lasts();
 }
 
 }  // namespace kvbus::etcd

@@ -12,16 +12,20 @@
 #include "base/log.h"
 #include "base/time.h"
 #include "etcd/tasks.h"
+#include "etcd/threads/node_link.h"
 #include "wire/node_status.h"
 
 namespace kvbus::etcd {
 
+using Clock = std::function<Instant()>;
+
 class ClusterView {
   public:
-    ClusterView(Client& client, Tasks& tasks, std::string own_endpoint);
+    ClusterView(Client& client, Tasks& tasks, std::string own_endpoint, Clock now);
 
     void note(const Header& header);
     void note(const wire::NodeStatus& status);
+    void note(LeaderState state);
     bool tick(Instant now);  // true: it has asked its own node
 
     // The node is the one beside this kvetcd, which clients take it for; any other until that has answered.
@@ -36,6 +40,11 @@ class ClusterView {
     // Only a new start can help: the nodes are of another cluster now, or refuse this kvetcd's key.
     [[nodiscard]] const std::optional<Error>& fatal_error() const { return fatal_error_; }
     [[nodiscard]] Duration time_without_leader(Instant now) const { return now - leader_seen_; }
+    // Only a node in the same process reports these two.
+    [[nodiscard]] Duration time_in_election(Instant now) const {
+        return now - leader_lost_;
+    }  // negative: none
+    [[nodiscard]] bool is_cut_off() const { return is_cut_off_; }
     // The furthest that any node has reported.
     [[nodiscard]] machine::MigrationPhase migration() const { return migration_; }
     [[nodiscard]] bool has_data() const { return has_data_; }                 // by the same reports
@@ -52,6 +61,7 @@ class ClusterView {
     Client& client_;
     Tasks& tasks_;
     std::string own_endpoint_;
+    Clock now_;
     Header header_;
     std::optional<wire::NodeStatus> own_status_;
     Instant own_answered_{};
@@ -60,6 +70,8 @@ class ClusterView {
     machine::MigrationPhase migration_ = machine::MigrationPhase::none;
     bool has_data_ = false;
     Instant leader_seen_{};
+    Instant leader_lost_ = never;
+    bool is_cut_off_ = false;
     Instant next_probes_{};
     Duration round_trip_{};  // of the last status request that was answered
     bool asks_own_node_ = false;

@@ -1,12 +1,10 @@
 #include "etcd/gateway.h"
 
 #include <algorithm>
-#include <thread>
+#include <utility>
 
-#include "base/clock.h"
 #include "base/log.h"
 #include "client/extensions.h"
-#include "etcd/replies/heap.h"
 #include "etcd/rpc/call.h"
 #include "etcd/rpc/errors.h"
 
@@ -24,54 +22,17 @@ ClientOptions client_options(const Options& options, const std::string& key_file
     return {.endpoints = options.endpoints,
             .timeout = call_timeout(options),
             .in_flight_max = 16'384,
-            .stay_on_endpoints = options.sockets.has_value(),
-            .keys = key_file,
+            .stay_on_endpoints = options.reaches_one_node(),
+            .keys = options.is_in_process ? "" : key_file,
             .watches_max = 75'000};
 }
 
-std::optional<Client> root_client(const Options& options) {
+std::unique_ptr<Client> root_client(const Options& options, client::Hosting hosting) {
     ClientOptions root = client_options(options, options.root_key);
     root.endpoints = options.root_endpoints;
-    if (!options.sockets && options.root_key.empty()) return std::nullopt;
-    return std::optional<Client>(std::in_place, root);
-}
-
-Result<Header> greet(Client& client, const std::string& key_file) {
-    const Result<MemberList> members = client.members();
-    if (!members) return members.error();
-    if (key_file.empty()) return members->header;
-    // Without a leader what the node knows must do, or not even serializable reads could be served.
-    const auto auth = client::auth(client, wire::AuthRequest{.serializable = !members->header.leader});
-    if (!auth) return auth.error();
-    if (!is_of_root(*auth)) return auth->header;
-    return Error{
-        Code::invalid_argument,
-        "gateway-key " + key_file + ": " + auth->caller +
-            " may do everything, and so could each client that does not log in; make another with 'kvctl "
-            "user add kvetcd' and 'kvctl user grant-role kvetcd gateway'"};
-}
-
-// Before the ports open. The node that has just answered is the one that is known to be up.
-void note_migration(Gateway& gateway, const MemberList& list) {
-    const auto node = std::ranges::find(list.members, list.header.node, &Member::id);
-    const bool is_other = node != list.members.end() && !node->client_url.empty() && !gateway.options.sockets;
-    const auto status =
-        client::full_status(gateway.client, is_other ? node->client_url : gateway.cluster.own_endpoint());
-    if (status) gateway.cluster.note(*status);
-}
-
-void warn_of_missing_roles(Gateway& gateway) {
-    if (gateway.options.gateway_key.empty()) return;
-    const auto own = client::auth(gateway.client, {.serializable = true});
-    if (own && std::ranges::count(own->state.users.at(0).roles, gateway_role) == 0)
-        log_warn(
-            "gateway-key: certificates name no users, and streams end with their tokens, until you run: "
-            "kvctl user grant-role " +
-            own->caller + " gateway");
-    if (!gateway.root) return;
-    const auto root = client::auth(*gateway.root, {.serializable = true});
-    if (root && !is_of_root(*root))
-        log_warn("root-key has no effect: its user " + root->caller + " lacks the role root");
+    if (!options.is_kvbus_etcd && options.root_key.empty()) return nullptr;
+    if (hosting.seed) hosting.seed = ~*hosting.seed;
+    return client::make_hosted(root, hosting);
 }
 
 }  // namespace
@@ -83,31 +44,66 @@ bool is_of_root(const AuthResult& auth) {
            std::ranges::count(own->roles, root_role) > 0;
 }
 
-Gateway::Gateway(const Options& given)
-    : options(given),
-      client(client_options(options, options.gateway_key)),
-      root(root_client(options)),
-      cluster(client, tasks, options.endpoints.front()),
-      certificate_users(client, root, tasks, workers) {
-    if (options.sockets) return;  // there is only the local node
-    client::read_locally(client);
-    if (root) client::read_locally(*root);
+Gateway::Gateway(SharedState& state, const NodeLink& link, Clock clock, std::optional<std::uint64_t> seed)
+    : shared(state),
+      now(std::move(clock)),
+      owned_client(client::make_hosted(client_options(options, options.gateway_key),
+                                       {.has_own_thread = false, .dial = link.as_gateway, .seed = seed})),
+      root(root_client(options, {.has_own_thread = false, .dial = link.as_root, .seed = seed})) {
+    for (Client* each : {&client, root.get()}) {
+        if (each == nullptr || client::loop_of(*each) == nullptr) continue;
+        client_loops.push_back(client::loop_of(*each));
+        if (!options.reaches_one_node()) client::read_locally(*each);
+    }
 }
 
-Result<void> Gateway::await_cluster() {
-    LogGate gate(std::chrono::seconds{30});
-    for (;;) {
-        const Result<Header> header = greet(client, options.gateway_key);
-        if (header) {
-            cluster.note(*header);
-            if (const Result<MemberList> list = client.members()) note_migration(*this, *list);
-            warn_of_missing_roles(*this);
-            return {};
-        }
-        if (header.error().code == Code::invalid_argument) return header.error();
-        if (gate.pass(monotonic_now())) log_warn("kvetcd waits for the cluster: " + header.error().message);
-        std::this_thread::sleep_for(std::chrono::milliseconds{200});
-    }
+void Gateway::poll_for(PollSet& polled) {
+    tasks.poll_for(polled);
+    for (client::Driven* loop : client_loops)
+        loop->poll_for(polled);
+}
+
+Instant Gateway::deadline() const {
+    // Another thread may free what these wait for.
+    constexpr Duration shared_limit_pause = std::chrono::milliseconds{5};
+    const bool awaits_shared_limit = !unstarted_streams.empty() || json_calls.waiting() > 0;
+    Instant first = std::min({tasks.deadline(), gathering.deadline(), renewals.deadline(),
+                              awaits_shared_limit ? now() + shared_limit_pause : never});
+    for (const client::Driven* loop : client_loops)
+        first = std::min(first, loop->deadline());
+    return first;
+}
+
+void Gateway::receive(Instant time, const PollSet& polled) {
+    for (client::Driven* loop : client_loops)
+        loop->receive(time, polled);
+    tasks.run(polled);
+}
+
+// The calls of one turn share a frame.
+void Gateway::send(Instant time) {
+    divide_calls();
+    json_calls.admit_waiting([](Call& call) { call.admit_among_json_calls(); });
+    stream_requests.admit_waiting([](Call& call) { call.admit(); });
+    for (const RenewalBatch::Send& renew : renewals.take_due(time))
+        renew();
+    if (gathering.is_over(time, admission.waiting(), admission.under_way()))
+        admission.admit_waiting([](Call& call) { call.admit(); });
+    while (!unstarted_streams.empty() && unstarted_streams.front()())
+        unstarted_streams.pop_front();
+    for (client::Driven* loop : client_loops)
+        loop->send(time);
+}
+
+void Gateway::divide_calls() {
+    static_assert(2 * admitted_calls_max == all_groups_calls_max);
+    const std::size_t calls_per_group = (all_groups_calls_max - shared.waiting_calls.used()) / 2;
+    admission.limit_calls(calls_per_group);
+    admission.limit_bytes(shares.admitted / options.threads);
+    stream_requests.limit_calls(calls_per_group);
+    const std::size_t json_calls_max = options.streams_max.value_or(UINT32_MAX);
+    json_calls.limit_calls(json_calls_max -
+                           std::min(json_calls_max, shared.json_calls - json_calls.under_way()));
 }
 
 bool Gateway::is_migrating() const {
@@ -117,8 +113,8 @@ bool Gateway::is_migrating() const {
 
 bool Gateway::has_quota_for(std::size_t bytes) {
     if (options.quota_bytes == 0 || cluster.state_bytes() + bytes <= options.quota_bytes) return true;
-    refused_bytes = bytes;
-    if (quota_gate.pass(monotonic_now()))
+    shared.refused_bytes = bytes;
+    if (quota_gate.pass(now()))
         log_warn("kvetcd refuses a put of " + std::to_string(bytes) + " bytes: the state takes " +
                  std::to_string(cluster.state_bytes()) + " of " + std::to_string(options.quota_bytes) +
                  " (quota-backend-bytes); remove keys and compact, or raise it");
@@ -126,38 +122,28 @@ bool Gateway::has_quota_for(std::size_t bytes) {
 }
 
 std::vector<Alarm> Gateway::alarms_with(std::vector<Alarm> of_node) const {
-    if (refused_bytes > 0 && of_node.empty()) of_node.push_back({.type = "NOSPACE"});
+    if (shared.refused_bytes > 0 && of_node.empty()) of_node.push_back({.type = "NOSPACE"});
     return of_node;
 }
 
-void Gateway::tick(Instant now) {
-    stalls.note_running(now);
-    if (cluster.state_bytes() + refused_bytes <= options.quota_bytes) refused_bytes = 0;
+void Gateway::tick(Instant time) {
+    stalls.note_running(time);
+    shares = shared.shares();
+    if (cluster.state_bytes() + shared.refused_bytes <= options.quota_bytes) shared.refused_bytes = 0;
     // Only a reply tells a client that its local node is up to date again.
-    if (cluster.tick(now) && root && !options.sockets)
+    if (cluster.tick(time) && root && !options.reaches_one_node())
         client::read_serializable(*root, "health", {.count_only = true}, {.url = cluster.own_endpoint()},
                                   [](const Result<GetResult>&) {});
     certificate_users.tick();
     for (const auto& retry : std::exchange(retries, {}))
         retry();
     for (Call* call : timed_calls)
-        call->check_deadline(now);
-    reply_budget.release_idle_spares(now);
-    if (reply_budget.has_come_to_rest()) (void)workers.add(return_free_heap);
+        call->check_deadline(time);
     admission.forget_gone();
     json_calls.forget_gone();
     std::erase_if(lasting_calls, [](const std::weak_ptr<Call>& call) { return call.expired(); });
     for (const std::weak_ptr<Call>& lasting : lasting_calls)
-        if (const auto call = lasting.lock()) call->tick(now);
-}
-
-void Gateway::admit_waiting(Instant now) {
-    json_calls.admit_waiting([](Call& call) { call.admit_among_json_calls(); });
-    if (const std::vector<RenewalBatch::Send> due = renewals.take_due(now); !due.empty())
-        client::send_together(client, [&] { std::ranges::for_each(due, &RenewalBatch::Send::operator()); });
-    if (!gathering.is_over(now, admission.waiting(), admission.under_way()) || admission.waiting() == 0)
-        return;
-    client::send_together(client, [&] { admission.admit_waiting([](Call& call) { call.admit(); }); });
+        if (const auto call = lasting.lock()) call->tick(time);
 }
 
 void Gateway::end_lasting_calls() {

@@ -3,16 +3,17 @@
 #include <cstdio>
 #include <string>
 
-#include <sys/signalfd.h>
+#include <systemd/sd-daemon.h>
 #include <unistd.h>
 
 #include "base/log.h"
 #include "base/standard_files.h"
 #include "base/version.h"
 #include "base/write_within.h"
-#include "client/extensions.h"
+#include "etcd/command_line.h"
 #include "etcd/replies/heap.h"
 #include "etcd/server.h"
+#include "process/machine_memory.h"
 #include "process/open_files.h"
 #include "process/signals.h"
 
@@ -31,51 +32,42 @@ int fail(const Error& error, int status) {
     return status;
 }
 
-Result<TlsContext> read_files(const Options& options) {
-    for (const std::string& path : {options.gateway_key, options.root_key}) {
-        if (path.empty()) continue;
-        if (const auto file = client::check_key_file(path); !file) return file.error();
-    }
-    return options.has_tls() ? make_tls_context(options.tls) : TlsContext{};
+// A node on the same machine may take the other half.
+std::uint64_t buffer_memory(const Options& options) {
+    constexpr std::uint64_t assumed_machine_memory = 1 << 30;
+    return std::max<std::uint64_t>(machine_memory().value_or(assumed_machine_memory) / 2,
+                                   options.reply_memory_max);
 }
 
-void warn_if_open(Gateway& gateway) {
-    const Options& options = gateway.options;
-    const auto auth =
-        options.has_users() ? client::auth(gateway.client, {.serializable = true}) : AuthResult{};
-    const bool is_open = auth && !auth->state.is_enabled && !gateway.is_migrating();
-    for (const EtcdUrl& url : options.listen) {
-        if (wire::is_loopback(url.address)) continue;
-        if (!url.has_tls)
-            log_warn(text_of(url) +
-                     " is open to the network without TLS: keys, values and passwords can be read there");
-        if (is_open && (!url.has_tls || options.tls.trusted_ca_file.empty()))
-            log_warn("whoever reaches " + text_of(url) +
-                     " may do everything: authentication is off, and clients need no certificate");
-    }
-}
-
-// Threads begin with these signals blocked. While this one waits for the cluster, SIGTERM ends the process.
-int run(const Options& options, const TlsContext& tls, FileWatch tls_files) {
-    sigset_t handled;
-    sigemptyset(&handled);
-    for (const int signal : {SIGTERM, SIGINT, SIGHUP})
-        if (!is_ignored_sigterm(signal)) sigaddset(&handled, signal);
-    pthread_sigmask(SIG_BLOCK, &handled, nullptr);
+int run(const Options& options, Certificates certificates) {
+    using Phase = Server::Phase;
+    const Signals stop{SIGTERM, SIGINT}, reload{SIGHUP};
     bound_idle_heap();
     raise_open_files_limit();
     reserve_descriptor_table();
     write_log_aside();
-    Gateway gateway(options);
-    {
-        const ExitOnSignal while_waiting;
-        if (const Result<void> ready = gateway.await_cluster(); !ready)
-            return fail(ready.error(), exit_configuration);
-        warn_if_open(gateway);
+    const auto started = Server::start(options, std::move(certificates), {}, buffer_memory(options));
+    if (!started) return fail(started.error(), exit_error);
+    Server& server = **started;
+    // A kvbus-etcd member is ready when it also serves the calls that require a leader.
+    const Phase ready = options.is_kvbus_etcd ? Phase::ready : Phase::listening;
+    for (Phase phase = Phase::starting; phase != Phase::ended;) {
+        PollSet polled;
+        for (const int fd : {stop.fd(), reload.fd(), server.fd()})
+            polled.add(fd);
+        polled.wait(memory_check_interval);
+        server.set_memory(buffer_memory(options));
+        const Phase before = std::exchange(phase, server.take_phase());
+        if (before < ready && phase >= ready && phase != Phase::ended) sd_notify(0, "READY=1");
+        if (reload.take()) server.reload_certificates();
+        if (!stop.take()) continue;
+        if (phase == Phase::starting) _exit(exit_ok);  // without waiting for the call to a node
+        sd_notify(0, "STOPPING=1");
+        server.stop();
     }
-    const Result<void> served =
-        serve(gateway, tls, std::move(tls_files), signalfd(-1, &handled, SFD_NONBLOCK | SFD_CLOEXEC));
-    if (!served) return fail(served.error(), exit_error);
+    if (const Result<void> served = server.result(); !served)
+        return fail(served.error(),
+                    served.error().code == Code::invalid_argument ? exit_configuration : exit_error);
     finish_log();
     return exit_ok;
 }
@@ -97,15 +89,10 @@ int main(int argc, char** argv) {
     if (flags->contains("version")) return print("kvetcd " KVBUS_VERSION "\n");
     const Result<Options> options = options_from(*flags);
     if (!options) return fail(options.error(), exit_configuration);
-    FileWatch tls_files(options->tls.files());
-    const Result<TlsContext> tls = read_files(*options);
-    if (!tls) return fail(tls.error(), exit_configuration);
-    if (const Result<void> valid = *tls ? check_dates(*tls, options->tls) : Result<void>{}; !valid) {
-        if (flags->contains("check-config")) return fail(valid.error(), exit_configuration);
-        log_warn(valid.error().message);
-    }
+    Result<Certificates> certificates = read_certificates(*options, flags->contains("check-config"));
+    if (!certificates) return fail(certificates.error(), exit_configuration);
     if (flags->contains("check-config")) return print("kvetcd: the configuration is good\n");
     set_log_level(options->log_level);
     set_log_format(options->log_format);
-    return run(*options, *tls, std::move(tls_files));
+    return run(*options, std::move(*certificates));
 }

@@ -1,31 +1,21 @@
 #include "etcd/options.h"
 
 #include <algorithm>
-#include <cctype>
-#include <cstdlib>
 #include <filesystem>
 #include <string_view>
 
-#include <CLI/CLI.hpp>
-
 #include "base/log.h"
-#include "base/nearest_name.h"
 #include "config/credential.h"
 #include "config/setting_values.h"
-#include "process/machine_memory.h"
+#include "process/cgroups.h"
 
 namespace kvbus::etcd {
 namespace {
 
 constexpr std::uint64_t reply_memory_min = 16 << 20;  // holds the largest record, also as JSON
-constexpr std::uint64_t assumed_machine_memory = 1 << 30;
-
-struct Setting {
-    std::string_view name;
-    std::string_view value;  // empty: a switch
-    std::string_view help;
-    bool is_flag_only = false;
-};
+constexpr std::uint32_t threads_max = 64;
+// The node's loop is the limit beyond this number, and each thread has its own watches at the node.
+constexpr std::uint32_t default_threads_max = 8;
 
 constexpr Setting settings[] = {
     {"config", "FILE",
@@ -59,7 +49,9 @@ constexpr Setting settings[] = {
     {"quota-backend-bytes", "SIZE",
      "Refuse a put with which the state would take more memory (default: none; see kvd's memory-limit)"},
     {"max-reply-memory", "SIZE",
-     "Memory for all replies above 1 MiB together (default: 25% of the machine's or cgroup's memory)"},
+     "Memory for all replies above 1 MiB together (default: half of what the buffers may take)"},
+    {"api-threads", "N",
+     "Threads that serve etcd's clients (default: three for every four cores, from 1 to 8)"},
     {"await-migration", "",
      "Keep the client ports closed while the cluster is empty, so that etcd can still use them"},
     {"kvbus-endpoints", "URL,…", "The node beside this kvetcd, then any others (default: that of the file)"},
@@ -75,8 +67,8 @@ constexpr Setting settings[] = {
      "The nodes' setting, which the timeouts of calls follow (default: kvd's in the file, or 500ms)", true},
     {"log-level", "LEVEL", "debug, info, warn or error (default: kvd's in the file, or info)", true},
     {"log-format", "FORMAT", "text or json (default: text)", true},
-    {"socket-dir", "DIR", "Set by kvbus-etcd: reach the node by the Unix sockets in this directory", true},
-    {"peer-tls", "", "Set by kvbus-etcd: show peer URLs with https", true},
+    {"socket-dir", "DIR", "Reach the node by the Unix sockets in the directory of its --socket-dir", true},
+    {"peer-tls", "", "Show peer URLs with https", true},
     {"check-config", "", "Validate settings and certificates, and exit", true},
     {"version", "", "Print the version", true},
     {"help", "", "Print this help", true},
@@ -89,104 +81,6 @@ Error wrong(const std::string& message) {
 std::vector<std::string> items_of(const std::string& list) {
     const std::vector<std::string_view> items = list_items(list);
     return {items.begin(), items.end()};
-}
-
-const Setting* find_setting(std::string_view name) {
-    const Setting* found = std::ranges::find(settings, name, &Setting::name);
-    return found == std::end(settings) ? nullptr : found;
-}
-
-std::string did_you_mean(std::string_view written) {
-    std::vector<std::string_view> names;
-    for (const Setting& setting : settings)
-        names.push_back(setting.name);
-    return suggestion(written, names);
-}
-
-void declare_flags(CLI::App& app) {
-    app.name("kvetcd")->description(
-        "kvetcd: serves etcd's v3 API, by gRPC and by JSON, from a kvbus cluster.");
-    app.footer(
-        "Example: kvetcd --config /etc/kvbus/kvd.toml\n         kvd dev --etcd     (three nodes with a "
-        "kvetcd each)");
-    app.allow_extras()->set_help_flag();
-    for (const Setting& setting : settings) {
-        const std::string name = (setting.name == "help" ? "-h,--" : "--") + std::string(setting.name);
-        CLI::Option* option = setting.value.empty()
-                                  ? app.add_flag(name)
-                                  : app.add_option(name)->type_name(std::string(setting.value));
-        option->description(std::string(setting.help))->take_all();
-    }
-}
-
-// A node that listens on all addresses, or on an interface, is reached where it tells its clients.
-std::string own_endpoint(const Settings& node) {
-    for (const char* key : {"advertise-client", "listen-client"})
-        if (std::string url = text_in(node, key); !url.empty()) return url;
-    return "tcp://127.0.0.1:4370";
-}
-
-// Of the settings that the file gives, by name.
-using Origins = std::map<std::string, std::string>;
-
-// kvetcd does not read etcd's variables. Ignoring one that restricts clients would leave the port open.
-Result<void> check_etcd_variables(const Flags& flags) {
-    for (const Setting& setting : settings) {
-        const std::string name(setting.name);
-        std::string variable = "ETCD_" + name;
-        for (char& letter : variable)
-            letter = letter == '-' ? '_' : static_cast<char>(std::toupper(letter));
-        const char* value = setting.is_flag_only ? nullptr : std::getenv(variable.c_str());
-        if (value == nullptr || *value == '\0' || value == std::string_view("false") || flags.contains(name))
-            continue;
-        variable.append(" is set, but kvetcd does not read it; pass --")
-            .append(name)
-            .append(", unset the variable, or run kvbus-etcd");
-        if (name.starts_with("client-") || name == "trusted-ca-file") return wrong(variable);
-        log_warn(variable);
-    }
-    return {};
-}
-
-Result<std::pair<Flags, Origins>> with_file(Flags flags) {
-    Origins origins;
-    SettingsFile file;
-    if (flags.contains("config")) {
-        auto read = read_settings_file(flags["config"]);
-        if (!read) return wrong("--config: " + read.error().message);
-        file = std::move(*read);
-    }
-    for (const auto& [name, value] : file.etcd.value_or(Settings{})) {
-        const Setting* setting = find_setting(name);
-        if (setting == nullptr || setting->is_flag_only)
-            return wrong(value.place + ": [etcd] has no key '" + name + "'" +
-                         (setting == nullptr ? did_you_mean(name) : ""));
-        if (!value.text) return value.text.error();
-        if (flags.emplace(name, *value.text).second) origins[name] = value.place;
-    }
-    for (const char* name : {"max-request-bytes", "election-timeout", "log-level"})
-        if (const std::string text = text_in(file.node, name); !text.empty()) flags.emplace(name, text);
-    if (const Result<void> read = check_etcd_variables(flags); !read) return read.error();
-    const std::filesystem::path config = flags["config"];
-    flags.insert({{"listen-client-urls", std::string(default_etcd_url)},
-                  {"watch-progress-notify-interval", "10m"},
-                  {"kvbus-endpoints", own_endpoint(file.node)},
-                  {"gateway-key",
-                   find_credential("kvetcd.key", config.empty() ? "" : config.parent_path() / "kvetcd.key")},
-                  {"election-timeout", "500ms"},
-                  {"log-level", "info"},
-                  {"log-format", "text"},
-                  {"max-learners", "1"},
-                  {"enable-grpc-gateway", "true"},
-                  {"strict-reconfig-check", "true"},
-                  {"peer-tls", "false"},
-                  {"await-migration", "false"},
-                  {"auto-tls", "false"},
-                  {"anonymous-discovery", "true"},
-                  {"tls-min-version", "TLS1.2"},
-                  {"tls-max-version", "TLS1.3"},
-                  {"client-cert-auth", "false"}});
-    return std::pair(std::move(flags), std::move(origins));
 }
 
 // Whoever names a certificate believes that clients are checked, so none may go unused.
@@ -249,8 +143,10 @@ Result<void> read_bounds(Flags& flags, Options& options) {
         if (!bytes) return wrong("quota-backend-bytes: " + bytes.error().message);
         options.quota_bytes = *bytes;
     }
-    options.reply_memory_max =
-        std::max(machine_memory().value_or(assumed_machine_memory) / 4, reply_memory_min);
+    const Result<std::uint32_t> threads = count_in(flags, "api-threads");
+    if (!threads || *threads > threads_max)
+        return wrong("api-threads: is a number from 1 to 64, not " + flags["api-threads"]);
+    options.threads = *threads;
     if (const std::string& text = flags["max-reply-memory"]; !text.empty()) {
         const Result<std::uint64_t> bytes = parse_bytes(text);
         if (!bytes) return wrong("max-reply-memory: " + bytes.error().message);
@@ -272,9 +168,10 @@ Result<void> read_member_settings(Flags& flags, Options& options) {
     }
     options.root_endpoints = options.endpoints;
     if (flags["socket-dir"].empty()) return {};
-    options.sockets = {flags["socket-dir"]};
-    options.endpoints = {options.sockets->url_of(wire::gateway_socket)};
-    options.root_endpoints = {options.sockets->url_of(wire::root_socket)};
+    const wire::SocketDirectory sockets{flags["socket-dir"]};
+    options.is_kvbus_etcd = true;
+    options.endpoints = {sockets.url_of(wire::gateway_socket)};
+    options.root_endpoints = {sockets.url_of(wire::root_socket)};
     options.gateway_key = options.root_key = "";
     return {};
 }
@@ -301,7 +198,7 @@ Result<Options> checked(Flags& flags) {
     if (!tls) return tls.error();
     options.tls = std::move(*tls);
     for (const std::string& endpoint : options.endpoints)
-        if (!options.sockets && !wire::tcp_url_of(endpoint))
+        if (!options.is_kvbus_etcd && !wire::tcp_url_of(endpoint))
             return wrong("kvbus-endpoints: \"" + endpoint + "\" is no URL such as tcp://127.0.0.1:4370");
     if (!options.tls.trusted_ca_file.empty() && std::ranges::none_of(options.listen, &EtcdUrl::has_tls))
         return wrong(
@@ -328,48 +225,38 @@ Result<Options> checked(Flags& flags) {
 
 }  // namespace
 
+std::span<const Setting> setting_table() {
+    return settings;
+}
+
+std::string find_gateway_key(const std::filesystem::path& config) {
+    return find_credential("kvetcd.key", config.empty() ? "" : config.parent_path() / "kvetcd.key");
+}
+
+Result<Options> check_options(Flags flags) {
+    flags.insert(
+        {{"listen-client-urls", std::string(default_etcd_url)},
+         {"watch-progress-notify-interval", "10m"},
+         {"api-threads", std::to_string(std::clamp(machine_cores() * 3 / 4, 1U, default_threads_max))},
+         {"election-timeout", "500ms"},
+         {"log-level", "info"},
+         {"log-format", "text"},
+         {"max-learners", "1"},
+         {"enable-grpc-gateway", "true"},
+         {"strict-reconfig-check", "true"},
+         {"peer-tls", "false"},
+         {"await-migration", "false"},
+         {"auto-tls", "false"},
+         {"anonymous-discovery", "true"},
+         {"tls-min-version", "TLS1.2"},
+         {"tls-max-version", "TLS1.3"},
+         {"client-cert-auth", "false"}});
+    return checked(flags);
+}
+
 bool Options::has_tls() const {
     return std::ranges::any_of(listen, &EtcdUrl::has_tls) ||
            std::ranges::any_of(listen_metrics, &EtcdUrl::has_tls);
-}
-
-Result<Flags> parse_flags(const std::vector<std::string>& words) {
-    // CLI11 would take the next word for the value.
-    for (const std::string& word : words)
-        if (word.starts_with("--") && word.find('=') == word.size() - 1)
-            return wrong(word.substr(0, word.size() - 1) + " needs a value");
-    CLI::App app;
-    declare_flags(app);
-    try {
-        app.parse(std::vector(words.rbegin(), words.rend()));
-    } catch (const CLI::ParseError& error) {
-        return wrong(error.what());
-    }
-    Flags flags;
-    for (const CLI::Option* option : app.parse_order()) {
-        const std::string flag = option->get_name(), &value = option->results().front();
-        if (value.empty() || value.starts_with("--")) return wrong(flag + " needs a value");
-        if (!flags.emplace(flag.substr(2), value).second)
-            return wrong(flag + " is given twice; several values go into one, with commas between them");
-    }
-    const std::vector<std::string> unknown = app.remaining();
-    if (unknown.empty()) return flags;
-    const std::string flag = unknown.front().substr(0, unknown.front().find('='));
-    return wrong("unknown flag " + flag + did_you_mean(flag));
-}
-
-Result<Options> options_from(const Flags& given) {
-    auto merged = with_file(given);
-    if (!merged) return merged.error();
-    auto options = checked(merged->first);
-    if (!options) return located(options.error(), merged->second);
-    return options;
-}
-
-std::string usage() {
-    CLI::App app;
-    declare_flags(app);
-    return app.help();
 }
 
 }  // namespace kvbus::etcd

@@ -1,11 +1,13 @@
-// What kvetcd is told: flags, and below them the section [etcd] of kvd's file. Both have etcd's names where
-// etcd has the setting.
+// The settings of etcd's API. They have etcd's names where etcd has the setting.
 #pragma once
 
 #include <cstdint>
+#include <filesystem>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <kvbus/error.h>
@@ -33,28 +35,39 @@ struct Options {
     std::vector<std::string> root_endpoints;  // the same for the root client
     std::string gateway_key;                  // empty: the cluster has no keys
     std::string root_key;
-    std::optional<wire::SocketDirectory> sockets;  // of kvbus-etcd, in place of those two files
+    bool is_kvbus_etcd = false;  // The node's built-in callers take the place of those two files.
+    bool is_in_process = false;  // The node is in this process.
+    std::uint32_t threads = 1;
     Duration progress_interval{};
     Duration election_timeout{};               // of the nodes
     std::optional<std::uint32_t> streams_max;  // of one connection, and of all calls by JSON together
     std::uint32_t learners_max = 0;
     std::size_t request_bytes_max = wire::limits::usual_request_bytes;
     std::uint64_t quota_bytes = 0;     // 0: none
-    std::size_t reply_memory_max = 0;  // of all large replies
+    std::size_t reply_memory_max = 0;  // of all large replies; 0: automatic
     LogLevel log_level = LogLevel::info;
     LogFormat log_format = LogFormat::text;
 
     [[nodiscard]] bool has_tls() const;
-    [[nodiscard]] bool has_users() const { return sockets || !gateway_key.empty(); }
+    [[nodiscard]] bool has_users() const { return is_kvbus_etcd || !gateway_key.empty(); }
+    [[nodiscard]] bool reaches_one_node() const { return is_kvbus_etcd || is_in_process; }
 };
 
 using Flags = std::map<std::string, std::string>;  // by their names without dashes
 
-// Errors of both: invalid_argument, with the setting and the way out.
-[[nodiscard]] Result<Flags> parse_flags(const std::vector<std::string>& words);
-// Reads the file of --config, and looks for the gateway's key.
-[[nodiscard]] Result<Options> options_from(const Flags& flags);
+struct Setting {
+    std::string_view name;
+    std::string_view value;  // empty: a switch
+    std::string_view help;
+    bool is_flag_only = false;
+};
 
-[[nodiscard]] std::string usage();
+[[nodiscard]] std::span<const Setting> setting_table();
+
+// The systemd credential, or the file beside the configuration file; empty if there is neither.
+[[nodiscard]] std::string find_gateway_key(const std::filesystem::path& config);
+
+// Fills in the defaults. Errors: invalid_argument, with the setting and the way out.
+[[nodiscard]] Result<Options> check_options(Flags flags);
 
 }  // namespace kvbus::etcd

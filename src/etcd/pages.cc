@@ -14,7 +14,7 @@ Condition condition_of(const Gateway& gateway) {
                         .hears_any_node = cluster.hears_any_node(),
                         .has_leader = cluster.has_leader(),
                         .is_migrating = gateway.is_migrating(),
-                        .is_ready_as_learner = !gateway.options.sockets};
+                        .is_ready_as_learner = !gateway.options.is_kvbus_etcd};
     if (const EndpointStatus* own = cluster.own_status()) {
         condition.is_learner = own->is_learner;
         for (const Alarm& alarm : gateway.alarms_with(own->alarms))
@@ -24,13 +24,15 @@ Condition condition_of(const Gateway& gateway) {
 }
 
 std::string metrics_of(const Gateway& gateway) {
-    return metrics_page({.calls = gateway.meter,
-                         .node = gateway.cluster.own_status(),
-                         .has_leader = gateway.cluster.has_leader(),
-                         .watches = gateway.watches,
-                         .quota_bytes = gateway.options.quota_bytes,
-                         .resident_bytes = resident_bytes(),
-                         .cpu_us = static_cast<std::uint64_t>(to_microseconds(process_cpu_time()))});
+    const bool is_apart = !gateway.options.is_in_process;
+    return metrics_page(
+        {.calls = gateway.shared.meter,
+         .node = gateway.cluster.own_status(),
+         .has_leader = gateway.cluster.has_leader(),
+         .watches = gateway.shared.watches,
+         .quota_bytes = gateway.options.quota_bytes,
+         .resident_bytes = is_apart ? resident_bytes() : 0,
+         .cpu_us = is_apart ? static_cast<std::uint64_t>(to_microseconds(process_cpu_time())) : 0});
 }
 
 // A request that waits for a read. Its body is ignored.

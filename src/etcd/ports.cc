@@ -9,7 +9,7 @@
 
 namespace kvbus::etcd {
 
-Ports::Ports(const Options& options, std::function<void(int fd)> on_open) : on_open_(std::move(on_open)) {
+Ports::Ports(const Options& options) {
     for (const EtcdUrl& url : options.listen)
         ports_.push_back({url, false});
     for (const EtcdUrl& url : options.listen_metrics)
@@ -49,7 +49,7 @@ Result<void> Ports::open(Port& port) {
     auto listener = http::Listener::open(port.url.address,
                                          port.is_monitoring ? "listen-metrics-urls" : "listen-client-urls");
     if (!listener) return listener.error();
-    std::ranges::for_each(port.listener.emplace(std::move(*listener)).fds(), on_open_);
+    port.listener.emplace(std::move(*listener));
     return {};
 }
 
@@ -61,15 +61,12 @@ void Ports::log_urls() const {
              (metrics.empty() ? "" : ", and metrics at" + metrics));
 }
 
-const Port* Ports::find(int fd) const {
-    for (const Port& port : ports_)
-        if (port.listener && std::ranges::count(port.listener->fds(), fd) > 0) return &port;
-    return nullptr;
-}
-
-void Ports::for_each_socket(const std::function<void(int fd)>& visit) const {
-    for (const Port& port : ports_)
-        if (port.listener) std::ranges::for_each(port.listener->fds(), visit);
+void Ports::for_each_socket(const std::function<void(int fd, const Port&)>& visit) const {
+    for (const Port& port : ports_) {
+        if (!port.listener) continue;
+        for (const int fd : port.listener->fds())
+            visit(fd, port);
+    }
 }
 
 }  // namespace kvbus::etcd

@@ -1,4 +1,4 @@
-// The listening sockets of kvetcd. Owned by the loop thread.
+// The listening sockets of kvetcd. Owned by the thread that accepts.
 //
 // The client ports are closed while the cluster migrates from etcd, since its data may be stale. From then on
 // etcd may still hold any of the addresses, so a port that is in use is tried again instead of being an
@@ -25,22 +25,19 @@ struct Port {
 
 class Ports {
   public:
-    // `on_open` gets each new listening socket.
-    Ports(const Options& options, std::function<void(int fd)> on_open);
+    explicit Ports(const Options& options);
 
     // Opens and closes ports as the state of the cluster asks for. Errors: those of http::Listener.
     [[nodiscard]] Result<void> update(bool is_migrating);
     void close_all() { ports_.clear(); }
 
-    [[nodiscard]] const Port* find(int fd) const;  // null: it is no listening socket
-    void for_each_socket(const std::function<void(int fd)>& visit) const;
+    void for_each_socket(const std::function<void(int fd, const Port&)>& visit) const;
 
   private:
-    [[nodiscard]] Result<void> open(Port& port);
+    [[nodiscard]] static Result<void> open(Port& port);
     void log_urls() const;
 
     std::list<Port> ports_;
-    std::function<void(int fd)> on_open_;
     bool is_migrating_ = false;
     bool has_migrated_ = false;  // since this process started
     bool has_logged_urls_ = false;

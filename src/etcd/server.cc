@@ -1,297 +1,230 @@
 #include "etcd/server.h"
 
 #include <algorithm>
-#include <array>
-#include <cerrno>
-#include <csignal>
-#include <unordered_map>
+#include <deque>
+#include <mutex>
+#include <system_error>
 #include <utility>
 
-#include <netinet/in.h>
-#include <netinet/tcp.h>
-#include <sys/epoll.h>
-#include <sys/resource.h>
-#include <sys/signalfd.h>
-#include <sys/socket.h>
-#include <systemd/sd-daemon.h>
-#include <unistd.h>
+#include <pthread.h>
 
-#include "base/check.h"
 #include "base/clock.h"
-#include "base/log.h"
-#include "etcd/http/connection.h"
+#include "client/extensions.h"
 #include "etcd/ports.h"
-#include "etcd/ranges/range_stream.h"
-#include "etcd/rpc/call.h"
-#include "etcd/rpc/router.h"
+#include "etcd/replies/heap.h"
+#include "etcd/threads/api_loop.h"
+#include "etcd/threads/startup.h"
 #include "net/sockets.h"
 
 namespace kvbus::etcd {
 namespace {
 
-using namespace std::chrono_literals;
+// For files and for the connections to the nodes. A node in this process keeps 256 from its own clients.
+constexpr int descriptors_kept = 128, descriptors_kept_with_node = 384;
 
-constexpr Duration tick_interval = 250ms;
-constexpr Duration silence_max = 10s;  // of a new connection, its handshake included
-constexpr Duration stop_time_max = 5s;
-constexpr rlim_t descriptors_kept = 128;  // for the connections to the nodes, and files
-
-// The kernel gives up a client that is gone, or takes no byte, after 80 s.
-void tune(int fd) {
-    const auto set = [fd](int level, int name, int value) {
-        setsockopt(fd, level, name, &value, sizeof value);
-    };
-    set(IPPROTO_TCP, TCP_NODELAY, 1);
-    set(SOL_SOCKET, SO_KEEPALIVE, 1);
-    set(IPPROTO_TCP, TCP_KEEPIDLE, 60);
-    set(IPPROTO_TCP, TCP_KEEPINTVL, 5);
-    set(IPPROTO_TCP, TCP_USER_TIMEOUT, 80'000);
-}
-
-std::size_t connections_max() {
-    rlimit files{};
-    getrlimit(RLIMIT_NOFILE, &files);
-    return std::max(files.rlim_cur / 2, files.rlim_cur - std::min(files.rlim_cur, descriptors_kept));
-}
-
-class Server {
+class Acceptor final : public Server {
   public:
-    Server(Gateway& gateway, TlsContext tls, FileWatch tls_files, int signals)
-        : gateway_(gateway), tls_(std::move(tls)), tls_files_(std::move(tls_files)), signals_(signals) {
-        KV_CHECK(epoll_ >= 0);
-        control(EPOLL_CTL_ADD, signals_, EPOLLIN);
-        control(EPOLL_CTL_ADD, gateway_.tasks.fd(), EPOLLIN);
-    }
-    ~Server() {
-        accepted_.clear();
-        close(epoll_);
+    Acceptor(const Options& options, Certificates certificates, std::uint64_t memory)
+        : options_(options),
+          certificates_(std::move(certificates)),
+          shared_(options, memory),
+          reports_(options.threads) {}
+
+    // Workers wait for calls that the loops drive, and their jobs hold calls of the gateways.
+    ~Acceptor() override {
+        Acceptor::stop();
+        if (thread_.joinable()) thread_.join();
+        const auto pools = {&shared_.workers, &shared_.password_workers, &shared_.reply_workers};
+        std::ranges::for_each(pools, &Workers::stop);
+        std::ranges::for_each(loops_, &ApiLoop::join);
+        std::ranges::for_each(pools, &Workers::drop_jobs);
     }
 
-    Result<void> run() {
-        if (Result<void> listening = ports_.update(gateway_.is_migrating()); !listening) return listening;
-        while (monotonic_now() < stop_by_ && (stop_by_ == never || !accepted_.empty())) {
-            if (monotonic_now() >= next_tick_) tick();
-            wait();
-            for (const int fd : std::exchange(due_, {}))
-                give_turn(fd);
-            admit_waiting();
-        }
-        if (const auto& fatal = gateway_.cluster.fatal_error()) return *fatal;
-        return listening_;
+    void start_threads(const NodeLink& link) {
+        for (LoopReport& latest : reports_)
+            loops_.emplace_back(shared_, link, [this, &latest](const LoopReport& report) {
+                tasks_.post([this, &latest, report] {
+                    latest = report;
+                    next_tick_ = at_once;
+                });
+            });
+        thread_ = std::thread([this] {
+            pthread_setname_np(pthread_self(), "api-accept");
+            enter(Phase::ended, serve());
+        });
+    }
+
+    [[nodiscard]] int fd() const override { return phase_changed_.fd(); }
+    [[nodiscard]] Phase take_phase() override {
+        phase_changed_.clear();
+        return phase_;
+    }
+    [[nodiscard]] Result<void> result() const override { return result_; }
+
+    void set_memory(std::uint64_t bytes) override { memory_ = bytes; }
+    void note(LeaderState state) override {
+        for (ApiLoop& loop : loops_)
+            loop.update_view([state](ClusterView& view) { view.note(state); });
+    }
+    void reload_certificates() override {
+        tasks_.post([this] { reload(); });
+    }
+    void stop() override {
+        is_stopping_ = true;
+        tasks_.post([] {});
+        if (phase_ == Phase::starting) enter(Phase::ended);  // The thread may be waiting for a node.
     }
 
   private:
-    struct Accepted {
-        std::unique_ptr<Connection> connection;
-        Instant since;
-        bool is_monitoring = false;
-        std::optional<Origin> origin;  // from the first request on
-        std::uint32_t events = EPOLLIN | EPOLLRDHUP;
-        bool is_due = false;
-        bool has_hung_up = false;
-    };
-
-    void control(int operation, int fd, std::uint32_t events) const {
-        epoll_event event{.events = events, .data = {.fd = fd}};
-        epoll_ctl(epoll_, operation, fd, &event);
+    // Phases only advance.
+    void enter(Phase phase, const Result<void>& result = {}) {
+        const std::lock_guard lock(phase_mutex_);
+        if (phase <= phase_) return;
+        if (!result) result_ = result.error();
+        phase_ = phase;
+        phase_changed_.wake();
     }
 
-    void wait() {
-        std::array<epoll_event, 256> events;
-        const Instant deadline =
-            std::min({next_tick_, gateway_.gathering.deadline(), gateway_.renewals.deadline()});
-        const Duration longest =
-            due_.empty() ? std::max(deadline - monotonic_now() + 1ms, Duration{}) : Duration{};
-        const int count =
-            epoll_wait(epoll_, events.data(), events.size(), static_cast<int>(to_milliseconds(longest)));
-        for (int i = 0; i < count; ++i) {
-            const int fd = events[i].data.fd;
-            if (const auto known = accepted_.find(fd); known != accepted_.end()) {
-                known->second.has_hung_up = (events[i].events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
-                known->second.connection->note_readable();
-                make_due(fd, known->second);
-            } else if (fd == gateway_.tasks.fd()) {
-                gateway_.tasks.run();
-            } else if (fd == signals_) {
-                take_signals();
-            } else if (const Port* port = ports_.find(fd)) {
-                accept_from(fd, *port);
-            }
+    Result<void> serve() {
+        const Result<FirstAnswer> first = await_cluster(loops_.front().gateway(), is_stopping_);
+        if (!first) return is_stopping_ ? Result<void>{} : first.error();
+        for (ApiLoop& loop : loops_) {
+            loop.update_view([answer = *first](ClusterView& view) {
+                view.note(answer.header);
+                if (answer.status) view.note(*answer.status);
+            });
+            loop.begin();
         }
+        warn_of_open_ports(loops_.front().gateway());
+        await_all(&LoopReport::has_begun);
+        Result<void> served;
+        while (served && !is_stopping_) {
+            wait(next_tick_);
+            if (monotonic_now() >= next_tick_) served = tick(monotonic_now());
+        }
+        ports_.close_all();
+        std::ranges::for_each(loops_, &ApiLoop::drain);
+        await_all(&LoopReport::is_drained);
+        return served;
     }
 
-    void admit_waiting() {
-        SharedLimits& limits = gateway_.limits;
-        limits.stream_requests.admit_waiting([](Call& call) { call.admit(); });
-        gateway_.admit_waiting(monotonic_now());
-        while (!limits.unstarted_streams.empty() && limits.unstarted_streams.front()())
-            limits.unstarted_streams.pop_front();
+    void await_all(bool LoopReport::*condition) {
+        while (!std::ranges::all_of(reports_, condition))
+            wait(never);
     }
 
-    void tick() {
-        const Instant now = monotonic_now();
-        next_tick_ = now + tick_interval;
-        gateway_.tick(now);
-        const bool is_migrating = gateway_.is_migrating();
-        if (stop_by_ == never) listening_ = ports_.update(is_migrating);
-        // kvbus-etcd tells of a member that serves, which includes the calls that require a leader.
-        const bool is_ready = !gateway_.options.sockets || gateway_.cluster.has_leader();
-        if (is_ready && !std::exchange(has_told_ready_, true)) sd_notify(0, "READY=1");
-        if (gateway_.cluster.fatal_error() || !listening_) stop();
-        if (tls_ && tls_files_.has_settled_change(now)) reload();
-        std::erase_if(accepted_, [&](const auto& each) {
-            if (is_migrating && !each.second.is_monitoring) return true;
-            return now - each.second.since > silence_max && !each.second.connection->has_spoken();
+    void wait(Instant deadline) {
+        PollSet polled;
+        tasks_.poll_for(polled);
+        if (!is_full_) ports_.for_each_socket([&](int fd, const Port&) { polled.add(fd); });
+        polled.wait(deadline - monotonic_now());
+        tasks_.run(polled);
+        ports_.for_each_socket([&](int fd, const Port& port) {
+            if (polled.is_ready(fd)) accept(fd, port);
         });
-        if (std::exchange(is_full_, false)) listen_for(EPOLLIN);
     }
 
-    // --- connections ---
-
-    void listen_for(std::uint32_t events) const {
-        ports_.for_each_socket([&](int fd) { control(EPOLL_CTL_MOD, fd, events); });
-    }
-
-    void accept_from(int listener, const Port& port) {
-        for (int count = 0; count < 64; ++count) {
-            const bool has_room = accepted_.size() < connections_max_;
-            const int fd = has_room ? accept4(listener, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC) : -1;
-            if (fd >= 0) {
-                add(fd, port);
-            } else {
-                if (!has_room || errno == EMFILE || errno == ENFILE || errno == ENOMEM) stop_accepting();
-                return;
-            }
+    Result<void> tick(Instant now) {
+        next_tick_ = now + tick_interval;
+        is_full_ = false;
+        if (const std::uint64_t memory = memory_.exchange(0)) shared_.set_memory(memory);
+        shared_.reply_budget.release_idle_spares(now);
+        // A node in this process returns free memory itself, and must not end for the sake of its API.
+        if (!options_.is_in_process) {
+            if (shared_.reply_budget.has_come_to_rest()) return_free_heap();
+            for (const LoopReport& report : reports_)
+                if (!report.fatal_error.empty()) return Error{Code::wrong_cluster, report.fatal_error};
         }
+        if (certificates_.context && certificates_.files.has_settled_change(now)) reload();
+        Result<void> listening = ports_.update(std::ranges::any_of(reports_, &LoopReport::is_migrating));
+        if (listening)
+            enter(std::ranges::all_of(reports_, &LoopReport::has_leader) ? Phase::ready : Phase::listening);
+        return listening;
     }
 
-    // Until the next tick. Clients wait in the kernel's queue.
-    void stop_accepting() {
-        is_full_ = true;
-        listen_for(0);
-        if (full_gate_.pass(monotonic_now()))
-            log_warn("kvetcd has " + std::to_string(accepted_.size()) +
-                     " connections and takes no more; raise the limit on open files");
-    }
-
-    void add(int fd, const Port& port) {
-        tune(fd);
-        Accepted& accepted = accepted_[fd];
-        const Host host{.route =
-                            [this, fd, &accepted](RequestHead head, Responder& responder) {
-                                return route(gateway_, std::move(head), origin_of(fd, accepted), responder);
-                            },
-                        .wake = [this, fd, &accepted] { make_due(fd, accepted); },
-                        .streams_max = gateway_.options.streams_max.value_or(usual_streams_max)};
-        accepted.connection = std::make_unique<Connection>(fd, port.url.has_tls ? tls_ : nullptr, host);
-        accepted.since = monotonic_now();
-        accepted.is_monitoring = port.is_monitoring;
-        control(EPOLL_CTL_ADD, fd, accepted.events);
-    }
-
-    const Origin& origin_of(int fd, Accepted& accepted) const {
-        const TlsStream* tls = accepted.connection->tls();
-        if (accepted.origin) return *accepted.origin;
-        const std::string host = remote_address_of(fd);
-        accepted.origin = Origin{host.empty() ? "unknown" : host.substr(0, wire::limits::name_bytes_max),
-                                 tls != nullptr && gateway_.options.tls.names_users ? tls->common_name() : "",
-                                 accepted.is_monitoring, std::make_shared<ReadWindow<Call>>()};
-        accepted.origin->range_streams->limit_calls(
-            range_streams_per_connection(gateway_.options.reply_memory_max));
-        return *accepted.origin;
-    }
-
-    void make_due(int fd, Accepted& accepted) {
-        if (!std::exchange(accepted.is_due, true)) due_.push_back(fd);
-    }
-
-    void give_turn(int fd) {
-        const auto known = accepted_.find(fd);
-        if (known == accepted_.end()) return;
-        Accepted& accepted = known->second;
-        accepted.is_due = false;
-        const auto interest = accepted.connection->turn();
-        if (!interest || (accepted.has_hung_up && !interest->readable)) {
-            warn_of_handshake(*accepted.connection);
-            accepted_.erase(known);
-            return;
+    // Without descriptors, clients wait in the kernel's queue until the next tick.
+    void accept(int listener, const Port& port) {
+        Descriptor socket =
+            accept_from(listener, options_.is_in_process ? descriptors_kept_with_node : descriptors_kept);
+        if (socket) {
+            ApiLoop& loop = *std::ranges::min_element(loops_, {}, &ApiLoop::connection_count);
+            return loop.add(socket.release(), port.url.has_tls ? certificates_.context : nullptr,
+                            port.is_monitoring);
         }
-        const std::uint32_t events =
-            EPOLLRDHUP | (interest->readable ? EPOLLIN : 0U) | (interest->writable ? EPOLLOUT : 0U);
-        if (std::exchange(accepted.events, events) != events) control(EPOLL_CTL_MOD, fd, events);
-        if (interest->is_due) make_due(fd, accepted);
+        is_full_ = errno == EMFILE || errno == ENFILE || errno == ENOMEM;
+        if (!is_full_ || !full_gate_.pass(monotonic_now())) return;
+        std::size_t count = 0;
+        for (const ApiLoop& loop : loops_)
+            count += loop.connection_count();
+        log_warn("kvetcd has " + std::to_string(count) +
+                 " connections and takes no more; raise the limit on open files");
     }
 
-    void warn_of_handshake(const Connection& connection) {
-        if (connection.tls() == nullptr || connection.tls()->handshake_failure().empty()) return;
-        if (const auto others = handshake_gate_.pass(monotonic_now()))
-            log_warn("a client's TLS handshake failed: " + connection.tls()->handshake_failure() +
-                     (*others > 0 ? " (and " + std::to_string(*others) + " others since the last such line)"
-                                  : ""));
-    }
-
-    // --- signals ---
-
-    void take_signals() {
-        signalfd_siginfo signal{};
-        while (read(signals_, &signal, sizeof signal) == sizeof signal)
-            signal.ssi_signo == SIGHUP ? reload() : stop();
-    }
-
+    // A broken renewal must not hold up a revocation.
     void reload() {
-        if (!tls_) return;
-        Result<TlsContext> next = make_tls_context(gateway_.options.tls);
+        TlsContext& context = certificates_.context;
+        if (!context) return;
+        Result<TlsContext> next = make_tls_context(options_.tls);
         const bool is_whole = next.ok();
         if (!is_whole) {
             log_error("kvetcd keeps its certificates: " + next.error().message);
-            next = make_tls_context(gateway_.options.tls,
-                                    tls_);  // a broken renewal must not hold up a revocation
+            next = make_tls_context(options_.tls, context);
             if (!next) return;
         }
-        tls_ = std::move(*next);
-        std::erase_if(accepted_, [&](const auto& each) {
-            const TlsStream* stream = each.second.connection->tls();
-            return stream != nullptr && stream->is_revoked_by(tls_);
-        });
+        context = std::move(*next);
+        for (ApiLoop& loop : loops_)
+            loop.close_revoked(context);
         if (is_whole) log_info("kvetcd has read its certificates anew, for new connections");
-        if (const Result<void> valid = check_dates(tls_, gateway_.options.tls); !valid)
+        if (const Result<void> valid = check_dates(context, options_.tls); !valid)
             log_warn(valid.error().message);
     }
 
-    void stop() {
-        if (stop_by_ != never) return;
-        stop_by_ = monotonic_now() + stop_time_max;
-        sd_notify(0, "STOPPING=1");
-        ports_.close_all();
-        for (auto& [fd, accepted] : accepted_) {
-            accepted.connection->shut_down();
-            make_due(fd, accepted);
-        }
-        gateway_.end_lasting_calls();
-    }
-
-    Gateway& gateway_;
-    TlsContext tls_;
-    FileWatch tls_files_;
-    int signals_;
-    int epoll_ = epoll_create1(EPOLL_CLOEXEC);
-    std::size_t connections_max_ = connections_max();
-    Ports ports_{gateway_.options, [this](int fd) { control(EPOLL_CTL_ADD, fd, EPOLLIN); }};
-    Result<void> listening_;
-    std::unordered_map<int, Accepted> accepted_;
-    std::vector<int> due_;
+    const Options& options_;
+    Certificates certificates_;
+    SharedState shared_;
+    Tasks tasks_;
+    std::vector<LoopReport> reports_;
+    std::deque<ApiLoop> loops_;
+    Ports ports_{options_};
+    Instant next_tick_ = at_once;
     bool is_full_ = false;
-    bool has_told_ready_ = false;
-    Instant next_tick_{};
-    Instant stop_by_ = never;
-    LogGate full_gate_{1min};
-    LogGate handshake_gate_{10s};
+    LogGate full_gate_{std::chrono::minutes{1}};
+
+    // These are shared with the owner's thread.
+    std::atomic<bool> is_stopping_ = false;
+    std::atomic<std::uint64_t> memory_ = 0;  // 0: unchanged
+    std::mutex phase_mutex_;
+    std::atomic<Phase> phase_ = Phase::starting;
+    Result<void> result_;
+    Wake phase_changed_;
+    std::thread thread_;
 };
 
 }  // namespace
 
-Result<void> serve(Gateway& gateway, TlsContext tls, FileWatch tls_files, int signals) {
-    return Server(gateway, std::move(tls), std::move(tls_files), signals).run();
+Result<Certificates> read_certificates(const Options& options, bool is_strict) {
+    for (const std::string& path : {options.gateway_key, options.root_key}) {
+        if (path.empty()) continue;
+        if (const auto file = client::check_key_file(path); !file) return file.error();
+    }
+    FileWatch files(options.tls.files());
+    const Result<TlsContext> context = options.has_tls() ? make_tls_context(options.tls) : TlsContext{};
+    if (!context) return context.error();
+    if (const Result<void> valid = *context ? check_dates(*context, options.tls) : Result<void>{}; !valid) {
+        if (is_strict) return valid.error();
+        log_warn(valid.error().message);
+    }
+    return Certificates{std::move(files), *context};
+}
+
+Result<std::unique_ptr<Server>> Server::start(const Options& options, Certificates certificates,
+                                              const NodeLink& link, std::uint64_t memory) try {
+    auto acceptor = std::make_unique<Acceptor>(options, std::move(certificates), memory);
+    acceptor->start_threads(link);
+    return std::unique_ptr<Server>(std::move(acceptor));
+} catch (const std::system_error& error) {
+    return Error{Code::io, std::string("cannot start the threads of etcd's API: ") + error.what() +
+                               "; lower api-threads"};
 }
 
 }  // namespace kvbus::etcd

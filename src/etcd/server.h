@@ -1,17 +1,53 @@
-// The loop thread: listens, gives each connection its turns, and stops.
+// etcd's API as a whole, for kvetcd, kvd and kvbus-etcd alike. One thread listens, reloads the certificates,
+// and hands each connection to the ApiLoop that has the fewest. No function blocks but the destructor.
 #pragma once
+
+#include <cstdint>
+#include <memory>
 
 #include <kvbus/error.h>
 
 #include "etcd/certificates/file_watch.h"
-#include "etcd/gateway.h"
-#include "etcd/http/tls.h"
+#include "etcd/options.h"
+#include "etcd/threads/node_link.h"
 
 namespace kvbus::etcd {
 
-// Until SIGTERM or SIGINT is read from `signals`, a signalfd. Reloads the TLS files when they change, and at
-// SIGHUP. `tls` is none unless a URL has https. Errors: in_use, io (it cannot listen);
-// ClusterView::fatal_error().
-[[nodiscard]] Result<void> serve(Gateway& gateway, TlsContext tls, FileWatch tls_files, int signals);
+struct Certificates {
+    FileWatch files;
+    TlsContext context;  // null unless a URL has https
+};
+
+// Checks the key files too. A certificate outside of its dates is only a warning, unless `is_strict`.
+// Errors: invalid_argument.
+[[nodiscard]] Result<Certificates> read_certificates(const Options& options, bool is_strict);
+
+class Server {
+  public:
+    enum class Phase : std::uint8_t {
+        starting,   // No node has answered yet.
+        listening,  // The ports are open, unless the cluster migrates.
+        ready,      // It has also seen a leader.
+        ended,      // All connections are closed.
+    };
+
+    // `options` must outlive the server, and the calling thread must have blocked the signals that it
+    // handles. `memory` is for buffers. Errors: io.
+    [[nodiscard]] static Result<std::unique_ptr<Server>> start(const Options& options,
+                                                               Certificates certificates,
+                                                               const NodeLink& link, std::uint64_t memory);
+    virtual ~Server() = default;
+
+    [[nodiscard]] virtual int fd() const = 0;  // is readable when the phase has changed
+    [[nodiscard]] virtual Phase take_phase() = 0;
+    // Once it has ended. Errors: invalid_argument (a key), in_use or io (a port), wrong_cluster (only a new
+    // start helps).
+    [[nodiscard]] virtual Result<void> result() const = 0;
+
+    virtual void set_memory(std::uint64_t bytes) = 0;
+    virtual void note(LeaderState state) = 0;
+    virtual void reload_certificates() = 0;
+    virtual void stop() = 0;  // Calls in flight get five seconds to finish.
+};
 
 }  // namespace kvbus::etcd

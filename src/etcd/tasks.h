@@ -1,18 +1,28 @@
-// The only way from other threads to the loop thread: they post a task, and the loop runs it.
+// The only way from other threads to the loop thread: they post a task, and the loop runs it. The loop
+// thread posts too, so that no callback runs inside of the call that asked for it.
 #pragma once
 
+#include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <functional>
+#include <iterator>
+#include <thread>
 #include <utility>
 #include <vector>
 
 #include "base/mailbox.h"
+#include "base/polling/poll_set.h"
 
 namespace kvbus::etcd {
 
 class Tasks {
   public:
-    void post(std::function<void()> task) { (void)mailbox_.push(std::move(task)); }
+    void post(std::function<void()> task) {
+        if (std::this_thread::get_id() == runner_.load(std::memory_order_relaxed))
+            return own_.push_back(std::move(task));
+        (void)mailbox_.push(std::move(task));
+    }
 
     // A callback for the client library, which hands its one result to `use` on the loop thread. What `use`
     // holds is released there too.
@@ -23,16 +33,21 @@ class Tasks {
         };
     }
 
-    void run() {
-        taken_ = mailbox_.take_all(std::move(taken_));
+    void poll_for(PollSet& polled) const { polled.add(mailbox_.fd()); }
+    [[nodiscard]] Instant deadline() const { return own_.empty() ? never : at_once; }
+
+    void run(const PollSet& polled) {
+        runner_.store(std::this_thread::get_id(), std::memory_order_relaxed);
+        if (polled.is_ready(mailbox_.fd())) std::ranges::move(mailbox_.take_all(), std::back_inserter(own_));
+        std::swap(own_, taken_);
         for (const auto& task : taken_)
             task();
         taken_.clear();
     }
 
-    [[nodiscard]] int fd() const { return mailbox_.fd(); }
-
   private:
+    std::atomic<std::thread::id> runner_{};
+    std::vector<std::function<void()>> own_;
     Mailbox<std::function<void()>> mailbox_{SIZE_MAX};  // bounded by the calls and watches under way
     std::vector<std::function<void()>> taken_;
 };

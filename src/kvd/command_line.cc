@@ -88,6 +88,25 @@ Exit refuse(const std::string& why) {
 
 }  // namespace
 
+Result<CommandLine> command_line_with(GivenSettings given) {
+    auto unknown = check_environment();
+    if (!unknown.ok()) return unknown.error();
+    const auto value_of = [](std::string_view flag) {
+        const char* const value = std::getenv(variable_of(flag).c_str());
+        return std::string(value == nullptr ? "" : value);
+    };
+    for (const FlagText& flag : flag_texts()) {
+        if (!value_of(flag.name).empty() && given.origins.emplace(flag.name, variable_of(flag.name)).second)
+            flag.in(given.flags) = value_of(flag.name);
+    }
+    auto settings = with_file(given, value_of("config"));
+    if (!settings.ok()) return settings.error();
+    return CommandLine{.settings = std::move(*settings),
+                       .without_file = std::move(given),
+                       .config_path = value_of("config"),
+                       .unknown_variables = std::move(*unknown)};
+}
+
 std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* argv) {
     CommandLine line;
     CLI::App app{
@@ -102,11 +121,12 @@ std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* 
         "Example: kvd --name n1 --data-dir /var/lib/kvbus\n"
         "         kvd dev            (three nodes on this machine, for trying things out)");
     for (const auto& flag : flag_texts()) {
-        auto& value = line.without_file.flags.*flag.value;
+        auto& value = flag.in(line.without_file.flags);
         const std::string name = "--" + std::string(flag.name);
         const std::string help = flag.help + std::string(changes_while_running(flag.name) ? " [SIGHUP]" : "");
         auto* option = flag.is_switch ? app.add_flag(name, value, help) : app.add_option(name, value, help);
         option->envname(variable_of(flag.name));
+        if (flag.is_of_api()) option->group("Options of the etcd API");
         if (!value.empty() && !flag.is_switch) option->capture_default_str();
     }
     app.add_option("--config", line.config_path, "TOML file with flags' names as keys")

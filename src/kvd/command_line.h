@@ -42,5 +42,7 @@ struct Exit {
 };
 
 [[nodiscard]] std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* argv);
+// For a program with other flags. The variables and the file add the settings that have no origin yet.
+[[nodiscard]] Result<CommandLine> command_line_with(GivenSettings given);
 
 }  // namespace kvbus::kvd

@@ -12,6 +12,7 @@
 #include "base/hash.h"
 #include "bus/url.h"
 #include "config/etcd_urls.h"
+#include "kvd/api/api_settings.h"
 #include "kvd/keys.h"
 #include "process/machine_memory.h"
 #include "wire/limits.h"
@@ -24,7 +25,6 @@ namespace {
 constexpr std::uint64_t memory_budget_min = 64 << 20;
 constexpr std::uint64_t history_bytes_min = 1 << 20;
 constexpr std::uint64_t snapshot_log_bytes_min = 1 << 20;
-constexpr Duration leader_timeout_default = std::chrono::milliseconds{350};
 
 Error bad(std::string_view flag, std::string_view value, std::string_view wanted) {
     if (value.ends_with('\r')) {
@@ -234,12 +234,12 @@ Result<void> check_memory(const Flags& flags, Config& config) {
         return bad(
             "memory-limit", flags.memory_limit,
             "a limit below --memory-budget (" + flags.memory_budget + "), of which it is a part; or auto");
-    config.memory_limit_bytes = *limit;
-    config.memory = node::divide_memory(total, *limit, config.request_bytes_max);
+    config.memory_limit_bytes = within_etcd_quota(flags, *limit, config.warnings);
+    config.memory = node::divide_memory(total, config.memory_limit_bytes, config.request_bytes_max);
     if (total < *given)
         config.warnings.push_back("--memory-budget is more than the host or cgroup has; the budget is " +
                                   std::to_string(total >> 20) + " MiB");
-    if (total != 0 && *limit > config.memory.ceiling)
+    if (total != 0 && config.memory_limit_bytes > config.memory.ceiling)
         config.warnings.emplace_back(
             "--memory-limit leaves no memory for buffers, and the node may run out of memory before the "
             "state reaches that limit; lower it, or set it to auto");
@@ -248,6 +248,7 @@ Result<void> check_memory(const Flags& flags, Config& config) {
 
 Result<std::uint64_t> check_history_bytes(const Flags& flags, std::uint64_t memory_limit) {
     constexpr std::uint64_t usual = machine::HistoryLimits{}.bytes_max;
+    if (flags.history_bytes == "auto" && flags.is_kvbus_etcd) return etcd_history_bytes(flags, memory_limit);
     if (flags.history_bytes == "auto") return memory_limit == 0 ? usual : std::min(memory_limit / 3, usual);
     const auto bytes = parse_bytes(flags.history_bytes);
     if (!bytes.ok() || *bytes < history_bytes_min)
@@ -277,7 +278,7 @@ Result<void> check_history(const Flags& flags, Config& config) {
     config.history = {.bytes_max = *bytes, .revisions_max = *revisions, .age_max = *age};
 
     // Kubernetes compacts by itself, and relies on five minutes of history.
-    const std::string usual_age_min = flags.has_etcd_section ? "10m" : "0s";
+    const std::string usual_age_min = flags.has_etcd_section && !flags.is_kvbus_etcd ? "10m" : "0s";
     const auto age_min =
         parse_duration(flags.history_min_age == "auto" ? usual_age_min : flags.history_min_age);
     if (!age_min.ok())
@@ -402,6 +403,11 @@ Result<void> check_directory(const std::string& flag, const std::string& path) {
     return {};
 }
 
+Result<void> check_budget(const Flags& flags, Config& config) {
+    if (auto memory = check_memory(flags, config); !memory.ok()) return memory;
+    return check_history(flags, config);
+}
+
 Result<Config> check(const Flags& flags) {
     Config config;
     if (!wire::is_member_name(flags.name))
@@ -453,8 +459,7 @@ Result<Config> check(const Flags& flags) {
     if (!request_bytes)
         return bad("max-request-bytes", flags.max_request_bytes, request_bytes.error().message);
     config.request_bytes_max = *request_bytes;
-    if (auto memory = check_memory(flags, config); !memory.ok()) return memory.error();
-    if (auto history = check_history(flags, config); !history.ok()) return history.error();
+    if (auto budget = check_budget(flags, config); !budget.ok()) return budget.error();
     const auto operations =
         number_of<std::size_t>("max-txn-ops", flags.max_txn_ops, 1, wire::limits::txn_parts_max);
     if (!operations.ok()) return operations.error();
@@ -464,6 +469,7 @@ Result<Config> check(const Flags& flags) {
     config.io_threads = *threads;
     if (auto archive = check_archive(flags, config); !archive.ok()) return archive.error();
     if (auto log = check_log(flags, config); !log.ok()) return log.error();
+    if (auto api = check_api(flags, config); !api.ok()) return api.error();
     return config;
 }
 

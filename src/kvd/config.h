@@ -14,12 +14,19 @@
 #include "base/log.h"
 #include "base/time.h"
 #include "config/setting_values.h"
+#include "etcd/options.h"
 #include "machine/machine.h"
 #include "node/node.h"
 #include "wire/local/socket_directory.h"
 #include "wire/tcp_url.h"
 
+namespace kvbus::bus {
+class Network;
+}
+
 namespace kvbus::kvd {
+
+constexpr Duration leader_timeout_default = std::chrono::milliseconds{350};
 
 enum class AuditLevel : std::uint8_t { off, changes, writes };
 
@@ -67,6 +74,8 @@ struct Config {
     int io_threads = 1;
     LogLevel log_level = LogLevel::info;
     LogFormat log_format = LogFormat::text;
+    std::optional<etcd::Options> api;  // with --serve-etcd
+    bus::Network* network = nullptr;   // kvbus-etcd sets it; see BusOptions
 };
 
 // As a flag takes them: "50ms", "5s"; "64MiB".
@@ -118,12 +127,20 @@ struct Flags {
     std::string io_threads = "1";
     std::string log_level = "info";
     std::string log_format = "text";
-    bool has_etcd_section = false;  // in the file; no flag
+    std::string serve_etcd = "false";
+    etcd::Flags api{};  // the settings of etcd's API; an empty one has its default
+
+    // These have no flag.
+    bool has_etcd_section = false;  // in the file
+    bool is_kvbus_etcd = false;
+    std::uint64_t etcd_quota = 0;  // quota-backend-bytes of kvbus-etcd, which yields to the budget; 0: none
 };
 
 // Errors, with the flag, what it was given and what it takes: invalid_argument; io, when it listens on a
 // network interface that this machine does not have, or not yet.
 [[nodiscard]] Result<Config> check(const Flags& flags);
+// Divides the memory that the host or cgroup gives now. It is a part of check().
+[[nodiscard]] Result<void> check_budget(const Flags& flags, Config& config);
 
 // Refuses to create a directory whose name is a slip: it begins with a ~ or $ that no shell has expanded, or
 // has a line end in it. A directory that exists is accepted, since it may hold data.

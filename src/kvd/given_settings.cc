@@ -30,16 +30,17 @@ constexpr FlagText all_flags[] = {
     {"listen-plain", &Flags::listen_plain,
      "With authentication: an additional unauthenticated client URL, which allows everything except user "
      "management (default: off)"},
-    {"socket-dir", &Flags::socket_dir,
-     "Set by kvbus-etcd: use Unix sockets in this private directory, and its tunnel, instead of TCP ports"},
+    {"socket-dir", &Flags::socket_dir, "Use Unix sockets in this private directory instead of TCP ports"},
     {"audit", &Flags::audit, "Audit level: off, changes (users, credentials, members and denials) or writes"},
     {"audit-file", &Flags::audit_file,
      "Where the audit log is appended (default: the node's log, at level info)"},
     {"advertise-client", &Flags::advertise_client, "Client URL to advertise (default: --listen-client)"},
     {"advertise-peer", &Flags::advertise_peer, "Peer URL to advertise (default: --listen-peer)"},
     {"advertise-etcd", &Flags::advertise_etcd,
-     "Where etcd's clients reach this node's kvetcd, URL,… (default: as the section [etcd] of --config "
+     "Where etcd's clients reach this node, URL,… (default: as the section [etcd] of --config "
      "says)"},
+    {"serve-etcd", &Flags::serve_etcd,
+     "Serve etcd's API in this process, as the section [etcd] of --config says", true},
     {"initial-cluster", &Flags::initial_cluster,
      "All nodes, NAME=URL,…, the same text on each (default: this node alone)"},
     {"join", &Flags::join,
@@ -100,9 +101,41 @@ constexpr std::string_view changing_flags[] = {
     "snapshot-log-kept", "history-min-age",    "max-txn-ops",
     "log-level",         "log-format"};
 
-const FlagText* find_flag(std::string_view name) {
-    const FlagText* found = std::ranges::find(all_flags, name, &FlagText::name);
-    return found == std::end(all_flags) ? nullptr : found;
+Result<void> add_setting(GivenSettings& given, const FlagText& flag, const FileSetting& setting) {
+    if (!given.origins.emplace(flag.name, setting.place).second) return {};
+    if (!setting.text) return setting.text.error();
+    flag.in(given.flags) = *setting.text;
+    return {};
+}
+
+// Without --serve-etcd, the section is for a stand-alone kvetcd to check.
+Result<void> add_etcd_section(GivenSettings& given, const Settings& section) {
+    given.flags.has_etcd_section = true;
+    const bool serves = given.flags.serve_etcd == "true";
+    for (const auto& [key, setting] : section) {
+        const FlagText* flag = find_flag(key);
+        // A line that was added at the end of the file has come into the section.
+        if (flag != nullptr && !flag->is_of_api())
+            return Error{
+                Code::invalid_argument,
+                setting.place + ": '" + key + "' stands in the section [etcd]; move it above that line"};
+        if (!serves || key == "kvbus-endpoints") continue;
+        if (flag == nullptr)
+            return Error{Code::invalid_argument,
+                         setting.place + ": [etcd] has no key '" + key + "'" + suggestion(key, flag_names())};
+        if (auto added = add_setting(given, *flag, setting); !added) return added;
+    }
+    if (!serves && given.flags.advertise_etcd.empty()) given.flags.advertise_etcd = etcd_urls_in(section);
+    return {};
+}
+
+void complete_api(Flags& flags, const std::string& path) {
+    flags.has_etcd_section = true;
+    for (const std::string& urls :
+         {flags.api["advertise-client-urls"], flags.api["listen-client-urls"], std::string(default_etcd_url)})
+        if (flags.advertise_etcd.empty()) flags.advertise_etcd = urls;
+    if (!flags.keys.empty() && flags.api["gateway-key"].empty())
+        flags.api["gateway-key"] = etcd::find_gateway_key(path);
 }
 
 Result<void> add_file(GivenSettings& given, const std::string& path) {
@@ -115,21 +148,13 @@ Result<void> add_file(GivenSettings& given, const std::string& path) {
             return Error{Code::invalid_argument, setting.place + ": unknown key '" + key +
                                                      "'; keys are the names of kvd's flags" +
                                                      suggestion(key, flag_names())};
-        if (!given.origins.emplace(key, setting.place).second) continue;
-        if (!setting.text) return setting.text.error();
-        given.flags.*flag->value = *setting.text;
-    }
-    if (!file->etcd) return {};
-    given.flags.has_etcd_section = true;
-    // A line that was added at the end of the file has come into the section.
-    for (const auto& [key, setting] : *file->etcd) {
-        if (find_flag(key) != nullptr)
+        if (flag->is_of_api())
             return Error{
                 Code::invalid_argument,
-                setting.place + ": '" + key + "' stands in the section [etcd]; move it above that line"};
+                setting.place + ": '" + key + "' belongs in the section [etcd]; move it below that line"};
+        if (auto added = add_setting(given, *flag, setting); !added) return added;
     }
-    if (given.flags.advertise_etcd.empty()) given.flags.advertise_etcd = etcd_urls_in(*file->etcd);
-    return {};
+    return file->etcd ? add_etcd_section(given, *file->etcd) : Result<void>{};
 }
 
 // An unset variable in a script: the node would start alone, or with its data elsewhere.
@@ -149,13 +174,34 @@ Result<void> check_empty(const GivenSettings& given) {
 
 }  // namespace
 
+std::string& FlagText::in(Flags& flags) const {
+    return is_of_api() ? flags.api[name] : flags.*value;
+}
+
+std::string FlagText::in(const Flags& flags) const {
+    if (!is_of_api()) return flags.*value;
+    return flags.api.contains(name) ? flags.api.at(name) : "";
+}
+
 std::span<const FlagText> flag_texts() {
-    return all_flags;
+    static const std::vector<FlagText> table = [] {
+        std::vector<FlagText> all(std::begin(all_flags), std::end(all_flags));
+        for (const etcd::Setting& setting : etcd::setting_table())
+            if (!setting.is_flag_only && setting.name != "kvbus-endpoints")
+                all.push_back({setting.name.data(), nullptr, setting.help.data(), setting.value.empty()});
+        return all;
+    }();
+    return table;
+}
+
+const FlagText* find_flag(std::string_view name) {
+    const auto found = std::ranges::find(flag_texts(), name, &FlagText::name);
+    return found == flag_texts().end() ? nullptr : &*found;
 }
 
 std::vector<std::string_view> flag_names() {
     std::vector<std::string_view> names;
-    for (const FlagText& flag : all_flags)
+    for (const FlagText& flag : flag_texts())
         names.emplace_back(flag.name);
     return names;
 }
@@ -169,6 +215,7 @@ Result<GivenSettings> with_file(GivenSettings given, const std::string& path) {
         return Error{added.error().code, "--config: " + added.error().message};
     if (const auto checked = check_empty(given); !checked) return checked.error();
     if (given.flags.keys.empty()) given.flags.keys = find_key_file(path);
+    if (given.flags.serve_etcd == "true") complete_api(given.flags, path);
     return given;
 }
 

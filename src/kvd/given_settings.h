@@ -13,12 +13,18 @@ namespace kvbus::kvd {
 
 struct FlagText {
     const char* name;
-    std::string Flags::*value;
+    std::string Flags::*value;  // null: a setting of etcd's API
     const char* help;
     bool is_switch = false;
+
+    [[nodiscard]] bool is_of_api() const { return value == nullptr; }
+    [[nodiscard]] std::string& in(Flags& flags) const;
+    [[nodiscard]] std::string in(const Flags& flags) const;
 };
+// All settings of a member, whether kvd or kvbus-etcd runs it.
 [[nodiscard]] std::span<const FlagText> flag_texts();
 [[nodiscard]] std::vector<std::string_view> flag_names();
+[[nodiscard]] const FlagText* find_flag(std::string_view name);  // null: there is none
 [[nodiscard]] bool changes_while_running(std::string_view name);
 
 struct GivenSettings {

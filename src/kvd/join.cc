@@ -9,8 +9,11 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "base/network/link_timeouts.h"
 #include "base/random.h"
+#include "bus/bridge/join_relay.h"
 #include "bus/local/tunnel_request.h"
+#include "client/extensions.h"
 #include "wire/announced_member.h"
 
 namespace kvbus::kvd {
@@ -46,23 +49,32 @@ Error cannot_join(const Config& config, const Error& why) {
     if (config.sockets)
         return {why.code,
                 "cannot join the members of --initial-cluster: " +
-                    (why.message.find(wire::ipc_scheme) == std::string::npos
+                    (why.code != Code::connection && why.message.find(wire::ipc_scheme) == std::string::npos
                          ? why.message
                          : "none answers at its peer URL; start them, and check the peer certificates")};
     return {why.code, "--join " + urls_of(config) + ": " + why.message};
 }
 
-Client client_of(const Config& config, Duration wait) {
+std::unique_ptr<Client> client_of(const Config& config, Duration wait) {
     const auto timeout = std::chrono::ceil<std::chrono::milliseconds>(std::min<Duration>(wait, patience));
     if (!config.sockets)
-        return Client({.endpoints = config.join, .timeout = timeout, .keys = config.key_file});
+        return std::make_unique<Client>(
+            ClientOptions{.endpoints = config.join, .timeout = timeout, .keys = config.key_file});
     ClientOptions options{.endpoints = {}, .timeout = timeout, .stay_on_endpoints = true};
+    if (config.network != nullptr) {
+        options.endpoints = config.join;
+        const Duration handshake = LinkTimeouts::for_election_timeout(config.election_timeout).handshake;
+        const auto dial = [network = config.network, handshake](const std::string& url) {
+            return bus::dial_as_joiner(*network, *wire::tcp_url_of(url), handshake);
+        };
+        return client::make_hosted(options, {.dial = dial});
+    }
     for (const std::string& peer_url : config.join) {
         const wire::TunnelRoute route{wire::joiner_socket, *wire::tcp_url_of(peer_url)};
         bus::request_route(*config.sockets, route);
         options.endpoints.push_back(config.sockets->url_of(route.own_socket()));
     }
-    return Client(options);
+    return std::make_unique<Client>(options);
 }
 
 Error other_cluster(const Config& config) {
@@ -125,7 +137,8 @@ Result<MemberList> await_announcement(const Config& config, Client& client) {
 
 Result<wire::Identity> newcomer(const Config& config) {
     log_info("node " + config.name + " asks " + urls_of(config) + " to join");
-    Client client = client_of(config, first_answer(config));
+    const std::unique_ptr<Client> owned = client_of(config, first_answer(config));
+    Client& client = *owned;
     auto members = config.sockets ? await_announcement(config, client) : client.members();
     // A node that is behind may know neither of an announcement nor that its id was taken. So it catches up
     // for a read, and the answer to a change is the leader's.
@@ -141,7 +154,8 @@ Result<wire::Identity> newcomer(const Config& config) {
 }
 
 Result<void> join(const Config& config, const wire::Identity& identity) {
-    Client client = client_of(config, one_try(config));
+    const std::unique_ptr<Client> owned = client_of(config, one_try(config));
+    Client& client = *owned;
     const MemberChange add{.kind = MemberChangeKind::add,
                            .member = identity.node,
                            .name = config.name,
@@ -168,14 +182,15 @@ Result<void> join(const Config& config, const wire::Identity& identity) {
 }
 
 machine::Level level_to_join(const Config& config) {
-    Client client = client_of(config, glance(config));
+    const std::unique_ptr<Client> owned = client_of(config, glance(config));
+    Client& client = *owned;
     for (const auto& url : config.join)
         if (const auto status = client.status(url)) return machine::Level{status->level};
     return {};
 }
 
 Result<void> check_cluster(const Config& config, const wire::Identity& identity) {
-    const auto members = client_of(config, glance(config)).members();
+    const auto members = client_of(config, glance(config))->members();
     if (members.ok() && members->header.cluster != identity.cluster) return other_cluster(config);
     return {};
 }

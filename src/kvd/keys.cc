@@ -61,9 +61,16 @@ Result<void> check_socket_dir(const Flags& flags, Config& config) {
     using std::filesystem::perms;
     std::error_code unknown;
     const auto status = std::filesystem::status(flags.socket_dir, unknown);
+    const bool is_shared = (status.permissions() & (perms::group_all | perms::others_all)) != perms::none;
+    if (flags.is_kvbus_etcd && is_directory(status) && is_shared) {
+        config.warnings.push_back(flags.socket_dir +
+                                  " does not have mode 700, so this member opens no socket for kvctl; name a "
+                                  "private directory with --socket-dir");
+        config.sockets.emplace();
+        return {};
+    }
     if (!flags.socket_dir.starts_with('/') ||
-        flags.socket_dir.size() > wire::SocketDirectory::path_bytes_max || !is_directory(status) ||
-        (status.permissions() & (perms::group_all | perms::others_all)) != perms::none)
+        flags.socket_dir.size() > wire::SocketDirectory::path_bytes_max || !is_directory(status) || is_shared)
         return wrong_keys("--socket-dir: '" + flags.socket_dir +
                           "' is not a directory with mode 700 and an absolute "
                           "path of at most " +

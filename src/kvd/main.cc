@@ -9,32 +9,18 @@
 #include "base/log.h"
 #include "base/standard_files.h"
 #include "base/write_within.h"
+#include "kvd/api/api_settings.h"
 #include "kvd/command_line.h"
 #include "kvd/dev.h"
 #include "kvd/exit_status.h"
 #include "kvd/huge_pages.h"
-#include "kvd/process_id.h"
 #include "kvd/recover.h"
 #include "kvd/server.h"
-#include "process/open_files.h"
 
 namespace {
 
 using namespace kvbus;
 using namespace kvbus::kvd;
-
-int exit_status_of(Code code) {
-    switch (code) {
-        case Code::invalid_argument:
-        case Code::wrong_cluster:
-        case Code::member_not_found:  // it was removed while it joined
-            return exit_configuration;
-        case Code::damaged:
-            return exit_damaged;
-        default:
-            return exit_error;
-    }
-}
 
 int fail(const Error& error) {
     const bool is_json = log_format() == LogFormat::json;
@@ -63,21 +49,14 @@ int main(int argc, char** argv) {
     if (line.task == Task::recover) return run_recover(line.recover);
 
     const auto config = check(line.settings);
-    if (config.ok()) set_log_format(config->log_format);
-    for (const auto& variable : line.unknown_variables)
-        log_warn(variable + " is no setting of kvd, and is passed over");
+    begin_log(config, line);
     if (!config.ok()) return fail(config.error());
-    for (const std::string& warning : config->warnings)
-        log_warn(warning);
     if (line.task == Task::check_config) {
+        if (const Result<void> files = check_api_files(*config); !files) return fail(files.error());
         std::printf("kvd: the configuration of node %s is good\n", config->name.c_str());
         return exit_ok;
     }
-    set_log_level(config->log_level);
-    raise_open_files_limit();
-    reserve_descriptor_table();
-    remember_process_id();
-    write_log_aside();
+    prepare_process(*config);
     const auto served = serve(*config, line);
     if (!served.ok()) return fail(served.error());
     finish_log();

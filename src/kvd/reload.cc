@@ -37,9 +37,9 @@ Result<Reloader::Loaded> Reloader::load(const GivenSettings& without_file, const
     if (!written) return written.error();
     if (const auto next_start = check(*written); !next_start) return next_start.error();
     for (const FlagText& flag : flag_texts()) {
-        std::string& value = in_force.flags.*flag.value;
-        if (!changes_while_running(flag.name) && value != written->flags.*flag.value) continue;
-        value = written->flags.*flag.value;
+        std::string& value = flag.in(in_force.flags);
+        if (!changes_while_running(flag.name) && value != flag.in(written->flags)) continue;
+        value = flag.in(written->flags);
         in_force.origins.erase(flag.name);
         if (written->origins.contains(flag.name))
             in_force.origins[flag.name] = written->origins.at(flag.name);
@@ -72,8 +72,8 @@ std::optional<Config> Reloader::finish() {
 void Reloader::log_changes(const Loaded& loaded) const {
     std::size_t changes = 0;
     for (const FlagText& flag : flag_texts()) {
-        const std::string& before = in_force_.flags.*flag.value;
-        const std::string& written = loaded.written.flags.*flag.value;
+        const std::string before = flag.in(in_force_.flags);
+        const std::string written = flag.in(loaded.written.flags);
         if (before == written) continue;
         if (changes_while_running(flag.name)) {
             ++changes;
@@ -89,8 +89,9 @@ void Reloader::log_changes(const Loaded& loaded) const {
 std::vector<NodeSetting> Reloader::settings() const {
     std::vector<NodeSetting> all;
     for (const FlagText& flag : flag_texts()) {
-        const std::string& value = in_force_.flags.*flag.value;
-        const std::string& written = written_.flags.*flag.value;
+        if (flag.is_of_api() && in_force_.flags.serve_etcd != "true") continue;
+        const std::string value = flag.in(in_force_.flags);
+        const std::string written = flag.in(written_.flags);
         const auto origin = in_force_.origins.find(flag.name);
         all.push_back({flag.name, value, origin == in_force_.origins.end() ? "default" : origin->second,
                        value == written ? "" : "'" + written + "' with the next start"});

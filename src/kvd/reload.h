@@ -25,6 +25,7 @@ class Reloader {
     [[nodiscard]] std::optional<Config> finish();
 
     [[nodiscard]] std::vector<NodeSetting> settings() const;
+    [[nodiscard]] const Flags& flags_in_force() const { return in_force_.flags; }
 
   private:
     struct Loaded {

@@ -5,6 +5,9 @@
 
 namespace kvbus::kvd {
 
+void begin_log(const Result<Config>& config, const CommandLine& line);  // with the warnings about both
+void prepare_process(const Config& config);                             // before it has a second thread
+
 // Serves until SIGTERM or SIGINT. An error when the node cannot start.
 [[nodiscard]] Result<void> serve(const Config& config, const CommandLine& line);
 

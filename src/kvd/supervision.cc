@@ -29,9 +29,11 @@ void Supervision::turn(Instant now) {
     if (next_report_ != never && (now >= next_report_ || has_changed || node_.core().role() != role_))
         report(now, health);
     if (has_changed) published_.health = health;
-    if (is_ready_ || is_stopping_ || !node_.serving()) return;
+    if (is_ready_ || is_stopping_ || api_ == Api::awaited || !node_.serving()) return;
     is_ready_ = true;
     log_info("node " + name_ + " serves");
+    if (api_ == Api::ready)
+        log_info("ready to serve client requests");  // Scripts wait for these words of etcd.
     sd_notify(0, "READY=1");
 }
 

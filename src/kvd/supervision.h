@@ -21,9 +21,16 @@ class Supervision {
 
     void turn(Instant now);
     void begin_to_stop();
+    // Under kvbus-etcd, a member is ready only when its API is ready too.
+    void await_api() { api_ = Api::awaited; }
+    void note_api_ready() {
+        if (api_ == Api::awaited) api_ = Api::ready;
+    }
     [[nodiscard]] Instant deadline() const { return next_report_; }
 
   private:
+    enum class Api : std::uint8_t { not_needed, awaited, ready };
+
     void report(Instant now, node::Health health);
 
     std::string name_;
@@ -36,6 +43,7 @@ class Supervision {
     raft::Role role_;      // as of the last report
     std::string status_;
     Instant fed_for_{};  // the disk's last move then
+    Api api_ = Api::not_needed;
     bool is_ready_ = false;
     bool is_stopping_ = false;
 };

@@ -1,17 +1,20 @@
 #include "launcher/data_directory.h"
 
+#include <csignal>
 #include <cstdio>
 #include <fstream>
 #include <thread>
 
 #include <fcntl.h>
 #include <sys/file.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/write_and_sync.h"
-#include "launcher/processes/child.h"
+#include "kvd/recover.h"
 #include "storage/data_dir.h"
 #include "storage/restore.h"
 
@@ -20,7 +23,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// The programs of a launcher that was killed take a moment to free their memory.
+// A member that was killed takes a moment to free its memory.
 constexpr Duration lock_patience = std::chrono::seconds{5};
 
 bool is_present(const fs::path& path) {
@@ -35,6 +38,20 @@ std::string shell_word(const fs::path& path) {
     for (const char letter : path.native())
         word += letter == '\'' ? R"('\'')" : std::string(1, letter);
     return word + "'";
+}
+
+// A child process does it, so that the member keeps neither its memory nor its threads.
+bool recovers(const fs::path& from, const fs::path& into) {
+    const pid_t child = fork();
+    if (child == 0) {
+        prctl(PR_SET_PDEATHSIG, SIGKILL);
+        for (const int number : {SIGTERM, SIGINT})
+            std::signal(number, SIG_DFL);
+        dup2(open("/dev/null", O_WRONLY), STDOUT_FILENO);
+        _exit(kvd::run_recover({.data_dir = from, .into = into}));
+    }
+    int status = 0;
+    return child > 0 && waitpid(child, &status, 0) == child && status == 0;
 }
 
 Error holds_etcds_data(const fs::path& dir) {
@@ -62,7 +79,9 @@ Result<DataDirectory> DataDirectory::inspect(const std::string& path) {
         return Error{Code::invalid_argument,
                      dir.native() + " is a data directory of kvd itself; move its contents into " +
                          (dir / "kvbus").native()};
-    return DataDirectory(dir);
+    DataDirectory directory(dir);
+    if (const Result<void> finished = directory.finish_replacement(); !finished) return finished.error();
+    return directory;
 }
 
 bool DataDirectory::has_started_before() const {
@@ -85,9 +104,10 @@ Result<wire::SocketDirectory> DataDirectory::claim() {
     const fs::path run = path_ / "kvbus.run";
     if (const Result<void> made = storage::make_data_dir(path_); !made) return made.error();
     mkdir(run.c_str(), S_IRWXU);
-    lock_ = Descriptor(open(run.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW));  // which the programs inherit
-    // Kubernetes' fsGroup opens a volume's directories to the group at each mount.
-    if (!lock_ || fchmod(lock_.fd(), S_IRWXU) != 0)
+    lock_ = Descriptor(open(run.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC));
+    // Kubernetes' fsGroup opens a volume's directories to the group at each mount. Some filesystems have no
+    // modes.
+    if (!lock_ || (fchmod(lock_.fd(), S_IRWXU) != 0 && access(run.c_str(), W_OK) != 0))
         return Error{Code::io, system_failure("use " + run.native()).message +
                                    "; give the data directory to user " + std::to_string(geteuid())};
     for (const Instant end = monotonic_now() + lock_patience; flock(lock_.fd(), LOCK_EX | LOCK_NB) != 0;) {
@@ -119,17 +139,23 @@ Result<void> DataDirectory::force_new_cluster() const {
     const fs::path next = path_ / "kvbus.next", former = path_ / "kvbus.former";
     std::error_code ignored;
     fs::remove_all(next, ignored);
-    const Result<Child> recovery =
-        Child::start("kvd", {"recover", "--data-dir", node_dir(), "--into", next}, {.is_quiet = true});
-    if (!recovery) return recovery.error();
-    if (!recovery->succeeds())
+    if (!recovers(node_dir(), next))
         return Error{Code::io, "force-new-cluster has changed nothing; the reason stands above"};
-    if (renameat2(AT_FDCWD, next.c_str(), AT_FDCWD, node_dir().c_str(), RENAME_EXCHANGE) != 0)
-        return system_failure("exchange " + next.native() + " and " + node_dir().native());
     fs::remove_all(former, ignored);
-    if (rename(next.c_str(), former.c_str()) != 0) return system_failure("rename " + next.native());
+    if (rename(node_dir().c_str(), former.c_str()) != 0)
+        return system_failure("rename " + node_dir().native());
+    if (Result<void> finished = finish_replacement(); !finished) return finished;
     log_warn("force-new-cluster: this member is a new cluster now, and " + former.native() +
              " has its former data. Remove the flag before you add members");
+    return {};
+}
+
+// Many filesystems cannot exchange two directories. The new one is whole before the old one is renamed.
+Result<void> DataDirectory::finish_replacement() const {
+    const fs::path next = path_ / "kvbus.next";
+    if (is_present(node_dir()) || !is_present(path_ / "kvbus.former") || !storage::is_restored(next))
+        return {};
+    if (rename(next.c_str(), node_dir().c_str()) != 0) return system_failure("rename " + next.native());
     return storage::sync_directory(path_);
 }
 

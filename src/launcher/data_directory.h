@@ -1,7 +1,7 @@
 // The directory of --data-dir. Main thread.
 //
 //   kvbus/          the node's data
-//   kvbus.run/      its Unix sockets; the lock on it is held until the launcher and both programs have ended
+//   kvbus.run/      the Unix socket for kvctl; the member holds a lock on it
 //   kvbus.member    the member's name and peer URL, for a start with other flags or without them
 //   kvbus.former/   the node's data before the last --force-new-cluster
 //
@@ -26,7 +26,7 @@ class DataDirectory {
         friend bool operator==(const Identity&, const Identity&) = default;
     };
 
-    // Only reads. Errors: invalid_argument.
+    // Only reads, unless a crash has interrupted force_new_cluster(). Errors: invalid_argument.
     [[nodiscard]] static Result<DataDirectory> inspect(const std::string& path);
 
     [[nodiscard]] std::filesystem::path node_dir() const { return path_ / "kvbus"; }
@@ -38,11 +38,14 @@ class DataDirectory {
     [[nodiscard]] Result<wire::SocketDirectory> claim();
     [[nodiscard]] Result<void> store_identity(const Identity& identity) const;
 
-    // Replaces the node's data with the beginning of a new cluster, in one step. Errors: io.
+    // Replaces the node's data with the beginning of a new cluster. The process must have one thread. Errors:
+    // io.
     [[nodiscard]] Result<void> force_new_cluster() const;
 
   private:
     explicit DataDirectory(std::filesystem::path path) : path_(std::move(path)) {}
+
+    [[nodiscard]] Result<void> finish_replacement() const;
 
     std::filesystem::path path_;
     Descriptor lock_;

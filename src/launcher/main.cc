@@ -1,21 +1,24 @@
-// kvbus-etcd: starts as etcd does, and runs kvd and kvetcd as one member.
+// kvbus-etcd: starts as etcd does, and runs a member.
 #include <csignal>
 #include <cstdio>
-#include <cstdlib>
+#include <filesystem>
+
+#include <sys/prctl.h>
 
 #include "base/log.h"
 #include "base/standard_files.h"
 #include "base/version.h"
 #include "base/write_within.h"
 #include "etcd/version.h"
+#include "kvd/api/api_settings.h"
+#include "kvd/exit_status.h"
+#include "kvd/huge_pages.h"
+#include "kvd/server.h"
 #include "launcher/data_directory.h"
 #include "launcher/log_output.h"
+#include "launcher/peers/peer_network.h"
 #include "launcher/plan.h"
-#include "launcher/processes/supervisor.h"
-#include "launcher/tunnel/tunnel.h"
-#include "node/memory/budget.h"
-#include "process/machine_memory.h"
-#include "process/open_files.h"
+#include "process/signals.h"
 
 namespace {
 
@@ -31,7 +34,7 @@ constexpr const char* introduction =
     "The flags are those of etcd 3.5 and 3.6, with or without the prefix experimental-.\n"
     "Example: kvbus-etcd --name m1 --data-dir /var/lib/etcd\n";
 
-int fail(const Error& error, int status) {
+int fail(const Error& error, int status = exit_error) {
     finish_log();
     write_within(STDERR_FILENO, journal_priority(LogLevel::error) + ("kvbus-etcd: " + error.message) + "\n",
                  last_words_max);
@@ -39,14 +42,11 @@ int fail(const Error& error, int status) {
 }
 
 Circumstances circumstances_of(const DataDirectory& directory) {
-    const auto is_set = [](const char* variable) { return std::getenv(variable) != nullptr; };
     const DataDirectory::Identity former = directory.former_identity();
     return {.has_started_before = directory.has_started_before(),
             .is_restored = directory.is_restored(),
             .former_name = former.name,
-            .former_peer_url = former.peer_url,
-            .quota_max = node::default_quota(machine_memory().value_or(0)),
-            .tunes_history = is_set("KVD_HISTORY_BYTES") || is_set("KVD_MEMORY_LIMIT")};
+            .former_peer_url = former.peer_url};
 }
 
 void begin_log(const EtcdSettings& settings, const Plan& plan) {
@@ -60,58 +60,71 @@ void begin_log(const EtcdSettings& settings, const Plan& plan) {
             log_warn(warning);
 }
 
-// The node's first start fixes the cluster's members, so it must not happen under settings that are refused.
-Result<void> check_gateway(std::vector<std::string> flags) {
-    flags.emplace_back("--check-config");
-    const Result<Child> check = Child::start("kvetcd", std::move(flags), {.is_quiet = true});
-    if (!check) return check.error();
-    if (check->succeeds()) return {};
-    return Error{Code::invalid_argument, "the member was not created; the reason stands above"};
+Result<kvd::CommandLine> member_settings(kvd::GivenSettings given, const DataDirectory& directory,
+                                         const wire::SocketDirectory& sockets) {
+    given.flags.data_dir = directory.node_dir();
+    given.origins["data-dir"] = flag_origin;
+    if (given.flags.socket_dir.empty()) given.flags.socket_dir = sockets.path;
+    return kvd::command_line_with(std::move(given));
 }
 
-// Returns only with an error.
-Error run_member(const EtcdSettings& settings, Plan plan, DataDirectory& directory) {
+// A mistake in etcd's own settings ends a first start as it does in etcd.
+int status_of_refusal(kvd::Flags flags, const DataDirectory& directory) {
+    flags.api.clear();
+    return !directory.has_started_before() && kvd::check(flags) ? exit_error : kvd::exit_configuration;
+}
+
+// The node's first start fixes the cluster's members, so it must not happen under settings that are refused.
+int run_member(const EtcdSettings& settings, const Plan& plan, DataDirectory& directory) {
+    const Signals blocked_in_all_threads{SIGTERM, SIGINT, SIGHUP};
     std::optional<ExitOnSignal> while_preparing(std::in_place);
     const Result<wire::SocketDirectory> sockets = directory.claim();
-    if (!sockets) return sockets.error();
-    Result<std::unique_ptr<Tunnel>> tunnel = Tunnel::open(plan.tunnel, *sockets);
-    if (!tunnel) return tunnel.error();
-    Result<void> prepared =
-        directory.has_started_before() ? Result<void>{} : check_gateway(plan.gateway_flags);
+    if (!sockets) return fail(sockets.error());
+    const Result<kvd::CommandLine> line = member_settings(plan.member, directory, *sockets);
+    if (!line) return fail(line.error(), kvd::exit_arguments);
+    Result<kvd::Config> config = kvd::check(line->settings);
+    kvd::begin_log(config, *line);
+    if (!config) return fail(config.error(), status_of_refusal(line->settings.flags, directory));
+    const Result<std::unique_ptr<PeerNetwork>> network = PeerNetwork::open(plan.peers);
+    if (!network) return fail(network.error());
+    Result<void> prepared = directory.has_started_before() ? Result<void>{} : kvd::check_api_files(*config);
     if (prepared) prepared = directory.store_identity({plan.name, plan.peer_url});
     if (prepared && settings.is_on("force-new-cluster")) prepared = directory.force_new_cluster();
-    if (!prepared) return prepared.error();
+    if (!prepared) return fail(prepared.error());
     while_preparing.reset();
 
-    plan.node_flags.push_back("--data-dir=" + directory.node_dir().native());
-    for (auto* flags : {&plan.node_flags, &plan.gateway_flags})
-        flags->push_back("--socket-dir=" + sockets->path);
-    Supervisor supervisor;
-    if (const Result<void> started = supervisor.start(plan.node_flags, plan.gateway_flags); !started)
-        return started.error();
-    raise_open_files_limit();
-    write_log_aside();
-    (*tunnel)->start();
-    // The other members elect a leader at once when they find the peer port closed.
-    exit_as(supervisor.run([&] { tunnel->reset(); }));
+    std::signal(SIGCHLD, SIG_IGN);  // As PID 1 this process inherits the orphans of health checks.
+    kvd::prepare_process(*config);
+    config->network = network->get();
+    (*network)->start();
+    const Result<void> served = kvd::serve(*config, *line);
+    if (!served) return fail(served.error(), kvd::exit_status_of(served.error().code));
+    finish_log();
+    return 0;
 }
 
-Error run(const EtcdSettings& flags) {
-    const Result<EtcdSettings> settings = complete_settings(flags, own_environment());
-    if (!settings) return settings.error();
+int run(const EtcdSettings& flags) {
+    std::vector<std::string> environment;
+    for (char** entry = environ; *entry != nullptr; ++entry)
+        environment.emplace_back(*entry);
+    const Result<EtcdSettings> settings = complete_settings(flags, environment);
+    if (!settings) return fail(settings.error());
     Result<DataDirectory> directory = DataDirectory::inspect(data_dir_of(*settings));
-    if (!directory) return settings->error("data-dir", directory.error().message);
-    Result<Plan> plan = make_plan(*settings, circumstances_of(*directory));
-    if (!plan) return plan.error();
-    if (const Result<void> redirected = redirect_log(*settings); !redirected) return redirected.error();
+    if (!directory) return fail(settings->error("data-dir", directory.error().message));
+    const Result<Plan> plan = make_plan(*settings, circumstances_of(*directory));
+    if (!plan) return fail(plan.error());
+    if (const Result<void> redirected = redirect_log(*settings); !redirected) return fail(redirected.error());
     begin_log(*settings, *plan);
-    return run_member(*settings, std::move(*plan), *directory);
+    return run_member(*settings, *plan, *directory);
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
     open_missing_standard_files();
+    kvd::begin_with_huge_pages(argv);
+    // That has started the program again by its real name, and scripts look for the name of the link.
+    if (argc > 0) prctl(PR_SET_NAME, std::filesystem::path(argv[0]).filename().c_str());
     std::signal(SIGPIPE, SIG_IGN);
     std::signal(SIGCHLD, SIG_DFL);  // if the parent ignored it, no child's end would be reported
     const Result<EtcdSettings> flags = parse_command_line({argv + std::min(argc, 1), argv + argc});
@@ -123,7 +136,7 @@ int main(int argc, char** argv) {
         std::printf("etcd Version: %s\nkvbus Version: " KVBUS_VERSION "\n",
                     std::string(etcd::etcd_version).c_str());
     } else {
-        return fail(run(*flags), exit_error);
+        _exit(run(*flags));  // The threads of handshakes may still use what exit() would destroy.
     }
     return 0;
 }

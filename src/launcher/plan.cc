@@ -17,7 +17,6 @@ namespace {
 constexpr std::string_view usual_name = "default";
 constexpr std::string_view usual_client_url = "http://localhost:2379",
                            usual_peer_url = "http://localhost:2380";
-constexpr std::int64_t usual_history_bytes = std::int64_t{2} << 30;  // etcd's default quota
 constexpr std::int64_t node_quota_min = 2 << 20;
 
 using Urls = std::vector<EtcdUrl>;
@@ -59,17 +58,24 @@ class Planner {
         for (const auto step :
              {&Planner::add_clients, &Planner::add_client_tls, &Planner::add_peers, &Planner::add_peer_tls,
               &Planner::add_members, &Planner::add_timing, &Planner::add_limits, &Planner::add_quota,
-              &Planner::add_compaction, &Planner::add_logging})
+              &Planner::add_compaction, &Planner::add_logging, &Planner::add_own_settings})
             if (const Result<void> added = (this->*step)(); !added) return added.error();
         return std::move(plan_);
     }
 
   private:
-    void to_node(std::string_view flag, const std::string& value) {
-        plan_.node_flags.push_back("--" + std::string(flag) + "=" + value);
+    void set(std::string_view flag, const std::string& value) {
+        kvd::find_flag(flag)->in(plan_.member.flags) = value;
+        const auto given = settings_.by_flag.find(flag);
+        const bool is_flag = given == settings_.by_flag.end() || given->second.origin.starts_with("--");
+        plan_.member.origins[std::string(flag)] = is_flag ? flag_origin : given->second.origin;
     }
-    void to_gateway(std::string_view flag, const std::string& value) {
-        plan_.gateway_flags.push_back("--" + std::string(flag) + "=" + value);
+
+    Result<void> add_own_settings() {
+        for (const auto& [name, setting] : settings_.by_flag)
+            if (find_flag(name)->group->is_of_kvbus) set(name, setting.value);
+        set("serve-etcd", "true");
+        return {};
     }
 
     [[nodiscard]] Result<Urls> urls_in(std::string_view flag, const std::string& text) const {
@@ -112,9 +118,9 @@ class Planner {
         listen->insert(listen->end(), by_http->begin(), by_http->end());
         has_client_tls_ = std::ranges::any_of(*listen, &EtcdUrl::has_tls);
         has_metrics_tls_ = std::ranges::any_of(*metrics, &EtcdUrl::has_tls);
-        to_gateway("listen-client-urls", joined(*listen));
-        if (!metrics->empty()) to_gateway("listen-metrics-urls", joined(*metrics));
-        to_node("advertise-etcd", joined(*advertised));
+        set("listen-client-urls", joined(*listen));
+        if (!metrics->empty()) set("listen-metrics-urls", joined(*metrics));
+        set("advertise-etcd", joined(*advertised));
         return {};
     }
 
@@ -129,8 +135,7 @@ class Planner {
         for (const std::string_view flag : {"cert-file", "key-file", "trusted-ca-file", "client-cert-auth",
                                             "client-crl-file", "client-cert-allowed-hostname", "auto-tls",
                                             "cipher-suites", "tls-min-version", "tls-max-version"})
-            if (settings_.has(flag) && (has_client_tls_ || has_metrics_tls_))
-                to_gateway(flag, settings_.text(flag));
+            if (settings_.has(flag) && (has_client_tls_ || has_metrics_tls_)) set(flag, settings_.text(flag));
         for (const std::string_view flag : {"tls-min-version", "tls-max-version"})
             if (const std::string version = settings_.text(flag, "TLS1.2");
                 version != "TLS1.2" && version != "TLS1.3")
@@ -154,13 +159,13 @@ class Planner {
                 return settings_.error("listen-peer-urls",
                                        text_of(url) + " and the advertised " + text_of(own_url_) +
                                            " differ in their scheme; use https in all peer URLs, or in none");
-            plan_.tunnel.listen.push_back(url.address);
+            plan_.peers.listen.push_back(url.address);
         }
         plan_.peer_url = text_of(own_url_);
-        to_node("advertise-peer", text_of(own_url_.address));
-        if (own_url_.has_tls) to_gateway("peer-tls", "true");
+        set("advertise-peer", text_of(own_url_.address));
+        if (own_url_.has_tls) plan_.member.flags.api["peer-tls"] = "true";
         const bool is_open = !own_url_.has_tls || !settings_.has("peer-trusted-ca-file");
-        if (is_open && !std::ranges::all_of(plan_.tunnel.listen, wire::is_loopback))
+        if (is_open && !std::ranges::all_of(plan_.peers.listen, wire::is_loopback))
             plan_.warnings.emplace_back(
                 "peers need no certificate, so whoever reaches the peer port can pose as a member, "
                 "and read or change all data; use https with peer-trusted-ca-file");
@@ -193,7 +198,7 @@ class Planner {
                                    "https needs peer-cert-file and peer-key-file, or peer-auto-tls alone");
         if (settings_.has("peer-cert-allowed-cn") && settings_.has("peer-cert-allowed-hostname"))
             return settings_.error("peer-cert-allowed-cn", "excludes peer-cert-allowed-hostname; remove one");
-        plan_.tunnel.tls = peer_tls();
+        plan_.peers.tls = peer_tls();
         return {};
     }
 
@@ -246,7 +251,7 @@ class Planner {
         const std::string given = settings_.text("name", usual_name),
                           asked = settings_.text("initial-cluster-state", "new");
         const std::string state = asked == "migration" ? "new" : asked;
-        if (asked == "migration") to_gateway("await-migration", "true");
+        if (asked == "migration") set("await-migration", "true");
         const std::string name = plan_.name =
             circumstances_.former_name.empty() ? given : circumstances_.former_name;
         if (name != given)
@@ -261,8 +266,8 @@ class Planner {
                 "name", "'" + name + "' is not 1 to 64 letters, digits, dots, dashes and underscores");
         if (state != "new" && state != "existing")
             return settings_.error("initial-cluster-state", "must be new, existing or migration");
-        to_node("name", name);
-        to_node("initial-cluster-token", settings_.text("initial-cluster-token", "etcd-cluster"));
+        set("name", name);
+        set("initial-cluster-token", settings_.text("initial-cluster-token", "etcd-cluster"));
         if (settings_.is_on("force-new-cluster") && circumstances_.has_started_before) return {};
         const auto members = initial_cluster(name);
         if (!members) return circumstances_.has_started_before ? Result<void>{} : members.error();
@@ -271,16 +276,23 @@ class Planner {
             founders.append(founders.empty() ? "" : ",").append(member + "=" + text_of(url.address));
             if (member != name) others.append(others.empty() ? "" : ",").append(text_of(url.address));
         }
-        if (state == "new") to_node("initial-cluster", founders);
-        if (state == "existing" && !others.empty()) to_node("join", others);
+        if (state == "new") set("initial-cluster", founders);
+        if (state == "existing" && !others.empty()) set("join", others);
         if (state == "new" || !others.empty() || circumstances_.has_started_before) return {};
         return settings_.error(
             "initial-cluster-state",
             "existing needs the other members in initial-cluster, as 'etcdctl member add' prints it");
     }
 
+    // Without a timing of the operator's, a steady leader that falls silent is replaced as under kvd. Where
+    // the
+    // network is too slow or uneven for that, etcd's election timeout applies (raft/silence.h).
     Result<void> add_timing() {
-        const std::int64_t heartbeat = number("heartbeat-interval", 100),
+        const bool is_tuned = settings_.has("heartbeat-interval") || settings_.has("election-timeout");
+        if (!is_tuned) plan_.member.flags.leader_timeout = kvd::duration_text(kvd::leader_timeout_default);
+        const std::int64_t heartbeat =
+                               number("heartbeat-interval",
+                                      is_tuned ? 100 : to_milliseconds(raft::Config{}.heartbeat_interval)),
                            election = number("election-timeout", 1000);
         if (Result<void> valid = check_range("heartbeat-interval", 5, 10'000); !valid) return valid;
         if (Result<void> valid = check_range("election-timeout", 50, 100'000); !valid) return valid;
@@ -288,12 +300,11 @@ class Planner {
             return settings_.error(
                 settings_.has("election-timeout") ? "election-timeout" : "heartbeat-interval",
                 "the election timeout must be at least five heartbeat intervals");
-        to_node("heartbeat-interval", std::to_string(heartbeat) + "ms");
-        to_node("election-timeout", std::to_string(election) + "ms");
-        to_gateway("election-timeout", std::to_string(election) + "ms");
-        plan_.tunnel.timeouts = LinkTimeouts::for_election_timeout(std::chrono::milliseconds{election});
+        set("heartbeat-interval", std::to_string(heartbeat) + "ms");
+        set("election-timeout", std::to_string(election) + "ms");
+        plan_.peers.timeouts = LinkTimeouts::for_election_timeout(std::chrono::milliseconds{election});
         const Duration progress = *parse_go_duration(settings_.text("watch-progress-notify-interval", "0"));
-        if (progress > Duration{}) to_gateway("watch-progress-notify-interval", milliseconds_text(progress));
+        if (progress > Duration{}) set("watch-progress-notify-interval", milliseconds_text(progress));
         return {};
     }
 
@@ -301,37 +312,27 @@ class Planner {
         struct Limit {
             std::string_view flag;
             std::int64_t highest;
-            bool is_for_node, is_for_gateway;
         };
-        for (const Limit& limit : {Limit{"max-request-bytes", 10 << 20, true, true},
-                                   {"max-txn-ops", wire::limits::txn_parts_max, true, false},
-                                   {"max-concurrent-streams", UINT32_MAX, false, true},
-                                   {"max-learners", wire::limits::members_max, false, true}}) {
+        for (const Limit& limit : {Limit{"max-request-bytes", 10 << 20},
+                                   {"max-txn-ops", wire::limits::txn_parts_max},
+                                   {"max-concurrent-streams", UINT32_MAX},
+                                   {"max-learners", wire::limits::members_max}}) {
             if (Result<void> valid = check_range(limit.flag, 0, limit.highest); !valid) return valid;
-            if (number(limit.flag) == 0) continue;
-            if (limit.is_for_node) to_node(limit.flag, settings_.text(limit.flag));
-            if (limit.is_for_gateway) to_gateway(limit.flag, settings_.text(limit.flag));
+            if (number(limit.flag) != 0) set(limit.flag, settings_.text(limit.flag));
         }
         for (const std::string_view flag : {"strict-reconfig-check", "enable-grpc-gateway"})
-            if (settings_.has(flag)) to_gateway(flag, settings_.text(flag));
+            if (settings_.has(flag)) set(flag, settings_.text(flag));
         return {};
     }
 
-    // etcd keeps its history until a compaction, so only the quota bounds the size of the history.
+    // A quota that is too small for a node, as in tests, is checked by the API.
     Result<void> add_quota() {
-        const auto room = static_cast<std::int64_t>(circumstances_.quota_max);
         const std::int64_t wanted = number("quota-backend-bytes");
-        const bool is_for_node = wanted >= node_quota_min;
-        if (wanted > 0 && !is_for_node) to_gateway("quota-backend-bytes", std::to_string(wanted));
-        const bool fits = is_for_node && (room == 0 || wanted <= room);
-        if (fits) to_node("memory-limit", std::to_string(wanted));
-        if (is_for_node && !fits)
-            plan_.warnings.push_back("kvbus keeps its state in memory, so the quota is " +
-                                     std::to_string(room >> 20) + " MiB here, and not the " +
-                                     std::to_string(wanted >> 20) + " MiB of quota-backend-bytes");
-        std::int64_t history = is_for_node ? wanted / 10 * 9 : usual_history_bytes;
-        if (room > 0) history = std::min(history, room / 10 * 9);
-        if (!circumstances_.tunes_history) to_node("history-bytes", std::to_string(history));
+        if (wanted >= node_quota_min) {
+            plan_.member.flags.etcd_quota = static_cast<std::uint64_t>(wanted);
+        } else if (wanted > 0) {
+            set("quota-backend-bytes", std::to_string(wanted));
+        }
         return {};
     }
 
@@ -345,7 +346,7 @@ class Planner {
         if (mode == "revision") {
             if (!is_number || retention.size() > 12)
                 return settings_.error(flag, "in revision mode, must be a number of revisions");
-            to_node("history-revisions", retention);
+            set("history-revisions", retention);
             return {};
         }
         const auto age = parse_go_duration(is_number ? retention + "h" : retention);
@@ -353,8 +354,7 @@ class Planner {
             return settings_.error(
                 flag, "must be a number of hours, or a duration such as 30m, of at most ten years");
         if (*age > Duration{})
-            to_node("history-age",
-                    std::to_string(std::chrono::ceil<std::chrono::seconds>(*age).count()) + "s");
+            set("history-age", std::to_string(std::chrono::ceil<std::chrono::seconds>(*age).count()) + "s");
         return {};
     }
 
@@ -368,11 +368,8 @@ class Planner {
         const std::string format = settings_.text("log-format", "console");
         if (format != "json" && format != "console")
             return settings_.error("log-format", "must be json or console");
-        for (const auto& [flag, value] :
-             {std::pair("log-level", level), {"log-format", format == "json" ? "json" : "text"}}) {
-            to_node(flag, value);
-            to_gateway(flag, value);
-        }
+        set("log-level", level);
+        set("log-format", format == "json" ? "json" : "text");
         plan_.log_level = *parse_log_level(level);
         return {};
     }

@@ -25,6 +25,7 @@ class Descriptor {
     }
 
     [[nodiscard]] int fd() const { return fd_; }
+    [[nodiscard]] int release() { return std::exchange(fd_, -1); }
     [[nodiscard]] explicit operator bool() const { return fd_ >= 0; }
 
   private:

@@ -1,16 +1,17 @@
 #include "net/sockets.h"
 
+#include <algorithm>
 #include <array>
 #include <memory>
 
+#include <fcntl.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
-#include <sys/un.h>
-
-#include "wire/local/socket_directory.h"
+#include <sys/syscall.h>
 
 namespace kvbus {
 namespace {
@@ -34,12 +35,6 @@ std::string host_text(const sockaddr* address, socklen_t size, int flags) {
     return host.starts_with(mapped) && host.find('.') != host.npos ? host.substr(mapped.size()) : host;
 }
 
-sockaddr_un unix_address(const std::string& path) {
-    sockaddr_un address{.sun_family = AF_UNIX};
-    path.copy(address.sun_path, wire::socket_path_bytes_max);
-    return address;
-}
-
 // Sets errno.
 bool connects(const Descriptor& socket, const addrinfo& address, Duration timeout) {
     if (connect(socket.fd(), address.ai_addr, address.ai_addrlen) == 0) return true;
@@ -55,23 +50,20 @@ bool connects(const Descriptor& socket, const addrinfo& address, Duration timeou
 
 }  // namespace
 
-Result<Descriptor> bind_unix(const std::string& path, int type) {
-    const sockaddr_un address = unix_address(path);
-    Descriptor bound(socket(AF_UNIX, type | socket_flags, 0));
-    if (bound && bind(bound.fd(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 &&
-        (type != SOCK_STREAM || listen(bound.fd(), SOMAXCONN) == 0))
-        return bound;
-    return Error{Code::io, system_failure("create the Unix socket " + path).message +
-                               "; the data directory needs a local filesystem"};
-}
-
-Result<Descriptor> connect_unix(const std::string& path) {
-    const sockaddr_un address = unix_address(path);
-    Descriptor connected(socket(AF_UNIX, SOCK_STREAM | socket_flags, 0));
-    if (connected &&
-        connect(connected.fd(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0)
-        return connected;
-    return system_failure("connect to " + path);
+Descriptor accept_from(int listener, int descriptors_kept) {
+    constexpr rlim_t usual_limit = 1024;
+    rlimit limit{};
+    getrlimit(RLIMIT_NOFILE, &limit);
+    const rlim_t first_kept =
+        limit.rlim_cur - descriptors_kept * std::min(limit.rlim_cur, usual_limit) / usual_limit;
+    // The system hands out the lowest number that is free, so that number tells how many are taken.
+    const int lowest_free = Descriptor(fcntl(listener, F_DUPFD_CLOEXEC, 0)).fd();
+    if (lowest_free < 0 || static_cast<rlim_t>(lowest_free) >= first_kept) {
+        errno = EMFILE;
+        return Descriptor();
+    }
+    // kvd overrides accept4() for libzmq (bus/interpose/README.md).
+    return Descriptor(static_cast<int>(syscall(SYS_accept4, listener, nullptr, nullptr, socket_flags)));
 }
 
 Result<Descriptor> connect_tcp(const wire::TcpUrl& url, Duration timeout) {

@@ -12,11 +12,10 @@
 
 namespace kvbus {
 
-// Errors of all: io.
-[[nodiscard]] Result<Descriptor> bind_unix(const std::string& path,
-                                           int type);  // a stream socket also listens
-[[nodiscard]] Result<Descriptor> connect_unix(const std::string& path);
-// The timeout applies to each address of the host.
+// Sets errno if there is no socket. A connection stays in the queue, with EMFILE, if it would take one of the
+// last `descriptors_kept` descriptors of the process. Below a limit of 1,024, fewer are kept in proportion.
+[[nodiscard]] Descriptor accept_from(int listener, int descriptors_kept);
+// The timeout applies to each address of the host. Errors: io.
 [[nodiscard]] Result<Descriptor> connect_tcp(const wire::TcpUrl& url,
                                              Duration timeout = LinkTimeouts{}.connect);
 

@@ -295,6 +295,7 @@ void Node::change_settings(Instant now, const Config& config) {
     own.disk_free_bytes_min = config.disk_free_bytes_min;
     own.memory_limit_bytes = config.memory_limit_bytes;
     own.memory = config.memory;
+    own.raft.log_window_bytes = config.raft.log_window_bytes;
     own.history_age_min = config.history_age_min;
     own.machine.history = config.machine.history;
     own.snapshots = config.snapshots;

@@ -8,6 +8,8 @@
 
 #include <unistd.h>
 
+#include "process/cgroups.h"
+
 namespace kvbus {
 namespace {
 
@@ -19,16 +21,21 @@ Bytes least(Bytes a, Bytes b) {
     return std::min(*a, *b);
 }
 
-// "MemTotal:       16384000 kB".
-Bytes built_in(const fs::path& root) {
-    std::ifstream file(root / "proc/meminfo");
+// Of a line such as "MemTotal:       16384000 kB".
+Bytes number_in(const fs::path& path, std::string_view wanted) {
+    std::ifstream file(path);
     for (std::string line; std::getline(file, line);) {
         std::istringstream words(line);
         std::string name;
-        std::uint64_t kibibytes = 0;
-        if (words >> name >> kibibytes && name == "MemTotal:") return kibibytes << 10;
+        std::uint64_t number = 0;
+        if (words >> name >> number && name == wanted) return number;
     }
     return std::nullopt;
+}
+
+Bytes built_in(const fs::path& root) {
+    const Bytes kibibytes = number_in(root / "proc/meminfo", "MemTotal:");
+    return kibibytes ? Bytes(*kibibytes << 10) : std::nullopt;
 }
 
 // "max" is no limit, nor is the huge number that version 1 has for that, which is more than any machine has.
@@ -39,36 +46,15 @@ Bytes limit_in(const fs::path& file_path) {
     return bytes;
 }
 
-// Of the group and of all that it is in. Within a container the group's own path may not show, and the
-// top of what shows is the container.
-Bytes limit_of_groups(const fs::path& top, std::string_view group, std::string_view file) {
-    Bytes limit = limit_in(top / file);
-    fs::path at = top;
-    for (const fs::path& name : fs::path(group).relative_path()) {
-        at /= name;
-        limit = least(limit, limit_in(at / file));
-    }
-    return limit;
-}
-
-// "0::/a/b" of version 2; "4:memory:/a/b" of version 1, where controllers may share a hierarchy.
 Bytes allowed(const fs::path& root) {
     Bytes limit;
-    std::ifstream file(root / "proc/self/cgroup");
-    for (std::string line; std::getline(file, line);) {
-        const auto first = line.find(':');
-        const auto second = line.find(':', first + 1);
-        if (first == std::string::npos || second == std::string::npos) continue;
-        const std::string controllers = "," + line.substr(first + 1, second - first - 1) + ",";
-        const std::string group = line.substr(second + 1);
-        const fs::path groups = root / "sys/fs/cgroup";
-        if (controllers == ",,") {
-            // Above memory.high the kernel throttles a process until it is of no use.
-            for (const char* name : {"memory.max", "memory.high"})
-                limit = least(limit, limit_of_groups(groups, group, name));
-        }
-        if (controllers.find(",memory,") != std::string::npos)
-            limit = least(limit, limit_of_groups(groups / "memory", group, "memory.limit_in_bytes"));
+    for (const fs::path& group : cgroups_of("memory", root)) {
+        // Above memory.high the kernel throttles a process until it is of no use.
+        for (const char* name : {"memory.max", "memory.high"})
+            limit = least(limit, limit_in(group / name));
+        // Version 1 also shows the limits of parents that a container cannot see.
+        if (const Bytes own = limit_in(group / "memory.limit_in_bytes"))
+            limit = least(least(limit, own), number_in(group / "memory.stat", "hierarchical_memory_limit"));
     }
     return limit;
 }

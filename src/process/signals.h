@@ -9,8 +9,8 @@
 
 namespace kvbus {
 
-// kvbus-etcd starts its children with SIGTERM ignored, and stops them by SIGINT in the right order, because
-// systemd sends SIGTERM to all processes of a unit at once.
+// The kvbus-etcd of release 0.19 starts its children with SIGTERM ignored, and stops them by SIGINT in the
+// right order, because systemd sends SIGTERM to all processes of a unit at once.
 [[nodiscard]] inline bool is_ignored_sigterm(int number) {
     struct sigaction action {};
     return number == SIGTERM && sigaction(number, nullptr, &action) == 0 && action.sa_handler == SIG_IGN;

@@ -248,6 +248,10 @@ std::optional<Part> Socket::receive() {
     return Part{state_->received.to_string_view(), state_->received.more()};
 }
 
+void Socket::release_received() {
+    state_->received.rebuild();
+}
+
 int Socket::source() const {
     return zmq_msg_get(state_->received.handle(), ZMQ_SRCFD);  // message_t::get() would throw when unknown
 }

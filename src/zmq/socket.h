@@ -98,6 +98,7 @@ class Socket {
     ~Socket();
 
     [[nodiscard]] std::optional<Part> receive();
+    void release_received();           // frees the last part before the next receive()
     [[nodiscard]] int source() const;  // the descriptor that the last part came through; -1 when unknown
     [[nodiscard]] std::string_view user_id() const;  // that the ZAP handler gave its connection; or empty
 

@@ -192,9 +192,9 @@ test_units() {
         fail "systemd-sysusers does not accept the users: $complaints"
 }
 
-# flags: the settings that a file can give kvd, one a line, "NAME=DEFAULT" or "NAME".
+# flags: the settings that a file can give kvd outside of [etcd], one a line, "NAME=DEFAULT" or "NAME".
 flags() {
-    "$build/bin/kvd" --help | sed -E 's/ TEXT \[([^ ]*)\]/ TEXT=\1/' | grep -oE '^ +(-[a-z],)?--[a-z-]+( TEXT(=[^ ]*)?)?' | sed -E 's/^ +(-[a-z],)?--//; s/ TEXT//' |
+    "$build/bin/kvd" --help | sed -E '/^Options of the etcd API/,$d; s/ TEXT \[([^ ]*)\]/ TEXT=\1/' | grep -oE '^ +(-[a-z],)?--[a-z-]+( TEXT(=[^ ]*)?)?' | sed -E 's/^ +(-[a-z],)?--//; s/ TEXT//' |
         grep -vE '^(help|version|config|check-config|socket-dir)$'
 }
 

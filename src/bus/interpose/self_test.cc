@@ -6,9 +6,9 @@
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "base/polling/poll_set.h"
 #include "base/random.h"
 #include "bus/interpose/door.h"
-#include "bus/poll_set.h"
 #include "zmq/curve.h"
 #include "zmq/socket.h"
 

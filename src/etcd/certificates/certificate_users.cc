@@ -20,15 +20,17 @@ constexpr std::size_t identities_kept_max = 10'000;
 
 const CertificateUsers::Identity* CertificateUsers::find(const std::string& name) const {
     const auto known = known_.find(name);
-    return known != known_.end() && monotonic_now() < known->second.until ? &known->second.identity : nullptr;
+    if (known == known_.end() || known->second.user_changes != shared_.user_changes) return nullptr;
+    return monotonic_now() < known->second.until ? &known->second.identity : nullptr;
 }
 
 void CertificateUsers::log_in(const std::string& name, OnIdentity done) {
     std::vector<OnIdentity>& waiting = waiting_[name];
     waiting.push_back(std::move(done));
     if (waiting.size() > 1) return;
-    auto tell = tasks_.on_loop([this, name](const Result<Identity>& identity) { logged_in(name, identity); });
-    if (!workers_.add([this, name, tell]() mutable { tell(ask_for(name)); }))
+    auto tell = tasks_.on_loop([this, name, changes = shared_.user_changes.load()](
+                                   const Result<Identity>& identity) { logged_in(name, identity, changes); });
+    if (!shared_.workers.add([this, name, tell]() mutable { tell(ask_for(name)); }))
         tell(Result<Identity>(Error{Code::overloaded, "too many logins wait"}));
 }
 
@@ -59,10 +61,12 @@ Result<CertificateUsers::Identity> CertificateUsers::ask_for(const std::string& 
     return Identity{};
 }
 
-void CertificateUsers::logged_in(const std::string& name, const Result<Identity>& identity) {
+void CertificateUsers::logged_in(const std::string& name, const Result<Identity>& identity,
+                                 std::uint64_t user_changes) {
     if (known_.size() >= identities_kept_max) known_.clear();
     if (identity)
-        known_[name] = {*identity, monotonic_now() + (identity->is_root ? root_kept : identity_kept)};
+        known_[name] = {*identity, monotonic_now() + (identity->is_root ? root_kept : identity_kept),
+                        user_changes};
     const auto waiting = waiting_.extract(name);
     for (const OnIdentity& done : waiting.mapped())
         done(identity);

@@ -4,15 +4,14 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
 #include <kvbus/client.h>
 
 #include "base/time.h"
-#include "etcd/rpc/workers.h"
 #include "etcd/tasks.h"
+#include "etcd/threads/shared_state.h"
 
 namespace kvbus::etcd {
 
@@ -25,15 +24,14 @@ class CertificateUsers {
     };
     using OnIdentity = std::function<void(const Result<Identity>&)>;
 
-    CertificateUsers(Client& client, std::optional<Client>& root, Tasks& tasks, Workers& workers)
-        : client_(client), root_(root), tasks_(tasks), workers_(workers) {}
+    CertificateUsers(Client& client, Client* root, Tasks& tasks, SharedState& shared)
+        : client_(client), root_(root), tasks_(tasks), shared_(shared) {}
 
     // Nothing: call log_in().
     [[nodiscard]] const Identity* find(const std::string& name) const;
     void log_in(const std::string& name, OnIdentity done);  // which is called in a later turn
 
     void forget(const std::string& name) { known_.erase(name); }
-    void forget_all() { known_.clear(); }
     // Notices users that were added at another member, for the certificates that had none.
     void tick();
 
@@ -41,17 +39,18 @@ class CertificateUsers {
     struct Known {
         Identity identity;
         Instant until;
+        std::uint64_t user_changes = 0;  // SharedState::user_changes before the login
 
         [[nodiscard]] bool is_absent() const { return identity.token.empty() && !identity.is_root; }
     };
 
     [[nodiscard]] Result<Identity> ask_for(const std::string& name) const;  // on a worker
-    void logged_in(const std::string& name, const Result<Identity>& identity);
+    void logged_in(const std::string& name, const Result<Identity>& identity, std::uint64_t user_changes);
 
     Client& client_;
-    std::optional<Client>& root_;
+    Client* root_;  // optional
     Tasks& tasks_;
-    Workers& workers_;
+    SharedState& shared_;
     std::map<std::string, Known> known_;
     std::map<std::string, std::vector<OnIdentity>> waiting_;
     std::uint64_t auth_revision_ = 0;  // that tick() has seen last

@@ -1,10 +1,8 @@
 #include "etcd/http/connection.h"
 
 #include <array>
-#include <cerrno>
 #include <utility>
 
-#include <sys/socket.h>
 #include <unistd.h>
 
 namespace kvbus::etcd {
@@ -15,11 +13,6 @@ using End = Transfer::End;
 constexpr std::size_t turn_bytes = 256 << 10;  // in each direction
 constexpr std::size_t idle_output_max = 16 << 10;
 constexpr std::string_view http2_start = "PRI ";
-
-Transfer transfer_of(ssize_t bytes, End when_blocked) {
-    if (bytes > 0) return {static_cast<std::size_t>(bytes)};
-    return {0, bytes < 0 && (errno == EAGAIN || errno == EINTR) ? when_blocked : End::closed};
-}
 
 }  // namespace
 
@@ -56,10 +49,8 @@ bool Connection::wants_input() const {
 End Connection::read_some() {
     std::array<char, 64 << 10> room;
     for (std::size_t total = 0; may_read_ && wants_input() && total < turn_bytes;) {
-        const Transfer read = tls_ ? tls_->read(room)
-                                   : transfer_of(recv(fd_, room.data(), room.size(), 0), End::needs_readable);
-        // OpenSSL may hold bytes of which epoll knows nothing.
-        may_read_ = read.end != End::needs_readable && (tls_ || read.bytes == room.size());
+        const Transfer read = tls_ ? tls_->read(room) : read_socket(fd_, room);
+        may_read_ = read.may_have_more || read.end == End::needs_writable;
         if (read.end != End::none) return read.end;
         consume({room.data(), read.bytes});
         total += read.bytes;
@@ -85,9 +76,7 @@ End Connection::write_some() {
         }
         while (written_ < output_.size()) {
             const std::string_view rest = std::string_view(output_).substr(written_);
-            const Transfer sent =
-                tls_ ? tls_->write(rest)
-                     : transfer_of(send(fd_, rest.data(), rest.size(), MSG_NOSIGNAL), End::needs_writable);
+            const Transfer sent = tls_ ? tls_->write(rest) : write_socket(fd_, rest);
             if (sent.end != End::none) return sent.end == End::closed ? End::closed : End::needs_writable;
             written_ += sent.bytes;
         }

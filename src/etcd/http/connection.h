@@ -32,6 +32,9 @@ class Connection {
     [[nodiscard]] std::optional<Interest> turn();
     void shut_down();
 
+    [[nodiscard]] std::size_t unsent_bytes() const {
+        return output_.size() + (protocol_ ? protocol_->unsent_bytes() : 0);
+    }
     [[nodiscard]] bool has_spoken() const { return protocol_ != nullptr; }
     [[nodiscard]] const TlsStream* tls() const { return tls_.get(); }
 

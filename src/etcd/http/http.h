@@ -14,6 +14,8 @@
 #include <string_view>
 
 #include "etcd/http/status.h"
+#include "etcd/limits/quota.h"
+#include "etcd/limits/upload_queue.h"
 
 namespace kvbus::etcd {
 
@@ -66,12 +68,23 @@ class Receiver {
     virtual void detach() = 0;  // the response is sent, or the client is gone; the responder is no more
 };
 
+// The memory that a connection shares with all others.
+struct SharedBuffers {
+    const Quota& requests;
+    const Quota& unsent;
+    UploadQueue uploads{};
+};
+
 // What a protocol needs of its connection.
 struct Host {
     // May respond at once, and then return no receiver.
     std::function<std::shared_ptr<Receiver>(RequestHead, Responder&)> route;
     std::function<void()> wake;                     // asks for a call of produce()
     std::uint32_t streams_max = usual_streams_max;  // of HTTP/2
+    SharedBuffers* buffers = nullptr;               // optional
+
+    [[nodiscard]] bool is_input_scarce() const { return buffers != nullptr && buffers->requests.is_scarce(); }
+    [[nodiscard]] bool is_output_scarce() const { return buffers != nullptr && buffers->unsent.is_scarce(); }
 };
 
 // The server's side of one connection.
@@ -83,6 +96,7 @@ class Protocol {
     // Appends what is to be sent, and stops once `out` has about so many bytes.
     virtual void produce(std::string& out, std::size_t bytes) = 0;
     virtual void shut_down() = 0;  // requests under way are still answered
+    [[nodiscard]] virtual std::size_t unsent_bytes() const = 0;
     [[nodiscard]] virtual bool wants_input() const = 0;
     [[nodiscard]] virtual bool is_over() const = 0;  // close, when all that was produced is sent
 };

@@ -56,6 +56,7 @@ class Http1 final : public Protocol, Responder {
         if (stage_ == Stage::request_line) stage_ = Stage::over;
     }
 
+    [[nodiscard]] std::size_t unsent_bytes() const override { return output_.size(); }
     [[nodiscard]] bool wants_input() const override { return input_.size() < read_ahead_max; }
     [[nodiscard]] bool is_over() const override { return stage_ == Stage::over && output_.empty(); }
 
@@ -239,7 +240,7 @@ class Http1 final : public Protocol, Responder {
     }
 
     bool is_congested() override {
-        if (output_.size() < stream_unsent_max) return false;
+        if (output_.size() < (host_.is_output_scarce() ? 1 : stream_unsent_max)) return false;
         return is_drain_awaited_ = true;
     }
     [[nodiscard]] std::size_t unsent_on_connection() const override { return output_.size(); }

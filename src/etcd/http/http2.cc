@@ -50,6 +50,14 @@ std::string percent_encoded(std::string_view text) {
     return encoded;
 }
 
+// A client can send this much before it learns that memory is scarce, and many clients may do so at once.
+std::int32_t connection_window_of(const Host& host) {
+    constexpr std::size_t simultaneous_bursts = 64, window_min = 128 << 10;
+    if (host.buffers == nullptr) return connection_held_max;
+    return static_cast<std::int32_t>(
+        std::clamp(host.buffers->requests.capacity() / simultaneous_bursts, window_min, connection_held_max));
+}
+
 // What the streams of a connection share.
 struct Multiplex {
     Host host;
@@ -88,7 +96,8 @@ class Http2Stream final : public Responder {
     }
 
     bool is_congested() override {
-        if (output_.size() < (shared_.unsent < connection_unsent_max ? stream_unsent_max : 1)) return false;
+        const bool has_memory = shared_.unsent < connection_unsent_max && !shared_.host.is_output_scarce();
+        if (output_.size() < (has_memory ? stream_unsent_max : 1)) return false;
         return is_drain_awaited_ = true;
     }
     [[nodiscard]] std::size_t unsent_on_connection() const override { return shared_.unsent; }
@@ -184,7 +193,8 @@ class Http2 final : public Protocol {
             {{NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS, shared_.host.streams_max},
              {NGHTTP2_SETTINGS_INITIAL_WINDOW_SIZE, stream_window_wide}}};
         nghttp2_submit_settings(shared_.session, NGHTTP2_FLAG_NONE, settings.data(), settings.size());
-        nghttp2_session_set_local_window_size(shared_.session, NGHTTP2_FLAG_NONE, 0, connection_held_max);
+        nghttp2_session_set_local_window_size(shared_.session, NGHTTP2_FLAG_NONE, 0,
+                                              connection_window_of(shared_.host));
     }
     ~Http2() override {
         nghttp2_session_del(shared_.session);
@@ -197,7 +207,7 @@ class Http2 final : public Protocol {
     }
 
     void produce(std::string& out, std::size_t bytes) override {
-        if (!starved_.empty() || is_narrow_) open_windows();
+        if (!starved_.empty() || is_narrow_ || upload_) open_windows();
         if (unconsumed_ > 0 && !awaits_narrowing())
             nghttp2_session_consume_connection(shared_.session, std::exchange(unconsumed_, 0));
         while (!is_broken_ && out.size() < bytes) {
@@ -217,6 +227,7 @@ class Http2 final : public Protocol {
         nghttp2_submit_ping(shared_.session, NGHTTP2_FLAG_NONE, nullptr);
     }
 
+    [[nodiscard]] std::size_t unsent_bytes() const override { return shared_.unsent; }
     [[nodiscard]] bool wants_input() const override { return true; }
     [[nodiscard]] bool is_over() const override {
         return is_broken_ || (nghttp2_session_want_read(shared_.session) == 0 &&
@@ -302,18 +313,33 @@ class Http2 final : public Protocol {
             held += stream.held_bytes();
             most = std::max(most, {stream.held_bytes(), -id});
         }
-        if (is_narrow_ ? held < connection_held_max / 8 : held >= connection_held_max / 2) change_windows();
+        const bool is_scarce = shared_.host.is_input_scarce();
+        const bool stays_narrow = is_narrow_ && (held >= connection_held_max / 8 || (upload_ && held > 0));
+        if (is_narrow_ != (is_scarce || stays_narrow || held >= connection_held_max / 2)) change_windows();
+        const Http2Stream* uploading = find(uploading_);
+        if (uploading == nullptr || uploading->held_bytes() == 0) upload_.reset();
         std::erase_if(starved_, [&](std::int32_t id) {
             Http2Stream* stream = find(id);
             if (stream == nullptr) return true;
             if (stream->receiver && !stream->receiver->wants_more()) return false;
-            if (held >= connection_held_max && id != -most.second) return false;
+            if (is_scarce ? !has_upload_turn(id, *stream) : held >= connection_held_max && id != -most.second)
+                return false;
             stream->window_used = 0;
             nghttp2_submit_window_update(
                 shared_.session, NGHTTP2_FLAG_NONE, id,
                 nghttp2_session_get_stream_effective_recv_data_length(shared_.session, id));
             return true;
         });
+    }
+
+    // A stream of small messages needs no turn.
+    [[nodiscard]] bool has_upload_turn(std::int32_t id, const Http2Stream& stream) {
+        if (stream.held_bytes() < window_update_min) return true;
+        if (!upload_) {
+            upload_.emplace(shared_.host.buffers->uploads, shared_.host.wake);
+            uploading_ = id;
+        }
+        return id == uploading_ && upload_->has_begun();
     }
 
     void change_windows() {
@@ -334,6 +360,8 @@ class Http2 final : public Protocol {
     std::unordered_map<std::int32_t, Http2Stream> streams_;
     std::vector<std::int32_t> starved_;  // streams that have used half of a narrow window
     std::size_t unconsumed_ = 0;         // of the connection's window
+    std::optional<UploadQueue::Turn> upload_;
+    std::int32_t uploading_ = 0;  // the stream that upload_ is for
     bool is_narrow_ = false;
     bool is_broken_ = false;
 };

@@ -173,7 +173,10 @@ Transfer TlsStream::read(std::span<char> room) {
     ERR_clear_error();
     const int succeeded = SSL_read_ex(ssl_, room.data(), room.size(), &bytes);
     has_shaken_hands_ = has_shaken_hands_ || succeeded == 1;
-    return transfer_of(succeeded, bytes);
+    Transfer read = transfer_of(succeeded, bytes);
+    // OpenSSL may hold bytes that the socket no longer signals, and a full record is rarely the last one.
+    read.may_have_more = bytes > 0 && (bytes == SSL3_RT_MAX_PLAIN_LENGTH || SSL_has_pending(ssl_) == 1);
+    return read;
 }
 
 Transfer TlsStream::write(std::string_view bytes) {

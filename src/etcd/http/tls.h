@@ -1,4 +1,4 @@
-// TLS for etcd's clients, and for the tunnel of kvbus-etcd, by OpenSSL. Threads may share a context; a stream
+// TLS for etcd's clients, and for the peers of kvbus-etcd, by OpenSSL. Threads may share a context; a stream
 // belongs to one.
 #pragma once
 
@@ -11,6 +11,8 @@
 #include <vector>
 
 #include <kvbus/error.h>
+
+#include "net/transfer.h"
 
 struct ssl_ctx_st;
 struct ssl_st;
@@ -44,13 +46,6 @@ using TlsContext = std::shared_ptr<ssl_ctx_st>;
                                                   const TlsContext& certificate_of = {});
 // Whether clients would accept the dates of the server's certificate. Errors: invalid_argument.
 [[nodiscard]] Result<void> check_dates(const TlsContext& context, const TlsOptions& options);
-
-// Of a read or a write on a socket that does not block.
-struct Transfer {
-    enum class End : std::uint8_t { none, needs_readable, needs_writable, closed };
-    std::size_t bytes = 0;
-    End end = End::none;
-};
 
 // The handshake is part of the first reads.
 class TlsStream {

@@ -1,6 +1,8 @@
-// An amount that all connections share, and that a few of them cannot use up. Pure; owned by the loop thread.
+// An amount that all connections share, and that a few of them cannot use up. Pure. Any thread; an
+// account and its charges belong to one.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <memory>
 #include <utility>
@@ -22,6 +24,7 @@ class Quota {
 
         [[nodiscard]] std::size_t amount() const { return amount_; }
         void set(std::size_t amount) {
+            if (amount == amount_) return;
             quota_.used_ += amount - amount_;
             *account_ += amount - amount_;
             amount_ = amount;
@@ -42,10 +45,15 @@ class Quota {
 
     explicit Quota(std::size_t capacity) : capacity_(capacity) {}
     [[nodiscard]] std::size_t used() const { return used_; }
+    [[nodiscard]] std::size_t capacity() const { return capacity_; }
+    void set_capacity(std::size_t capacity) { capacity_ = capacity; }
+    // Users slow down early, since what is on its way already cannot be stopped.
+    [[nodiscard]] bool is_scarce() const { return used_ > capacity_ / 4; }
+    [[nodiscard]] bool is_exhausted() const { return used_ > capacity_; }
 
   private:
-    std::size_t capacity_;
-    std::size_t used_ = 0;
+    std::atomic<std::size_t> capacity_;
+    std::atomic<std::size_t> used_ = 0;
 };
 
 }  // namespace kvbus::etcd

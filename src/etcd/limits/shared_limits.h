@@ -1,4 +1,4 @@
-// Keeps calls that last from taking what other calls need. Owned by the loop thread.
+// Keeps calls that last from taking what other calls need. Pure.
 //
 // The client library takes 16,384 requests of 64 MiB in all. Three groups divide that: ordinary calls
 // (Gateway::admission), requests on streams, and calls that wait for a lock or a worker. The first two queue
@@ -6,15 +6,9 @@
 #pragma once
 
 #include <cstddef>
-#include <functional>
-#include <list>
-
-#include "etcd/limits/quota.h"
-#include "etcd/rpc/admission.h"
+#include <cstdint>
 
 namespace kvbus::etcd {
-
-class Call;
 
 constexpr std::size_t held_by_all_max = 512 << 20;
 constexpr std::size_t all_groups_calls_max = 16'000;  // the rest is for kvetcd's own requests
@@ -22,18 +16,25 @@ constexpr std::size_t waiting_calls_max = 14'000;
 constexpr std::size_t waiting_bytes_max = 16 << 20;
 constexpr std::size_t stream_request_bytes_max = 4 << 20;
 
-struct SharedLimits {
-    // Of ordinary calls, and of requests on streams.
-    [[nodiscard]] std::size_t calls_per_group() const {
-        return (all_groups_calls_max - waiting_calls.used()) / 2;
-    }
+// In flight at the client library.
+constexpr std::size_t admitted_calls_max = 8000;
+constexpr std::size_t admitted_bytes_max = 32 << 20;
+constexpr std::size_t watch_key_bytes_max = 48 << 20;  // of all streams; one user's share at a node
+constexpr std::size_t workers_max = 4;                 // in each pool
 
-    Quota held_bytes{held_by_all_max};  // of requests before their admission, and of what observers keep
-    Quota waiting_calls{waiting_calls_max};
-    Quota waiting_bytes{waiting_bytes_max};
-    Admission<Call> stream_requests{calls_per_group(), stream_request_bytes_max};
-    // The calls of RangeStream that wait for max-reply-memory. Each returns whether it has started.
-    std::list<std::function<bool()>> unstarted_streams;
+// How etcd's API divides the memory that it may take. Each share is for all threads together.
+struct BufferShares {
+    std::size_t large_replies = 0;
+    std::size_t unsent = 0;    // replies and events that clients have not read
+    std::size_t held = 0;      // requests before their admission, and what observers keep
+    std::size_t admitted = 0;  // requests in flight
+    std::size_t waiting = 0;   // requests that wait for a lock or a worker
+    std::size_t watch_keys = 0;
+    std::size_t workers = 0;  // the number that may hash passwords, and the number that may read pages
 };
+
+// The longest request and its record always fit. `reply_memory` is the setting max-reply-memory, or 0.
+[[nodiscard]] BufferShares divide_buffers(std::uint64_t available, std::size_t request_bytes_max,
+                                          std::size_t reply_memory);
 
 }  // namespace kvbus::etcd

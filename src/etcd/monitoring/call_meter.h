@@ -1,7 +1,8 @@
-// Counts and times the calls of each method, by gRPC and JSON alike. Owned by the loop thread.
+// Counts and times the calls of each method, by gRPC and JSON alike. Any thread.
 #pragma once
 
 #include <array>
+#include <atomic>
 #include <cstdint>
 #include <vector>
 
@@ -14,9 +15,15 @@ namespace kvbus::etcd {
 struct MethodFigures {
     static constexpr std::size_t codes = 17;
 
-    std::uint64_t started = 0;
-    std::array<std::uint64_t, codes> handled{};  // by GrpcCode
-    Latencies durations;                         // of a method without streams
+    [[nodiscard]] Latencies durations() const {
+        return {duration_sum_us, {duration_counts.begin(), duration_counts.end()}};
+    }
+
+    std::atomic<std::uint64_t> started = 0;
+    std::array<std::atomic<std::uint64_t>, codes> handled{};  // by GrpcCode
+    // Of a method without streams.
+    std::array<std::atomic<std::uint64_t>, Latencies::buckets> duration_counts{};
+    std::atomic<std::uint64_t> duration_sum_us = 0;
 };
 
 class CallMeter {
@@ -25,12 +32,14 @@ class CallMeter {
     void ended(const Method& method, GrpcCode code, Duration time) {
         MethodFigures& figures = figures_[index_of(method)];
         ++figures.handled.at(static_cast<std::size_t>(code));
-        if (!method.has_reply_stream) record(figures.durations, time);
+        if (method.has_reply_stream) return;
+        ++figures.duration_counts.at(bucket_of_latency(time));
+        figures.duration_sum_us += static_cast<std::uint64_t>(to_microseconds(time));
     }
     [[nodiscard]] const MethodFigures& of(const Method& method) const { return figures_[index_of(method)]; }
 
-    std::uint64_t received_bytes = 0;  // of messages
-    std::uint64_t sent_bytes = 0;
+    std::atomic<std::uint64_t> received_bytes = 0;  // of messages
+    std::atomic<std::uint64_t> sent_bytes = 0;
 
   private:
     [[nodiscard]] static std::size_t index_of(const Method& method) {

@@ -59,8 +59,8 @@ void add_methods(Exposition& page, const CallMeter& calls) {
     }
     page.describe(durations, "histogram", "Latency of unary calls.");
     for (const Method& method : all_methods())
-        if (count_of(calls.of(method).durations) > 0)
-            page.histogram(durations, labels_of(method), calls.of(method).durations);
+        if (count_of(calls.of(method).durations()) > 0)
+            page.histogram(durations, labels_of(method), calls.of(method).durations());
 }
 
 std::uint64_t failed_writes(const CallMeter& calls) {
@@ -152,10 +152,10 @@ void add_links(Exposition& page, const std::vector<wire::LinkStatus>& links) {
 }
 
 void add_processes(Exposition& page, const Measurements& measured) {
-    add_gauge(page, "process_resident_memory_bytes", "Resident memory of kvd and kvetcd together.",
+    add_gauge(page, "process_resident_memory_bytes", "Resident memory of the member.",
               measured.resident_bytes + measured.node->rss_bytes);
     constexpr std::string_view cpu = "process_cpu_seconds_total";
-    page.describe(cpu, "counter", "CPU time of kvd and kvetcd together.");
+    page.describe(cpu, "counter", "CPU time of the member.");
     page.seconds(cpu, {}, measured.cpu_us + measured.node->cpu_us);
 }
 

@@ -15,7 +15,7 @@ struct Measurements {
     bool has_leader = false;
     std::uint64_t watches = 0;
     std::uint64_t quota_bytes = 0;  // kvetcd's own; 0: none
-    // Of kvetcd's process.
+    // Of a stand-alone kvetcd's process.
     std::uint64_t resident_bytes = 0;
     std::uint64_t cpu_us = 0;
 };

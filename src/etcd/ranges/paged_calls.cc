@@ -19,7 +19,7 @@ struct ReplyList {
     std::optional<Status> fill(const StoreView& view,
                                const std::function<std::optional<Status>(RangeReader&)>& add) {
         const auto attempt = [&](bool may_wait) {
-            encoded = std::make_shared<LargeReply>(caller.gateway.reply_budget, is_grpc);
+            encoded = std::make_shared<LargeReply>(caller.gateway.shared.reply_budget, is_grpc);
             if (may_wait) encoded->claim().take_right_to_wait();
             RangeReader reader{caller, *encoded, view};
             std::optional<Status> failure = add(reader);
@@ -42,7 +42,7 @@ void answer_in_pages(Call& call, int field, Job job) {
         if (auto failure = failure_of(rest)) return *failure;
         return Parts{std::get<Reply>(rest), list.encoded};
     };
-    call.on_worker(call.gateway().reply_workers, {}, read, [&call, field](Parts& parts) {
+    call.on_worker(call.gateway().shared.reply_workers, {}, read, [&call, field](Parts& parts) {
         auto& [rest, encoded] = parts;
         call.complete(*rest.mutable_header());
         encoded->end_list({}, rest, field);
@@ -106,7 +106,7 @@ OrStatus<pb::TxnReply> paged_txn(ReplyList& list, const Txn& txn) {
 }  // namespace
 
 void range_in_pages(Call& call, const std::string& key, const GetOptions& options) {
-    const auto job = [key, options, told = call.gateway().told](ReplyList& list) {
+    const auto job = [key, options, told = call.gateway().shared.highest_revision_sent()](ReplyList& list) {
         return paged_range(list, key, options, told);
     };
     answer_in_pages<pb::RangeReply>(call, pb::RangeReply::kKvsFieldNumber, job);

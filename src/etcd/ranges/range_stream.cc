@@ -26,9 +26,11 @@ class RangeStream final : public Handler {
     RangeStream(Call& call, const std::string& key, const GetOptions& options)
         : call_(call),
           pager_(key, options,
-                 {.keys = first_page_keys, .bytes = stream_page_bytes, .revision_min = call.gateway().told}),
-          claim_(call.gateway().reply_budget),
-          queue_(call.gateway().limits.unstarted_streams),
+                 {.keys = first_page_keys,
+                  .bytes = stream_page_bytes,
+                  .revision_min = call.gateway().shared.highest_revision_sent()}),
+          claim_(call.gateway().shared.reply_budget),
+          queue_(call.gateway().unstarted_streams),
           queued_(queue_.insert(queue_.end(), [this] { return try_start(); })) {}
     ~RangeStream() override {
         if (state_ == State::queued) queue_.erase(queued_);
@@ -58,7 +60,7 @@ class RangeStream final : public Handler {
         sending,  // The client takes the page.
         sent,     // It keeps its memory while the connection has much that is unread.
     };
-    using Queue = decltype(SharedLimits::unstarted_streams);
+    using Queue = decltype(Gateway::unstarted_streams);
 
     bool try_start() {
         if (!claim_.grow(stream_claim_bytes)) return false;

@@ -1,5 +1,6 @@
 #include "etcd/replies/reply_budget.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace kvbus::etcd {
@@ -27,6 +28,13 @@ void ReplyBudget::Claim::resize(std::size_t bytes) {
     budget_.claimed_ = budget_.claimed_ - std::exchange(bytes_, bytes) + bytes;
     budget_.is_busy_ = true;
     budget_.freed_.notify_one();
+}
+
+void ReplyBudget::set_capacity(std::size_t capacity) {
+    const std::lock_guard lock(mutex_);
+    capacity_ = capacity;
+    spares_.shrink_to(capacity - std::min(capacity, claimed_));
+    freed_.notify_one();
 }
 
 bool ReplyBudget::has_come_to_rest() {

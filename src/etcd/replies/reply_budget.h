@@ -4,6 +4,7 @@
 // Spare mappings take only what is not claimed.
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <cstddef>
 #include <mutex>
@@ -22,6 +23,8 @@ constexpr KnownError budget_is_taken{
 class ReplyBudget {
   public:
     explicit ReplyBudget(std::size_t capacity) : capacity_(capacity) {}
+    void set_capacity(std::size_t capacity);  // Claims keep what they have.
+    [[nodiscard]] std::size_t capacity() const { return capacity_; }
 
     // A share of the budget, which it gives back when it is destroyed.
     class Claim {
@@ -55,7 +58,7 @@ class ReplyBudget {
     void release_idle_spares(Instant now) { spares_.tick(now); }
 
   private:
-    const std::size_t capacity_;
+    std::atomic<std::size_t> capacity_;
     SpareMappings spares_;
     std::mutex right_to_wait_;
     std::mutex mutex_;  // guards all below

@@ -16,7 +16,7 @@ class ReplySender final : public Handler {
     void drained() override {
         stall_.note_progress();
         while (!call_.is_congested()) {
-            const std::string_view bytes = reply_->take(stream_unsent_max);
+            const std::string_view bytes = reply_->take(call_.output_piece_bytes());
             bytes.empty() ? call_.finish({}) : call_.send_encoded(bytes);
         }
     }

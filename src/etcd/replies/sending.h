@@ -9,19 +9,17 @@
 
 namespace kvbus::etcd {
 
-constexpr std::size_t small_reply_bytes_max = 1 << 20;  // a larger reply draws on the budget
-
 void answer_large(Call& call, std::shared_ptr<LargeReply> whole);
 
 // False: the budget lacks room for the reply, and the call is still open.
 template <class Reply>
 [[nodiscard]] bool answer_within_budget(Call& call, Reply&& reply) {
-    if (reply.ByteSizeLong() <= small_reply_bytes_max) {
+    if (reply.ByteSizeLong() <= call.output_piece_bytes()) {
         call.answer(reply);
         return true;
     }
     call.complete(*reply.mutable_header());
-    const auto large = std::make_shared<LargeReply>(call.gateway().reply_budget, call.is_grpc());
+    const auto large = std::make_shared<LargeReply>(call.gateway().shared.reply_budget, call.is_grpc());
     if (large->add_message(reply)) return false;
     answer_large(call, large);
     return true;

@@ -21,6 +21,7 @@ class Admission {
     [[nodiscard]] bool has_room() const { return calls_ < calls_max_ && bytes_ < bytes_max_; }
 
     void limit_calls(std::size_t calls_max) { calls_max_ = calls_max; }
+    void limit_bytes(std::size_t bytes_max) { bytes_max_ = bytes_max; }
 
     void enter(std::size_t bytes) {
         ++calls_;

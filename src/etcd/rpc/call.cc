@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "base/check.h"
-#include "base/clock.h"
 #include "client/extensions.h"
 #include "etcd/etcd.pb.h"
 #include "etcd/services/services.h"
@@ -13,6 +12,8 @@ namespace kvbus::etcd {
 namespace {
 
 constexpr std::size_t unread_bytes_max = 128 << 20;  // of one connection
+constexpr std::size_t small_reply_bytes_max = 1 << 20;
+constexpr std::size_t scarce_piece_bytes = 32 << 10;
 
 // As in etcd, a stream that requires a leader outlasts three election timeouts without one.
 Duration leaderless_max(const Options& options) {
@@ -30,10 +31,10 @@ Call::Call(Gateway& gateway, const Method& method, RequestHead head, const Origi
       certificate_name_(origin.certificate_name),
       responder_(&responder),
       reader_(head_.is_grpc, gateway.options.request_bytes_max),
-      held_(gateway.limits.held_bytes, origin.held_bytes),
-      kept_(gateway.limits.held_bytes, origin.held_bytes),
-      waiting_call_(gateway.limits.waiting_calls, origin.waiting_calls),
-      waiting_bytes_(gateway.limits.waiting_bytes, origin.waiting_bytes) {
+      held_(gateway.shared.held_bytes, origin.held_bytes),
+      kept_(gateway.shared.held_bytes, origin.held_bytes),
+      waiting_call_(gateway.shared.waiting_calls, origin.waiting_calls),
+      waiting_bytes_(gateway.shared.waiting_bytes, origin.waiting_bytes) {
     if (method.reads)
         reads_ = method.has_reply_stream && method.run != nullptr ? origin.range_streams : origin.reads;
 }
@@ -45,8 +46,8 @@ Call::~Call() {
 }
 
 void Call::start() {
-    started_ = monotonic_now();
-    gateway_.meter.started(method_);
+    started_ = gateway_.now();
+    gateway_.shared.meter.started(method_);
     if (head_.has_bad_timeout)
         return finish(
             {GrpcCode::invalid_argument, "grpc-timeout: is a number and a unit, such as 5S or 250m"});
@@ -121,7 +122,7 @@ void Call::send_away(const Status& status) {
 }
 
 bool Call::may_be_overdue() const {
-    return monotonic_now() >= earliest_deadline_;
+    return gateway_.now() >= earliest_deadline_;
 }
 
 void Call::check_deadline(Instant now) {
@@ -141,12 +142,20 @@ void Call::check_root_again() {
     gateway_.certificate_users.log_in(certificate_name_, take);
 }
 
+// A lease runs out while its keep-alives wait, and ending their stream costs nothing. A watch that ends may
+// cost its client a new list, so it outlasts an election, unless its member cannot take part in one.
+bool Call::has_lost_leader(Instant now) const {
+    const ClusterView& cluster = gateway_.cluster;
+    const Duration first_election = gateway_.options.election_timeout / 4;
+    if (method_.open == open_keep_alive && cluster.time_in_election(now) > first_election) return true;
+    return cluster.is_cut_off() || cluster.time_without_leader(now) > leaderless_max(gateway_.options);
+}
+
 void Call::tick(Instant now) {
     if (is_open() && is_root_ && !checks_root_) check_root_again();
     if (!is_open()) return;
     const bool ends_without_leader = head_.needs_leader && method_.open != nullptr;
-    if (!ends_without_leader || gateway_.cluster.time_without_leader(now) <= leaderless_max(gateway_.options))
-        return handler_->tick(now);
+    if (!ends_without_leader || !has_lost_leader(now)) return handler_->tick(now);
     send_away(errors::no_leader);
 }
 
@@ -186,6 +195,7 @@ void Call::admit() {
 void Call::admit_among_json_calls() {
     if (!is_open()) return;
     gateway_.json_calls.enter(0);
+    ++gateway_.shared.json_calls;
     is_among_json_calls_ = true;
     wait_ = Wait::none;
     take_requests();
@@ -238,7 +248,7 @@ void Call::dispatch(std::string_view bytes) {
         head_.is_grpc ? parse_binary(bytes, *request) : parse_json(bytes, *request);
     const std::size_t size = bytes.size();
     reader_.pop();
-    gateway_.meter.received_bytes += size;
+    gateway_.shared.meter.received_bytes += size;
     has_request_ = true;
     if (flaw) return finish(*flaw);
     request_bytes_ = size;
@@ -265,7 +275,14 @@ void Call::account() {
 // --- replies -----------------------------------------------------------------------------------------------
 
 bool Call::has_too_much_unread() const {
-    return is_open() && unsent_on_connection() > unread_bytes_max;
+    const Quota& all = gateway_.shared.unsent_bytes;
+    const std::size_t allowed =
+        all.is_exhausted() ? small_reply_bytes_max : std::min(unread_bytes_max, all.capacity() * 3 / 4);
+    return is_open() && unsent_on_connection() > allowed;
+}
+
+std::size_t Call::output_piece_bytes() const {
+    return gateway_.shared.unsent_bytes.is_scarce() ? scarce_piece_bytes : small_reply_bytes_max;
 }
 
 void Call::complete(pb::Header& header) const {
@@ -273,8 +290,9 @@ void Call::complete(pb::Header& header) const {
     header.set_cluster_id(known.cluster.value);
     header.set_member_id(known.node.value);
     header.set_raft_term(known.term);
-    if (header.revision() == 0) header.set_revision(static_cast<std::int64_t>(known.revision.value));
-    gateway_.told = std::max(gateway_.told, Revision{static_cast<std::uint64_t>(header.revision())});
+    const Revision newest = std::max(known.revision, gateway_.shared.highest_revision_sent());
+    if (header.revision() == 0) header.set_revision(static_cast<std::int64_t>(newest.value));
+    gateway_.shared.note_revision_sent(Revision{static_cast<std::uint64_t>(header.revision())});
 }
 
 void Call::begin_response() {
@@ -286,7 +304,7 @@ void Call::send_message(const Message& message) {
     if (!is_open()) return;
     const std::string bytes = head_.is_grpc ? grpc_frame_of(message) : json_of(message);
     if (!is_stream()) note_reply_size(bytes.size());
-    gateway_.meter.sent_bytes += bytes.size();
+    gateway_.shared.meter.sent_bytes += bytes.size();
     if (!head_.is_grpc && !method_.has_reply_stream) return responder_->respond(200, Content::json, bytes);
     begin_response();
     head_.is_grpc ? responder_->write(bytes) : responder_->write(R"({"result":)" + bytes + "}\n");
@@ -304,7 +322,7 @@ void Call::send_with_fields(Message& message, std::string_view fields) {
 void Call::send_encoded(std::string_view bytes) {
     if (!is_open()) return;
     begin_response();
-    gateway_.meter.sent_bytes += bytes.size();
+    gateway_.shared.meter.sent_bytes += bytes.size();
     responder_->write(bytes);
 }
 
@@ -326,7 +344,7 @@ Status Call::note_refusal(const Status& status) {
 void Call::finish(const Status& status) {
     if (!is_open()) return;
     const Status told = note_refusal(status);
-    gateway_.meter.ended(method_, told.code, monotonic_now() - started_);
+    gateway_.shared.meter.ended(method_, told.code, gateway_.now() - started_);
     send_status(told);
     is_finished_ = true;
     leave_admission();
@@ -349,7 +367,7 @@ void Call::detach() {
     responder_ = nullptr;
     is_abandoned_ = true;
     if (!was_open) return;
-    gateway_.meter.ended(method_, GrpcCode::canceled, monotonic_now() - started_);
+    gateway_.shared.meter.ended(method_, GrpcCode::canceled, gateway_.now() - started_);
     if (handler_) handler_->abandoned();
     release();
 }
@@ -385,7 +403,7 @@ bool Call::begin_wait(std::size_t bytes) {
     // Small requests are limited by their number alone, so that large ones cannot crowd out logins and locks.
     constexpr std::size_t small_request_bytes = 512;
     waiting_bytes_.set(bytes > small_request_bytes ? bytes : 0);
-    divide_calls();
+    gateway_.divide_calls();
     if (!waiting_call_.is_excessive() && !waiting_bytes_.is_excessive()) return true;
     end_wait();
     finish(errors::too_many_requests);
@@ -395,22 +413,15 @@ bool Call::begin_wait(std::size_t bytes) {
 void Call::end_wait() {
     waiting_call_.set(0);
     waiting_bytes_.set(0);
-    divide_calls();
-}
-
-void Call::divide_calls() {
-    static_assert(2 * admitted_calls_max == all_groups_calls_max);
-    gateway_.admission.limit_calls(gateway_.limits.calls_per_group());
-    gateway_.limits.stream_requests.limit_calls(gateway_.limits.calls_per_group());
 }
 
 Admission<Call>& Call::next_admission() const {
-    return is_stream() ? gateway_.limits.stream_requests : gateway_.admission;
+    return is_stream() ? gateway_.stream_requests : gateway_.admission;
 }
 
 // While the limit is reached, streams take turns with one request each.
 bool Call::admit_stream_request() {
-    Admission<Call>& requests = gateway_.limits.stream_requests;
+    Admission<Call>& requests = gateway_.stream_requests;
     if (std::exchange(is_admitted_, false) || (requests.waiting() == 0 && requests.has_room())) return true;
     requests.add(weak_from_this());
     wait_ = Wait::admission;
@@ -421,13 +432,16 @@ bool Call::admit_stream_request() {
 std::optional<std::size_t> Call::begin_stream_request() {
     if (!is_stream()) return std::nullopt;
     const std::size_t bytes = 2 * std::min(request_bytes_, wire::limits::key_bytes_max);
-    gateway_.limits.stream_requests.enter(bytes);
+    gateway_.stream_requests.enter(bytes);
     return bytes;
 }
 
 void Call::leave_admission() {
     leave_ordinary_calls();
-    if (std::exchange(is_among_json_calls_, false)) gateway_.json_calls.leave(0);
+    if (std::exchange(is_among_json_calls_, false)) {
+        gateway_.json_calls.leave(0);
+        --gateway_.shared.json_calls;
+    }
     leave_read_window();
 }
 

@@ -33,7 +33,7 @@ class Header;
 // Who makes a call, for a method that runs on a worker.
 struct Caller {
     Client& client;
-    Gateway& gateway;  // only its clients, options, and reply budget
+    Gateway& gateway;  // only its clients, options, and shared state
     bool is_anonymous;
     const std::atomic<bool>& is_gone;
     const std::string& host;
@@ -80,6 +80,8 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     [[nodiscard]] std::size_t unsent_on_connection() const { return responder_->unsent_on_connection(); }
 
     [[nodiscard]] bool has_too_much_unread() const;  // for a further read, whose answer may be large
+    // How much may be sent at once. A larger reply draws on the budget of large replies.
+    [[nodiscard]] std::size_t output_piece_bytes() const;
 
     // Fills in the header, but for a revision that is there.
     void complete(pb::Header& header) const;
@@ -116,7 +118,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     [[nodiscard]] auto on_result(Use use) {
         return gateway_.tasks.on_loop([call = shared_from_this(), use = std::move(use),
                                        bytes = begin_stream_request()](auto& result) mutable {
-            if (bytes) call->gateway_.limits.stream_requests.leave(*bytes);
+            if (bytes) call->gateway_.stream_requests.leave(*bytes);
             if (result.ok()) call->gateway_.cluster.note(result->header);
             if (call->is_open()) use(result);
         });
@@ -133,7 +135,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     // `use` gets a value, on the loop thread.
     template <class Job, class Use>
     void on_worker(Job job, Use use) {
-        on_worker(gateway_.workers, {}, std::move(job), std::move(use));
+        on_worker(gateway_.shared.workers, {}, std::move(job), std::move(use));
     }
     template <class Job, class Use>
     void on_worker(Workers& workers, const std::string& subject, Job job, Use use) {
@@ -168,6 +170,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void identify();
     void act_as(const CertificateUsers::Identity& identity);
     void check_root_again();
+    [[nodiscard]] bool has_lost_leader(Instant now) const;
     [[nodiscard]] bool needs_authorization() const;
     void send_away(const Status& status);
     [[nodiscard]] bool takes_requests() const {
@@ -188,7 +191,6 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void leave_ordinary_calls();
     [[nodiscard]] bool begin_wait(std::size_t bytes);  // false: the call was refused
     void end_wait();
-    void divide_calls();
     [[nodiscard]] bool is_stream() const { return handler_ && method_.has_reply_stream; }
     [[nodiscard]] Admission<Call>& next_admission() const;
     [[nodiscard]] bool admit_stream_request();

@@ -17,7 +17,7 @@ struct Origin {
     bool is_monitoring = false;                       // at listen-metrics-urls, which serves no method
     std::shared_ptr<ReadWindow<Call>> range_streams;  // of a fixed size
     std::shared_ptr<ReadWindow<Call>> reads = std::make_shared<ReadWindow<Call>>();
-    // Its part of each quota of SharedLimits.
+    // Its part of each quota of SharedState.
     Quota::Account held_bytes = std::make_shared<std::size_t>();
     Quota::Account waiting_calls = std::make_shared<std::size_t>();
     Quota::Account waiting_bytes = std::make_shared<std::size_t>();

@@ -1,5 +1,7 @@
 #include "etcd/rpc/workers.h"
 
+#include <algorithm>
+#include <system_error>
 #include <utility>
 
 #include <pthread.h>
@@ -7,29 +9,34 @@
 namespace kvbus::etcd {
 namespace {
 
-constexpr int worker_count = 4;
 constexpr std::size_t waiting_jobs_max = 1024;  // five seconds of logins, on four cores
 
 }  // namespace
 
-Workers::Workers() {
-    for (int i = 0; i < worker_count; ++i)
-        threads_.emplace_back([this] { run(); });
+void Workers::limit(std::size_t running_max) {
+    const std::lock_guard lock(mutex_);
+    running_max_ = running_max;
 }
 
-Workers::~Workers() {
+void Workers::stop() {
     {
         const std::lock_guard lock(mutex_);
         is_stopping_ = true;
     }
     changed_.notify_all();
     for (std::thread& thread : threads_)
-        thread.join();
+        if (thread.joinable()) thread.join();
 }
 
 bool Workers::add(std::function<void()> job, const std::string& host, const std::string& subject) {
     const std::lock_guard lock(mutex_);
     if (jobs_.size() >= waiting_jobs_max && jobs_.has_host(host)) return false;
+    try {
+        if (!is_stopping_ && threads_.size() < std::min(running_ + jobs_.size() + 1, running_max_))
+            threads_.emplace_back([this] { run(); });
+    } catch (const std::system_error&) {
+        if (threads_.empty()) return false;
+    }
     jobs_.push(host, subject, std::move(job));
     changed_.notify_one();
     return true;
@@ -37,13 +44,14 @@ bool Workers::add(std::function<void()> job, const std::string& host, const std:
 
 void Workers::run() {
     pthread_setname_np(pthread_self(), "worker");
-    for (;;) {
-        std::unique_lock lock(mutex_);
-        changed_.wait(lock, [this] { return is_stopping_ || jobs_.size() > 0; });
+    for (std::unique_lock lock(mutex_);; --running_) {
+        changed_.wait(lock, [this] { return is_stopping_ || (jobs_.size() > 0 && running_ < running_max_); });
         if (is_stopping_) return;
-        const std::function<void()> job = jobs_.pop();
+        ++running_;
+        std::function<void()> job = jobs_.pop();
         lock.unlock();
-        job();
+        std::exchange(job, {})();
+        lock.lock();
     }
 }
 

@@ -1,5 +1,5 @@
 // Threads for what blocks and is rare: passwords, administration, snapshots, and ranges in parts.
-// Any thread.
+// A thread starts when it is first needed. Any thread.
 #pragma once
 
 #include <condition_variable>
@@ -16,8 +16,11 @@ namespace kvbus::etcd {
 
 class Workers {
   public:
-    Workers();
-    ~Workers();  // waits for the jobs that run, and drops the others
+    ~Workers() { stop(); }
+
+    void limit(std::size_t running_max);
+    void stop();                      // Waits for the jobs that run. No other job runs afterwards.
+    void drop_jobs() { jobs_ = {}; }  // once no other thread is left
 
     // Senders take turns. False: too many jobs wait, some of them from this host.
     [[nodiscard]] bool add(std::function<void()> job, const std::string& host = {},
@@ -29,6 +32,8 @@ class Workers {
     std::mutex mutex_;
     std::condition_variable changed_;
     FairQueue<std::function<void()>> jobs_;
+    std::size_t running_ = 0;
+    std::size_t running_max_ = 1;
     bool is_stopping_ = false;
     std::vector<std::thread> threads_;
 };

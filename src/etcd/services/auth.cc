@@ -51,7 +51,7 @@ struct Administration {
         if (!done && done.error().code == Code::name_exists)
             return change.kind == Kind::add_user ? errors::user_exists : errors::role_exists;
         if (!done) return status_of(done.error());
-        gateway.tasks.post([&users = gateway.certificate_users] { users.forget_all(); });
+        ++gateway.shared.user_changes;
         return pb::Done{};
     }
 };

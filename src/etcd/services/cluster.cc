@@ -96,7 +96,7 @@ OrStatus<pb::MemberAddReply> add_member(const Caller& caller, const pb::MemberAd
     if (request.islearner() &&
         std::ranges::count(before->members, true, &Member::learner) >= caller.gateway.options.learners_max)
         return errors::too_many_learners;
-    if (caller.gateway.options.sockets && caller.gateway.options.is_reconfiguration_strict) {
+    if (caller.gateway.options.is_kvbus_etcd && caller.gateway.options.is_reconfiguration_strict) {
         const Result<EndpointStatus> own = caller.client.status(caller.endpoints.front());
         if (!own) return status_of(own.error());
         if (!can_spare_a_vote(*own)) return errors::unhealthy;

@@ -49,7 +49,7 @@ void answer_range(Call& call, const std::string& key, const GetOptions& options,
     if (!result && result.error().code != Code::too_large) return call.fail(result.error());
     if (result && answer_within_budget(call, reply_of(*result))) return;
     const std::size_t bytes = result ? 0 : wire::noted_size(result.error().message);
-    if (const auto refusal = LargeReply(call.gateway().reply_budget, call.is_grpc()).refusal_of(bytes))
+    if (const auto refusal = LargeReply(call.gateway().shared.reply_budget, call.is_grpc()).refusal_of(bytes))
         return call.finish(*refusal);
     range_in_pages(call, key, options);
 }
@@ -64,7 +64,7 @@ struct SerializableRead {
     std::function<void(const client::ReadTarget&, std::function<void(Result<Value>)>)> send;
     std::function<void(Result<Value>&)> use;
     std::function<void()> linearizable;
-    Revision told = call.gateway().told;
+    Revision told = call.gateway().shared.highest_revision_sent();
     void start() const {
         ask({.timeout = leader_patience}, [read = *this](Result<Value>& result) {
             if (read.is_current(result)) return read.use(result);
@@ -183,7 +183,7 @@ void compact(Call& call, pb::AtRevision& request) {
     if (request.revision() <= 0) return call.finish(errors::compacted);
     // Near the quota a node compacts by itself, which must not fail etcd's procedure for NOSPACE.
     const machine::Compact command{.revision = revision_of(request.revision()),
-                                   .accepts_automatic = call.gateway().options.sockets.has_value()};
+                                   .accepts_automatic = call.gateway().options.is_kvbus_etcd};
     client::compact_async(call.client(), command, call.answer_with([](const Done& done) {
         return reply_at<pb::Done>(done.revision);
     }));

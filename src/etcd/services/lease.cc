@@ -4,7 +4,6 @@
 #include <deque>
 #include <optional>
 
-#include "base/clock.h"
 #include "etcd/services/services.h"
 #include "etcd/services/translation.h"
 #include "wire/limits.h"
@@ -33,7 +32,7 @@ class KeepAliveStream final : public Handler {
 
     void request(Message& message) override {
         const LeaseId lease = lease_id_of(static_cast<pb::Lease&>(message).id());
-        const bool may_wait = rhythm_.may_wait(monotonic_now(), renewals_.size());
+        const bool may_wait = rhythm_.may_wait(call_.gateway().now(), renewals_.size());
         Renewal& renewal = renewals_.emplace_back(Renewal{lease});
         auto done =
             call_.on_result([this, &renewal](Result<LeaseResult>& result) { renewed(renewal, result); });

@@ -55,7 +55,7 @@ void compute_proof(Call& call, const pb::User& user, const wire::LoginReply& ask
         if (!proof) return status_of(proof.error());
         return *proof;
     };
-    call.on_worker(call.gateway().password_workers, user.name(), compute,
+    call.on_worker(call.gateway().shared.password_workers, user.name(), compute,
                    [&call, name = user.name()](const std::string& proof) { send_proof(call, name, proof); });
 }
 

@@ -71,7 +71,7 @@ struct AlarmList {
         if (members.empty()) list->answer();
     }
 
-    // Under kvbus-etcd the other members are out of reach, and tell their alarms to the own node.
+    // Within a member the other members are out of reach, and tell their alarms to the own node.
     void answer_from(const wire::NodeStatus& own) {
         by_node[own.header.node] = own.alarms;
         for (const wire::LinkStatus& link : own.links) {
@@ -123,7 +123,7 @@ void node_status(Call& call, pb::Empty& /*request*/) {
     ask_own_node(call, call.gateway().client, [&call](const EndpointStatus& status) {
         pb::StatusReply reply = status_reply(status, call.gateway().options.quota_bytes);
         reply.mutable_header()->set_revision(
-            signed_of(std::max(status.header.revision, call.gateway().told)));
+            signed_of(std::max(status.header.revision, call.gateway().shared.highest_revision_sent())));
         call.answer(reply);
     });
 }
@@ -151,14 +151,14 @@ void alarm(Call& call, pb::AlarmRequest& request) {
             if (action == pb::AlarmRequest::ACTIVATE)
                 return call.finish({GrpcCode::unimplemented, "only a node raises an alarm"});
             pb::AlarmsReply ended;
-            if (std::exchange(call.gateway().refused_bytes, 0) > 0) {
+            if (call.gateway().shared.refused_bytes.exchange(0) > 0) {
                 ended.add_alarms()->set_memberid(call.gateway().cluster.header().node.value);
                 ended.mutable_alarms(0)->set_alarm(pb::Alarm::NOSPACE);
             }
             call.answer(ended);
         });
     const auto list = std::make_shared<AlarmList>(AlarmList{call, request.alarm()});
-    if (call.gateway().options.sockets)
+    if (call.gateway().options.reaches_one_node())
         return ask_own_node(call, call.gateway().client,
                             [list](const wire::NodeStatus& own) { list->answer_from(own); });
     call.gateway().client.members_async(call.on_result([list](const Result<MemberList>& members) {

@@ -103,8 +103,8 @@ class SnapshotStream final : public Handler {
     explicit SnapshotStream(Call& call) : call_(call) {}
 
     void request(Message& /*message*/) override {
-        if (call_.gateway().snapshots >= snapshots_max) return call_.finish(errors::too_many_requests);
-        source_ = std::make_shared<SnapshotSource>(call_.gateway().snapshots);
+        if (call_.gateway().shared.snapshots >= snapshots_max) return call_.finish(errors::too_many_requests);
+        source_ = std::make_shared<SnapshotSource>(call_.gateway().shared.snapshots);
         drained();
     }
 

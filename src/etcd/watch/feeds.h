@@ -6,7 +6,6 @@
 // it has had.
 #pragma once
 
-#include <atomic>
 #include <cstddef>
 #include <functional>
 #include <map>
@@ -44,8 +43,6 @@ struct Subscriber {
 struct Feeds {
     using Key = std::tuple<std::string, std::string, std::string, unsigned>;  // credential, range, options
     std::map<Key, Feed*> open;                                                // to further subscribers
-    std::atomic<std::size_t> relayed_bytes = 0;  // of events on their way to the loop thread; any thread
-    std::size_t key_bytes = 0;                   // of all watches, whether they share a feed or not
 };
 
 // Lives as long as a subscriber has it.

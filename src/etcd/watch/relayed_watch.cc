@@ -8,24 +8,9 @@
 namespace kvbus::etcd {
 namespace {
 
-constexpr std::size_t relayed_bytes_max = 16 << 20;
-
-std::size_t relayed_bytes_of(const Result<WatchBatch>& batch) {
-    if (!batch) return 0;
-    std::size_t bytes = 0;
-    for (const WatchEvent& event : batch->events)
-        bytes +=
-            event.kv.key.size() + event.kv.value.size() + (event.previous ? event.previous->value.size() : 0);
-    return bytes;
-}
-
 OnWatch relay_to(Gateway& gateway, std::weak_ptr<Feed> wanted) {
     return [&gateway, wanted = std::move(wanted)](Result<WatchBatch> batch) {
-        std::atomic<std::size_t>& relayed_bytes = gateway.feeds.relayed_bytes;
-        if (relayed_bytes_of(batch) > 0 && relayed_bytes > relayed_bytes_max) batch = Error{batch_left_out};
-        relayed_bytes += relayed_bytes_of(batch);
         gateway.tasks.post([&gateway, wanted, batch = std::move(batch)]() mutable {
-            gateway.feeds.relayed_bytes -= relayed_bytes_of(batch);
             const auto feed = wanted.lock();
             if (!feed) return;
             if (!batch) return feed->deliver(batch.error());

@@ -9,7 +9,6 @@
 #include <optional>
 #include <utility>
 
-#include "base/clock.h"
 #include "etcd/services/services.h"
 #include "etcd/services/translation.h"
 #include "etcd/watch/relayed_watch.h"
@@ -24,7 +23,6 @@ constexpr WatchId no_watch = -1;  // of a refusal, and of progress for all
 constexpr int resumed_at_once = 4;
 constexpr Duration last_notices_wait_max = std::chrono::seconds{1};
 constexpr std::size_t unsent_events_max = 16 << 20;  // above it even a batch that has come is left for later
-constexpr std::size_t watch_key_bytes_max = 48 << 20;  // of all streams; one user's share at a node
 
 std::size_t key_bytes_of(const pb::WatchCreate& request) {
     return request.key().size() + request.range_end().size();
@@ -51,7 +49,8 @@ std::vector<WatchEvent> without_previous_at(Revision compacted, std::vector<Watc
 
 class WatchStream final : public Handler {
   public:
-    explicit WatchStream(Call& call) : call_(call), next_notices_(monotonic_now() + notice_interval()) {}
+    explicit WatchStream(Call& call)
+        : call_(call), next_notices_(call_.gateway().now() + notice_interval()) {}
     ~WatchStream() override {
         while (!watches_.empty())
             forget(watches_.begin()->first);
@@ -85,7 +84,7 @@ class WatchStream final : public Handler {
     // A client resumes a watch from the last revision that it was told, which may be compacted by now. One
     // that has not asked for progress may expect events in every reply, and gets none.
     [[nodiscard]] bool delay_stop() override {
-        stop_by_ = monotonic_now() + last_notices_wait_max;
+        stop_by_ = call_.gateway().now() + last_notices_wait_max;
         for (auto& [id, watch] : watches_) {
             if (!watch.request.progress_notify() || !watch.cursor) continue;
             watch.owes_notice = true;
@@ -135,9 +134,10 @@ class WatchStream final : public Handler {
         if (request.watch_id() != 0 && watches_.contains(request.watch_id()))
             return refuse(errors::duplicate_watch_id);
         const std::size_t bytes = key_bytes_of(request);
-        if (bytes > wire::short_watch_bytes && call_.gateway().feeds.key_bytes + bytes > watch_key_bytes_max)
+        if (bytes > wire::short_watch_bytes &&
+            call_.gateway().shared.watch_key_bytes + bytes > call_.gateway().shares.watch_keys)
             return refuse(cancel_reason_of(errors::too_many_requests));
-        call_.gateway().feeds.key_bytes += bytes;
+        call_.gateway().shared.watch_key_bytes += bytes;
         WatchId id = request.watch_id();
         if (id == 0) {
             while (watches_.contains(next_id_))
@@ -145,9 +145,9 @@ class WatchStream final : public Handler {
             id = next_id_++;
         }
         Entry& watch = watches_[id];
-        ++call_.gateway().watches;
+        ++call_.gateway().shared.watches;
         watch.id = id;
-        watch.told_before = call_.gateway().told;
+        watch.told_before = call_.gateway().shared.highest_revision_sent();
         watch.request = std::move(request);
         is_creating_ = true;
         try_from(watch, revision_of(watch.request.start_revision()));
@@ -217,8 +217,8 @@ class WatchStream final : public Handler {
     }
 
     void forget(WatchId id) {
-        call_.gateway().feeds.key_bytes -= key_bytes_of(watches_.at(id).request);
-        call_.gateway().watches -= watches_.erase(id);
+        call_.gateway().shared.watch_key_bytes -= key_bytes_of(watches_.at(id).request);
+        call_.gateway().shared.watches -= watches_.erase(id);
     }
 
     void cancel(WatchId id, pb::WatchReply reply) {
@@ -247,6 +247,7 @@ class WatchStream final : public Handler {
 
     // A few at a time, since each may bring a full batch. Each that brings less makes room for two more.
     void resume(int count) {
+        if (call_.gateway().shared.unsent_bytes.is_exhausted()) return;
         for (; count > 0 && !paused_.empty() && !call_.is_congested(); paused_.pop_front()) {
             const auto found = watches_.find(paused_.front());
             if (found == watches_.end() || !found->second.cursor || found->second.relay.runs()) continue;
@@ -268,9 +269,19 @@ class WatchStream final : public Handler {
         batch&& is_behind(watch) ? ask_how_far(watch) : count_down();
     }
 
+    [[nodiscard]] bool has_room_for(const FeedBatch& batch) const {
+        const Quota& unsent = call_.gateway().shared.unsent_bytes;
+        const std::size_t unsent_max = unsent.is_scarce() ? stream_unsent_max : unsent_events_max;
+        if (call_.is_congested() && call_.unsent_on_connection() > unsent_max) return false;
+        if (!unsent.is_exhausted()) return true;
+        std::size_t bytes = 0;
+        for (const EncodedEvent& event : batch.encoded_events())
+            bytes += event.field.size();
+        return bytes <= call_.output_piece_bytes();
+    }
+
     void advance(Entry& watch, const FeedBatch& batch) {
-        if (!batch.events.empty() && call_.is_congested() && call_.unsent_on_connection() > unsent_events_max)
-            return pause(watch, paused_);
+        if (!batch.events.empty() && !has_room_for(batch)) return pause(watch, paused_);
         const Revision first = revision_of(watch.request.start_revision());
         const WatchCursor::Step step =
             watch.begins_at_compaction && watch.cursor->next() <= first

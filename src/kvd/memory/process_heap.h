@@ -23,6 +23,7 @@ class ProcessHeap final : public node::ProcessMemory {
 
     [[nodiscard]] std::uint64_t measure(std::uint64_t in_use, bool is_under_pressure) override;
     void return_freed() override;
+    void set_budget(const node::MemoryBudget& budget) { budget_ = budget; }
     // Does the governor's work while the log is replayed.
     void replayed(machine::Machine& machine, std::uint64_t entry_bytes);
 

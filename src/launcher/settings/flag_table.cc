@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "kvd/given_settings.h"
+
 namespace kvbus::launcher {
 namespace {
 
@@ -25,13 +27,15 @@ constexpr FlagGroup groups[] = {
      "for the first start. The state migration is as new, and keeps the client ports closed until a live migration has finished"},
     {Effect::mapped, ordinary, "force-new-cluster?",
      "the cluster gets a new id, and the former data stays in the subdirectory kvbus.former"},
+    {Effect::mapped, ordinary, "heartbeat-interval^ election-timeout^",
+     "as in etcd. If neither is given, a leader that falls silent is replaced after 350 ms"},
     {Effect::mapped, ordinary,
-     "heartbeat-interval# election-timeout# max-txn-ops# max-concurrent-streams# max-learners# "
+     "max-txn-ops# max-concurrent-streams# max-learners# "
      "watch-progress-notify-interval~ strict-reconfig-check? enable-grpc-gateway?",
      "as in etcd"},
-    {Effect::mapped, ordinary, "max-request-bytes#",
+    {Effect::mapped, ordinary, "max-request-bytes$",
      "up to 10 MiB"},
-    {Effect::mapped, ordinary, "quota-backend-bytes#",
+    {Effect::mapped, ordinary, "quota-backend-bytes$",
      "limits the state in memory; by default, and at most, 75 % of the machine's or container's memory"},
     {Effect::mapped, ordinary, "auto-compaction-mode auto-compaction-retention",
      "history is also compacted near the quota, or without a quota at 2 GiB"},
@@ -100,6 +104,10 @@ constexpr FlagGroup groups[] = {
      "only the v3 API is served; move the clients to it, and remove the setting"},
     {Effect::refused, ordinary, "enable-log-rotation?=false",
      "log to the journal, or rotate the file with logrotate's copytruncate"},
+    {Effect::refused, ordinary,
+     "listen-client listen-peer listen-plain advertise-client advertise-peer advertise-etcd join serve-etcd? "
+     "keys require-keys? replace-keys gateway-key root-key",
+     "these are the ports and key files of kvd; a member uses etcd's flags for URLs and certificates instead", true},
 };
 // clang-format on
 
@@ -114,13 +122,26 @@ std::vector<std::string_view> split_at(char separator, std::string_view text) {
 
 Flag parse_entry(std::string_view entry, const FlagGroup& group) {
     const std::string_view typed = entry.substr(0, entry.find('='));
-    const std::size_t mark = std::string_view("?#~").find(typed.back());
-    constexpr Type marked[] = {Type::boolean, Type::number, Type::duration};
+    const std::size_t mark = std::string_view("?#~$^").find(typed.back());
+    constexpr Type marked[] = {Type::boolean, Type::number, Type::duration, Type::size, Type::milliseconds};
     const bool is_text = mark == std::string_view::npos;
     return {.name = is_text ? typed : typed.substr(0, typed.size() - 1),
             .type = is_text ? Type::text : marked[mark],
             .harmless_values = split_at('|', entry.substr(std::min(entry.size(), typed.size() + 1))),
             .group = &group};
+}
+
+// The settings of a member for which the table has no flag.
+std::string further_flags() {
+    std::string names;
+    for (const kvd::FlagText& setting : kvd::flag_texts()) {
+        const auto has_it = [&](const FlagGroup& group) {
+            return std::ranges::count(flags_of(group), setting.name, &Flag::name) > 0;
+        };
+        if (std::ranges::none_of(groups, has_it))
+            names.append(setting.name).append(setting.is_switch ? "? " : " ");
+    }
+    return names;
 }
 
 std::string wrapped(std::string_view text, std::string_view indent) {
@@ -139,7 +160,17 @@ std::string wrapped(std::string_view text, std::string_view indent) {
 }  // namespace
 
 std::span<const FlagGroup> flag_groups() {
-    return groups;
+    static const std::string further = further_flags();
+    static const std::vector<FlagGroup> all = [] {
+        std::vector<FlagGroup> table(std::begin(groups), std::end(groups));
+        table.insert(std::ranges::find(table, Effect::none, &FlagGroup::effect),
+                     {Effect::mapped, ordinary, further,
+                      "kvbus's own settings, which kvd --help describes. Their variables begin with KVD_, "
+                      "and a config-file does not replace them",
+                      true});
+        return table;
+    }();
+    return all;
 }
 
 std::vector<Flag> flags_of(const FlagGroup& group) {
@@ -151,7 +182,7 @@ std::vector<Flag> flags_of(const FlagGroup& group) {
 
 std::vector<std::string_view> flag_names() {
     std::vector<std::string_view> names;
-    for (const FlagGroup& group : groups)
+    for (const FlagGroup& group : flag_groups())
         for (const Flag& flag : flags_of(group))
             names.push_back(flag.name);
     return names;
@@ -160,7 +191,7 @@ std::vector<std::string_view> flag_names() {
 std::optional<Flag> find_flag(std::string_view name) {
     constexpr std::string_view experimental = "experimental-";
     if (name.starts_with(experimental)) name.remove_prefix(experimental.size());
-    for (const FlagGroup& group : groups)
+    for (const FlagGroup& group : flag_groups())
         for (const Flag& flag : flags_of(group))
             if (flag.name == name) return flag;
     return std::nullopt;
@@ -174,7 +205,7 @@ std::string flags_help() {
     constexpr std::string_view headings[] = {"Mapped flags:", "Flags without effect:", "Refused flags:"};
     std::string help;
     std::optional<Effect> section;
-    for (const FlagGroup& group : groups) {
+    for (const FlagGroup& group : flag_groups()) {
         if (section != group.effect)
             help.append("\n").append(headings[static_cast<std::size_t>(group.effect)]).append("\n");
         section = group.effect;

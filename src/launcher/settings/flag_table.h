@@ -11,7 +11,7 @@
 
 namespace kvbus::launcher {
 
-enum class Type : std::uint8_t { text, boolean, number, duration };
+enum class Type : std::uint8_t { text, boolean, number, duration, size, milliseconds };
 
 enum class Effect : std::uint8_t {
     mapped,
@@ -23,10 +23,12 @@ enum class Effect : std::uint8_t {
 struct FlagGroup {
     Effect effect;
     bool is_protective;  // about security or durability, and so never ignored
-    // With spaces between them. A name may end in a type (`?` boolean, `#` number, `~` duration), and then in
+    // With spaces between them. A name may end in a type (`?` boolean, `#` number, `~` duration, `$` size,
+    // `^` milliseconds), and then in
     // `=` and the values that are not refused, with `|` between them. An empty value never is.
     std::string_view flags;
     std::string_view note;
+    bool is_of_kvbus = false;  // etcd lacks these flags, so they have no ETCD_* variables
 };
 
 struct Flag {

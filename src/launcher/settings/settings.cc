@@ -67,7 +67,7 @@ Result<void> note_unknown(EtcdSettings& settings, const Variable& variable) {
 Result<void> add_variable(EtcdSettings& settings, const Variable& variable, bool may_be_shadowed) {
     if (variable.value.empty()) return {};
     const auto flag = find_flag(flag_name_of(variable));
-    if (!flag) return note_unknown(settings, variable);
+    if (!flag || flag->group->is_of_kvbus) return note_unknown(settings, variable);
     if (variable.value.find(" #") != std::string::npos || variable.value.find("\t#") != std::string::npos)
         return bad_usage(variable.name + ": a comment has become part of the value '" + variable.value +
                          "'; move the comment to its own line");
@@ -91,6 +91,7 @@ Result<EtcdSettings> replace_by_file(const EtcdSettings& given) {
     if (!file) return file;
     for (const auto& [name, setting] : given.by_flag) {
         const Flag flag = *find_flag(name);
+        if (flag.group->is_of_kvbus) file->by_flag[name] = setting;
         const std::string usual = flag.type == Type::boolean ? "false" : "";
         if (name == "config-file" || file->text(name, usual) == setting.value) continue;
         if (flag.group->is_protective && std::ranges::count(flag.harmless_values, setting.value) == 0)

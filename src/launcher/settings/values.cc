@@ -47,7 +47,19 @@ Result<std::string> canonical_number(std::string_view text) {
 Result<std::string> canonical_value(Type type, std::string_view text) {
     if (text.empty()) return std::string();
     if (type == Type::boolean) return canonical_boolean(text);
-    if (type == Type::number) return canonical_number(text);
+    const bool has_unit = std::isalpha(static_cast<unsigned char>(text.back())) != 0;
+    if (type == Type::size && has_unit) {
+        const Result<std::uint64_t> bytes = parse_bytes(std::string(text));
+        if (!bytes) return bytes.error();
+        return std::to_string(*bytes);
+    }
+    if (type == Type::milliseconds && has_unit) {
+        const Result<Duration> time = parse_duration(std::string(text));
+        if (!time) return time.error();
+        return std::to_string(to_milliseconds(*time));
+    }
+    if (type == Type::number || type == Type::size || type == Type::milliseconds)
+        return canonical_number(text);
     if (type == Type::duration && !parse_go_duration(text))
         return is_not(text, "a duration such as 5s or 1m30s");
     for (const std::string_view quote : {"“", "”", "‘", "’"})

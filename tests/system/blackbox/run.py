@@ -23,7 +23,7 @@ def parse_arguments():
     parser.add_argument("--seconds", type=int, default=0, help="start further rounds for this long")
     parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="repeats the random choices, but not the timing")
     parser.add_argument("--members", type=int, choices=(3, 5), default=3, help="the size of the cluster")
-    parser.add_argument("--programs", type=Path, default=KVD.parent, help="the directory of kvbus-etcd, kvd and kvetcd")
+    parser.add_argument("--programs", type=Path, default=KVD.parent, help="the directory of kvbus-etcd")
     parser.add_argument("--checks", nargs="+", choices=CHECKS, default=list(CHECKS), help="the checks to run")
     return parser.parse_args()
 

@@ -36,6 +36,6 @@ class DebiansUnit(unittest.TestCase):
         self.assertEqual(machine.sh(f"{CTL} get key; systemctl status etcd | grep -cE '/usr/bin/kv(d|etcd) '"), "key\nvalue\n2")
         self.assertIn("leader", machine.sh("systemctl show etcd --value -p StatusText"))
 
-        machine.sh("kill -KILL $(systemctl status etcd | grep -oP '\\d+(?= /usr/bin/kvd )')")
+        machine.sh("systemctl kill --signal KILL etcd")
         wait_for(lambda: machine.sh("systemctl show etcd --value -p NRestarts -p ActiveState").split() == ["1", "active"], machine.journal)
         self.assertEqual(machine.sh(f"{CTL} get key; systemctl stop etcd; systemctl show etcd --value -p Result"), "key\nvalue\nsuccess")

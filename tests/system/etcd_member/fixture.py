@@ -68,8 +68,8 @@ class MemberCase(EtcdCase):
     def await_metric(self, name, sample, holds):
         wait_for(lambda: holds(self.metric(name, sample)), lambda: f"{sample}, now {self.metric(name, sample)}{self.logs()}")
 
-    def programs_of(self, name):
-        """The pid of kvd and of kvetcd, by name."""
+    def children_of(self, name):
+        """The pids, by name."""
         pid = self.nodes[name].pid
         children = Path(f"/proc/{pid}/task/{pid}/children").read_text().split()
         return {Path(f"/proc/{child}/comm").read_text().strip(): int(child) for child in children}

@@ -6,7 +6,6 @@ KVBUS_TEST_SCALE, from 0.05 to 1, shrinks the data and the length of a minute al
 import json
 import os
 import select
-import signal
 import subprocess
 import threading
 import time
@@ -23,7 +22,7 @@ WATCHES_RETURN = 2 + MINUTE / 6  # seconds between a slow restart and the compac
 DEADLINE = 15 * PATIENCE  # for steps that move all the data
 NAMES = ["m1", "m2", "m3"]
 SPARED = "m1"
-KILLS = [("leader", "m3", "kvd"), ("leader", "m2", "kvbus-etcd"), ("follower", "m3", "kvbus-etcd"), ("follower", "m2", "kvd")]
+KILLS = [("leader", "m3"), ("leader", "m2"), ("follower", "m3"), ("follower", "m2")]
 FLAGS = [f"--watch-progress-notify-interval={int(5000 * SCALE)}ms"]  # as kubeadm sets it
 BUDGET = "4GiB"  # by deploy/SIZING.md, for 1.8 GiB of objects and ten minutes of their history
 TOTAL_MIB_MAX = 14 * 1024
@@ -76,9 +75,9 @@ class LargeCluster(MemberCase):
         return json.loads(self.answer())
 
     def memory_of(self, name):
-        """In MiB, of the member's three processes; 0 while it is down."""
+        """In MiB; 0 while it is down."""
         try:
-            return sum(map(resident_mib, [self.nodes[name].pid, *self.programs_of(name).values()]))
+            return resident_mib(self.nodes[name].pid)
         except OSError:
             return 0
 
@@ -103,14 +102,10 @@ class LargeCluster(MemberCase):
             self.ctl(leader, f"move-leader {self.members(leader)[name]['ID']:x}")
         self.await_metric(name, "etcd_server_is_leader", bool)
 
-    def crash(self, name, program):
+    def crash(self, name):
         """Returns the seconds until the member is ready again."""
         began, known = time.monotonic(), len(self.log(name))
-        pids = self.programs_of(name) | {"kvbus-etcd": self.nodes[name].pid}
-        ends = [self.enterContext(open(os.pidfd_open(pid), "rb")) for pid in pids.values()]
-        os.kill(pids[program], signal.SIGKILL)
-        for end in ends:
-            self.assertTrue(select.select([end], [], [], DEADLINE)[0], f"a process of {name} outlives {program}")
+        self.nodes[name].kill()
         self.nodes[name].wait()
         self.run_member(name, *self.first_start(name, NAMES), *FLAGS, wait=False)
         while READY not in self.log(name)[known:]:
@@ -121,17 +116,17 @@ class LargeCluster(MemberCase):
 
     def run_minute(self, minute, samples):
         began, first_sample = time.monotonic(), len(samples)
-        role, victim, program = KILLS[minute % len(KILLS)]
+        role, victim = KILLS[minute % len(KILLS)]
         if role == "leader" or self.leads(victim):
             self.make_leader(victim if role == "leader" else SPARED)
         led = self.leads(victim)
-        down = self.crash(victim, program)
+        down = self.crash(victim)
         time.sleep(max(WATCHES_RETURN, began + MINUTE - time.monotonic()))
         state = self.metric(SPARED, "etcd_mvcc_db_total_size_in_use_in_bytes") / 2**20
         tally = self.compact_and_tally()
         seconds = time.monotonic() - began
         memory = {name: median(sample[name] for sample in samples[first_sample:]) for name in NAMES}
-        print(f"minute {minute + 1:2} ({seconds:.0f} s): killed {program} of {'leader' if led else 'follower'} {victim}, ready in {down:.1f} s; "
+        print(f"minute {minute + 1:2} ({seconds:.0f} s): killed {'leader' if led else 'follower'} {victim}, ready in {down:.1f} s; "
               f"{tally['writes'] / seconds:.0f} writes/s, slowest {tally['slowest_ms']} ms, {tally['retries']} retries; "
               f"{tally['events']} events, {tally['resumed']} watches resumed; state {state:.0f} MiB, "
               f"median RSS {' '.join(f'{each:.0f}' for each in memory.values())} MiB", flush=True)

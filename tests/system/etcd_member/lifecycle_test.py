@@ -7,14 +7,7 @@ import unittest
 from pathlib import Path
 
 from etcd_member.fixture import KVBUS_ETCD, READY, MemberCase
-from harness.cluster import PATIENCE, wait_for
-
-
-def is_running(pid):
-    try:
-        return ") Z " not in Path(f"/proc/{pid}/stat").read_text()
-    except OSError:
-        return False
+from harness.cluster import BUILD, PATIENCE
 
 
 class Lifecycle(MemberCase):
@@ -28,6 +21,7 @@ class Lifecycle(MemberCase):
         while systemd.recv(1024) != b"READY=1":
             pass
         self.put("key", "value", node="m1")
+        self.assertEqual(Path(f"/proc/{self.nodes['m1'].pid}/comm").read_text(), "etcd\n")
         self.nodes["m1"].terminate()
         self.assertEqual(self.nodes["m1"].wait(PATIENCE), 0)
         self.assertEqual(self.log("m1").count("snapshot-count"), 1)
@@ -47,14 +41,35 @@ class Lifecycle(MemberCase):
         self.assertGreater(len(flags), 60)
         self.assertEqual(flags - dropped - set(re.findall(r"--([\w-]+)", self.sh(f"{KVBUS_ETCD} --help"))), set())
 
-    def test_ends_when_any_of_its_three_processes_is_killed(self):
-        for number, victim in enumerate(("kvd", "kvetcd", "launcher")):
-            member = self.run_member("m1")
-            self.assertEqual(self.put("key", "value", node="m1"), number + 2)
-            programs = self.programs_of("m1")
-            os.kill(programs.get(victim, member.pid), signal.SIGKILL)
-            self.assertEqual(member.wait(PATIENCE), -signal.SIGKILL)
-            wait_for(lambda: not any(map(is_running, programs.values())), self.logs)
+    def test_is_one_process_that_needs_no_other_program(self):
+        self.sh(f"cp {KVBUS_ETCD} .")
+        self.kvd = self.dir / "kvd"
+        for revision in (2, 3):
+            self.run_member("m1", prefix=["env", "PATH="])
+            self.assertEqual(self.put("key", "value", node="m1"), revision)
+            self.assertEqual(self.children_of("m1"), {})
+            self.assertEqual(os.listdir(self.dir / "m1.etcd/kvbus.run"), ["root"])
+            self.kill("m1")
+
+    def test_runs_and_recovers_on_a_filesystem_without_sockets_and_exchanging_renames(self):
+        plain = ["env", "KVBUS_TEST_PLAIN=1", f"LD_PRELOAD={BUILD}/tests/system/libpreload_limited_filesystem.so"]
+        self.run_member("m1", prefix=plain)
+        self.put("key", "value", node="m1")
+        self.stop("m1")
+        self.run_member("m1", "--force-new-cluster", prefix=plain)
+        self.assertIn("name another directory with --socket-dir", self.log("m1"))
+        self.stop("m1")
+        self.sh("mkdir -m 700 run")
+        self.run_member("m1", f"--socket-dir={self.dir}/run")
+        self.assertEqual(self.sh("kvctl --endpoints ipc://$PWD/run/root get key"), "key\nvalue\n")
+
+    def test_finishes_a_forced_new_cluster_that_crashed_between_its_renames(self):
+        self.run_member("m1")
+        self.put("key", "value", node="m1")
+        self.stop("m1")
+        self.sh("cd m1.etcd; kvd recover --data-dir kvbus --into kvbus.next; mv kvbus kvbus.former")
+        self.run_member("m1", "--force-new-cluster")
+        self.assertEqual(self.ctl("m1", "get key"), "key\nvalue")
 
     def test_exits_with_the_error_of_a_part(self):
         self.enterContext(socket.create_server(("127.0.0.1", self.port_of("m1"))))
@@ -71,7 +86,7 @@ class Lifecycle(MemberCase):
         outer = self.run_member("m1", *self.first_start("m1", ["m1", "m2"]), wait=False,
                                 prefix=["unshare", "--pid", "--fork", "--kill-child", "--mount-proc"])
         self.wait_for_log("m1", "is unreachable")
-        os.kill(self.programs_of("m1")["kvbus-etcd"], signal.SIGTERM)
+        os.kill(self.children_of("m1")["kvbus-etcd"], signal.SIGTERM)
         self.assertEqual(outer.wait(PATIENCE), 0)
 
     def test_a_long_path_works_and_a_second_process_is_refused(self):

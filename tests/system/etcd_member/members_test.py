@@ -1,6 +1,11 @@
 """Bootstrap, runtime reconfiguration, the quota and disaster recovery, by the steps of etcd's documentation."""
 import json
 import re
+import select
+import socket
+import socketserver
+import threading
+from contextlib import suppress
 
 from etcd_api.fixture import b64
 from etcd_member.fixture import READY, MemberCase
@@ -82,12 +87,25 @@ class Members(MemberCase):
         self.assertEqual(self.page("m1", "/readyz")[0], 503)
         self.assertNotIn(READY, self.log("m1"))
 
+    def joiner_endpoint(self, name):
+        """A Unix socket whose clients reach the peer port as a node that joins does."""
+        def relay(client, *_):
+            with socket.create_connection(("127.0.0.1", self.ports[name] + 1)) as member, suppress(OSError):
+                member.sendall(b"kvbus joiner\n")
+                member.recv(len("kvbus ok\n"), socket.MSG_WAITALL)
+                while data := (source := select.select([client, member], [], [])[0][0]).recv(65536):
+                    (member if source is client else client).sendall(data)
+        server = self.enterContext(socketserver.ThreadingUnixStreamServer(str(self.dir / "joiner"), relay))
+        threading.Thread(target=server.serve_forever).start()
+        self.addCleanup(server.shutdown)
+        return f"ipc://{self.dir}/joiner"
+
     def test_nobody_joins_without_member_add(self):
         self.bootstrap(["m1"])
         stranger = self.run_member("m2", *self.first_start("m2", ["m1", "m2"]), "--initial-cluster-state=existing", wait=False)
         self.assertNotEqual(stranger.wait(PATIENCE), 0)
         self.assertIn("run 'etcdctl member add'", self.log("m2"))
-        joiner = f"kvctl --endpoints ipc://{self.dir}/m1.etcd/kvbus.run/joiner"
+        joiner = f"kvctl --endpoints {self.joiner_endpoint('m1')}"
         for command in ("get key", "put key value", "snapshot save all.kvb", "endpoint status", "user add mallory",
                         "member add m2 --peer-urls tcp://127.0.0.1:1", "member update m1 --peer-urls tcp://127.0.0.1:1", "member remove m1"):
             done = self.attempt(f"{joiner} {command}")

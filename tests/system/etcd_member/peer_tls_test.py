@@ -64,8 +64,8 @@ class PeerTls(Issuer, MemberCase):
 
     def test_a_member_listens_only_on_the_ports_of_its_flags(self):
         self.bootstrap(["m1"])
-        pids = "|".join(map(str, [self.nodes["m1"].pid, *self.programs_of("m1").values()]))
-        ports = {int(port) for port in re.findall(rf":(\d+) .*pid=(?:{pids}),", self.sh("ss -Hltunp"))}
+        pid = self.nodes["m1"].pid
+        ports = {int(port) for port in re.findall(rf":(\d+) .*pid={pid},", self.sh("ss -Hltunp"))}
         self.assertEqual(ports, set(range(self.ports["m1"], self.ports["m1"] + 3)))
         self.assertEqual(self.sh("stat -c %a m1.etcd/kvbus.run").strip(), "700")
 

@@ -140,7 +140,7 @@ class Members(MigrationCase):
     def test_the_advice_agrees_when_both_sides_are_down(self):
         self.start_both()
         advice = "use --open-without-etcd instead of --cutover"
-        pids = [self.nodes["m1"].pid, *self.programs_of("m1").values(), self.nodes["e1"].pid]
+        pids = [self.nodes["m1"].pid, self.nodes["e1"].pid]
         self.says(self.stopping_by("kill -KILL " + " ".join(map(str, pids)), "--timeout 3s"), 1, advice)
         self.restart_member("m1")
         self.says(self.migrate("--cutover"), 1, advice)

@@ -134,3 +134,15 @@ class Kvd(Rolling, KvdForm):
 
 class KvbusEtcd(Rolling, KvbusEtcdForm):
     pass
+
+
+class SocketDirectory(KvbusEtcdForm):
+    def test_the_old_kvbus_etcd_runs_the_new_kvd_and_kvetcd(self):
+        if not OLD_KVD.exists():
+            self.skipTest("release 0.18.1 is not built; ctest -R build_recent_release builds it")
+        self.sh(f"cp {OLD_KVD.with_name('kvbus-etcd')} .; ln -s {KVD} {KVD.with_name('kvetcd')} .")
+        self.kvd = self.dir / "kvd"
+        self.found_cluster(2)
+        self.join_cluster("n3")
+        self.assertEqual(self.put("key", "value", node="n3"), 2)
+        self.assertIn(self.status("n3")["version"], self.sh("kvd --version"))

@@ -36,20 +36,6 @@ TEST(Mailbox, HandsOverInOrderAndSignals) {
     EXPECT_TRUE(mailbox.take_all().empty());
 }
 
-TEST(Mailbox, SignalsWhenItIsUncorkedIfAnythingCame) {
-    Mailbox<int> mailbox(10);
-    mailbox.corked([] {});
-    EXPECT_FALSE(readable(mailbox.fd()));
-    mailbox.corked([&] {
-        EXPECT_TRUE(mailbox.push(1) && mailbox.push(2));
-        EXPECT_FALSE(readable(mailbox.fd()));
-    });
-    EXPECT_TRUE(readable(mailbox.fd()));
-    EXPECT_EQ(mailbox.take_all(), (std::vector<int>{1, 2}));
-    EXPECT_TRUE(mailbox.push(3));
-    EXPECT_TRUE(readable(mailbox.fd()));
-}
-
 TEST(Mailbox, RefusesWhatIsTooMuch) {
     Mailbox<int> mailbox(2);
     EXPECT_TRUE(mailbox.push(1));

@@ -31,7 +31,7 @@ TEST(Moments, AreNeverInTheFutureUnlessTheyHaveADate) {
     EXPECT_EQ(parse_moment("1d12h", now), now - 36h);
     EXPECT_EQ(parse_moment("2026-03-10", now), now - 12h);
     for (const char* text :
-         {"", "10", "-5m", "25:00", "yesterday", "d", "1d1d", "1d2", "99999999999d", "2026-02-30"})
+         {"", "10", "-5m", "25:00", "yesterday", "d", "1dd", "1d2", "99999999999d", "2026-02-30"})
         EXPECT_EQ(parse_moment(text, now), std::nullopt) << text;
 }
 

@@ -124,7 +124,7 @@ INSTANTIATE_TEST_SUITE_P(
         BadFlag{&Flags::memory_limit, "5", "above 1MiB"}, BadFlag{&Flags::memory_limit, "1MiB", "above 1MiB"},
         BadFlag{&Flags::history_bytes, "1000", "at least 1MiB"},
         BadFlag{&Flags::history_revisions, "-1", "--history-revisions"},
-        BadFlag{&Flags::history_age, "0", "0s for no bound"},
+        BadFlag{&Flags::history_age, "5", "0s for no bound"},
         BadFlag{&Flags::history_age, "4000000000h", "--history-age"},
         BadFlag{&Flags::snapshot_log_bytes, "1000", "at least 1MiB"},
         BadFlag{&Flags::snapshot_log_percent, "-5", "from 0 to 1000"},
@@ -274,6 +274,10 @@ TEST(Config, ReadsTimesAndSizes) {
     EXPECT_EQ(*parse_bytes("64MiB"), 64U << 20);
     EXPECT_EQ(*parse_bytes("512"), 512U);
     EXPECT_EQ(*parse_bytes("8589934592"), std::uint64_t{8} << 30);
+    EXPECT_EQ(*parse_duration("1d1m30.5s"), std::chrono::milliseconds{86'490'500});
+    EXPECT_EQ(*parse_bytes("+8.589934592e+09"), std::uint64_t{8} << 30);
+    for (const auto* text : {"1.5", "-1MiB", "nan", "infGiB", "1e30"})
+        EXPECT_FALSE(parse_bytes(text).ok()) << text;
     EXPECT_FALSE(parse_bytes("MiB").ok());
     EXPECT_FALSE(parse_bytes("99999999999GiB").ok());
 }

@@ -6,6 +6,8 @@
 #include <gtest/gtest.h>
 #include <stdlib.h>
 
+#include "process/cgroups.h"
+
 namespace kvbus::kvd {
 namespace {
 
@@ -78,6 +80,28 @@ TEST_F(MachineMemory, IsUnknownWhereTheSystemSaysNothing) {
     write("proc/meminfo", "nonsense\n");
     write("proc/self/cgroup", "nonsense\n0:\n");
     EXPECT_FALSE(machine_memory(root_).has_value());
+}
+
+TEST_F(MachineMemory, IncludesTheLimitOfAHiddenParentInVersion1) {
+    write("proc/self/cgroup", "4:memory:/task/container\n");
+    write("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n");
+    write("sys/fs/cgroup/memory/memory.stat", "cache 0\nhierarchical_memory_limit 536870912\n");
+    EXPECT_EQ(memory(), 512 * mib);
+}
+
+using MachineCores = MachineMemory;
+
+TEST_F(MachineCores, FollowTheQuotaOfEitherVersion) {
+    const unsigned all = machine_cores(root_);
+    write("proc/self/cgroup", "0::/pod\n3:cpu,cpuacct:/pod\n");
+    write("sys/fs/cgroup/pod/cpu.max", "50000 100000\n");
+    EXPECT_EQ(machine_cores(root_), 1U);
+    write("sys/fs/cgroup/pod/cpu.max", "max 100000\n");
+    write("sys/fs/cgroup/cpu/cpu.cfs_period_us", "100000\n");
+    write("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "-1\n");
+    EXPECT_EQ(machine_cores(root_), all);
+    write("sys/fs/cgroup/cpu/cpu.cfs_quota_us", "100000\n");
+    EXPECT_EQ(machine_cores(root_), 1U);
 }
 
 }  // namespace

@@ -11,34 +11,36 @@ using testing::AllOf;
 using testing::HasSubstr;
 using testing::Not;
 
-// The flags of both programs, each with a space behind it; or the error.
+// The member's settings, each with a space behind it; or the error.
 std::string planned(const std::string& line, const Circumstances& circumstances = {}) {
     const Result<EtcdSettings> settings = given(line);
     const Result<Plan> plan = settings ? make_plan(*settings, circumstances) : settings.error();
     if (!plan) return "error: " + plan.error().message;
     std::string text;
-    for (const std::string& flag : plan->node_flags)
-        text += "kvd" + flag + " ";
-    for (const std::string& flag : plan->gateway_flags)
-        text += "kvetcd" + flag + " ";
+    for (const auto& [name, origin] : plan->member.origins)
+        text += "--" + name + "=" + kvd::find_flag(name)->in(plan->member.flags) + " ";
     return text;
+}
+
+kvd::Config configured(const std::string& line) {
+    return kvd::check(make_plan(given(line).value(), {}).value().member).value();
 }
 
 const std::string https_peer = "--listen-peer-urls https://a:1 --initial-advertise-peer-urls https://a:1 ";
 
 TEST(Plan, HasTheDefaultsOfEtcd) {
-    EXPECT_THAT(planned(""), AllOf(HasSubstr("kvd--initial-cluster=default=tcp://localhost:2380 "),
-                                   HasSubstr("kvd--election-timeout=1000ms "),
-                                   HasSubstr("kvetcd--listen-client-urls=http://localhost:2379 ")));
+    EXPECT_THAT(planned(""), AllOf(HasSubstr("--initial-cluster=default=tcp://localhost:2380 "),
+                                   HasSubstr("--election-timeout=1000ms "),
+                                   HasSubstr("--listen-client-urls=http://localhost:2379 ")));
     EXPECT_EQ(data_dir_of(*given("--name a")), "a.etcd");
     EXPECT_THAT(planned("--advertise-client-urls http://0.0.0.0:1"),
-                HasSubstr("kvd--advertise-etcd=http://127.0.0.1:1 "));
+                HasSubstr("--advertise-etcd=http://127.0.0.1:1 "));
 }
 
 TEST(Plan, AnExistingClusterIsJoinedThroughTheOtherMembers) {
     EXPECT_THAT(planned("--name b --initial-advertise-peer-urls http://b:1 --initial-cluster-state existing "
                         "--initial-cluster a=http://a:2,b=http://b:1,a=http://a:1,c=http://c:1"),
-                AllOf(HasSubstr("kvd--join=tcp://a:1,tcp://c:1 "), Not(HasSubstr("initial-cluster="))));
+                AllOf(HasSubstr("--join=tcp://a:1,tcp://c:1 "), Not(HasSubstr("initial-cluster="))));
     EXPECT_THAT(planned("--initial-cluster-state existing"), HasSubstr("needs the other members"));
 }
 
@@ -46,21 +48,24 @@ TEST(Plan, SettingsForTheFirstStartMayBeStaleOrGoneLater) {
     const Circumstances restarted{.has_started_before = true, .former_peer_url = "http://b:1"};
     EXPECT_THAT(planned("--initial-cluster x=http://x:1"), HasSubstr("must list this member"));
     EXPECT_THAT(planned("--initial-cluster x=http://x:1", restarted),
-                HasSubstr("kvd--advertise-peer=tcp://b:1 "));
+                HasSubstr("--advertise-peer=tcp://b:1 "));
 }
 
 TEST(Plan, CompactionAndQuota) {
-    const Circumstances room{.quota_max = 1000'000'000};
-    EXPECT_THAT(planned("--auto-compaction-retention 2"), HasSubstr("kvd--history-age=7200s "));
-    EXPECT_THAT(planned("--auto-compaction-retention 1m30s"), HasSubstr("kvd--history-age=90s "));
+    EXPECT_THAT(planned("--auto-compaction-retention 2"), HasSubstr("--history-age=7200s "));
+    EXPECT_THAT(planned("--auto-compaction-retention 1m30s"), HasSubstr("--history-age=90s "));
     EXPECT_THAT(planned("--auto-compaction-mode revision --auto-compaction-retention 5"),
-                HasSubstr("kvd--history-revisions=5 "));
-    EXPECT_THAT(planned("--quota-backend-bytes 10000000", room),
-                HasSubstr("kvd--memory-limit=10000000 kvd--history-bytes=9000000 "));
-    EXPECT_THAT(planned("--quota-backend-bytes 8000000000", room),
-                AllOf(Not(HasSubstr("memory-limit")), HasSubstr("kvd--history-bytes=900000000 ")));
-    EXPECT_THAT(planned("--quota-backend-bytes 65536"), HasSubstr("kvetcd--quota-backend-bytes=65536 "));
-    EXPECT_THAT(planned("", {.tunes_history = true}), Not(HasSubstr("history-bytes")));
+                HasSubstr("--history-revisions=5 "));
+    const kvd::Config small = configured("--quota-backend-bytes 10000000");
+    EXPECT_EQ(small.memory_limit_bytes, 10'000'000U);
+    EXPECT_EQ(small.history.bytes_max, 9'000'000U);
+    const kvd::Config lowered = configured("--quota-backend-bytes 8GiB --memory-budget 400MiB");
+    EXPECT_EQ(lowered.memory_limit_bytes, 300U << 20);
+    EXPECT_EQ(lowered.history.bytes_max, 270U << 20);
+    EXPECT_THAT(lowered.warnings, testing::ElementsAre(HasSubstr("the quota is 300 MiB here")));
+    EXPECT_THAT(configured("--memory-budget 400MiB").warnings, testing::IsEmpty());
+    EXPECT_THAT(planned("--quota-backend-bytes 65536"), HasSubstr("--quota-backend-bytes=65536 "));
+    EXPECT_EQ(configured("--history-bytes 5MiB").history.bytes_max, 5U << 20);
 }
 
 TEST(Plan, NoProtectionGoesWithoutEffect) {
@@ -73,6 +78,28 @@ TEST(Plan, NoProtectionGoesWithoutEffect) {
              https_peer + "--peer-auto-tls --initial-cluster default=https://a:1,b=http://b:1"})
         EXPECT_THAT(planned(line), testing::StartsWith("error: --")) << line;
     EXPECT_THAT(planned("--client-cert-auth=false --peer-auto-tls=false"), Not(HasSubstr("error")));
+}
+
+TEST(Plan, ReplacesASilentLeaderEarlyUnlessTheTimingIsGiven) {
+    EXPECT_EQ(configured("").leader_timeout, kvd::check(kvd::Flags{})->leader_timeout);
+    for (const auto* line : {"--election-timeout 1000", "--heartbeat-interval 0.1s"}) {
+        EXPECT_EQ(configured(line).leader_timeout, Duration{});
+        EXPECT_EQ(configured(line).heartbeat_interval, std::chrono::milliseconds{100});
+    }
+    EXPECT_EQ(configured("--leader-timeout 0").leader_timeout, Duration{});
+}
+
+TEST(Plan, KnowsEverySettingOfAMember) {
+    for (const std::string_view name : kvd::flag_names())
+        EXPECT_TRUE(find_flag(name)) << name;
+    const kvd::Config config = configured(
+        "--max-reply-memory 1.5GiB --anonymous-discovery=false --api-threads 3 --archive-age 1d12h");
+    EXPECT_EQ(config.api->reply_memory_max, 1536U << 20);
+    EXPECT_FALSE(config.api->has_anonymous_discovery);
+    EXPECT_EQ(config.api->threads, 3U);
+    EXPECT_EQ(config.archive_age, std::chrono::hours{36});
+    EXPECT_THAT(planned("--listen-client tcp://a:1"), HasSubstr("uses etcd's flags"));
+    EXPECT_EQ(shown(given("", {"ETCD_MEMORY_LIMIT=512M", "ETCD_JOIN=yes"})), "");
 }
 
 }  // namespace

@@ -23,7 +23,8 @@ TEST(EtcdCommandLine, NamesEachSlip) {
              {"--client-cert-auth true", "after an equals sign"},
              {"--client-cert-auht", "did you mean 'client-cert-auth'"},
              {"--data-dir --name=a", "--data-dir needs a value"},
-             {"--heartbeat-interval 100ms", "--heartbeat-interval: '100ms' is not a whole number"},
+             {"--heartbeat-interval 100msec", "--heartbeat-interval: '100msec' is not a time"},
+             {"--max-txn-ops 1k", "--max-txn-ops: '1k' is not a whole number"},
              {"--heartbeat-interval 0100", "leading zero"},
              {"--corrupt-check-time 5", "not a duration"},
              {"grpc-proxy start", "etcd's own works in front"}})

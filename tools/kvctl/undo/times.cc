@@ -25,18 +25,6 @@ std::optional<Moment> on_day_of(Moment day, std::string_view time) {
     return parse_time_of_day(date.data() + std::string(time));
 }
 
-// Go's durations end with hours. A day is 24 of them, and comes first: 2d, 1d12h.
-std::optional<Duration> parse_age(std::string_view text) {
-    const std::size_t unit = text.find('d');
-    if (unit == std::string_view::npos) return parse_duration(text);
-    constexpr std::uint64_t days_max = 10'000;
-    const std::optional<std::uint64_t> days = parse_decimal(text.substr(0, unit));
-    const std::optional<Duration> rest =
-        unit + 1 == text.size() ? Duration{} : parse_duration(text.substr(unit + 1));
-    if (!days || *days > days_max || !rest) return std::nullopt;
-    return std::chrono::days(*days) + *rest;
-}
-
 Result<RevisionTimes> ask_members_once(const Globals& globals, Client& client) {
     const Result<MemberList> list = client.members();
     if (!list) return list.error();
@@ -104,7 +92,7 @@ Result<RevisionTimes> ask_for_times(const Globals& globals, Client& client) {
 }
 
 std::optional<Moment> parse_moment(std::string_view text, Moment now) {
-    if (const auto ago = parse_age(text)) return now - std::chrono::ceil<Moment>(*ago);
+    if (const auto ago = parse_duration(text)) return now - std::chrono::ceil<Moment>(*ago);
     if (const auto dated = parse_time_of_day(text)) return dated;
     if (const auto midnight = parse_time_of_day(std::string(text) + "T00:00")) return midnight;
     const auto today = on_day_of(now, text);

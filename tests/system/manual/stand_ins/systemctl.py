@@ -18,19 +18,23 @@ class Unit:
         self.name, self.dir = name, Path("/run/units", name)
         template, at, instance = name.partition("@")
         text = Path("/usr/lib/systemd/system", name if "." in name else f"{template}{at}.service").read_text()
-        self.settings = dict(line.split("=", 1) for line in text.replace("%i", instance).splitlines() if "=" in line)
+        self.lines = [line.split("=", 1) for line in text.replace("%i", instance).splitlines() if "=" in line]
+        self.settings = dict(self.lines)
         self.pid, self.result = self.dir / "pid", self.dir / "result"
 
     def words(self, setting):
         return self.settings.get(setting, "").split()
 
+    def credentials(self, setting):
+        return dict(value.split(":") for key, value in self.lines if key == setting)
+
     def spawn(self):
         user = self.settings["User"]
         for directory in self.words("StateDirectory"):
             subprocess.run(["install", "-d", "-m700", "-o", user, f"/var/lib/{directory}"], check=True)
-        name, source = self.settings["LoadCredential"].split(":")
-        (self.dir / name).write_text(Path(source).read_text() if Path(source).exists() else self.settings["SetCredential"].partition(":")[2])
-        subprocess.run(f"chmod 400 {name} && chown {user} {name} notify", shell=True, cwd=self.dir, check=True)
+        for name, source in self.credentials("LoadCredential").items():
+            (self.dir / name).write_text(Path(source).read_text() if Path(source).exists() else self.credentials("SetCredential")[name])
+            subprocess.run(f"chmod 400 {name} && chown {user} {name} notify", shell=True, cwd=self.dir, check=True)
         env = dict(word.split("=") for word in self.words("Environment")) | {"CREDENTIALS_DIRECTORY": self.dir, "NOTIFY_SOCKET": self.dir / "notify"}
         return subprocess.Popen(shlex.split(string.Template(self.settings["ExecStart"]).substitute(env)), env=env, user=user, group=user, cwd="/")
 

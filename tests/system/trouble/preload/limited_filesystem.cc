@@ -1,10 +1,11 @@
 // A filesystem without hard links (KVBUS_TEST_NO_LINKS), without syncs of directories
-// (KVBUS_TEST_NO_DIRECTORY_SYNC), or without space for one write of the log (the file that
-// KVBUS_TEST_FULL_ONCE names).
+// (KVBUS_TEST_NO_DIRECTORY_SYNC), without sockets and exchanging renames (KVBUS_TEST_PLAIN), or without space
+// for one write of the log (the file that KVBUS_TEST_FULL_ONCE names).
 #include <cerrno>
 #include <cstdlib>
 
 #include <fcntl.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -21,6 +22,18 @@ int fail(int number) {
 extern "C" int link(const char* from, const char* to) noexcept {
     return std::getenv("KVBUS_TEST_NO_LINKS") != nullptr ? fail(EPERM)
                                                          : linkat(AT_FDCWD, from, AT_FDCWD, to, 0);
+}
+
+extern "C" int renameat2(int from_dir, const char* from, int to_dir, const char* to,
+                         unsigned flags) noexcept {
+    if (std::getenv("KVBUS_TEST_PLAIN") != nullptr && flags != 0) return fail(EINVAL);
+    return static_cast<int>(syscall(SYS_renameat2, from_dir, from, to_dir, to, flags));
+}
+
+extern "C" int bind(int fd, const sockaddr* addr, socklen_t len) noexcept {
+    if (std::getenv("KVBUS_TEST_PLAIN") != nullptr && addr->sa_family == AF_UNIX && addr->sa_data[0] == '/')
+        return fail(EOPNOTSUPP);
+    return static_cast<int>(syscall(SYS_bind, fd, addr, len));
 }
 
 extern "C" int fsync(int fd) {

@@ -1,0 +1,115 @@
+// Links through pipes in memory.
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "client/links/links.h"
+
+namespace kvbus::client {
+namespace {
+
+constexpr Duration redial_pause = std::chrono::milliseconds{100};
+// Further calls wait in the session, which does not repeat what it has not sent.
+constexpr std::size_t unread_request_bytes_max = 2 << 20;
+constexpr Duration full_pipe_pause = std::chrono::microseconds{500};
+
+class PipeLinks final : public Driven {
+  public:
+    PipeLinks(Session& session, PipeDialer dial) : session_(session), dial_(std::move(dial)) {}
+    ~PipeLinks() override {
+        for (Link& link : links_)
+            link.close();
+    }
+
+    void poll_for(PollSet& polled) override {
+        links_.resize(std::max(links_.size(), session_.endpoints().count()));
+        for (std::size_t i = 0; i < links_.size(); ++i) {
+            const EndpointId endpoint{i + 1};
+            Link& link = links_[i];
+            if (!session_.endpoints().wanted(endpoint)) {
+                link.close();
+            } else if (!link.pipe && (link.due == never || link.due <= now_)) {
+                link.pipe = dial_(session_.endpoints().url(endpoint));
+                link.due = link.pipe ? never : now_ + redial_pause;
+                if (!link.pipe) session_.close();
+            }
+            if (link.pipe) link.pipe->replies.poll_for(polled);
+        }
+    }
+
+    [[nodiscard]] Instant deadline() const override {
+        Instant first = never;
+        for (const Link& link : links_)
+            first = std::min(first, link.pipe && !link.pipe->replies.empty() ? at_once : link.due);
+        return first;
+    }
+
+    void receive(Instant now, const PollSet& polled) override {
+        now_ = now;
+        for (std::size_t i = 0; i < links_.size(); ++i) {
+            if (!links_[i].pipe) continue;
+            links_[i].pipe->replies.clear_wake(polled);
+            receive_from(EndpointId{i + 1}, links_[i]);
+        }
+    }
+
+    void send(Instant now) override {
+        for (std::size_t i = 0; i < links_.size(); ++i) {
+            if (!links_[i].pipe) continue;
+            FrameQueue& requests = links_[i].pipe->requests;
+            links_[i].due = now + full_pipe_pause;
+            while (requests.bytes() < unread_request_bytes_max && links_[i].due != never) {
+                const std::string_view frame = session_.next_frame(now, EndpointId{i + 1});
+                if (frame.empty()) {
+                    links_[i].due = never;
+                } else {
+                    requests.push(std::string(frame));
+                }
+            }
+            requests.flush();
+        }
+    }
+
+  private:
+    struct Link {
+        std::shared_ptr<FramePipe> pipe;
+        bool is_connected = false;
+        Instant due = never;  // to dial again, or to look whether a full pipe has room
+
+        void close() {
+            if (pipe) pipe->close();
+            *this = {};
+        }
+    };
+
+    // A reply that was sent before the pipe closed still counts.
+    void receive_from(EndpointId endpoint, Link& link) {
+        const FramePipe::State state = link.pipe->state();
+        if (state == FramePipe::State::open && !std::exchange(link.is_connected, true))
+            session_.connected(now_, endpoint);
+        const bool is_closed = state == FramePipe::State::closed;
+        for (std::size_t bytes = 0; is_closed || bytes < bytes_per_turn_max;) {
+            const std::optional<std::string> frame = link.pipe->replies.pop();
+            if (!frame) break;
+            bytes += frame->size();
+            session_.received(now_, endpoint, *frame);
+        }
+        if (!is_closed) return;
+        session_.disconnected(endpoint,
+                              link.is_connected ? "connection lost" : "connection refused, or no answer");
+        link = {.due = now_ + redial_pause};
+    }
+
+    Session& session_;
+    PipeDialer dial_;
+    Instant now_{};
+    std::vector<Link> links_;  // by endpoint
+};
+
+}  // namespace
+
+std::unique_ptr<Driven> make_pipe_links(Session& session, PipeDialer dial) {
+    return std::make_unique<PipeLinks>(session, std::move(dial));
+}
+
+}  // namespace kvbus::client

@@ -1,0 +1,143 @@
+#include "etcd/command_line.h"
+
+#include <algorithm>
+#include <cctype>
+#include <cstdlib>
+
+#include <CLI/CLI.hpp>
+
+#include "base/nearest_name.h"
+
+namespace kvbus::etcd {
+namespace {
+
+Error bad_usage(const std::string& message) {
+    return {Code::invalid_argument, message};
+}
+
+const Setting* find_setting(std::string_view name) {
+    const auto found = std::ranges::find(setting_table(), name, &Setting::name);
+    return found == setting_table().end() ? nullptr : &*found;
+}
+
+std::string did_you_mean(std::string_view written) {
+    std::vector<std::string_view> names;
+    for (const Setting& setting : setting_table())
+        names.push_back(setting.name);
+    return suggestion(written, names);
+}
+
+void declare_flags(CLI::App& app) {
+    app.name("kvetcd")->description(
+        "kvetcd: serves etcd's v3 API, by gRPC and by JSON, from a kvbus cluster.");
+    app.footer(
+        "Example: kvetcd --config /etc/kvbus/kvd.toml\n         kvd dev --etcd     (three nodes with a "
+        "kvetcd each)");
+    app.allow_extras()->set_help_flag();
+    for (const Setting& setting : setting_table()) {
+        const std::string name = (setting.name == "help" ? "-h,--" : "--") + std::string(setting.name);
+        CLI::Option* option = setting.value.empty()
+                                  ? app.add_flag(name)
+                                  : app.add_option(name)->type_name(std::string(setting.value));
+        option->description(std::string(setting.help))->take_all();
+    }
+}
+
+// A node that listens on all addresses, or on an interface, is reached where it tells its clients.
+std::string own_endpoint(const Settings& node) {
+    for (const char* key : {"advertise-client", "listen-client"})
+        if (std::string url = text_in(node, key); !url.empty()) return url;
+    return "tcp://127.0.0.1:4370";
+}
+
+// Of the settings that the file gives, by name.
+using Origins = std::map<std::string, std::string>;
+
+// kvetcd does not read etcd's variables. Ignoring one that restricts clients would leave the port open.
+Result<void> check_etcd_variables(const Flags& flags) {
+    for (const Setting& setting : setting_table()) {
+        const std::string name(setting.name);
+        std::string variable = "ETCD_" + name;
+        for (char& letter : variable)
+            letter = letter == '-' ? '_' : static_cast<char>(std::toupper(letter));
+        const char* value = setting.is_flag_only ? nullptr : std::getenv(variable.c_str());
+        if (value == nullptr || *value == '\0' || value == std::string_view("false") || flags.contains(name))
+            continue;
+        variable.append(" is set, but kvetcd does not read it; pass --")
+            .append(name)
+            .append(", unset the variable, or run kvbus-etcd");
+        if (name.starts_with("client-") || name == "trusted-ca-file") return bad_usage(variable);
+        log_warn(variable);
+    }
+    return {};
+}
+
+Result<std::pair<Flags, Origins>> with_file(Flags flags) {
+    Origins origins;
+    SettingsFile file;
+    if (flags.contains("config")) {
+        auto read = read_settings_file(flags["config"]);
+        if (!read) return bad_usage("--config: " + read.error().message);
+        file = std::move(*read);
+    }
+    if (text_in(file.node, "serve-etcd") == "true" && !flags.contains("listen-client-urls"))
+        return bad_usage(file.node.at("serve-etcd").place +
+                         ": kvd serves the section [etcd] itself; disable kvetcd, or remove serve-etcd");
+    for (const auto& [name, value] : file.etcd.value_or(Settings{})) {
+        const Setting* setting = find_setting(name);
+        if (setting == nullptr || setting->is_flag_only)
+            return bad_usage(value.place + ": [etcd] has no key '" + name + "'" +
+                             (setting == nullptr ? did_you_mean(name) : ""));
+        if (!value.text) return value.text.error();
+        if (flags.emplace(name, *value.text).second) origins[name] = value.place;
+    }
+    for (const char* name : {"max-request-bytes", "election-timeout", "log-level"})
+        if (const std::string text = text_in(file.node, name); !text.empty()) flags.emplace(name, text);
+    if (const Result<void> read = check_etcd_variables(flags); !read) return read.error();
+    flags.insert(
+        {{"kvbus-endpoints", own_endpoint(file.node)}, {"gateway-key", find_gateway_key(flags["config"])}});
+    return std::pair(std::move(flags), std::move(origins));
+}
+
+}  // namespace
+
+Result<Flags> parse_flags(const std::vector<std::string>& words) {
+    // CLI11 would take the next word for the value.
+    for (const std::string& word : words)
+        if (word.starts_with("--") && word.find('=') == word.size() - 1)
+            return bad_usage(word.substr(0, word.size() - 1) + " needs a value");
+    CLI::App app;
+    declare_flags(app);
+    try {
+        app.parse(std::vector(words.rbegin(), words.rend()));
+    } catch (const CLI::ParseError& error) {
+        return bad_usage(error.what());
+    }
+    Flags flags;
+    for (const CLI::Option* option : app.parse_order()) {
+        const std::string flag = option->get_name(), &value = option->results().front();
+        if (value.empty() || value.starts_with("--")) return bad_usage(flag + " needs a value");
+        if (!flags.emplace(flag.substr(2), value).second)
+            return bad_usage(flag + " is given twice; several values go into one, with commas between them");
+    }
+    const std::vector<std::string> unknown = app.remaining();
+    if (unknown.empty()) return flags;
+    const std::string flag = unknown.front().substr(0, unknown.front().find('='));
+    return bad_usage("unknown flag " + flag + did_you_mean(flag));
+}
+
+Result<Options> options_from(const Flags& given) {
+    auto merged = with_file(given);
+    if (!merged) return merged.error();
+    auto options = check_options(merged->first);
+    if (!options) return located(options.error(), merged->second);
+    return options;
+}
+
+std::string usage() {
+    CLI::App app;
+    declare_flags(app);
+    return app.help();
+}
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,228 @@
+#include "etcd/threads/api_loop.h"
+
+#include <algorithm>
+#include <utility>
+
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <pthread.h>
+
+#include "base/clock.h"
+#include "etcd/ranges/range_stream.h"
+#include "etcd/rpc/router.h"
+#include "net/sockets.h"
+
+namespace kvbus::etcd {
+namespace {
+
+using namespace std::chrono_literals;
+
+constexpr Duration silence_max = 10s;  // of a new connection, its handshake included
+constexpr Duration stop_time_max = 5s;
+constexpr Duration slow_reader_patience = 2s;
+
+// The kernel gives up a client that is gone, or takes no byte, after 80 s.
+void tune(int fd) {
+    const auto set = [fd](int level, int name, int value) {
+        setsockopt(fd, level, name, &value, sizeof value);
+    };
+    set(IPPROTO_TCP, TCP_NODELAY, 1);
+    set(SOL_SOCKET, SO_KEEPALIVE, 1);
+    set(IPPROTO_TCP, TCP_KEEPIDLE, 60);
+    set(IPPROTO_TCP, TCP_KEEPINTVL, 5);
+    set(IPPROTO_TCP, TCP_USER_TIMEOUT, 80'000);
+}
+
+}  // namespace
+
+ApiLoop::ApiLoop(SharedState& shared, const NodeLink& link, std::function<void(const LoopReport&)> on_report)
+    : gateway_(shared, link, monotonic_now), on_report_(std::move(on_report)), thread_([this] { run(); }) {}
+
+void ApiLoop::add(int fd, const TlsContext& tls, bool is_monitoring) {
+    ++connection_count_;
+    tune(fd);
+    gateway_.tasks.post([this, fd, tls, is_monitoring] { adopt(fd, tls, is_monitoring); });
+}
+
+void ApiLoop::update_view(std::function<void(ClusterView&)> update) {
+    gateway_.tasks.post([this, update = std::move(update)] {
+        update(gateway_.cluster);
+        if (next_tick_ != never) next_tick_ = at_once;
+    });
+}
+
+void ApiLoop::begin() {
+    gateway_.tasks.post([this] { next_tick_ = at_once; });
+}
+
+void ApiLoop::close_revoked(const TlsContext& tls) {
+    gateway_.tasks.post([this, tls] {
+        close_if([&](const Accepted& each) {
+            const TlsStream* stream = each.connection->tls();
+            return stream != nullptr && stream->is_revoked_by(tls);
+        });
+    });
+}
+
+void ApiLoop::drain() {
+    gateway_.tasks.post([this] {
+        drain_by_ = monotonic_now() + stop_time_max;
+        for (auto& [fd, accepted] : accepted_) {
+            accepted.connection->shut_down();
+            make_due(fd, accepted);
+        }
+        gateway_.end_lasting_calls();
+    });
+}
+
+void ApiLoop::join() {
+    gateway_.tasks.post([this] { is_running_ = false; });
+    thread_.join();
+}
+
+// --- the loop's thread -------------------------------------------------------------------------------------
+
+void ApiLoop::run() {
+    pthread_setname_np(pthread_self(), "api");
+    while (is_running_) {
+        wait();
+        const Instant now = monotonic_now();
+        gateway_.receive(now, polled_);
+        if (now >= next_tick_) tick(now);
+        for (const int fd : std::exchange(due_, {}))
+            give_turn(fd);
+        gateway_.send(monotonic_now());
+        report();
+    }
+}
+
+void ApiLoop::wait() {
+    polled_.clear();
+    polled_.add(epoll_.fd());
+    gateway_.poll_for(polled_);
+    polled_.wait(due_.empty() ? std::min(next_tick_, gateway_.deadline()) - monotonic_now() : Duration{});
+    if (!polled_.is_ready(epoll_.fd())) return;
+    for (const epoll_event& event : epoll_.ready()) {
+        const int fd = event.data.fd;
+        const auto known = accepted_.find(fd);
+        if (known == accepted_.end()) continue;
+        known->second.has_hung_up = (event.events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
+        known->second.connection->note_readable();
+        make_due(fd, known->second);
+    }
+}
+
+void ApiLoop::tick(Instant now) {
+    next_tick_ = now + tick_interval;
+    gateway_.tick(now);
+    const Options& options = gateway_.options;
+    const std::size_t upload_bytes = gateway_.shares.held / 4 / options.threads;
+    buffers_.uploads.tick(std::max<std::size_t>(1, upload_bytes / options.request_bytes_max));
+    const bool is_migrating = gateway_.is_migrating();
+    close_if([&](const Accepted& each) {
+        if (now >= drain_by_ || (is_migrating && !each.is_monitoring)) return true;
+        return now - each.since > silence_max && !each.connection->has_spoken();
+    });
+    close_slow_readers(now);
+}
+
+void ApiLoop::report() {
+    const std::optional<Error>& fatal = gateway_.cluster.fatal_error();
+    LoopReport report{.has_begun = next_tick_ != never,
+                      .is_migrating = gateway_.is_migrating(),
+                      .has_leader = gateway_.cluster.has_leader(),
+                      .is_drained = drain_by_ != never && accepted_.empty(),
+                      .fatal_error = fatal ? fatal->message : ""};
+    if (report == reported_) return;
+    reported_ = std::move(report);
+    on_report_(reported_);
+}
+
+void ApiLoop::adopt(int fd, const TlsContext& tls, bool is_monitoring) {
+    Accepted& accepted = accepted_.try_emplace(fd, gateway_.shared.unsent_bytes).first->second;
+    const auto route_request = [this, fd, &accepted](RequestHead head, Responder& responder) {
+        return route(gateway_, std::move(head), origin_of(fd, accepted), responder);
+    };
+    const auto wake = [this, fd, &accepted] {
+        count_unsent(accepted);
+        make_due(fd, accepted);
+    };
+    const Host host{route_request, wake, gateway_.options.streams_max.value_or(usual_streams_max), &buffers_};
+    accepted.connection = std::make_unique<Connection>(fd, tls, host);
+    accepted.since = monotonic_now();
+    accepted.is_monitoring = is_monitoring;
+    epoll_.control(EPOLL_CTL_ADD, fd, accepted.events);
+}
+
+const Origin& ApiLoop::origin_of(int fd, Accepted& accepted) const {
+    if (accepted.origin) return *accepted.origin;
+    const TlsStream* tls = accepted.connection->tls();
+    const std::string host = remote_address_of(fd);
+    accepted.origin = Origin{host.empty() ? "unknown" : host.substr(0, wire::limits::name_bytes_max),
+                             tls != nullptr && gateway_.options.tls.names_users ? tls->common_name() : "",
+                             accepted.is_monitoring, std::make_shared<ReadWindow<Call>>()};
+    accepted.origin->range_streams->limit_calls(range_streams_per_connection(gateway_.shares.large_replies));
+    return *accepted.origin;
+}
+
+void ApiLoop::make_due(int fd, Accepted& accepted) {
+    if (!std::exchange(accepted.is_due, true)) due_.push_back(fd);
+}
+
+void ApiLoop::give_turn(int fd) {
+    const auto known = accepted_.find(fd);
+    if (known == accepted_.end()) return;
+    Accepted& accepted = known->second;
+    accepted.is_due = false;
+    const auto interest = accepted.connection->turn();
+    if (!interest || (accepted.has_hung_up && !interest->readable)) {
+        warn_of_handshake(*accepted.connection);
+        connection_count_ -= accepted_.erase(fd);
+        return;
+    }
+    count_unsent(accepted);
+    const std::uint32_t events =
+        EPOLLRDHUP | (interest->readable ? EPOLLIN : 0U) | (interest->writable ? EPOLLOUT : 0U);
+    if (std::exchange(accepted.events, events) != events) epoll_.control(EPOLL_CTL_MOD, fd, events);
+    if (interest->is_due) make_due(fd, accepted);
+}
+
+// Rounding down keeps small replies from touching the counter that all threads share.
+void ApiLoop::count_unsent(Accepted& accepted) {
+    constexpr std::size_t unit = 4 << 10;
+    accepted.unsent.set(accepted.connection->unsent_bytes() / unit * unit);
+    if (accepted.unsent.amount() == 0) accepted.unread_since = never;
+}
+
+void ApiLoop::close_slow_readers(Instant now) {
+    if (!buffers_.unsent.is_scarce()) return;
+    std::vector<std::pair<std::size_t, int>> slow;
+    for (auto& [fd, accepted] : accepted_) {
+        if (accepted.unsent.amount() > 0) accepted.unread_since = std::min(accepted.unread_since, now);
+        if (now - accepted.unread_since >= slow_reader_patience)
+            slow.emplace_back(accepted.unsent.amount(), fd);
+    }
+    std::ranges::sort(slow, std::greater{});
+    for (const auto& [bytes, fd] : slow) {
+        if (!buffers_.unsent.is_exhausted()) return;
+        if (slow_reader_gate_.pass(now))
+            log_warn("the client at " + remote_address_of(fd) + " is disconnected: its " +
+                     std::to_string(bytes >> 10) +
+                     " KiB of unread replies hold memory that other clients wait for");
+        connection_count_ -= accepted_.erase(fd);
+    }
+}
+
+void ApiLoop::close_if(const std::function<bool(const Accepted&)>& is_unwanted) {
+    connection_count_ -= std::erase_if(accepted_, [&](const auto& each) { return is_unwanted(each.second); });
+}
+
+void ApiLoop::warn_of_handshake(const Connection& connection) {
+    if (connection.tls() == nullptr || connection.tls()->handshake_failure().empty()) return;
+    if (const auto others = handshake_gate_.pass(monotonic_now()))
+        log_warn(
+            "a client's TLS handshake failed: " + connection.tls()->handshake_failure() +
+            (*others > 0 ? " (and " + std::to_string(*others) + " others since the last such line)" : ""));
+}
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,92 @@
+// One thread of etcd's API: it gives its connections their turns, and drives their Gateway.
+//
+// Always: a connection stays on one thread, and so do its calls.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <thread>
+#include <unordered_map>
+#include <vector>
+
+#include "etcd/gateway.h"
+#include "etcd/http/connection.h"
+#include "etcd/rpc/origin.h"
+#include "net/epoll.h"
+
+namespace kvbus::etcd {
+
+struct LoopReport {
+    bool has_begun = false;  // It has got the first answer of the cluster.
+    bool is_migrating = false;
+    bool has_leader = false;
+    bool is_drained = false;
+    std::string fatal_error{};  // ClusterView::fatal_error()
+
+    friend bool operator==(const LoopReport&, const LoopReport&) = default;
+};
+
+class ApiLoop {
+  public:
+    // The loop's thread calls `on_report` at each change.
+    ApiLoop(SharedState& shared, const NodeLink& link, std::function<void(const LoopReport&)> on_report);
+
+    // Another thread calls these. All but the last return before they take effect.
+    void add(int fd, const TlsContext& tls, bool is_monitoring);  // takes over the socket
+    void update_view(std::function<void(ClusterView&)> update);
+    void begin();
+    void close_revoked(const TlsContext& tls);
+    void drain();  // Calls in flight may finish.
+    void join();
+
+    [[nodiscard]] Gateway& gateway() { return gateway_; }
+    [[nodiscard]] std::size_t connection_count() const { return connection_count_; }
+
+  private:
+    struct Accepted {
+        explicit Accepted(Quota& all_unsent) : unsent(all_unsent, std::make_shared<std::size_t>()) {}
+
+        Instant since;
+        bool is_monitoring = false;
+        std::optional<Origin> origin;  // from the first request on
+        std::uint32_t events = EPOLLIN | EPOLLRDHUP;
+        bool is_due = false;
+        bool has_hung_up = false;
+        Quota::Charge unsent;
+        Instant unread_since = never;
+        std::unique_ptr<Connection> connection;
+    };
+
+    void run();
+    void wait();
+    void tick(Instant now);
+    void report();
+    void adopt(int fd, const TlsContext& tls, bool is_monitoring);
+    [[nodiscard]] const Origin& origin_of(int fd, Accepted& accepted) const;
+    void make_due(int fd, Accepted& accepted);
+    void give_turn(int fd);
+    static void count_unsent(Accepted& accepted);
+    void close_slow_readers(Instant now);
+    void close_if(const std::function<bool(const Accepted&)>& is_unwanted);
+    void warn_of_handshake(const Connection& connection);
+
+    Gateway gateway_;
+    std::function<void(const LoopReport&)> on_report_;
+    LoopReport reported_;
+    SharedBuffers buffers_{gateway_.shared.held_bytes, gateway_.shared.unsent_bytes};
+    PollSet polled_;
+    Epoll epoll_;
+    std::vector<int> due_;
+    std::unordered_map<int, Accepted> accepted_;
+    std::atomic<std::size_t> connection_count_ = 0;
+    Instant next_tick_ = never;  // never: before begin()
+    Instant drain_by_ = never;
+    bool is_running_ = true;
+    LogGate handshake_gate_{std::chrono::seconds{10}};
+    LogGate slow_reader_gate_{std::chrono::seconds{10}};
+    std::thread thread_;
+};
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,77 @@
+#include "kvd/api/api_settings.h"
+
+#include <algorithm>
+
+#include "etcd/server.h"
+
+namespace kvbus::kvd {
+namespace {
+
+constexpr std::uint64_t default_etcd_quota = std::uint64_t{2} << 30;
+constexpr std::uint64_t budget_per_api_thread = 256 << 20;  // Each thread has its own pipes and free memory.
+constexpr std::uint64_t node_buffers_max = 768 << 20;       // the node's queues and caches at their largest
+constexpr std::uint64_t assumed_budget = 1 << 30;
+
+}  // namespace
+
+Result<void> check_api(const Flags& flags, Config& config) {
+    etcd::Flags given = flags.api;
+    std::erase_if(given, [](const auto& setting) { return setting.second.empty(); });
+    if (flags.serve_etcd != "true" && flags.serve_etcd != "false")
+        return Error{Code::invalid_argument, "--serve-etcd: '" + flags.serve_etcd + "' is not true or false"};
+    if (flags.serve_etcd == "false") {
+        if (given.empty()) return {};
+        return Error{
+            Code::invalid_argument,
+            "--" + given.begin()->first + ": is a setting of etcd's API; add --serve-etcd, or remove it"};
+    }
+    // A client without a key would have the rights of --listen-plain.
+    if (config.keys.has_value() != given.contains("gateway-key"))
+        return Error{Code::invalid_argument,
+                     config.keys ? "--serve-etcd: a node with keys needs a gateway-key; put the kvetcd.key "
+                                   "of 'kvctl user add kvetcd' beside the file of --config (ETCD.md)"
+                                 : "--gateway-key: is for a node with keys, and this one has none"};
+    given.insert({{"max-request-bytes", flags.max_request_bytes},
+                  {"election-timeout", flags.election_timeout},
+                  {"kvbus-endpoints", config.advertise_client}});
+    Result<etcd::Options> options = etcd::check_options(given);
+    if (!options) return options.error();
+    options->is_in_process = true;
+    options->is_kvbus_etcd = config.sockets.has_value();
+    if (!given.contains("api-threads") && config.memory.total != 0)
+        options->threads = static_cast<std::uint32_t>(
+            std::clamp<std::uint64_t>(config.memory.total / budget_per_api_thread, 1, options->threads));
+    config.api = std::move(*options);
+    return {};
+}
+
+Result<void> check_api_files(const Config& config) {
+    if (!config.api) return {};
+    const Result<etcd::Certificates> read = etcd::read_certificates(*config.api, /*is_strict=*/true);
+    return read ? Result<void>{} : read.error();
+}
+
+std::uint64_t within_etcd_quota(const Flags& flags, std::uint64_t memory_limit,
+                                std::vector<std::string>& warnings) {
+    if (flags.etcd_quota == 0) return memory_limit;
+    if (memory_limit == 0 || flags.etcd_quota <= memory_limit) return flags.etcd_quota;
+    warnings.push_back("kvbus keeps its state in memory, so the quota is " +
+                       std::to_string(memory_limit >> 20) + " MiB here, and not the " +
+                       std::to_string(flags.etcd_quota >> 20) + " MiB of quota-backend-bytes");
+    return memory_limit;
+}
+
+std::uint64_t etcd_history_bytes(const Flags& flags, std::uint64_t memory_limit) {
+    if (memory_limit == 0) return default_etcd_quota;
+    const std::uint64_t below_alarm = memory_limit / 10 * 9;
+    return flags.etcd_quota != 0 ? below_alarm : std::min(below_alarm, default_etcd_quota);
+}
+
+// The API gets a third of the headroom, and borrows the quota that the state does not use.
+std::uint64_t api_memory(const node::MemoryBudget& budget, std::uint64_t state_bytes) {
+    if (budget.ceiling == 0) return (budget.total != 0 ? budget.total : assumed_budget) / 2;
+    const std::uint64_t taken = state_bytes + std::min(budget.headroom / 3 * 2, node_buffers_max);
+    return std::max(budget.ceiling, taken + 1) - taken;
+}
+
+}  // namespace kvbus::kvd

@@ -1,0 +1,40 @@
+// etcd's API inside a node's process: it tells the API's threads about the leader and the free memory. Owned
+// by the loop thread.
+#pragma once
+
+#include <memory>
+
+#include "bus/loop.h"
+#include "etcd/server.h"
+#include "kvd/config.h"
+
+namespace kvbus::kvd {
+
+class HostedApi {
+  public:
+    // `config` is the one in force. It outlives the result, and its `api` does not change. Errors: io,
+    // invalid_argument.
+    [[nodiscard]] static Result<HostedApi> start(const Config& config, etcd::Certificates certificates,
+                                                 const node::Node& node, const bus::Loop& bus);
+
+    void turn(Instant now);
+    [[nodiscard]] etcd::Server& server() { return *server_; }
+    [[nodiscard]] Instant deadline() const { return next_quorum_check_; }
+
+  private:
+    HostedApi(const Config& config, const node::Node& node, const bus::Loop& bus,
+              std::unique_ptr<etcd::Server> server)
+        : config_(config), node_(node), bus_(bus), server_(std::move(server)) {}
+
+    [[nodiscard]] bool hears_quorum(Instant now) const;
+
+    const Config& config_;
+    const node::Node& node_;
+    const bus::Loop& bus_;
+    std::unique_ptr<etcd::Server> server_;
+    etcd::LeaderState leader_ = etcd::LeaderState::in_election;
+    Instant next_quorum_check_ = at_once;  // never: there is a leader
+    Instant next_memory_update_ = at_once;
+};
+
+}  // namespace kvbus::kvd

@@ -1,0 +1,307 @@
+#include "kvd/running/running_node.h"
+
+#include <cstdlib>
+#include <thread>
+#include <utility>
+
+#include "base/clock.h"
+#include "kvd/api/hosted_api.h"
+#include "kvd/exit_status.h"
+#include "kvd/freed_memory.h"
+#include "kvd/reload.h"
+#include "kvd/supervision.h"
+#include "machine/auth.h"
+#include "process/machine_memory.h"
+#include "storage/filesystem/suitability.h"
+#include "storage/mark.h"
+
+namespace kvbus::kvd {
+namespace {
+
+void complete(storage::DiskThread& disk, node::Node& node) {
+    auto done = disk.take_completions();
+    const auto now = monotonic_now();
+    if (done.persisted_through) node.persisted(now, *done.persisted_through);
+    for (auto& [fetch, entries] : done.fetched)
+        node.fetched(now, fetch, std::move(entries));
+    for (const auto& [manifest, log_start] : done.published)
+        node.published(now, manifest, log_start);
+    for (const auto snapshot : done.unpublished)
+        node.unpublished(snapshot);
+    for (auto& [manifest, machine] : done.loaded)
+        node.loaded(now, manifest, std::move(machine));
+    for (auto& chunk : done.chunks_read)
+        node.chunk_read(now, chunk);
+}
+
+node::Boot boot_of(storage::Recovered recovered, std::optional<std::string> corrupt) {
+    node::Boot boot{.machine = std::move(recovered.machine),
+                    .snapshot = std::move(recovered.snapshot),
+                    .log_bytes = recovered.log_bytes,
+                    .corrupt = std::move(corrupt)};
+    boot.raft = {.hard_state = recovered.hard_state,
+                 .membership = std::move(recovered.membership),
+                 .base = recovered.base,
+                 .entries = std::move(recovered.tail),
+                 .log_start = recovered.log_start};
+    if (boot.snapshot) boot.raft.snapshot = boot.snapshot->meta;
+    return boot;
+}
+
+std::string addresses_of(const Config& config) {
+    if (config.network != nullptr) return "to the other members";
+    if (config.sockets) return "at the Unix sockets in " + config.sockets->path;
+    return "to clients on " + text_of(config.listen_client) + " and to nodes on " +
+           text_of(config.listen_peer) + (config.keys ? ", with the keys of " + config.key_file : "");
+}
+
+class RunningNode final : public bus::Handler {
+  public:
+    RunningNode(Config config, const CommandLine& line, const Opened& opened)
+        : config_(std::move(config)), opened_(opened), reloader_(line) {}
+
+    Result<void> run() {
+        if (!filesystem_warning_.empty())
+            log_warn(config_.data_dir.native() + " is on " + filesystem_warning_ + "; use ext4 or XFS");
+        if (config_.api) {
+            Result<HostedApi> api = HostedApi::start(config_, *opened_.certificates, node_, bus_);
+            if (!api) return api.error();
+            bus_.add_source(api_.emplace(std::move(*api)).server().fd(), [this] { take_api_phase(); });
+            if (config_.api->is_kvbus_etcd) supervision_.await_api();
+        }
+        bus_.add_source(disk_.completions_fd(), [this] { complete(disk_, node_); });
+        bus_.add_source(opened_.stop.fd(), [this] { take_stop_signal(); });
+        bus_.add_source(opened_.reload.fd(), [this] { take_reload_signal(); });
+        bus_.add_source(reloader_.fd(), [this] {
+            if (const std::optional<Config> changed = reloader_.finish()) apply(*changed);
+        });
+        log_info("node " + config_.name + " listens " + addresses_of(config_));
+        bus_.run(*this);
+        log_info("node " + config_.name + " stops");
+        return has_api_ended_ ? api_->server().result() : Result<void>{};
+    }
+
+    void client_frame(Instant now, const node::Route& route, std::string_view body) override {
+        end_after_standstill(now);
+        node_.client_frame(now, route, body);
+    }
+    void surplus_client_frame(Instant /*now*/, const node::Route& route, std::string_view body) override {
+        node_.surplus_client_frame(route, body);
+    }
+    void peer_frame(Instant now, std::string_view frame, std::string_view key) override {
+        end_after_standstill(now);
+        node_.peer_frame(now, frame, key);
+    }
+    [[nodiscard]] node::Admission admission(node::Port port, std::string_view key) const override {
+        return node_.admission(port, key);
+    }
+    void refused_connection(Instant now, node::Port port, std::string_view key,
+                            std::string_view host) override {
+        node_.refused_connection(now, port, key, host);
+    }
+    [[nodiscard]] std::span<const std::string> cluster_keys() const override {
+        return node_.machine().auth().state().cluster_keys;
+    }
+    void bad_client_frame() override { node_.count_bad_client_frame(); }
+    void bad_peer_frame() override { node_.count_bad_peer_frame(); }
+    void peer_lost(Instant now, NodeId peer) override { node_.peer_lost(now, peer); }
+    void turn(Instant now) override {
+        end_after_standstill(now);  // what piled up may come only after this turn
+        node_.turn(now);
+        bus_.flush();
+        if (node_.is_removed()) return end_as_removed();
+        if (node_.has_lost_state())
+            stop_at_once({Code::io, "node " + config_.name +
+                                        " could not load the snapshot for which it dropped its state; the "
+                                        "next start loads that state from disk"});
+        if (!config_.key_file.empty()) end_when_refused(now);
+        if (!node_.foreign_keys().empty()) end_with_foreign_keys();
+        if (node_.machine().level() >= machine::level_dealer_router) bus_.change_over();
+        if (node_.machine().level() >= machine::level_wal_only) disk_.upgrade();
+        const Instant end = monotonic_now();
+        node_.turn_ended(end);
+        if (node_.should_yield(end)) {
+            std::this_thread::yield();
+            node_.yielded(end, monotonic_now());
+        }
+        supervision_.turn(now);
+        if (api_) api_->turn(now);
+        if (now >= next_memory_check_) follow_memory_limit(now);
+        if (archive_ != nullptr) archive_->warn_of_lag(now);
+        if (node_.may_stop(now)) bus_.stop();
+    }
+    [[nodiscard]] Instant deadline() const override {
+        return std::min({node_.deadline(), supervision_.deadline(), next_memory_check_,
+                         api_ ? api_->deadline() : never,
+                         archive_ != nullptr ? archive_->next_warning() : never});
+    }
+
+  private:
+    // The API stops first, so that calls in flight finish. A second signal ends that wait.
+    void take_stop_signal() {
+        if (!opened_.stop.take()) return;
+        supervision_.begin_to_stop();
+        if (api_ && !std::exchange(is_api_stopping_, true)) return api_->server().stop();
+        node_.begin_to_stop(bus_.now());
+    }
+
+    void take_api_phase() {
+        const etcd::Server::Phase phase = api_->server().take_phase();
+        if (phase == etcd::Server::Phase::ready) supervision_.note_api_ready();
+        if (phase != etcd::Server::Phase::ended || std::exchange(has_api_ended_, true)) return;
+        supervision_.begin_to_stop();
+        node_.begin_to_stop(bus_.now());
+    }
+
+    void take_reload_signal() {
+        if (!opened_.reload.take()) return;
+        opened_.audit.reopen();
+        if (api_) api_->server().reload_certificates();
+        reloader_.begin();
+    }
+
+    void follow_memory_limit(Instant now) {
+        next_memory_check_ = now + memory_check_interval;
+        const std::optional<std::uint64_t> memory = machine_memory();
+        if (!memory || std::exchange(machine_memory_, memory) == memory) return;
+        Config changed = in_force_;
+        changed.warnings.clear();
+        if (const Result<void> checked = check_budget(reloader_.flags_in_force(), changed); !checked)
+            return log_warn("the memory of the host or cgroup has changed, but the budget stays: " +
+                            checked.error().message);
+        if (changed.memory.total == in_force_.memory.total) return;
+        log_info("the memory budget is " + std::to_string(changed.memory.total >> 20) +
+                 " MiB now, and the quota " + std::to_string(changed.memory_limit_bytes >> 20) + " MiB");
+        for (const std::string& warning : changed.warnings)
+            log_warn(warning);
+        apply(changed);
+    }
+
+    void apply(const Config& changed) {
+        in_force_ = changed;
+        config_.memory = changed.memory;
+        node_.change_settings(bus_.now(), for_node(changed));
+        bus_.limit_queues(changed.memory.socket_queue);
+        opened_.heap.set_budget(changed.memory);
+        keep_freed_memory(static_cast<int>(changed.memory.freed));
+        opened_.published.is_public = changed.is_http_public;
+        if (archive_ != nullptr) archive_->leave_free(archive_floor(changed));
+    }
+
+    [[nodiscard]] node::Config for_node(const Config& config) const {
+        node::Config node = node_config(config, opened_.store.identity,
+                                        {bus_, disk_, opened_.audit, archive_, filesystem_warning_});
+        node.settings = reloader_.settings();
+        node.process_memory = &opened_.heap;
+        return node;
+    }
+
+    // A new process has new connections, in which nothing old waits.
+    void end_after_standstill(Instant now) const {
+        if (!node_.stood_still(now)) return;
+        stop_at_once({Code::unavailable,
+                      "node " + config_.name +
+                          " was stopped for minutes, and requests that piled up may be older than what the "
+                          "cluster remembers of them; it ends, to be started again"});
+    }
+
+    // A node whose key is gone cannot be dismissed. Its directory gets no mark, since the file may be the
+    // wrong one.
+    void end_when_refused(Instant now) {
+        const bus::LoopStats stats = bus_.stats();
+        if (stats.peers_refusing == 0 || stats.peers_connected > 0) admitted_at_ = now;
+        if (now - admitted_at_ < LinkTimeouts::for_election_timeout(config_.election_timeout).handshake)
+            return;
+        end_for_configuration(
+            "no other node knows the key of " + config_.key_file + ": node " + config_.name +
+            " was removed from its cluster, or its key was renewed. Give it the newest file, or a new one "
+            "by 'kvctl keys renew " +
+            config_.name + "'; 'kvctl keys add' lets a removed node come back");
+    }
+
+    [[noreturn]] void end_with_foreign_keys() const {
+        end_for_configuration(config_.key_file +
+                              " is outdated or another cluster's, or newer than the data: node " +
+                              config_.name +
+                              " has other keys. Give each node its newest file. If this is the newest, the "
+                              "data is older, as after restoring a backup from before a key rotation. To "
+                              "replace the keys of all nodes and of root with those of the files, "
+                              "put this line into each kvd.toml: replace-keys = \"" +
+                              std::string(node_.foreign_keys()) + "\"");
+    }
+
+    [[noreturn]] static void end_for_configuration(const std::string& why, int status = exit_configuration) {
+        log_error(why);
+        finish_log();
+        std::_Exit(status);
+    }
+
+    // As etcd does, kvbus-etcd ends with status 0.
+    void end_as_removed() {
+        const Error error = removal_of(config_);
+        if (const auto marked = storage::write_mark(config_.data_dir, storage::Mark::removed, error.message);
+            !marked.ok())
+            log_warn(marked.error().message);
+        if (config_.network == nullptr)
+            end_for_configuration(error.message, config_.sockets ? exit_removed : exit_configuration);
+        log_error(error.message);
+        bus_.stop();
+    }
+
+    Config config_;  // as at the start, but for its memory budget
+    Config in_force_ = config_;
+    const Opened& opened_;
+    bus::Loop& bus_ = opened_.bus;
+    storage::ArchiveWriter* archive_ = opened_.archive;
+    Reloader reloader_;
+    std::string filesystem_warning_ = storage::filesystem_warning(config_.data_dir);
+    storage::DiskThread disk_{std::move(opened_.store.store), std::move(opened_.store.snapshots),
+                              machine::Limits{}, stop_at_once};
+    node::Node node_{for_node(config_),
+                     boot_of(std::move(opened_.store.recovered), opened_.corrupt),
+                     {bus_.transport(), disk_, bus_.replies()},
+                     monotonic_now()};
+    Supervision supervision_{config_.name, node_, disk_, opened_.published, config_.listen_http.has_value()};
+    std::optional<HostedApi> api_;
+    bool is_api_stopping_ = false;
+    bool has_api_ended_ = false;
+    std::optional<std::uint64_t> machine_memory_;
+    Instant next_memory_check_ = at_once;
+    Instant admitted_at_ = monotonic_now();
+};
+
+}  // namespace
+
+Result<void> run_node(const Config& config, const CommandLine& line, const Opened& opened) {
+    return RunningNode(config, line, opened).run();
+}
+
+// What was written is no longer known, so nothing more may be promised: the process ends, the others carry
+// on.
+void stop_at_once(const Error& error) {
+    log_error(error.message);
+    finish_log();
+    std::_Exit(exit_error);
+}
+
+Error removal_of(const Config& config) {
+    const std::string& name = config.name;
+    const std::filesystem::path& data_dir = config.data_dir;
+    if (config.sockets)
+        return {Code::wrong_cluster,
+                "member " + name + " was removed from its cluster. To bring it back, delete " +
+                    data_dir.native() +
+                    ", run 'etcdctl member add', and start it with --initial-cluster-state existing"};
+    return {
+        Code::wrong_cluster,
+        "node " + name + " was removed from its cluster, which goes on without it. " + data_dir.native() +
+            " is of no use any more: remove it, or choose an empty --data-dir, and the node can come back "
+            "with --join"};
+}
+
+// The archive leaves the last room on its disk to the log, which may be there too.
+std::uint64_t archive_floor(const Config& config) {
+    return 4 * config.disk_free_bytes_min;
+}
+
+}  // namespace kvbus::kvd

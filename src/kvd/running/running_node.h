@@ -1,0 +1,38 @@
+// A node from its first turn to its last: joins the bus, the disk, etcd's API and the signals to it.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "admin/published.h"
+#include "etcd/server.h"
+#include "kvd/command_line.h"
+#include "kvd/memory/process_heap.h"
+#include "kvd/node_config.h"
+#include "process/signals.h"
+#include "storage/log_store.h"
+
+namespace kvbus::kvd {
+
+// What is open before the node begins.
+struct Opened {
+    storage::LogStore::Opened& store;
+    std::optional<std::string> corrupt;
+    bus::Loop& bus;
+    AuditLog& audit;
+    storage::ArchiveWriter* archive;
+    admin::Published& published;
+    const Signals& stop;
+    const Signals& reload;
+    ProcessHeap& heap;
+    std::optional<etcd::Certificates> certificates;  // of Config::api
+};
+
+// Returns after a signal, or with the error that has ended etcd's API.
+[[nodiscard]] Result<void> run_node(const Config& config, const CommandLine& line, const Opened& opened);
+
+[[noreturn]] void stop_at_once(const Error& error);
+[[nodiscard]] Error removal_of(const Config& config);
+[[nodiscard]] std::uint64_t archive_floor(const Config& config);
+
+}  // namespace kvbus::kvd

@@ -1,0 +1,25 @@
+// The peer port of kvbus-etcd, and its connections to other members. One thread accepts, and each handshake
+// gets another (handshake.h).
+//
+// Always: connections that never finish a handshake cannot keep a member out, since the oldest one makes
+// room.
+#pragma once
+
+#include <memory>
+
+#include <kvbus/error.h>
+
+#include "bus/bridge/network.h"
+#include "launcher/peers/options.h"
+
+namespace kvbus::launcher {
+
+class PeerNetwork : public bus::Network {
+  public:
+    // Reads the certificates and listens, without a thread yet. Errors: invalid_argument, in_use, io.
+    [[nodiscard]] static Result<std::unique_ptr<PeerNetwork>> open(const PeerOptions& options);
+
+    virtual void start() = 0;
+};
+
+}  // namespace kvbus::launcher
