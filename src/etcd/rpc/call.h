@@ -1,7 +1,7 @@
 // One call of a method, by gRPC or by JSON: messages in, messages out, and an end with a status. Owned by the
 // loop thread, through its HTTP stream and through whatever it waits for.
 //
-// Always: a call that is over ignores what it is told, and runs no more callbacks of its method.
+// Always: a call that has ended sends nothing more, and runs no more callbacks of its method.
 #pragma once
 
 #include <atomic>
@@ -17,6 +17,7 @@
 #include "etcd/gateway.h"
 #include "etcd/http/framing.h"
 #include "etcd/http/http.h"
+#include "etcd/rpc/call_states.h"
 #include "etcd/rpc/codec.h"
 #include "etcd/rpc/errors.h"
 #include "etcd/rpc/methods.h"
@@ -53,7 +54,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     // Whether the deadline may have passed at the client, which counts the time that this process stood
     // still.
     [[nodiscard]] bool may_be_overdue() const;
-    void stop();  // the server does
+    void stop();  // Ends the call because the server is shutting down.
 
     // --- for the method ---
 
@@ -64,7 +65,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     [[nodiscard]] Client& token_client() { return as_caller_ ? *as_caller_ : gateway_.client; }
     // Of client(). The first is the node beside this kvetcd.
     [[nodiscard]] const std::vector<std::string>& endpoints() const {
-        return is_root_ ? gateway_.options.root_endpoints : gateway_.options.endpoints;
+        return is_root() ? gateway_.options.root_endpoints : gateway_.options.endpoints;
     }
     [[nodiscard]] const std::string& host() const { return host_; }
     // Of a stream. Streams with the same one have the same permissions.
@@ -73,7 +74,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     // wire/access/rules.h, and audits a refusal, which ends the call.
     void authorize(std::string_view rule, std::function<void()> then);
     void authorize(std::function<void()> then) { authorize(method_.name(), std::move(then)); }
-    [[nodiscard]] bool is_open() const { return !is_finished_ && responder_ != nullptr; }
+    [[nodiscard]] bool is_open() const { return response_ != ResponseState::ended; }
     [[nodiscard]] bool is_grpc() const { return head_.is_grpc; }
     [[nodiscard]] bool needs_leader() const { return head_.needs_leader; }
     [[nodiscard]] bool is_congested() const { return !is_open() || responder_->is_congested(); }
@@ -127,7 +128,8 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     template <class Translate>
     [[nodiscard]] auto answer_with(Translate translate) {
         return on_result([this, translate = std::move(translate)](auto& result) {
-            result.ok() ? answer(translate(*result)) : fail(result.error());
+            if (!result.ok()) return fail(result.error());
+            answer(translate(*result));
         });
     }
 
@@ -146,7 +148,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
             if (outcome.index() != 0) return call->finish(std::get<Status>(outcome));
             if (call->is_open()) use(std::get<0>(outcome));
         });
-        const Caller caller{client(), gateway_, is_anonymous_, is_abandoned_, host_, endpoints()};
+        const Caller caller{client(), gateway_, is_anonymous(), is_abandoned_, host_, endpoints()};
         auto work = [job = std::move(job), end = std::move(end), caller]() mutable {
             end(caller.is_gone ? decltype(job(caller))(Status(errors::timed_out)) : job(caller));
         };
@@ -158,8 +160,6 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     }
 
   private:
-    enum class Wait : std::uint8_t { none, login, admission };
-
     void receive(std::string_view piece) override;
     void end_of_body() override;
     [[nodiscard]] bool wants_more() const override { return !takes_requests() || !reader_.front(); }
@@ -167,6 +167,10 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void drained() override;
     void detach() override;
 
+    [[nodiscard]] bool is_anonymous() const { return caller_ == CallerState::anonymous; }
+    [[nodiscard]] bool is_root() const {
+        return caller_ == CallerState::root || caller_ == CallerState::rechecking_root;
+    }
     void identify();
     void act_as(const CertificateUsers::Identity& identity);
     void check_root_again();
@@ -174,7 +178,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     [[nodiscard]] bool needs_authorization() const;
     void send_away(const Status& status);
     [[nodiscard]] bool takes_requests() const {
-        return is_open() && (method_.has_request_stream || !has_request_);
+        return is_open() && (method_.has_request_stream || !request_bytes_);
     }
     [[nodiscard]] bool is_ready();
     void advance();
@@ -187,6 +191,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void begin_response();
     void send_status(const Status& status);
     void release();
+    void queue_in(Admission<Call>& admission);
     void leave_admission();
     void leave_ordinary_calls();
     [[nodiscard]] bool begin_wait(std::size_t bytes);  // false: the call was refused
@@ -208,28 +213,25 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     Responder* responder_;
     MessageReader reader_;
     Quota::Charge held_, kept_, waiting_call_, waiting_bytes_;
-    std::size_t request_bytes_ = 0;  // of the latest request
+    std::optional<std::size_t> request_bytes_;  // of the latest request; none before the first
     Instant started_{};
     Instant deadline_ = never;
     Instant earliest_deadline_ = never;
     std::list<Call*>::iterator among_timed_;  // with a deadline
     std::unique_ptr<Client> as_caller_;       // none: the cluster has no users
     std::unique_ptr<Client> on_stream_;
-    bool is_anonymous_ = true;
-    bool is_root_ = false;  // by its certificate
-    bool checks_root_ = false;
     std::unique_ptr<Handler> handler_;
-    Wait wait_ = Wait::none;
-    std::optional<std::size_t> admitted_bytes_;
-    bool is_admitted_ = false;
-    bool is_among_json_calls_ = false;
-    bool is_in_read_window_ = false;
-    bool has_request_ = false;
-    bool has_whole_body_ = false;
-    bool has_told_end_ = false;
-    bool has_begun_response_ = false;
-    bool is_finished_ = false;
+
+    CallerState caller_ = CallerState::anonymous;
+    BodyState body_ = BodyState::arriving;
+    DispatchState dispatch_ = DispatchState::idle;
+    ResponseState response_ = ResponseState::pending;
     std::atomic<bool> is_abandoned_ = false;  // for workers
+
+    // The slots that the call holds, in any combination. An abandoned call keeps them until it is destroyed.
+    std::optional<std::size_t> admitted_bytes_;
+    bool holds_json_slot_ = false;
+    bool holds_read_slot_ = false;
 };
 
 }  // namespace kvbus::etcd

@@ -1,4 +1,4 @@
-// How far one watch has been told, and the replies that take it further. Pure.
+// How far the events of one watch have been sent, and the replies that take it further. Pure.
 //
 // Always: each event before next() was given out once, and a revision is given out whole, since clients
 // resume behind the revision of the last event that they have.

@@ -64,7 +64,7 @@ class WatchStream final : public Handler {
         if (request.has_cancel_request() && watches_.contains(id)) cancel(id, {});
     }
 
-    [[nodiscard]] bool is_ready() const override { return !is_creating_ && !owes_progress_; }
+    [[nodiscard]] bool is_ready() const override { return state_ == State::ready; }
 
     void drained() override { resume(resumed_at_once); }
 
@@ -74,52 +74,68 @@ class WatchStream final : public Handler {
         if (now < next_notices_) return;
         next_notices_ = now + notice_interval();
         for (auto& [id, watch] : watches_) {
-            const bool is_quiet = !std::exchange(watch.has_told_events, false);
-            if (!is_quiet || !watch.request.progress_notify() || !watch.cursor) continue;
-            watch.owes_notice = true;
-            ask_how_far(watch);
+            if (watch.notice == Notice::unneeded) {
+                watch.notice = Notice::next_round;
+            } else {
+                schedule_notice(watch);
+            }
         }
     }
 
-    // A client resumes a watch from the last revision that it was told, which may be compacted by now. One
+    // A client resumes a watch from the last revision that it received, which may be compacted by now. One
     // that has not asked for progress may expect events in every reply, and gets none.
     [[nodiscard]] bool delay_stop() override {
         stop_by_ = call_.gateway().now() + last_notices_wait_max;
-        for (auto& [id, watch] : watches_) {
-            if (!watch.request.progress_notify() || !watch.cursor) continue;
-            watch.owes_notice = true;
-            ask_how_far(watch);
-        }
+        for (auto& [id, watch] : watches_)
+            schedule_notice(watch);
         return owes_notices();
     }
 
   private:
+    enum class State : std::uint8_t {
+        ready,             // The stream takes the next request.
+        creating,          // One watch is starting.
+        reading_revision,  // A progress request waits for the store's revision.
+        catching_up,       // It waits until `behind_` more watches have reached `progress_`.
+    };
+    enum class WatchState : std::uint8_t {
+        starting,  // No node has accepted the watch yet, and it has no cursor.
+        running,   // Its relay delivers batches.
+        paused,    // Its relay is stopped, and it waits in `paused_` or `beyond_progress_`.
+    };
+    // The periodic progress notification of one watch.
+    enum class Notice : std::uint8_t {
+        unneeded,    // Events were sent since the last round.
+        next_round,  // It becomes due if no event is sent until then.
+        due,         // It is sent as soon as a node reports that there are no events.
+    };
+
     struct Entry {
         WatchId id = 0;
+        WatchState state = WatchState::starting;
+        Notice notice = Notice::next_round;
         pb::WatchCreate request;
         std::optional<WatchCursor> cursor;  // from `created` on
-        Revision told_before;               // by this kvetcd, when the watch was requested
+        Revision sent_before;               // by this kvetcd, when the watch was requested
         bool begins_at_compaction = false;
         RelayedWatch relay;
-        RelayedWatch probe;            // asks how far the store is, while `relay` waits at a node
-        bool has_told_events = false;  // since the last round of notices
-        bool owes_notice = false;
+        RelayedWatch probe;  // asks how far the store is, while `relay` waits at a node
     };
 
     [[nodiscard]] Duration notice_interval() const { return call_.gateway().options.progress_interval; }
 
-    void tell(WatchId id, pb::WatchReply reply) {
+    void send(WatchId id, pb::WatchReply reply) {
         reply.set_watch_id(id);
         call_.send(reply);
-        told_max_ = std::max(told_max_, revision_of(reply.header().revision()));
+        highest_revision_sent_ = std::max(highest_revision_sent_, revision_of(reply.header().revision()));
     }
 
-    void tell_events(WatchId id, const WatchCursor::Reply& events) {
+    void send_events(WatchId id, const WatchCursor::Reply& events) {
         auto reply = reply_at<pb::WatchReply>(events.revision);
         reply.set_watch_id(id);
         reply.set_fragment(events.is_fragment);
         call_.send(reply, events.events);
-        told_max_ = std::max(told_max_, events.revision);
+        highest_revision_sent_ = std::max(highest_revision_sent_, events.revision);
     }
 
     // --- creating and canceling ---
@@ -147,25 +163,32 @@ class WatchStream final : public Handler {
         Entry& watch = watches_[id];
         ++call_.gateway().shared.watches;
         watch.id = id;
-        watch.told_before = call_.gateway().shared.highest_revision_sent();
+        watch.sent_before = call_.gateway().shared.highest_revision_sent();
         watch.request = std::move(request);
-        is_creating_ = true;
+        transition(state_, State::ready, State::creating);
         try_from(watch, revision_of(watch.request.start_revision()));
     }
 
     void try_from(Entry& watch, Revision from) {
-        const RelayedWatch::Start how{.checks_token = !watch.cursor,
-                                      .resumes = watch.cursor || watch.begins_at_compaction};
+        const bool is_new = watch.state == WatchState::starting;
+        const RelayedWatch::Start how{.checks_token = is_new,
+                                      .resumes = !is_new || watch.begins_at_compaction};
         watch.relay.start(call_, watch.request.key(), watch_options(watch.request, from), how,
                           [this, &watch, from](const Result<FeedBatch>& batch) {
-                              if (!batch && batch.error().code == batch_left_out)
-                                  return watch.cursor ? pause(watch, paused_) : try_from(watch, from);
-                              if (watch.cursor) return take(watch, from, batch);
-                              if (batch && !batch->header.leader && call_.needs_leader())
-                                  return call_.finish(errors::no_leader);
-                              batch ? take_first(watch, from, *batch) : take_refusal(watch, batch.error());
-                              call_.take_requests();
+                              if (watch.state != WatchState::starting) return take(watch, from, batch);
+                              take_while_starting(watch, from, batch);
                           });
+    }
+
+    void take_while_starting(Entry& watch, Revision from, const Result<FeedBatch>& batch) {
+        if (batch) {
+            if (!batch->header.leader && call_.needs_leader()) return call_.finish(errors::no_leader);
+            take_first(watch, from, *batch);
+        } else {
+            if (batch.error().code == batch_left_out) return try_from(watch, from);
+            take_refusal(watch, batch.error());
+        }
+        call_.take_requests();
     }
 
     // A watch of a future revision begins now, and its cursor drops what is earlier.
@@ -176,11 +199,11 @@ class WatchStream final : public Handler {
                                                       : batch.events.front().kv.mod_revision;
         if (wanted && begun > wanted) return try_from(watch, wanted);  // it has come meanwhile
         // A node that is behind would deliver writes that were acknowledged before the watch began.
-        if (!wanted && begun <= watch.told_before)
-            return try_from(watch, Revision{watch.told_before.value + 1});
+        if (!wanted && begun <= watch.sent_before)
+            return try_from(watch, Revision{watch.sent_before.value + 1});
         confirm(
             watch, begun,
-            std::max(watch.told_before, from && wanted ? batch.header.revision : Revision{begun.value - 1}));
+            std::max(watch.sent_before, from && wanted ? batch.header.revision : Revision{begun.value - 1}));
         advance(watch, batch);
     }
 
@@ -196,16 +219,17 @@ class WatchStream final : public Handler {
             return cancel_as_compacted(watch, error);
         }
         forget(watch.id);
-        is_creating_ = false;
+        transition(state_, State::creating, State::ready);
         refuse(cancel_reason_of(call_.note_refusal(status_of(error))));
     }
 
     void confirm(Entry& watch, Revision next, Revision present) {
+        transition(watch.state, WatchState::starting, WatchState::running);
         watch.cursor.emplace(watch.request, next, present);
         auto reply = reply_at<pb::WatchReply>(present);
         reply.set_created(true);
-        tell(watch.id, std::move(reply));
-        is_creating_ = false;
+        send(watch.id, std::move(reply));
+        transition(state_, State::creating, State::ready);
     }
 
     void refuse(std::string_view reason) {
@@ -213,7 +237,7 @@ class WatchStream final : public Handler {
         reply.set_created(true);
         reply.set_canceled(true);
         reply.set_cancel_reason(std::string(reason));
-        tell(no_watch, std::move(reply));
+        send(no_watch, std::move(reply));
     }
 
     void forget(WatchId id) {
@@ -224,7 +248,7 @@ class WatchStream final : public Handler {
     void cancel(WatchId id, pb::WatchReply reply) {
         forget(id);
         reply.set_canceled(true);
-        tell(id, std::move(reply));
+        send(id, std::move(reply));
     }
 
     // Clients may resume at the reported revision, so it is never the one that has just failed.
@@ -237,9 +261,13 @@ class WatchStream final : public Handler {
 
     // --- events ---
 
-    void begin_again(Entry& watch) { try_from(watch, watch.cursor->next()); }
+    void begin_again(Entry& watch) {
+        transition(watch.state, WatchState::paused, WatchState::running);
+        try_from(watch, watch.cursor->next());
+    }
 
     void pause(Entry& watch, std::deque<WatchId>& among) {
+        transition(watch.state, WatchState::running, WatchState::paused);
         watch.relay.stop();
         watch.cursor->begin_again();
         among.push_back(watch.id);
@@ -250,23 +278,29 @@ class WatchStream final : public Handler {
         if (call_.gateway().shared.unsent_bytes.is_exhausted()) return;
         for (; count > 0 && !paused_.empty() && !call_.is_congested(); paused_.pop_front()) {
             const auto found = watches_.find(paused_.front());
-            if (found == watches_.end() || !found->second.cursor || found->second.relay.runs()) continue;
+            if (found == watches_.end() || found->second.state != WatchState::paused) continue;
             begin_again(found->second);
             --count;
         }
     }
 
     void take(Entry& watch, Revision from, const Result<FeedBatch>& batch) {
+        if (!batch && batch.error().code == batch_left_out) return pause(watch, paused_);
         // Probes advance the cursor but not the feed, so only a refusal of the cursor itself is final.
         if (!batch && batch.error().code == Code::compacted && watch.cursor->next() > from) {
             pause(watch, paused_);
             return resume(1);
         }
         const bool was_behind = is_behind(watch);
-        batch ? advance(watch, *batch) : end(watch, batch.error());
+        if (batch) {
+            advance(watch, *batch);
+        } else {
+            end(watch, batch.error());  // This may destroy the watch.
+        }
         resume(2);
         if (!was_behind) return;
-        batch&& is_behind(watch) ? ask_how_far(watch) : count_down();
+        if (batch && is_behind(watch)) return ask_how_far(watch);
+        count_down();
     }
 
     [[nodiscard]] bool has_room_for(const FeedBatch& batch) const {
@@ -289,12 +323,11 @@ class WatchStream final : public Handler {
                                         progress_)
                 : watch.cursor->advance(batch.encoded_events(), batch.next, progress_);
         for (const WatchCursor::Reply& reply : step.replies)
-            tell_events(watch.id, reply);
+            send_events(watch.id, reply);
         if (step.replies.empty()) {
             give_notice(watch);
         } else {
-            watch.has_told_events = true;
-            watch.owes_notice = false;
+            watch.notice = Notice::unneeded;
         }
         if (step.was_cut) return pause(watch, beyond_progress_);
         if (!step.replies.empty() && call_.is_congested()) pause(watch, paused_);
@@ -315,7 +348,8 @@ class WatchStream final : public Handler {
 
     // Whatever else the probe finds, events or a compaction, the watch itself is answered within seconds.
     void ask_how_far(Entry& watch) {
-        if (!watch.relay.runs() || watch.probe.runs() || watch.cursor->is_within_revision()) return;
+        if (watch.state != WatchState::running || watch.probe.runs() || watch.cursor->is_within_revision())
+            return;
         WatchOptions options = watch_options(watch.request, watch.cursor->next());
         options.keys_only = true;
         watch.probe.ask_once(call_, watch.request.key(), options,
@@ -333,50 +367,63 @@ class WatchStream final : public Handler {
                              });
     }
 
+    void schedule_notice(Entry& watch) {
+        if (!watch.request.progress_notify() || watch.state == WatchState::starting) return;
+        watch.notice = Notice::due;
+        ask_how_far(watch);
+    }
+
     void give_notice(Entry& watch) {
         const Revision reached{watch.cursor->next().value - 1};
         const bool has_begun = signed_of(reached) + 1 >= watch.request.start_revision();
-        if (!watch.owes_notice || !has_begun || progress_ || call_.is_congested()) return;
-        watch.owes_notice = false;
-        tell(watch.id, reply_at<pb::WatchReply>(reached));
+        if (watch.notice != Notice::due || !has_begun || progress_ || call_.is_congested()) return;
+        watch.notice = Notice::next_round;
+        send(watch.id, reply_at<pb::WatchReply>(reached));
     }
 
     [[nodiscard]] bool owes_notices() const {
-        return std::ranges::any_of(watches_, [](const auto& each) { return each.second.owes_notice; });
+        return std::ranges::any_of(watches_,
+                                   [](const auto& each) { return each.second.notice == Notice::due; });
     }
 
     [[nodiscard]] bool is_behind(const Entry& watch) const {
         return progress_ && watch.cursor->next() <= progress_;
     }
 
-    // The answer names a revision when all watches have told all up to it, and nothing later.
+    // The answer names a revision when all watches have sent everything up to it, and nothing later.
     void ask_for_progress() {
-        if (watches_.empty()) return tell(no_watch, {});
-        owes_progress_ = true;
+        if (watches_.empty()) return send(no_watch, {});
+        transition(state_, State::ready, State::reading_revision);
         const std::string& key = watches_.begin()->second.request.key();
         call_.client().get_async(key,
                                  {.serializable = !call_.gateway().cluster.has_leader(), .count_only = true},
                                  call_.on_result([this](Result<GetResult>& now) {
-                                     progress_ = std::max(told_max_, now ? now->header.revision : Revision{});
-                                     behind_ = 1;
-                                     for (auto& [id, watch] : watches_) {
-                                         if (!is_behind(watch)) continue;
-                                         ++behind_;
-                                         ask_how_far(watch);
-                                     }
-                                     count_down();
+                                     catch_up_to(now ? now->header.revision : Revision{});
                                  }));
     }
 
+    void catch_up_to(Revision revision) {
+        transition(state_, State::reading_revision, State::catching_up);
+        progress_ = std::max(highest_revision_sent_, revision);
+        behind_ = 1;  // for this function itself
+        for (auto& [id, watch] : watches_) {
+            if (!is_behind(watch)) continue;
+            ++behind_;
+            ask_how_far(watch);
+        }
+        count_down();
+    }
+
     void count_down() {
+        KV_CHECK(state_ == State::catching_up && behind_ > 0);
         if (--behind_ > 0) return;
         // After a reconnect, a client would resume a watch of a later revision from this one.
         const Revision reached = std::exchange(progress_, {});
         const auto has_begun = [&](const auto& each) {
             return each.second.request.start_revision() <= signed_of(reached) + 1;
         };
-        if (std::ranges::all_of(watches_, has_begun)) tell(no_watch, reply_at<pb::WatchReply>(reached));
-        owes_progress_ = false;
+        if (std::ranges::all_of(watches_, has_begun)) send(no_watch, reply_at<pb::WatchReply>(reached));
+        transition(state_, State::catching_up, State::ready);
         for (const WatchId id : std::exchange(beyond_progress_, {}))
             paused_.push_back(id);
         resume(resumed_at_once);
@@ -384,16 +431,15 @@ class WatchStream final : public Handler {
     }
 
     Call& call_;
+    State state_ = State::ready;
     std::map<WatchId, Entry> watches_;
-    std::deque<WatchId> paused_;           // until the client has read
-    std::deque<WatchId> beyond_progress_;  // until that is named
+    std::deque<WatchId> paused_;           // These resume when the client has read.
+    std::deque<WatchId> beyond_progress_;  // These resume when the progress request is answered.
     WatchId next_id_ = 0;
-    bool is_creating_ = false;
     Instant next_notices_;
     Instant stop_by_ = never;
-    Revision told_max_;
-    bool owes_progress_ = false;
-    Revision progress_;       // that is to be named; none: not known yet
+    Revision highest_revision_sent_;
+    Revision progress_;       // the answer to the progress request; none unless `catching_up`
     std::size_t behind_ = 0;  // watches that have not reached it
 };
 

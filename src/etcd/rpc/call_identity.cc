@@ -1,0 +1,80 @@
+// Who makes a call, and whether that caller may make it.
+#include "client/extensions.h"
+#include "etcd/rpc/call.h"
+#include "etcd/services/services.h"
+#include "wire/auth.h"
+
+namespace kvbus::etcd {
+
+// A cluster without keys has no users. For JSON a certificate names none, as with etcd: it may be a proxy's.
+void Call::identify() {
+    const bool has_users = gateway_.options.has_users();
+    if (!has_users || !head_.token.empty() || !head_.is_grpc) certificate_name_.clear();
+    if (!has_users) return;
+    if (method_.need == wire::Need::nothing) return act_as({});
+    if (certificate_name_.empty()) return act_as({head_.token.substr(0, wire::token_bytes_max)});
+    if (const auto* identity = gateway_.certificate_users.find(certificate_name_)) return act_as(*identity);
+    transition(dispatch_, DispatchState::idle, DispatchState::authenticating);
+    gateway_.certificate_users.log_in(certificate_name_, [call = shared_from_this()](const auto& identity) {
+        if (!identity) return call->fail(identity.error());
+        transition(call->dispatch_, DispatchState::authenticating, DispatchState::idle);
+        call->act_as(*identity);
+        call->take_requests();
+    });
+}
+
+void Call::act_as(const CertificateUsers::Identity& identity) {
+    if (identity.is_root || !identity.token.empty())
+        transition(caller_, CallerState::anonymous, identity.is_root ? CallerState::root : CallerState::user);
+    as_caller_ = client::acting_as(is_root() ? *gateway_.root : gateway_.client,
+                                   {identity.token, host_, is_anonymous()});
+    if (method_.open != nullptr) credential_ = (is_root() ? "root " : "token ") + identity.token;
+    if (method_.open != nullptr && !identity.token.empty())
+        on_stream_ =
+            client::acting_as(gateway_.client, {.token = identity.token, .host = host_, .is_stream = true});
+    if (!needs_authorization()) return;
+    transition(dispatch_, DispatchState::idle, DispatchState::authenticating);
+    authorize([this] {
+        transition(dispatch_, DispatchState::authenticating, DispatchState::idle);
+        take_requests();
+    });
+}
+
+// Requests for keys are checked by the node that serves them. The token of a stream is checked when the
+// stream opens, or for Watch when each watch is created.
+bool Call::needs_authorization() const {
+    if (method_.need == wire::Need::discovery) return !gateway_.options.has_anonymous_discovery;
+    if (method_.need == wire::Need::keys) return method_.open != nullptr && method_.open != open_watch;
+    return method_.need != wire::Need::nothing;
+}
+
+void Call::authorize(std::string_view rule, std::function<void()> then) {
+    if (!as_caller_) return then();
+    const Client::OnAuth done = on_result([this, then = std::move(then)](Result<AuthResult>& allowed) {
+        if (!allowed) return fail(allowed.error());
+        then();
+    });
+    client::auth_async(*as_caller_, {.serializable = true, .etcd_method = std::string(rule)}, done);
+}
+
+// The nodes see the root key, so they cannot end this call when its user loses the role. Clients begin anew.
+void Call::check_root_again() {
+    transition(caller_, CallerState::root, CallerState::rechecking_root);
+    const auto take = [call = shared_from_this()](const Result<CertificateUsers::Identity>& identity) {
+        transition(call->caller_, CallerState::rechecking_root, CallerState::root);
+        if (!call->is_open() || (identity && identity->is_root)) return;
+        call->send_away(
+            {GrpcCode::unavailable, "kvbus: the user of the certificate is not known as root any more"});
+    };
+    if (const auto* known = gateway_.certificate_users.find(certificate_name_)) return take(*known);
+    gateway_.certificate_users.log_in(certificate_name_, take);
+}
+
+// The user of a certificate may have come or gone since it was looked for.
+Status Call::note_refusal(const Status& status) {
+    const bool lacks_user = status == errors::denied && is_anonymous();
+    if (status == errors::invalid_token || lacks_user) gateway_.certificate_users.forget(certificate_name_);
+    return lacks_user && certificate_name_.empty() ? errors::no_user_name : status;
+}
+
+}  // namespace kvbus::etcd
