@@ -70,3 +70,10 @@ kvbus_test(sim_tests
           shrink_by_running_test.cc shrink_test.cc watch_check_test.cc story/story_test.cc
   LINKS story)
 set_target_properties(sim_tests PROPERTIES UNITY_BUILD_BATCH_SIZE ${small_batch})
+
+# etcd's API is compiled only once, and a program can hold only one build of the libraries below it. So this one takes
+# the simulator's archive alone, and the production libraries, which have no mutants.
+kvbus_test(sim_etcd_tests
+  SOURCES etcd/api_process.cc etcd/client_call.cc etcd/etcd_test.cc etcd/kv_calls.cc etcd/watch_call.cc
+  LINKS $<TARGET_FILE:sim> kvbus_etcd kvbus_node linearizability $<LINK_ONLY:simulated_hooks> fmt::fmt)
+add_dependencies(sim_etcd_tests sim)

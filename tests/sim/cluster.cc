@@ -158,6 +158,7 @@ void Cluster::reply(NodeId from, std::string_view address, std::string frame) {
     note(Noted::replied, from.value, frame);
     if (address == nobody) return;
     if (address == users_address) return on_users_reply_(std::move(frame));
+    if (address.starts_with(pipe_prefix)) return on_pipe_reply_(from, address, std::move(frame));
     const ClientConnections::Address parsed = ClientConnections::parse(address);
     connections_of(parsed.client).answered(from, parsed.connection, std::move(frame));
 }

@@ -53,6 +53,11 @@ class Cluster {
         on_users_reply_ = std::move(heard);
     }
 
+    // Gets the frames that nodes send to addresses with this prefix, which are in their own processes.
+    static constexpr std::string_view pipe_prefix = "pipe ";
+    using OnPipeReply = std::function<void(NodeId from, std::string_view address, std::string frame)>;
+    void listen_for_pipes(OnPipeReply on_reply) { on_pipe_reply_ = std::move(on_reply); }
+
     void release(const Links& links);  // the messages that traps hold there
 
     // Ends a node's process, which is started again after `down`, unless all is mended by then.
@@ -108,6 +113,7 @@ class Cluster {
     std::vector<std::unique_ptr<SimulatedWatcher>> watchers_;
     OnChunk on_chunk_;
     OnFrame on_frame_;
+    OnPipeReply on_pipe_reply_;
     std::function<void(std::string)> on_users_reply_;
     std::uint64_t messages_ = 0;
     std::uint64_t crashes_ = 0;

@@ -57,6 +57,8 @@ class Replica final : private node::Transport, private node::Replies {
     // Changes when the node gets another state machine, by a restart or a snapshot.
     [[nodiscard]] std::uint64_t machines() const { return lives_ + snapshots_loaded_; }
     [[nodiscard]] SimulatedDisk& disk() { return disk_; }
+    [[nodiscard]] std::uint64_t lives() const { return lives_; }  // how often a process was started
+    [[nodiscard]] Instant clock() const;
     // When the node's own clock will have reached `local`.
     [[nodiscard]] Instant when(Instant local) const;
 
@@ -76,7 +78,6 @@ class Replica final : private node::Transport, private node::Replies {
     [[nodiscard]] Duration time_of_a_turn();
     void plan_turn(Instant due);
     void plan_deadline();
-    [[nodiscard]] Instant clock() const;
     [[nodiscard]] node::Config config() const;
 
     NodeId id_;
