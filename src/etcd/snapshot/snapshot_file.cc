@@ -16,6 +16,7 @@
 #include "base/overloaded.h"
 #include "bolt/writer.h"
 #include "etcd/services/translation.h"
+#include "etcd/snapshot/record_table.h"
 #include "etcd/snapshot/user_buckets.h"
 #include "wire/backup.h"
 #include "wire/big_endian.h"
@@ -48,7 +49,8 @@ std::int64_t whole_seconds(std::chrono::nanoseconds time) {
 // What etcd has a place for.
 struct StoreContents {
     machine::ImageHeader header;
-    std::vector<machine::Record> records;
+    RecordTable table;
+    std::span<machine::Record> records;                          // in the table, by revision
     std::map<LeaseId, std::int64_t> leases;                      // with their seconds
     std::map<std::string_view, machine::ClusterTime> deadlines;  // of keys without a lease
     AuthState users;
@@ -63,7 +65,7 @@ struct StoreContents {
         for (;;) {
             const auto chunk = reader.next();
             if (!chunk) return chunk.error();
-            if (!*chunk) return {};
+            if (!*chunk) return sort_records();
             const std::size_t size = (*chunk)->bytes.size();
             if (Result<void> taken =
                     take((*chunk)->name.section, backup.substr(reader.offset() - size, size));
@@ -75,9 +77,9 @@ struct StoreContents {
     Result<void> take(wire::SnapshotSection section, std::string_view chunk) {
         const Overloaded keep{
             [&](const wire::ImageBase& base) {
-                if (base.record.version != 0) records.push_back(base.record);
+                if (base.record.version != 0) table.add(base.record);
             },
-            [&](const wire::ImageChange& change) { records.push_back(change.record); },
+            [&](const wire::ImageChange& change) { table.add(change.record); },
             [&](const wire::ImageLease& lease) { leases[lease.lease] = whole_seconds(lease.ttl); },
             [&](const wire::ImageAuth& auth) { users = auth.state; },
             [&](const wire::ImageDeadline& key) { deadlines[key.key] = key.deadline; },
@@ -86,6 +88,18 @@ struct StoreContents {
             keep(part);
             return Result<void>{};
         });
+    }
+
+    // The records of one revision keep their order in the backup. A stable sort would allocate memory.
+    Result<void> sort_records() {
+        const auto mapped = table.map();
+        if (!mapped) return mapped.error();
+        records = *mapped;
+        std::ranges::sort(records, [](const machine::Record& a, const machine::Record& b) {
+            return a.mod_revision != b.mod_revision ? a.mod_revision < b.mod_revision
+                                                    : a.key.data() < b.key.data();
+        });
+        return {};
     }
 
     // etcd has no time to live without a lease.
@@ -102,7 +116,7 @@ struct StoreContents {
     }
 };
 
-bolt::Item item_of_record(const std::vector<machine::Record>& records, std::size_t number) {
+bolt::Item item_of_record(std::span<const machine::Record> records, std::size_t number) {
     const machine::Record& record = records[number];
     const auto first =
         std::ranges::lower_bound(records, record.mod_revision, {}, &machine::Record::mod_revision);
@@ -154,10 +168,11 @@ SnapshotFile::SnapshotFile(std::unique_ptr<State> state) : state_(std::move(stat
 SnapshotFile::SnapshotFile(SnapshotFile&&) noexcept = default;
 SnapshotFile::~SnapshotFile() = default;
 
-Result<SnapshotFile> SnapshotFile::of(std::string_view backup) {
+Result<SnapshotFile> SnapshotFile::of(std::string_view backup, const std::string& scratch_path) {
     auto state = std::make_unique<State>();
+    if (const Result<void> created = state->contents.table.create(scratch_path); !created)
+        return created.error();
     if (const Result<void> read = state->contents.read(backup); !read) return read.error();
-    std::ranges::stable_sort(state->contents.records, {}, &machine::Record::mod_revision);
     state->contents.give_leases_for_deadlines();
     state->writer.emplace(buckets_of(state->contents));
     KV_CHECK(state->hash && EVP_DigestInit(state->hash.get(), EVP_sha256()) == 1);

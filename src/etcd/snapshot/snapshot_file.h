@@ -1,5 +1,5 @@
 // A backup of kvbus as a snapshot of etcd: a bbolt file, and behind it its SHA-256. It has the keys with
-// their MVCC history, the leases, and the users and roles; no members. Pure.
+// their MVCC history, the leases, and the users and roles; no members. Used by one thread at a time.
 #pragma once
 
 #include <cstddef>
@@ -16,8 +16,9 @@ namespace kvbus::etcd {
 
 class SnapshotFile {
   public:
-    // The backup outlives it; it keeps 80 bytes of each record besides. Errors: damaged, unsupported.
-    [[nodiscard]] static Result<SnapshotFile> of(std::string_view backup);
+    // The backup outlives it. It creates a file with 64 bytes for each record, which the caller may unlink.
+    // Errors: damaged, unsupported, io.
+    [[nodiscard]] static Result<SnapshotFile> of(std::string_view backup, const std::string& scratch_path);
     SnapshotFile(SnapshotFile&&) noexcept;
     ~SnapshotFile();
 

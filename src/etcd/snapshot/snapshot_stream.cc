@@ -31,7 +31,12 @@ Status no_temporary_file(const std::string& why) {
                                     "; set its TMPDIR to a directory with room, or use kvctl snapshot save"};
 }
 
-// Used by one worker at a time. Its file has no name once it is whole.
+Status snapshot_failure(const Error& why) {
+    return why.code == Code::io || why.code == Code::no_space ? no_temporary_file(why.message)
+                                                              : status_of(why);
+}
+
+// Used by one worker at a time. Its files have no names once they are whole.
 class SnapshotSource {
   public:
     explicit SnapshotSource(std::atomic<int>& count) : count_(count) { ++count_; }
@@ -59,11 +64,15 @@ class SnapshotSource {
         if (mkdtemp(directory.data()) == nullptr)
             return no_temporary_file(directory + ": " + std::strerror(errno));
         std::optional<Status> failure = download(caller, directory + "/backup");
+        if (!failure) failure = convert(directory + "/records");
         std::error_code ignored;
         std::filesystem::remove_all(directory, ignored);
-        if (failure) return failure;
-        Result<SnapshotFile> file = SnapshotFile::of(backup_);
-        if (!file) return status_of(file.error());
+        return failure;
+    }
+
+    std::optional<Status> convert(const std::string& scratch_path) {
+        Result<SnapshotFile> file = SnapshotFile::of(backup_, scratch_path);
+        if (!file) return snapshot_failure(file.error());
         if (const std::size_t count = passwords_foreign_to_etcd(file->users()); count > 0)
             log_info("this snapshot has " + std::to_string(count) +
                      " passwords that only kvbus can check; before restoring it into etcd, see MIGRATION.md");
@@ -79,11 +88,7 @@ class SnapshotSource {
                 if (!member.client_url.empty()) options.endpoints.push_back(member.client_url);
         }
         const auto saved = save_backup(caller.client, path, options);
-        if (!saved) {
-            const Error& why = saved.error();
-            return why.code == Code::io || why.code == Code::no_space ? no_temporary_file(why.message)
-                                                                      : status_of(why);
-        }
+        if (!saved) return snapshot_failure(saved.error());
         const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
         void* bytes = fd < 0 ? MAP_FAILED : mmap(nullptr, saved->bytes, PROT_READ, MAP_PRIVATE, fd, 0);
         const int failure = errno;
