@@ -25,6 +25,7 @@ constexpr std::uint32_t stream_window_narrow = NGHTTP2_INITIAL_WINDOW_SIZE;
 constexpr std::size_t window_update_min = 32 << 10;
 // Above it each stream with unsent bytes is congested.
 constexpr std::size_t connection_unsent_max = 16 << 20;
+constexpr std::size_t scarce_connection_unsent_max = 16 << 10;
 
 nghttp2_nv field(std::string_view name, std::string_view value) {
     const auto bytes = [](std::string_view text) {
@@ -96,7 +97,9 @@ class Http2Stream final : public Responder {
     }
 
     bool is_congested() override {
-        const bool has_memory = shared_.unsent < connection_unsent_max && !shared_.host.is_output_scarce();
+        const bool has_memory =
+            shared_.unsent <
+            (shared_.host.is_output_scarce() ? scarce_connection_unsent_max : connection_unsent_max);
         if (output_.size() < (has_memory ? stream_unsent_max : 1)) return false;
         return is_drain_awaited_ = true;
     }

@@ -20,8 +20,14 @@ template <class Reply>
     }
     call.complete(*reply.mutable_header());
     const auto large = std::make_shared<LargeReply>(call.gateway().shared.reply_budget, call.is_grpc());
-    if (large->add_message(reply)) return false;
-    answer_large(call, large);
+    if (!large->add_message(reply)) {
+        answer_large(call, large);
+        return true;
+    }
+    // Slow readers may hold the budget for a minute, whereas they soon lose the connections' memory.
+    if (reply.ByteSizeLong() > stream_unsent_max || call.gateway().shared.unsent_bytes.is_exhausted())
+        return false;
+    call.answer(reply);
     return true;
 }
 

@@ -20,6 +20,8 @@ using namespace std::chrono_literals;
 constexpr Duration silence_max = 10s;  // of a new connection, its handshake included
 constexpr Duration stop_time_max = 5s;
 constexpr Duration slow_reader_patience = 2s;
+// By default the kernel queues 4 MiB for each slow reader, which a cgroup counts and the budget cannot see.
+constexpr int socket_unsent_max = 128 << 10;
 
 // The kernel gives up a client that is gone, or takes no byte, after 80 s.
 void tune(int fd) {
@@ -31,6 +33,7 @@ void tune(int fd) {
     set(IPPROTO_TCP, TCP_KEEPIDLE, 60);
     set(IPPROTO_TCP, TCP_KEEPINTVL, 5);
     set(IPPROTO_TCP, TCP_USER_TIMEOUT, 80'000);
+    set(IPPROTO_TCP, TCP_NOTSENT_LOWAT, socket_unsent_max);
 }
 
 }  // namespace
