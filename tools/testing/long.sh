@@ -19,6 +19,8 @@ long_proofs=(
     'env -C ../tests/system /usr/bin/python3 -B -m memory.enforced_limit 128'
     'env -C ../tests/system /usr/bin/python3 -B -m memory.enforced_limit 512'
     'env -C ../tests/system /usr/bin/python3 -B -m memory.enforced_limit 2048'
+    'env -C ../tests/system /usr/bin/python3 -B -m memory.etcd_enforced_limit 128 600'
+    'env -C ../tests/system /usr/bin/python3 -B -m memory.etcd_enforced_limit 512 600'
     'env -C ../tests/system /usr/bin/python3 -B -m memory.large_state'
     'bin/watch_test --rounds 10'
     'env -C ../tests/system /usr/bin/python3 -B -m blackbox.run --seconds 3600'

@@ -2,16 +2,14 @@
 
 Fails on an OOM kill, a lost write, or writes that do not resume within 5 s after a delete."""
 import itertools
-import os
 import random
 import sys
 import time
 import zlib
-from pathlib import Path
 
 import harness.cluster
 from memory.fixture import MIB
-from memory.guest import GuestCluster
+from memory.guest import GuestCluster, enter_network_namespace, lack_of_mappings
 from memory.native import NO_SPACE, OK, PUT, RANGE, REMOVE, TXN, WATCH, Native, prefix_range, slow_readers
 
 SIZES = [10, 256, 2000, 6000, 32768, 200_000, 1_400_000]
@@ -136,9 +134,8 @@ class Mix:
 
 
 def main(mebibytes, seconds=600, seed=1):
-    mappings = mebibytes * 256  # user-mode Linux may map each page by itself
-    if int(Path("/proc/sys/vm/max_map_count").read_text()) < mappings:
-        sys.exit(f"user-mode Linux needs more mappings: sysctl vm.max_map_count={mappings}")
+    if advice := lack_of_mappings(mebibytes):
+        sys.exit(advice)
     harness.cluster.PATIENCE = 90
     with GuestCluster() as cluster:
         cluster.begin_with_guest(mebibytes)
@@ -158,6 +155,5 @@ def main(mebibytes, seconds=600, seed=1):
 
 
 if __name__ == "__main__":
-    if "KVBUS_TEST_UNSHARED" not in os.environ:
-        os.execvpe("unshare", ["unshare", "--net", *sys.orig_argv], os.environ | {"KVBUS_TEST_UNSHARED": "1"})
+    enter_network_namespace()
     main(*map(int, sys.argv[1:]))

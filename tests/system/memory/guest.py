@@ -2,7 +2,9 @@
 import os
 import re
 import signal
+import sys
 import time
+from pathlib import Path
 
 import msgpack
 
@@ -19,18 +21,35 @@ ip link set lo up
 ip address add {guest}/24 dev vec0
 ip link set vec0 up
 grep MemTotal /proc/meminfo
-{kvd} --config {dir}/n1/kvd.toml --data-dir /mnt/data
-echo "kvd has ended with $?"
+TMPDIR=/mnt {command} --data-dir /mnt/data
+echo "the server has ended with $?"
 exec sleep infinity
 """
 
 
+def enter_network_namespace():
+    if "KVBUS_TEST_UNSHARED" not in os.environ:
+        os.execvpe("unshare", ["unshare", "--net", *sys.orig_argv], os.environ | {"KVBUS_TEST_UNSHARED": "1"})
+
+
+def lack_of_mappings(mebibytes):
+    """Advice, or None. User-mode Linux may map each page by itself."""
+    mappings = mebibytes * 256
+    if int(Path("/proc/sys/vm/max_map_count").read_text()) < mappings:
+        return f"user-mode Linux may need more mappings: sysctl vm.max_map_count={mappings}"
+
+
 class GuestCluster(MeasuredCluster):
-    def begin_with_guest(self, mebibytes):
-        """n1 has default settings. Its peers run on the host, and are told that they have the same memory."""
+    def prepare_guest(self, mebibytes, command):
         self.guest_mebibytes = mebibytes
         self.sh(f"ip link set lo up; ip tuntap add tap0 mode tap; ip address add {HOST}/24 dev tap0; ip link set tap0 up")
         self.sh(f"truncate -s {2048 + 8 * mebibytes}M disk; mkfs.ext4 -q -F disk")
+        (self.dir / "init").write_text(INIT.format(guest=GUEST, command=command))
+        (self.dir / "init").chmod(0o755)
+
+    def begin_with_guest(self, mebibytes):
+        """n1 has default settings. Its peers run on the host, and are told that they have the same memory."""
+        self.prepare_guest(mebibytes, f"{self.kvd} --config {self.dir}/n1/kvd.toml")
         self.urls = {name: f"tcp://{host}:{port}" for name, (host, port) in PLACES.items()}
         self.pages = {name: f"{host}:{port + 2}" for name, (host, port) in PLACES.items()}
         peers = {name: f"tcp://{host}:{port + 1}" for name, (host, port) in PLACES.items()}
@@ -41,8 +60,6 @@ class GuestCluster(MeasuredCluster):
                 f'listen-http = "{self.pages[name]}"\ninitial-cluster = "{",".join(map("=".join, peers.items()))}"\n')
         self.env["KVCTL_ENDPOINTS"] = ",".join(self.urls.values())
         self.env["KVCTL_DIAL_TIMEOUT"] = "60s"  # page faults in the guest are slow, so a busy n1 may be silent for seconds
-        (self.dir / "init").write_text(INIT.format(guest=GUEST, kvd=self.kvd, dir=self.dir))
-        (self.dir / "init").chmod(0o755)
         self.boot(" listens")
         kibibytes = int(re.search(r"MemTotal:\s+(\d+)", self.log("n1"))[1])
         if "--memory-budget" in self.sh(f"{self.kvd} --help"):
@@ -59,7 +76,7 @@ class GuestCluster(MeasuredCluster):
         super().kill(name)
 
     def assert_alive(self):
-        death = re.search(r".*(Out of memory|kvd has ended|Kernel panic).*", self.log("n1"))
+        death = re.search(r".*(Out of memory|the server has ended|Kernel panic).*", self.log("n1"))
         assert not death, death[0]
 
     def guest_reads(self):
