@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/random.h"
 #include "base/secrets.h"
+#include "kvd/api/api_settings.h"
 #include "kvd/keys.h"
 #include "kvd/machine_name.h"
 #include "process/machine_memory.h"
@@ -88,6 +89,7 @@ node::Config node_config(const Config& config, const wire::Identity& identity, c
     node.machine.history = config.history;
     node.history_age_min = config.history_age_min;
     apply_budget(config.memory, node);
+    if (config.api) node.memory.range_reply = range_reply_beside_api(config.memory);
     node.snapshots = config.snapshots;
     node.request_bytes_max = config.request_bytes_max;
     node.txn_operations_max = config.txn_operations_max;

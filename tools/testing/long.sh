@@ -54,6 +54,8 @@ long_proofs=(
     '../tests/etcd/kubernetes_storage/run.py .'
     '../tests/etcd/end_to_end/run.py .'
     'env KVBUS_TEST_REQUESTS=50000 ctest -V -R differential_test'
+    '../tools/compare --member --rounds 3'
+    '../tools/compare --slow-disks --rounds 3'
     '../tools/compare --gateway'
     '../tools/compare --fleet'
     '../tools/compare --workloads --rounds 3'

@@ -31,8 +31,14 @@ shard_asan() {
 }
 
 shard_tsan() {
-    build_with_tests release kvd
+    install_packages "${packages_of_system_tests[@]}"
+    build_with_tests release tests_system
     KVBUS_TEST_KVD=$root/build/bin/kvd sanitized_tests tsan threads
+    build_with_tests tsan kvd kvetcd kvbus-etcd
+    local launcher=("${no_aslr[@]}" env "KVBUS_TEST_KVD=$root/build-tsan/bin/kvd" KVBUS_TEST_SANITIZED=1
+        "TSAN_OPTIONS=suppressions=$root/tests/tsan.supp:log_path=$work/sanitizer")
+    run_ctest build -R "$(any_of 'etcd_member_(members|peer_tls|threads|users)' etcd_in_process guarantees_locks)"
+    run_command no_sanitizer_reports
 }
 
 # A test may not notice that a node has died, so reports go to files.
@@ -43,7 +49,7 @@ shard_asan_system() {
     local left_out=(
         'HugePagesTest.*' # tests glibc's allocator, which AddressSanitizer replaces
         bundled_loader kvbench_test # start the kvd of their own build, or its loader
-        endurance_test memory_quick # bound the growth of memory
+        endurance_test memory_quick etcd_member_memory # bound the growth of memory
         LogTest.HasTheLastWordsOfALibrary # aborts the node on purpose
     )
     # Tests preload libraries of their own. UBSan ignores log_path, so it aborts, and AddressSanitizer reports that.

@@ -28,7 +28,7 @@ shard upstream full '' "a part of etcd's own tests"
 shard swarm full '' '100 simulated hours on fresh seeds, which must reach every rare state'
 shard asan full '' 'the tests without whole nodes, under AddressSanitizer and UBSan'
 shard asan_system full '' 'the system tests against a kvd and a kvetcd with AddressSanitizer and UBSan'
-shard tsan full '' 'the tests of code with threads, under ThreadSanitizer'
+shard tsan full '' 'the tests of code with threads, and whole members, under ThreadSanitizer'
 shard fuzz full '' 'libFuzzer on the wire format, HTTP, JSON and bbolt'
 
 any_of() { echo "^($(IFS='|' && echo "$*"))\$"; }

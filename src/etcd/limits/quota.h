@@ -23,6 +23,7 @@ class Quota {
         Charge& operator=(const Charge&) = delete;
 
         [[nodiscard]] std::size_t amount() const { return amount_; }
+        [[nodiscard]] std::size_t of_connection() const { return *account_; }
         void set(std::size_t amount) {
             if (amount == amount_) return;
             quota_.used_ += amount - amount_;

@@ -112,7 +112,9 @@ void Call::receive(std::string_view piece) {
     if (!takes_requests()) return;
     reader_.append(piece);
     advance();
-    if (held_.is_excessive()) finish(errors::too_many_requests);
+    // A share that has just shrunk is overdrawn, which is not the fault of a connection that holds little.
+    constexpr std::size_t always_held_bytes = 32 << 10;
+    if (held_.of_connection() > always_held_bytes && held_.is_excessive()) finish(errors::too_many_requests);
 }
 
 void Call::end_of_body() {

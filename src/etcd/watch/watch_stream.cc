@@ -66,7 +66,7 @@ class WatchStream final : public Handler {
 
     [[nodiscard]] bool is_ready() const override { return state_ == State::ready; }
 
-    void drained() override { resume(resumed_at_once); }
+    void drained() override { resume(resumed_at_once, std::exchange(sent_bytes_, 0)); }
 
     void tick(Instant now) override {
         resume(resumed_at_once);
@@ -119,7 +119,9 @@ class WatchStream final : public Handler {
         Revision sent_before;               // by this kvetcd, when the watch was requested
         bool begins_at_compaction = false;
         RelayedWatch relay;
-        RelayedWatch probe;  // asks how far the store is, while `relay` waits at a node
+        RelayedWatch probe;                     // asks how far the store is, while `relay` waits at a node
+        std::size_t batch_bytes = 0;            // of its latest batch
+        std::optional<Quota::Charge> reserved;  // for the first batch after a pause
     };
 
     [[nodiscard]] Duration notice_interval() const { return call_.gateway().options.progress_interval; }
@@ -269,17 +271,22 @@ class WatchStream final : public Handler {
     void pause(Entry& watch, std::deque<WatchId>& among) {
         transition(watch.state, WatchState::running, WatchState::paused);
         watch.relay.stop();
+        watch.reserved.reset();
         watch.cursor->begin_again();
         among.push_back(watch.id);
     }
 
     // A few at a time, since each may bring a full batch. Each that brings less makes room for two more.
-    void resume(int count) {
-        if (call_.gateway().shared.unsent_bytes.is_exhausted()) return;
+    // While memory is exhausted, a client gets only as much as it has just read.
+    void resume(int count, std::size_t read_bytes = 0) {
+        Quota& unsent = call_.gateway().shared.unsent_bytes;
         for (; count > 0 && !paused_.empty() && !call_.is_congested(); paused_.pop_front()) {
             const auto found = watches_.find(paused_.front());
             if (found == watches_.end() || found->second.state != WatchState::paused) continue;
-            begin_again(found->second);
+            Entry& watch = found->second;
+            if (unsent.is_exhausted() && watch.batch_bytes > std::exchange(read_bytes, 0)) return;
+            watch.reserved.emplace(unsent, std::make_shared<std::size_t>()).set(watch.batch_bytes);
+            begin_again(watch);
             --count;
         }
     }
@@ -303,19 +310,21 @@ class WatchStream final : public Handler {
         count_down();
     }
 
-    [[nodiscard]] bool has_room_for(const FeedBatch& batch) const {
+    [[nodiscard]] bool has_room_for(std::size_t bytes, std::size_t reserved) const {
         const Quota& unsent = call_.gateway().shared.unsent_bytes;
         const std::size_t unsent_max = unsent.is_scarce() ? stream_unsent_max : unsent_events_max;
         if (call_.is_congested() && call_.unsent_on_connection() > unsent_max) return false;
-        if (!unsent.is_exhausted()) return true;
-        std::size_t bytes = 0;
-        for (const EncodedEvent& event : batch.encoded_events())
-            bytes += event.field.size();
-        return bytes <= call_.output_piece_bytes();
+        return !unsent.is_exhausted() || bytes <= reserved + call_.output_piece_bytes();
     }
 
     void advance(Entry& watch, const FeedBatch& batch) {
-        if (!batch.events.empty() && !has_room_for(batch)) return pause(watch, paused_);
+        const std::size_t reserved = watch.reserved ? watch.reserved->amount() : 0;
+        watch.reserved.reset();
+        watch.batch_bytes = 0;
+        for (const EncodedEvent& event : batch.encoded_events())
+            watch.batch_bytes += event.field.size();
+        if (!batch.events.empty() && !has_room_for(watch.batch_bytes, reserved)) return pause(watch, paused_);
+        if (!batch.events.empty()) sent_bytes_ = watch.batch_bytes;
         const Revision first = revision_of(watch.request.start_revision());
         const WatchCursor::Step step =
             watch.begins_at_compaction && watch.cursor->next() <= first
@@ -435,6 +444,7 @@ class WatchStream final : public Handler {
     std::map<WatchId, Entry> watches_;
     std::deque<WatchId> paused_;           // These resume when the client has read.
     std::deque<WatchId> beyond_progress_;  // These resume when the progress request is answered.
+    std::size_t sent_bytes_ = 0;           // of the latest batch, until the client has read it
     WatchId next_id_ = 0;
     Instant next_notices_;
     Instant stop_by_ = never;

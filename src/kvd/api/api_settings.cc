@@ -74,4 +74,12 @@ std::uint64_t api_memory(const node::MemoryBudget& budget, std::uint64_t state_b
     return std::max(budget.ceiling, taken + 1) - taken;
 }
 
+// The node builds four replies at once, and a reply has as many copies on its way through the API. Together
+// they get a quarter of the headroom.
+std::uint64_t range_reply_beside_api(const node::MemoryBudget& budget) {
+    constexpr std::uint64_t copies = 8, page_bytes = 2 << 20;
+    if (budget.ceiling == 0) return budget.range_reply;
+    return std::min(budget.range_reply, std::max(budget.headroom / 4 / copies, page_bytes));
+}
+
 }  // namespace kvbus::kvd

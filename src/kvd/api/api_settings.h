@@ -17,5 +17,7 @@ namespace kvbus::kvd {
 
 // The part of the budget that is free for the buffers of etcd's API.
 [[nodiscard]] std::uint64_t api_memory(const node::MemoryBudget& budget, std::uint64_t state_bytes);
+// Replaces MemoryBudget::range_reply. The API reads a larger range in pages.
+[[nodiscard]] std::uint64_t range_reply_beside_api(const node::MemoryBudget& budget);
 
 }  // namespace kvbus::kvd

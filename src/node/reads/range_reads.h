@@ -24,7 +24,7 @@ class RangeReads {
     static constexpr std::uint64_t bytes_per_key = 256;  // of a reply, that cost as much as visiting a key
 
     RangeReads(const machine::Machine& machine, const TimeLeft& time_left, Answers& answers,
-               std::uint64_t keys_per_part, std::uint64_t reply_bytes_max)
+               std::uint64_t keys_per_part, const std::uint64_t& reply_bytes_max)
         : machine_(machine),
           time_left_(time_left),
           answers_(answers),
@@ -67,7 +67,7 @@ class RangeReads {
     const TimeLeft& time_left_;
     Answers& answers_;
     std::uint64_t keys_per_part_;
-    std::uint64_t reply_bytes_max_;
+    const std::uint64_t& reply_bytes_max_;  // follows the memory budget
     std::list<Read> reads_;
 };
 
