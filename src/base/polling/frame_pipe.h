@@ -26,7 +26,7 @@ class FrameQueue {
     void push(std::string frame) {
         const std::lock_guard lock(mutex_);
         needs_wake_ = needs_wake_ || frames_.empty();
-        bytes_ += sizeof frame + frame.size();
+        bytes_ += memory_of(frame);
         frames_.push_back(std::move(frame));
     }
     void flush() {
@@ -39,7 +39,7 @@ class FrameQueue {
         const std::lock_guard lock(mutex_);
         std::string frame = std::move(frames_.front());
         frames_.pop_front();
-        bytes_ -= sizeof frame + frame.size();
+        bytes_ -= memory_of(frame);
         return frame;
     }
     void poll_for(PollSet& polled) const { polled.add(reader_->fd()); }
@@ -52,6 +52,8 @@ class FrameQueue {
     [[nodiscard]] bool empty() const { return bytes_ == 0; }
 
   private:
+    static std::size_t memory_of(const std::string& frame) { return sizeof(std::string) + frame.size(); }
+
     std::shared_ptr<Wake> reader_;
     bool needs_wake_ = false;  // belongs to the writer
     std::mutex mutex_;
