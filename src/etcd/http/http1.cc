@@ -210,27 +210,33 @@ class Http1 final : public Protocol, Responder {
                        "\r\nContent-Type: ");
         output_.append(content_type_of(content));
         output_.append("\r\n" + length_field + (is_last() ? "Connection: close\r\n\r\n" : "\r\n"));
-        host_.wake();
     }
 
     void respond(int status, Content content, std::string_view body) override {
         write_head(status, content, "Content-Length: " + std::to_string(body.size()) + "\r\n");
         if (!request_.is_head_only) output_.append(body);
         request_.is_answered = true;
+        host_.wake();
     }
 
     void begin(Content content) override {
         write_head(200, content, request_.is_version_1_0 ? "" : "Transfer-Encoding: chunked\r\n");
+        host_.wake();
     }
 
     // Some clients take each chunk for one message.
     void write(std::string_view piece) override {
-        host_.wake();
-        if (request_.is_version_1_0 || piece.empty()) return output_.append(piece);
-        std::array<char, 16> size{};
-        output_.append({size.data(), std::to_chars(size.begin(), size.end(), piece.size(), 16).ptr});
-        for (const std::string_view part : {std::string_view("\r\n"), piece, std::string_view("\r\n")})
-            output_.append(part);
+        if (request_.is_version_1_0 || piece.empty()) {
+            output_.append(piece);
+        } else {
+            std::array<char, 16> digits{};
+            std::string chunk(digits.data(),
+                              std::to_chars(digits.begin(), digits.end(), piece.size(), 16).ptr);
+            // A line end that is appended by itself would double the capacity of the queue.
+            chunk.reserve(chunk.size() + piece.size() + 4);
+            output_.append(chunk.append("\r\n").append(piece).append("\r\n"));
+        }
+        host_.wake();  // The host counts the unsent bytes now.
     }
 
     void end(const Status& /*status*/) override {

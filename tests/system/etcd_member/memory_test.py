@@ -1,4 +1,5 @@
 """A member keeps to one memory budget. Its cgroup is pretended and enforces nothing, so that the peak can be measured."""
+import http.client
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
@@ -105,6 +106,18 @@ class Cgroup(MemberCase):
             self.wait_for_log("m1", "unread replies hold memory")
             wait_for(lambda: any(reader.is_disconnected() for reader in readers), lambda: "the end of a slow reader")
         self.assert_peak_below(128)
+
+    def test_watchers_over_http_1_draw_on_the_budget(self):
+        load = self.run_within(256)
+        for _ in range(400):
+            watcher = http.client.HTTPConnection(HOST, self.ports["m1"])
+            self.addCleanup(watcher.close)
+            watcher.request("POST", "/v3/watch", '{"create_request": {"key": "a2V5"}}')
+        self.await_metric("m1", "etcd_debugging_mvcc_watcher_total", lambda count: count == 400)
+        for _ in range(20):
+            self.assertEqual(load.write("put", [b"key"], MB // 2), OK)
+        self.wait_for_log("m1", "unread replies hold memory")
+        self.assert_peak_below(256)
 
     def test_unread_ranges_do_not_starve_a_prompt_reader(self):
         load = self.run_within(128)
