@@ -73,6 +73,8 @@ ClientVerifier& ClientVerifier::install(SSL_CTX* context, const TlsOptions& opti
     STACK_OF(X509)* trusted = X509_STORE_get1_all_certs(store);
     while (X509* authority = sk_X509_shift(trusted)) {
         verifier->authorities_.emplace_back(authority, X509_free);
+        // OpenSSL would otherwise parse the extensions in the first handshakes, on several threads at once.
+        X509_check_purpose(authority, -1, 0);
         SSL_CTX_add_client_CA(context, authority);  // a client with several certificates chooses by these
     }
     sk_X509_free(trusted);
