@@ -11,8 +11,9 @@ from operating.fixture import fetch
 
 
 def handles_sigterm(process):
+    """PID 1 gets a signal that it catches, or that it blocks in order to read it from a signalfd."""
     status = Path(f"/proc/{process.pid}/status").read_text()
-    return "Name:\tkv" in status and int(status.partition("SigCgt:")[2].split()[0], 16) >> (signal.SIGTERM - 1) & 1
+    return "Name:\tkv" in status and any(int(status.partition(mask)[2].split()[0], 16) >> (signal.SIGTERM - 1) & 1 for mask in ("SigCgt:", "SigBlk:"))
 
 
 class Failures(DeploymentCase):
@@ -88,7 +89,7 @@ class Failures(DeploymentCase):
         for command in (f"kvetcd --listen-client-urls http://127.0.0.1:{port + 1} --kvbus-endpoints",
                         f"kvd --data-dir data --listen-client tcp://127.0.0.1:{port + 2} --listen-peer tcp://127.0.0.1:{port + 3} --join"):
             process = self.background("waiting", f"{command} tcp://127.0.0.1:{port}")
-            wait_for(lambda: handles_sigterm(process), self.logs)  # as PID 1 it gets no other signals
+            wait_for(lambda: handles_sigterm(process), self.logs)
             process.terminate()
             self.assertEqual(process.wait(PATIENCE), 0, self.logs())
 
