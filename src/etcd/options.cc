@@ -8,6 +8,7 @@
 #include "config/credential.h"
 #include "config/setting_values.h"
 #include "process/cgroups.h"
+#include "process/open_files.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -16,6 +17,17 @@ constexpr std::uint64_t reply_memory_min = 16 << 20;  // holds the largest recor
 constexpr std::uint32_t threads_max = 64;
 // The node's loop is the limit beyond this number, and each thread has its own watches at the node.
 constexpr std::uint32_t default_threads_max = 8;
+
+// A thread takes some descriptors itself, and must leave most of them to clients.
+std::uint32_t threads_that_fit() {
+    constexpr std::uint64_t descriptors_per_thread = 64;
+    return static_cast<std::uint32_t>(
+        std::clamp<std::uint64_t>(open_files_max() / descriptors_per_thread, 1, threads_max));
+}
+
+std::uint32_t default_threads() {
+    return std::clamp(machine_cores() * 3 / 4, 1U, std::min(default_threads_max, threads_that_fit()));
+}
 
 constexpr Setting settings[] = {
     {"config", "FILE",
@@ -146,6 +158,10 @@ Result<void> read_bounds(Flags& flags, Options& options) {
     const Result<std::uint32_t> threads = count_in(flags, "api-threads");
     if (!threads || *threads > threads_max)
         return wrong("api-threads: is a number from 1 to 64, not " + flags["api-threads"]);
+    if (*threads > threads_that_fit())
+        return wrong("api-threads: the limit of " + std::to_string(open_files_max()) +
+                     " open files allows at most " + std::to_string(threads_that_fit()) +
+                     "; raise that limit");
     options.threads = *threads;
     if (const std::string& text = flags["max-reply-memory"]; !text.empty()) {
         const Result<std::uint64_t> bytes = parse_bytes(text);
@@ -234,23 +250,22 @@ std::string find_gateway_key(const std::filesystem::path& config) {
 }
 
 Result<Options> check_options(Flags flags) {
-    flags.insert(
-        {{"listen-client-urls", std::string(default_etcd_url)},
-         {"watch-progress-notify-interval", "10m"},
-         {"api-threads", std::to_string(std::clamp(machine_cores() * 3 / 4, 1U, default_threads_max))},
-         {"election-timeout", "500ms"},
-         {"log-level", "info"},
-         {"log-format", "text"},
-         {"max-learners", "1"},
-         {"enable-grpc-gateway", "true"},
-         {"strict-reconfig-check", "true"},
-         {"peer-tls", "false"},
-         {"await-migration", "false"},
-         {"auto-tls", "false"},
-         {"anonymous-discovery", "true"},
-         {"tls-min-version", "TLS1.2"},
-         {"tls-max-version", "TLS1.3"},
-         {"client-cert-auth", "false"}});
+    flags.insert({{"listen-client-urls", std::string(default_etcd_url)},
+                  {"watch-progress-notify-interval", "10m"},
+                  {"api-threads", std::to_string(default_threads())},
+                  {"election-timeout", "500ms"},
+                  {"log-level", "info"},
+                  {"log-format", "text"},
+                  {"max-learners", "1"},
+                  {"enable-grpc-gateway", "true"},
+                  {"strict-reconfig-check", "true"},
+                  {"peer-tls", "false"},
+                  {"await-migration", "false"},
+                  {"auto-tls", "false"},
+                  {"anonymous-discovery", "true"},
+                  {"tls-min-version", "TLS1.2"},
+                  {"tls-max-version", "TLS1.3"},
+                  {"client-cert-auth", "false"}});
     return checked(flags);
 }
 

@@ -19,8 +19,9 @@
 namespace kvbus::etcd {
 namespace {
 
-// For files and for the connections to the nodes. A node in this process keeps 256 from its own clients.
-constexpr int descriptors_kept = 128, descriptors_kept_with_node = 384;
+// These are for files and for the connections to the nodes. A node in this process keeps 256 from its own
+// clients, and kvctl must still get in.
+constexpr int descriptors_kept = 128, descriptors_kept_with_node = 288;
 
 class Acceptor final : public Server {
   public:
@@ -134,6 +135,10 @@ class Acceptor final : public Server {
             if (shared_.reply_budget.has_come_to_rest()) return_free_heap();
             for (const LoopReport& report : reports_)
                 if (!report.fatal_error.empty()) return Error{Code::wrong_cluster, report.fatal_error};
+        } else if (!reports_.front().fatal_error.empty() && !reports_.front().has_leader &&
+                   key_gate_.pass(now)) {
+            log_error("etcd's API cannot serve, because the node no longer accepts the gateway-key " +
+                      options_.gateway_key + "; install a valid key there, and restart kvd");
         }
         if (certificates_.context && certificates_.files.has_settled_change(now)) reload();
         Result<void> listening = ports_.update(std::ranges::any_of(reports_, &LoopReport::is_migrating));
@@ -189,6 +194,7 @@ class Acceptor final : public Server {
     Instant next_tick_ = at_once;
     bool is_full_ = false;
     LogGate full_gate_{std::chrono::minutes{1}};
+    LogGate key_gate_{std::chrono::minutes{1}};
 
     // These are shared with the owner's thread.
     std::atomic<bool> is_stopping_ = false;

@@ -155,7 +155,9 @@ Result<void> DataDirectory::finish_replacement() const {
     const fs::path next = path_ / "kvbus.next";
     if (is_present(node_dir()) || !is_present(path_ / "kvbus.former") || !storage::is_restored(next))
         return {};
-    if (rename(next.c_str(), node_dir().c_str()) != 0) return system_failure("rename " + next.native());
+    // A second start, which does not hold the lock yet, may have done the same.
+    if (rename(next.c_str(), node_dir().c_str()) != 0 && errno != ENOENT)
+        return system_failure("rename " + next.native());
     return storage::sync_directory(path_);
 }
 

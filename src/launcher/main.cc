@@ -60,11 +60,25 @@ void begin_log(const EtcdSettings& settings, const Plan& plan) {
             log_warn(warning);
 }
 
+// etcd's settings win over kvd's variables and file, even where they have their default.
+void warn_of_overridden(const kvd::GivenSettings& given) {
+    const Result<kvd::CommandLine> native = kvd::command_line_with({});
+    if (!native) return;
+    for (const auto& [name, origin] : native->settings.origins) {
+        const kvd::FlagText* flag = kvd::find_flag(name);
+        if (flag == nullptr || !given.origins.contains(name)) continue;
+        if (const std::string value = flag->in(given.flags); value != flag->in(native->settings.flags))
+            log_warn(std::string(origin).append(" has no effect: ").append(name).append(" is " + value) +
+                     " by the flags of kvbus-etcd or their defaults; set it there");
+    }
+}
+
 Result<kvd::CommandLine> member_settings(kvd::GivenSettings given, const DataDirectory& directory,
                                          const wire::SocketDirectory& sockets) {
     given.flags.data_dir = directory.node_dir();
     given.origins["data-dir"] = flag_origin;
     if (given.flags.socket_dir.empty()) given.flags.socket_dir = sockets.path;
+    warn_of_overridden(given);
     return kvd::command_line_with(std::move(given));
 }
 

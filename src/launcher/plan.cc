@@ -284,9 +284,8 @@ class Planner {
             "existing needs the other members in initial-cluster, as 'etcdctl member add' prints it");
     }
 
-    // Without a timing of the operator's, a steady leader that falls silent is replaced as under kvd. Where
-    // the
-    // network is too slow or uneven for that, etcd's election timeout applies (raft/silence.h).
+    // Unless the operator sets a timing, a steady leader that falls silent is replaced as under kvd. Where
+    // the network is too slow or uneven for that, etcd's election timeout applies (raft/silence.h).
     Result<void> add_timing() {
         const bool is_tuned = settings_.has("heartbeat-interval") || settings_.has("election-timeout");
         if (!is_tuned) plan_.member.flags.leader_timeout = kvd::duration_text(kvd::leader_timeout_default);

@@ -1,7 +1,12 @@
 // How many descriptors the process may have open: one for each client, and some for the node.
 #pragma once
 
+#include <cstdint>
+
 namespace kvbus {
+
+// The limit that raise_open_files_limit() reaches.
+[[nodiscard]] std::uint64_t open_files_max();
 
 // Takes all that this process is allowed to ask for; a shell gives 1,024 to begin with.
 void raise_open_files_limit();

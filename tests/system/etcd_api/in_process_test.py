@@ -24,7 +24,7 @@ class InProcess(EtcdCase):
         self.says("kvd --config n1/kvd.toml --serve-etcd --check-config", 3, "needs a gateway-key")
         self.sh("kvctl user add kvetcd; kvctl user grant-role kvetcd gateway; mv kvetcd.key n1; echo pw | kvctl user passwd root --interactive=false")
         self.stop("n1")
-        self.says("kvd --config n1/kvd.toml --serve-etcd --gateway-key .config/kvbus/kvctl.key", 3, "may do everything")
+        self.says("kvd --config n1/kvd.toml --data-dir n1.data --serve-etcd --gateway-key .config/kvbus/kvctl.key", 3, "may do everything")
         self.start("n1", "--serve-etcd")
         self.wait_for_log("n1", SERVES)
         self.assertIn("user name is empty", self.client().attempt("Put", key=b"key"))
@@ -33,6 +33,7 @@ class InProcess(EtcdCase):
 
         self.sh("kvctl user delete kvetcd")
         wait_for(lambda: isinstance(root.attempt("Put", key=b"key"), str), self.logs)
+        self.wait_for_log("n1", "install a valid key there, and restart kvd")
         self.sh("kvctl put key 'the node goes on'")
         self.stop("n1")
 
@@ -41,4 +42,5 @@ class InProcess(EtcdCase):
         self.says("kvd --config n1/kvd.toml --check-config", 128, "did you mean 'max-learners'")
         self.says("kvd --client-cert-auth --check-config", 3, "add --serve-etcd")
         self.says("KVD_API_THREADS=0 kvd --serve-etcd --check-config", 3, "KVD_API_THREADS: api-threads: is a number from 1 to 64")
+        self.says("ulimit -n 256; kvd --serve-etcd --api-threads 64 --check-config", 3, "256 open files allows at most 4")
         self.says("kvd --serve-etcd --listen-client-urls https://127.0.0.1:1 --cert-file a --key-file b --check-config", 3, "cert-file a: No such file")

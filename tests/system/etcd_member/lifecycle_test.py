@@ -11,6 +11,11 @@ from harness.cluster import BUILD, PATIENCE
 
 
 class Lifecycle(MemberCase):
+    def test_a_variable_of_kvd_that_has_no_effect_is_named(self):
+        self.env["KVD_ELECTION_TIMEOUT"] = "7s"
+        self.run_member("m1")
+        self.assertIn("KVD_ELECTION_TIMEOUT has no effect", self.log("m1"))
+
     def test_starts_from_variables_under_the_name_etcd_and_notifies_systemd(self):
         systemd = self.enterContext(socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM))
         systemd.bind(str(self.dir / "notify"))
