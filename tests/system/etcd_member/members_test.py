@@ -115,6 +115,7 @@ class Members(MemberCase):
     def test_force_new_cluster_keeps_the_data_and_takes_new_members(self):
         names = ["m1", "m2", "m3"]
         self.bootstrap(names)
+        self.stop("m3")  # Otherwise m1 need not be among the members that have stored the write.
         revision = self.put("key", "value", node="m1")
         self.assertEqual(self.ctl("m1", "get key"), "key\nvalue")
         self.stop_all()
