@@ -138,7 +138,11 @@ class Central:
         self.assertGreaterEqual(time.monotonic() - renewed, SHORT_TTL)
         self.assertGreater(int(self.ask(name, "LeaseTimeToLive", ID=lease)["TTL"]), 0)
         self.ask(name, "LeaseRevoke", "lease not found", ID=lease)
-        self.assertEqual(self.read(self.neighbour(name), folder), {})
+        if CONDITION.repeats_calls:  # The abandoned grant and put may arrive after the expiry, and then expire again.
+            self.assertNotIn(folder + b"/long", self.read(self.neighbour(name), folder))
+            wait_for(lambda: not self.read(self.neighbour(name), folder), lambda: f"the expiry of a late grant{self.logs()}")
+        else:
+            self.assertEqual(self.read(self.neighbour(name), folder), {})
 
     def check_lock(self, name):
         lock, other = f"lock/{name}".encode(), self.neighbour(name)
