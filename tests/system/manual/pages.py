@@ -29,7 +29,8 @@ def sections_of(page):
 
 def commands_in(section):
     commands = []
-    for prose, block in re.findall(r"(?s)(.*?)```console\n(.*?) *```", section):
+    parts = re.split(r"(?s)```console\n(.*?) *```", section)
+    for prose, block in zip(parts[::2], parts[1::2]):
         verbs = re.findall(r"(?m)^\d+\. (\w+)", prose)
         for line in textwrap.dedent(block).splitlines():
             if typed := re.match(r"(\$|all#|each#|n\d#) (.*)", line):
