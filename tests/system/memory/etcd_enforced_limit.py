@@ -105,14 +105,12 @@ class Mix:
                 reader.result()
 
     def phase(self, action):
-        """Returns how long it took."""
         began = time.monotonic()
         action()
         took = time.monotonic() - began
         self.peak = max(self.peak, int(self.cluster.metric("resident_memory_peak_bytes")) // MIB)
         print(f"{action.__name__}: {took:.0f} s, state {self.cluster.metric('state_memory_bytes') / MIB:.0f} MiB, peak RSS {self.peak} MiB, "
               f"longest steady round {self.steady.longest:.1f} s", flush=True)
-        return took
 
     def actions(self, end):
         loads = [self.large_puts, self.slow_watches, self.slow_ranges, self.large_ranges, self.snapshots, self.all_at_once]
@@ -128,8 +126,7 @@ class Mix:
             steady = pool.submit(self.steady.run)
             try:
                 for action in itertools.takewhile(lambda _: not steady.done(), self.actions(end)):
-                    pause = self.phase(action)  # The guest has one core, so the run takes about half a core.
-                    time.sleep(max(0, min(pause, end - time.monotonic())))
+                    self.phase(action)
             finally:
                 self.steady.stop.set()
                 steady.result()
