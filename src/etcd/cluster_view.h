@@ -40,10 +40,8 @@ class ClusterView {
     // Only a new start can help: the nodes are of another cluster now, or refuse this kvetcd's key.
     [[nodiscard]] const std::optional<Error>& fatal_error() const { return fatal_error_; }
     [[nodiscard]] Duration time_without_leader(Instant now) const { return now - leader_seen_; }
-    // Only a node in the same process reports these two.
-    [[nodiscard]] Duration time_in_election(Instant now) const {
-        return now - leader_lost_;
-    }  // negative: none
+    // Only a node in the same process reports these two. The first is negative outside of an election.
+    [[nodiscard]] Duration time_in_election(Instant now) const { return now - leader_lost_; }
     [[nodiscard]] bool is_cut_off() const { return is_cut_off_; }
     // The furthest that any node has reported.
     [[nodiscard]] machine::MigrationPhase migration() const { return migration_; }

@@ -9,11 +9,13 @@ namespace kvbus::etcd {
 
 class ByteQueue {
   public:
-    void append(std::string_view bytes) {
+    // With room for `following` bytes, a short suffix does not double the capacity.
+    void append(std::string_view bytes, std::size_t following = 0) {
         if (taken_ > size()) {
             bytes_.erase(0, taken_);
             taken_ = 0;
         }
+        bytes_.reserve(bytes_.size() + bytes.size() + following);
         bytes_.append(bytes);
     }
 

@@ -230,11 +230,12 @@ class Http1 final : public Protocol, Responder {
             output_.append(piece);
         } else {
             std::array<char, 16> digits{};
-            std::string chunk(digits.data(),
-                              std::to_chars(digits.begin(), digits.end(), piece.size(), 16).ptr);
-            // A line end that is appended by itself would double the capacity of the queue.
-            chunk.reserve(chunk.size() + piece.size() + 4);
-            output_.append(chunk.append("\r\n").append(piece).append("\r\n"));
+            constexpr std::string_view line_end = "\r\n";
+            output_.append(
+                {digits.data(), std::to_chars(digits.begin(), digits.end(), piece.size(), 16).ptr});
+            output_.append(line_end);
+            output_.append(piece, line_end.size());
+            output_.append(line_end);
         }
         host_.wake();  // The host counts the unsent bytes now.
     }

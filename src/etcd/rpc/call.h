@@ -51,8 +51,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void admit_among_json_calls();
     void tick(Instant now);
     void check_deadline(Instant now);
-    // Whether the deadline may have passed at the client, which counts the time that this process stood
-    // still.
+    // Whether the deadline may have passed at the client, whose clock ran during a stall of this process.
     [[nodiscard]] bool may_be_overdue() const;
     void stop();  // Ends the call because the server is shutting down.
 

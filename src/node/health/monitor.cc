@@ -54,8 +54,7 @@ std::string describe_second_founding(const std::string& name, const std::string&
            "other lacks. "
            "Stop the members whose history you do not want, usually those that started with an empty "
            "or old directory, and check that their volumes are mounted (RECOVERY.md, A cluster that was "
-           "founded "
-           "twice)";
+           "founded twice)";
 }
 
 std::string hex(std::uint64_t number) {
