@@ -13,6 +13,7 @@
 #include "base/version.h"
 #include "client/client_impl.h"
 #include "client/endpoint_url.h"
+#include "client/extensions.h"
 #include "client/part_file.h"
 #include "wire/stored_chunk.h"
 
@@ -34,8 +35,8 @@ Result<void> verify_chunks(wire::BackupReader& reader) {
 
 class Download {
   public:
-    Download(Client& client, client::PartFile file, BackupOptions options)
-        : client_(client), file_(std::move(file)), options_(std::move(options)) {}
+    Download(Client& client, client::PartFile file, client::Staleness staleness, BackupOptions options)
+        : client_(client), staleness_(staleness), file_(std::move(file)), options_(std::move(options)) {}
 
     Result<BackupInfo> run() {
         const Result<bool> resumed = resume();
@@ -89,21 +90,44 @@ class Download {
     }
 
     Result<void> begin() {
+        std::optional<Index> local =
+            staleness_ == client::Staleness::without_leader ? find_leaderless_holder() : std::nullopt;
         Result<void> taken;
-        for (const std::string& endpoint : options_.endpoints) {
-            holder_ = endpoint;
-            taken = take_snapshot();
+        for (auto endpoint = options_.endpoints.begin(); !local && endpoint != options_.endpoints.end();
+             ++endpoint) {
+            holder_ = *endpoint;
+            taken = take_snapshot({});
             if (taken.ok() || taken.error().code == Code::closed) break;
         }
+        if (!taken.ok() && taken.error().code != Code::closed && staleness_ != client::Staleness::never)
+            local = find_leaderless_holder();
+        if (local) taken = take_snapshot(*local);
         if (!taken.ok()) return taken;
+        if (local)
+            notify("there is no leader, so the backup has the state of " + holder_ + " at revision " +
+                   std::to_string(head_.manifest.header.revision.value) +
+                   ", which may be behind; compare it with the other members that are left");
         chunks_ = bytes_ = 0;
         if (auto emptied = file_.truncate(0); !emptied.ok()) return emptied;
         return append(wire::encode_backup_head(head_));
     }
 
+    // Chooses the node that has applied the most, and returns that index. Nothing if any node has a leader.
+    std::optional<Index> find_leaderless_holder() {
+        std::pair<std::uint64_t, std::string> newest;
+        for (const std::string& endpoint : options_.endpoints) {
+            if (is_cancelled()) return std::nullopt;
+            const Result<EndpointStatus> status = client_.status(endpoint);
+            if (status && status->header.leader) return std::nullopt;
+            if (status && status->applied > newest.first) newest = {status->applied, endpoint};
+        }
+        holder_ = newest.second;
+        return holder_.empty() ? std::nullopt : std::optional(Index{newest.first});
+    }
+
     // A large snapshot takes longer than one request may, so the node is asked again as long as it answers.
-    Result<void> take_snapshot() {
-        auto taken = ask<SnapshotTaken>(wire::SnapshotRequest{{}, machine::level_newest});
+    Result<void> take_snapshot(Index at_least) {
+        auto taken = ask<SnapshotTaken>(wire::SnapshotRequest{at_least, machine::level_newest});
         while (taken.ok() && taken->manifest.empty()) {
             notify(
                 holder_ +
@@ -196,6 +220,7 @@ class Download {
     }
 
     Client& client_;
+    client::Staleness staleness_;
     client::PartFile file_;
     BackupOptions options_;
     std::string holder_;  // the endpoint of the node that has the snapshot
@@ -207,6 +232,11 @@ class Download {
 }  // namespace
 
 Result<BackupInfo> save_backup(Client& client, const std::string& path, BackupOptions options) {
+    return client::save_backup(client, path, client::Staleness::never, std::move(options));
+}
+
+Result<BackupInfo> client::save_backup(Client& client, const std::string& path, Staleness staleness,
+                                       BackupOptions options) {
     const Client::Impl& impl = Client::Impl::of(client);
     if (impl.loop() == nullptr) return impl.reason();
     if (impl.on_loop_thread()) return Client::Impl::waits_for_itself();
@@ -215,7 +245,7 @@ Result<BackupInfo> save_backup(Client& client, const std::string& path, BackupOp
         if (auto valid = client::validate_endpoint_url(endpoint); !valid.ok()) return valid.error();
     auto file = client::PartFile::open(path, options.overwrite);
     if (!file.ok()) return file.error();
-    return Download(client, std::move(*file), std::move(options)).run();
+    return Download(client, std::move(*file), staleness, std::move(options)).run();
 }
 
 }  // namespace kvbus

@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include <kvbus/backup.h>
 #include <kvbus/client.h>
 
 #include "base/time.h"
@@ -32,6 +33,11 @@ void read_locally(Client& client);
 [[nodiscard]] std::unique_ptr<Client> make_hosted(const ClientOptions& options, const Hosting& hosting);
 // What an event loop has to drive for a client without its own thread. Null if the options were invalid.
 [[nodiscard]] Driven* loop_of(Client& client);
+
+// When a backup may be of one node's own state, which needs no quorum. BackupOptions::notice then says so.
+enum class Staleness : std::uint8_t { never, as_last_resort, without_leader };
+[[nodiscard]] Result<BackupInfo> save_backup(Client& client, const std::string& path, Staleness staleness,
+                                             BackupOptions options);
 
 // Client::status(), with the figures that the public struct lacks.
 [[nodiscard]] Result<wire::NodeStatus> full_status(Client& client, const std::string& endpoint);

@@ -8,7 +8,8 @@ pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
 # What needs no database: kvctl restores backups with it.
 kvbus_library(storage_files
   SOURCES data_dir.cc durable_file.cc errors.cc format/newer_library.cc restore.cc snapshot_files.cc
-  DEPENDS kvbus_base kvbus_raft kvbus_machine kvbus_wire
+          backup/backup_stream.cc backup/etcd_snapshot.cc
+  DEPENDS kvbus_base kvbus_raft kvbus_machine kvbus_wire kvbus_bolt
   PRIVATE_DEPENDS fmt::fmt)
 # For rocksdb/version.h alone.
 target_include_directories(kvbus_storage_files SYSTEM PRIVATE $<TARGET_PROPERTY:RocksDB::rocksdb-shared,INTERFACE_INCLUDE_DIRECTORIES>)

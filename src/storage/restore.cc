@@ -69,6 +69,14 @@ Result<void> copy_chunks(wire::BackupReader& reader, const wire::BackupHead& hea
     return files.sync(head.manifest.meta.id);
 }
 
+// The new cluster's id derives from this record, and each member may have converted etcd's snapshot by
+// itself.
+std::string restore_record(wire::BackupHead head) {
+    const bool is_converted = head.cluster.value == head.manifest.meta.id;
+    if (is_converted) head = {.manifest = std::move(head.manifest), .cluster = head.cluster};
+    return wire::encode_backup_head(head);
+}
+
 // What a restore that failed has written, so that the next one finds the directory empty.
 void clean(const fs::path& dir, std::uint64_t snapshot) {
     std::error_code ignored;
@@ -85,7 +93,7 @@ Result<wire::BackupHead> restore(std::istream& backup, const RestoreOptions& opt
     if (auto bumped = bump(head->manifest.header, options.bump); !bumped.ok()) return bumped.error();
     if (auto made = make_empty_dir(options.dir); !made.ok()) return made.error();
     auto restored = copy_chunks(reader, *head, options);
-    if (restored.ok()) restored = write_durable_file(options.dir, file_name, wire::encode_backup_head(*head));
+    if (restored.ok()) restored = write_durable_file(options.dir, file_name, restore_record(*head));
     if (restored.ok()) return head;
     clean(options.dir, head->manifest.meta.id);
     return restored.error();
@@ -93,24 +101,27 @@ Result<wire::BackupHead> restore(std::istream& backup, const RestoreOptions& opt
 
 Result<wire::BackupHead> restore(machine::Machine& machine, ClusterId cluster,
                                  const RestoreOptions& options) {
-    constexpr std::size_t parts_at_once = 1024;
-    if (auto made = make_empty_dir(options.dir); !made.ok()) return made.error();
     wire::BackupHead head{.cluster = cluster, .version = KVBUS_VERSION, .taken = time_of_day()};
     // As if one entry had made all of it.
     head.manifest.meta = {.last = {Term{1}, Index{1}}, .membership = {}, .id = random_seed() | 1};
+    return restore(std::move(head), image_source_of(machine), options);
+}
+
+Result<wire::BackupHead> restore(wire::BackupHead head, const ImageSource& image,
+                                 const RestoreOptions& options) {
+    if (auto made = make_empty_dir(options.dir); !made.ok()) return made.error();
     SnapshotFiles files(options.dir);
     Result<void> stored;
-    wire::ImageWriter writer(head.manifest.meta.id, wire::limits::snapshot_chunk_bytes,
-                             [&](wire::SnapshotChunk chunk) {
-                                 if (stored.ok()) stored = files.store(chunk);
-                             });
-    head.manifest.header = machine.begin_image(writer);
-    while (!machine.continue_image(parts_at_once)) {
-    }
-    writer.finish(head.manifest);
+    std::uint64_t bytes = 0;
+    auto manifest = encode_image(head.manifest.meta, image, [&](const wire::SnapshotChunk& chunk) {
+        if (stored.ok()) stored = files.store(chunk);
+        options.progress(bytes += chunk.bytes.size(), head.manifest.bytes);
+    });
+    if (!manifest.ok()) stored = manifest.error();
+    if (stored.ok()) head.manifest = std::move(*manifest);
     if (stored.ok()) stored = bump(head.manifest.header, options.bump);
     if (stored.ok()) stored = files.sync(head.manifest.meta.id);
-    if (stored.ok()) stored = write_durable_file(options.dir, file_name, wire::encode_backup_head(head));
+    if (stored.ok()) stored = write_durable_file(options.dir, file_name, restore_record(head));
     if (stored.ok()) return head;
     clean(options.dir, head.manifest.meta.id);
     return stored.error();
@@ -133,6 +144,20 @@ Result<std::optional<Restored>> find_restored(const fs::path& dir) {
     if (auto known = wire::check_level(head->manifest); !known) return not_restored(dir, known.error());
     return std::optional(
         Restored{wire::from_portable(std::move(head->manifest)), wire::hash_of_backup(bytes)});
+}
+
+Result<void> move_restored(const fs::path& from, const fs::path& to) {
+    const auto restored = find_restored(from);
+    if (!restored.ok()) return restored.error();
+    if (!*restored) return {};
+    if (auto made = make_data_dir(to); !made.ok()) return made;
+    for (const std::string& name :
+         {wire::snapshot_file_name((*restored)->manifest.meta.id), std::string(file_name)}) {
+        if (std::rename((from / name).c_str(), (to / name).c_str()) != 0 && errno != ENOENT)
+            return system_error(from, "move " + (from / name).native(), errno);
+        if (auto synced = sync_directory(to); !synced.ok()) return synced;
+    }
+    return sync_directory(from);
 }
 
 void forget_restored(const fs::path& dir) {

@@ -14,6 +14,7 @@
 
 #include <kvbus/error.h>
 
+#include "storage/backup/backup_stream.h"
 #include "wire/backup.h"
 
 namespace kvbus::storage {
@@ -34,6 +35,10 @@ struct RestoreOptions {
 [[nodiscard]] Result<wire::BackupHead> restore(machine::Machine& machine, ClusterId cluster,
                                                const RestoreOptions& options);
 
+// The same of an image that was converted from a snapshot of etcd.
+[[nodiscard]] Result<wire::BackupHead> restore(wire::BackupHead head, const ImageSource& image,
+                                               const RestoreOptions& options);
+
 struct Restored {
     wire::SnapshotManifest manifest;
     std::uint64_t origin =
@@ -42,6 +47,9 @@ struct Restored {
 [[nodiscard]] bool is_restored(const std::filesystem::path& dir);
 // Nothing when there is no RESTORE. Errors: damaged, unsupported, io.
 [[nodiscard]] Result<std::optional<Restored>> find_restored(const std::filesystem::path& dir);
+// Does nothing without a RESTORE, and can be repeated after a crash. Errors: those of find_restored().
+[[nodiscard]] Result<void> move_restored(const std::filesystem::path& from, const std::filesystem::path& to);
+
 // The node has taken it over.
 void forget_restored(const std::filesystem::path& dir);
 

@@ -20,7 +20,7 @@ endfunction()
 kvbus_fuzzer(wire LINKS kvbus_wire)
 kvbus_fuzzer(http LINKS kvbus_etcd_http)
 kvbus_fuzzer(bolt LINKS kvbus_bolt kvbus_wire
-  SOURCES tools/kvctl/backup/backup_stream.cc tools/kvctl/backup/etcd_snapshot.cc)
+  SOURCES src/storage/backup/backup_stream.cc src/storage/backup/etcd_snapshot.cc)
 kvbus_fuzzer(json LINKS kvbus_etcd_http kvbus_etcd_messages nlohmann_json::nlohmann_json
   SOURCES src/config/go_duration.cc src/etcd/limits/request_shape.cc src/etcd/rpc/codec.cc src/etcd/rpc/errors.cc tools/kvctl/text/json_records.cc tools/kvctl/key_lines.cc
           tools/kvctl/parse_text.cc tools/kvctl/text_forms.cc tools/kvctl/text/text_input.cc tools/kvctl/input.cc tools/kvctl/go_duration.cc)

@@ -4,7 +4,7 @@
 
 #include "base/check.h"
 #include "bolt/reader.h"
-#include "kvctl/backup/etcd_snapshot.h"
+#include "storage/backup/etcd_snapshot.h"
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     using namespace kvbus;
@@ -15,7 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         KV_CHECK(key.begin() >= file.begin() && value.end() <= file.end());
         return Result<void>{};
     });
-    const auto converted = kvctl::convert_etcd_snapshot(file, {.partition_bytes = 1024});
+    const auto converted = storage::convert_etcd_snapshot(file, {.partition_bytes = 1024});
     KV_CHECK(walked.ok() || !converted.ok(), "a snapshot with a damaged page is never converted");
     return 0;
 }

@@ -2,15 +2,16 @@
 #include <filesystem>
 
 #include "bolt/mapped_file.h"
+#include "bolt/reader.h"
 #include "kvctl/add_command.h"
 #include "kvctl/backup/backup_files.h"
-#include "kvctl/backup/etcd_snapshot.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
 #include "kvctl/input.h"
 #include "kvctl/output.h"
 #include "kvctl/parse_text.h"
 #include "kvctl/progress.h"
+#include "storage/backup/etcd_snapshot.h"
 #include "storage/restore.h"
 #include "wire/backup.h"
 
@@ -34,7 +35,7 @@ void add_save_flags(CLI::App& app, FileFlags& flags) {
 }
 
 Finish save(const Globals& globals, const FileFlags& flags) {
-    const auto saved = download_backup(globals, flags.file, flags.overwrite);
+    const auto saved = download_backup(globals, flags.file, flags.overwrite, /*may_be_stale=*/true);
     if (!saved.ok()) return fail_to_write(flags.file, flags.overwrite, saved.error());
     return done_with(globals, "Snapshot saved at " + flags.file, *saved);
 }
@@ -70,30 +71,82 @@ Finish verify(const Globals& globals, const FileFlags& flags) {
     return {exit_ok, make_printer(globals.print)->backup(wire::info_of(*verified)), {}};
 }
 
+// --- snapshots of etcd ---
+
+struct EtcdFlags {
+    bool skips_hash_check = false;
+    bool is_without_users = false;
+};
+
+void add_etcd_flags(CLI::App& app, EtcdFlags& flags) {
+    add_switch(app, "--skip-hash-check", flags.skips_hash_check,
+               "Accept member/snap/db of an etcd that was stopped cleanly");
+    add_switch(app, "--without-users", flags.is_without_users,
+               "Leave out etcd's users and roles, so that authentication is off");
+}
+
+Result<storage::ConvertedSnapshot> convert_with_warnings(const std::string& file, std::string_view bytes,
+                                                         const EtcdFlags& flags) {
+    Progress progress("", 0);
+    const auto report = [&](std::string_view what, std::uint64_t count, std::uint64_t total) {
+        progress.set_stage(what, total);
+        progress.at(count);
+    };
+    auto converted =
+        storage::convert_etcd_snapshot(bytes, {.progress = report, .with_users = !flags.is_without_users});
+    if (!converted.ok()) return converted;
+    if (!converted->had_hash && !flags.skips_hash_check)
+        write_warning(file +
+                      " has no integrity hash. A copy of member/snap/db lacks the last acknowledged writes "
+                      "unless etcd was stopped cleanly; use 'etcdctl snapshot save', or confirm with "
+                      "--skip-hash-check");
+    if (converted->users.is_enabled)
+        write_warning(
+            "etcd has authentication on. Restore the backup for kvbus-etcd, or for nodes with key files; "
+            "other nodes ignore users, and let every client do everything");
+    return converted;
+}
+
 // --- restore ---
 
 struct RestoreFlags {
     std::string file;
     std::string data_dir;
     std::uint64_t bump = 0;
+    bool marks_compacted = false;
+    EtcdFlags etcd;
 };
 
 void add_restore_flags(CLI::App& app, RestoreFlags& flags) {
-    add_required(app, "FILE", flags.file, "A backup, as snapshot save makes it");
+    add_required(app, "FILE", flags.file, "A backup of kvctl, or a snapshot of etcdctl");
     add_required(app, "--data-dir", flags.data_dir, "A new or empty directory");
     add_parsed(app, "--bump-revision", flags.bump, parse_decimal,
                {"N", not_a_number,
                 "Raise the revision by N, and mark all earlier revisions compacted; if not given: 0"});
+    add_switch(app, "--mark-compacted", flags.marks_compacted, "As in etcdutl; --bump-revision implies it");
+    add_etcd_flags(app, flags.etcd);
+}
+
+Result<wire::BackupHead> restore_either_format(std::istream& in, const RestoreFlags& flags) {
+    Progress progress("MiB restored", 0);
+    const storage::RestoreOptions options{
+        .dir = flags.data_dir, .bump = flags.bump, .progress = [&](std::uint64_t bytes, std::uint64_t) {
+            progress.at(bytes >> 20);
+        }};
+    std::error_code ignored;
+    const bolt::MappedFile mapped(std::filesystem::is_regular_file(flags.file, ignored) ? flags.file : "");
+    if (!bolt::Reader::open(mapped.bytes())) return storage::restore(in, options);
+    const auto converted = convert_with_warnings(flags.file, mapped.bytes(), flags.etcd);
+    if (!converted.ok()) return converted.error();
+    return storage::restore(converted->head, converted->image, options);
 }
 
 Finish restore(const Globals& globals, const RestoreFlags& flags) {
     auto in = open_input(flags.file);
     if (!in.ok()) return unreadable(in.error());
-    Progress progress("MiB restored", 0);
-    const auto restored = storage::restore(
-        *in, {.dir = flags.data_dir, .bump = flags.bump, .progress = [&](std::uint64_t bytes, std::uint64_t) {
-                  progress.at(bytes >> 20);
-              }});
+    if (flags.marks_compacted && flags.bump == 0)
+        return fail(exit_arguments, "--mark-compacted needs --bump-revision");
+    const auto restored = restore_either_format(*in, flags);
     if (!restored.ok()) return fail_on(flags.file, restored.error());
     const machine::ImageHeader& header = restored->manifest.header;
     return done_with(globals,
@@ -108,17 +161,13 @@ Finish restore(const Globals& globals, const RestoreFlags& flags) {
 struct ConvertFlags {
     std::string from;
     FileFlags to;
-    bool skips_hash_check = false;
-    bool is_without_users = false;
+    EtcdFlags etcd;
 };
 
 void add_convert_flags(CLI::App& app, ConvertFlags& flags) {
     add_required(app, "ETCD_FILE", flags.from, "As 'etcdctl snapshot save' makes it");
     add_save_flags(app, flags.to);
-    add_switch(app, "--skip-hash-check", flags.skips_hash_check,
-               "Accept member/snap/db of an etcd that was stopped cleanly");
-    add_switch(app, "--without-users", flags.is_without_users,
-               "Leave out users and roles, so that authentication is off");
+    add_etcd_flags(app, flags.etcd);
 }
 
 Finish convert(const Globals& globals, const ConvertFlags& flags) {
@@ -133,28 +182,13 @@ Finish convert(const Globals& globals, const ConvertFlags& flags) {
     const bool needs_copy = mapped.bytes().empty() || is_overwritten;
     const Result<std::string> copy = needs_copy ? read_to_end(*in, flags.from) : std::string();
     if (!copy.ok()) return fail(copy.error());
-    Progress progress("", 0);
-    const auto report = [&](std::string_view what, std::uint64_t count, std::uint64_t total) {
-        progress.set_stage(what, total);
-        progress.at(count);
-    };
-    const auto converted = convert_etcd_snapshot(needs_copy ? std::string_view(*copy) : mapped.bytes(),
-                                                 {.progress = report, .with_users = !flags.is_without_users});
+    const auto converted =
+        convert_with_warnings(flags.from, needs_copy ? std::string_view(*copy) : mapped.bytes(), flags.etcd);
     if (!converted.ok()) return fail_on(flags.from, converted.error());
-    if (!converted->had_hash && !flags.skips_hash_check)
-        write_warning(
-            flags.from +
-            " has no integrity hash. A copy of member/snap/db lacks the last acknowledged writes unless etcd "
-            "was stopped cleanly; use 'etcdctl snapshot save', or confirm with --skip-hash-check");
     if (const Result<void> written =
             write_backup(flags.to.file, flags.to.overwrite, converted->head, converted->image);
         !written)
         return fail_to_write(flags.to.file, flags.to.overwrite, written.error());
-    if (converted->users.is_enabled)
-        write_warning(
-            "etcd has authentication on. Restore the backup for kvbus-etcd, or for nodes with key files; "
-            "other "
-            "nodes ignore users, and let every client do everything");
     const std::string users = converted->users.revision == 0
                                   ? ""
                                   : ", with " + std::to_string(converted->users.users.size()) +
@@ -173,12 +207,14 @@ Finish convert(const Globals& globals, const ConvertFlags& flags) {
 void add_snapshot_commands(CLI::App& app, Command& chosen) {
     CLI::App& group = add_group(app, "snapshot", "Saves, verifies and restores backups",
                                 "Example: kvctl snapshot save backup.kvb");
-    add_command(group, chosen,
-                {"save", "Saves an online backup to a file",
-                 "The backup includes every acknowledged write, whichever endpoint serves it. To resume an "
-                 "interrupted transfer, repeat the command soon.\n\n"
-                 "Example: kvctl snapshot save /backup/$(date +%F).kvb"},
-                add_save_flags, save);
+    add_command(
+        group, chosen,
+        {"save", "Saves an online backup to a file",
+         "The backup includes every acknowledged write, whichever endpoint serves it. To resume an "
+         "interrupted transfer, repeat the command soon. "
+         "Without a quorum it saves the state of one node, and warns that this state may be behind.\n\n"
+         "Example: kvctl snapshot save /backup/$(date +%F).kvb"},
+        add_save_flags, save);
     add_command(group, chosen,
                 {"status", "Shows the metadata of a backup",
                  "Shows hash, revision, keys, size, cluster and time. Only the header and the file's length "

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/secrets.h"
+#include "bolt/etcd/placeholder.h"
 
 namespace kvbus::bolt {
 namespace {
@@ -47,6 +48,7 @@ Result<EtcdSnapshot> EtcdSnapshot::open(std::string_view bytes, const Progress& 
     if (!pages) return pages.error();
     const Result<Reader> file = Reader::open(*pages);
     if (!file) return file.error();
+    if (is_placeholder(*pages)) return Error{Code::unsupported, std::string(placeholder_explanation)};
     EtcdSnapshot snapshot{*file, *pages};
     Result<void> read = find_compaction(snapshot);
     if (read) read = read_leases(snapshot);

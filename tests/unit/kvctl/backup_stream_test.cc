@@ -1,5 +1,5 @@
 // Backups that are streamed from a machine, or from an etcd snapshot.
-#include "kvctl/backup/backup_stream.h"
+#include "storage/backup/backup_stream.h"
 
 #include <set>
 #include <sstream>
@@ -11,8 +11,8 @@
 #include "base/secrets.h"
 #include "bolt/writer.h"
 #include "kvctl/backup/backup_files.h"
-#include "kvctl/backup/etcd_snapshot.h"
 #include "machine/weights.h"
+#include "storage/backup/etcd_snapshot.h"
 #include "wire/big_endian.h"
 
 namespace kvbus::kvctl {
@@ -77,10 +77,10 @@ class BackupStream : public testing::Test {
         return writer.next(writer.bytes_left());
     }
 
-    static Result<std::string> streamed(const wire::BackupHead& head, const ImageSource& image) {
+    static Result<std::string> streamed(const wire::BackupHead& head, const storage::ImageSource& image) {
         std::string file;
-        const auto written =
-            stream_backup(head, image, [&](std::string_view bytes) { return file += bytes, Result<void>{}; });
+        const auto written = storage::stream_backup(
+            head, image, [&](std::string_view bytes) { return file += bytes, Result<void>{}; });
         if (!written) return written.error();
         return file;
     }
@@ -102,16 +102,16 @@ class BackupStream : public testing::Test {
     }
 
     [[nodiscard]] wire::BackupHead measured_head() const {
-        return {*measure_image({.last = {Term{1}, Index{1}}, .id = 1}, image_), ClusterId{1}, "1"};
+        return {*storage::measure_image({.last = {Term{1}, Index{1}}, .id = 1}, image_), ClusterId{1}, "1"};
     }
 
     static std::string refusal_of(const std::string& file) {
-        const auto converted = convert_etcd_snapshot(file, {.partition_bytes = 1});
+        const auto converted = storage::convert_etcd_snapshot(file, {.partition_bytes = 1});
         return converted.ok() ? "" : converted.error().message;
     }
 
     machine::Machine machine_;
-    ImageSource image_ = image_source_of(machine_);
+    storage::ImageSource image_ = storage::image_source_of(machine_);
     std::vector<bolt::Item> changes_;  // as etcd has them when its compaction has just begun
 };
 
@@ -131,7 +131,7 @@ TEST_F(BackupStream, NothingFollowsAFailedWrite) {
         const auto append = [&](std::string_view) {
             return ++writes == failing ? Result<void>{Error{Code::no_space, "full"}} : Result<void>{};
         };
-        EXPECT_FALSE(stream_backup(measured_head(), image_, append).ok());
+        EXPECT_FALSE(storage::stream_backup(measured_head(), image_, append).ok());
         EXPECT_EQ(writes, failing);
     }
 }
@@ -148,7 +148,7 @@ TEST_F(BackupStream, VerificationChecksKeyCountAndStateHash) {
 TEST_F(BackupStream, AConversionGivesTheSameStateWithAnyNumberOfPartitions) {
     const std::string file = etcd_file();
     for (const std::uint64_t bytes : {1, 30'000, 1 << 30}) {
-        const auto converted = convert_etcd_snapshot(file, {.partition_bytes = bytes});
+        const auto converted = storage::convert_etcd_snapshot(file, {.partition_bytes = bytes});
         ASSERT_TRUE(converted.ok()) << converted.error().message;
         EXPECT_EQ(converted->leases, 1U);
         expect_same_state(streamed(converted->head, converted->image), 4);
@@ -166,14 +166,15 @@ TEST_F(BackupStream, AConversionRefusesContradictions) {
 
 TEST_F(BackupStream, AConversionRefusesAFileThatChanges) {
     std::string file = etcd_file();
-    EXPECT_FALSE(convert_etcd_snapshot(file, {.progress = [&](auto...) { file.back() = 'x'; }}).ok());
+    EXPECT_FALSE(
+        storage::convert_etcd_snapshot(file, {.progress = [&](auto...) { file.back() = 'x'; }}).ok());
 }
 
 TEST_F(BackupStream, AConversionReportsEachStage) {
     const std::string pages = etcd_file();
     std::set<std::string> stages;
     const auto note = [&](std::string_view what, auto...) { stages.emplace(what); };
-    EXPECT_TRUE(convert_etcd_snapshot(pages + sha256(pages), {.progress = note}).ok());
+    EXPECT_TRUE(storage::convert_etcd_snapshot(pages + sha256(pages), {.progress = note}).ok());
     EXPECT_EQ(stages, (std::set<std::string>{"MiB hashed", "records read", "records converted"}));
 }
 

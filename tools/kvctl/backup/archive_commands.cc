@@ -242,8 +242,8 @@ Finish replay(const Globals& globals, const ReplayFlags& flags) {
     wire::BackupHead& head = backup->head;
     head.taken = replayed->written.value_or(head.taken);
     head.manifest.meta.last = replayed->last;
-    const ImageSource image = image_source_of(backup->machine);
-    auto manifest = measure_image(head.manifest.meta, image);
+    const storage::ImageSource image = storage::image_source_of(backup->machine);
+    auto manifest = storage::measure_image(head.manifest.meta, image);
     if (!manifest) return fail(manifest.error());
     head.manifest = std::move(*manifest);
     if (const auto written = write_backup(flags.file, flags.overwrite, head, image); !written)

@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <filesystem>
 
+#include "client/extensions.h"
 #include "client/part_file.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/interruption.h"
@@ -38,7 +39,8 @@ auto read_image(wire::BackupReader& reader, const wire::SnapshotManifest& manife
 
 }  // namespace
 
-Result<BackupInfo> download_backup(const Globals& globals, const std::string& file, bool overwrite) {
+Result<BackupInfo> download_backup(const Globals& globals, const std::string& file, bool overwrite,
+                                   bool may_be_stale) {
     if (file == "-") return no_standard_output();
     if (const auto connected = await_connection(globals); !connected.ok()) return connected.error();
     const Interruption interruption;
@@ -47,11 +49,12 @@ Result<BackupInfo> download_backup(const Globals& globals, const std::string& fi
         if (!progress) progress.emplace("MiB saved", total >> 20);
         progress->at(bytes >> 20);
     };
-    return save_backup(connect(globals), file,
-                       {.progress = show_progress,
-                        .notice = [](const std::string& line) { std::fprintf(stderr, "%s\n", line.c_str()); },
-                        .cancelled = [&] { return interruption.signal() != 0; },
-                        .overwrite = overwrite});
+    return client::save_backup(
+        connect(globals), file, may_be_stale ? client::Staleness::as_last_resort : client::Staleness::never,
+        {.progress = show_progress,
+         .notice = [](const std::string& line) { std::fprintf(stderr, "%s\n", line.c_str()); },
+         .cancelled = [&] { return interruption.signal() != 0; },
+         .overwrite = overwrite});
 }
 
 Result<LoadedBackup> load_backup(std::istream& in) {
@@ -73,14 +76,14 @@ Result<wire::BackupHead> verify_backup(std::istream& in) {
 }
 
 Result<void> write_backup(const std::string& path, bool overwrite, const wire::BackupHead& head,
-                          const ImageSource& image) {
+                          const storage::ImageSource& image) {
     if (path == "-") return no_standard_output();
     auto file = client::PartFile::open(path, overwrite);
     if (!file) return file.error();
     if (Result<void> emptied = file->truncate(0); !emptied) return emptied;
     Progress progress("MiB written", wire::info_of(head).bytes >> 20);
     std::uint64_t size = 0;
-    const Result<void> written = stream_backup(head, image, [&](std::string_view bytes) {
+    const Result<void> written = storage::stream_backup(head, image, [&](std::string_view bytes) {
         size += bytes.size();
         progress.at(size >> 20);
         return file->append(bytes);

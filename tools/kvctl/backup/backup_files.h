@@ -4,14 +4,14 @@
 #include <istream>
 #include <string>
 
-#include "kvctl/backup/backup_stream.h"
 #include "kvctl/command.h"
+#include "storage/backup/backup_stream.h"
 #include "wire/backup.h"
 
 namespace kvbus::kvctl {
 
 [[nodiscard]] Result<BackupInfo> download_backup(const Globals& globals, const std::string& file,
-                                                 bool overwrite);
+                                                 bool overwrite, bool may_be_stale = false);
 
 struct LoadedBackup {
     wire::BackupHead head;
@@ -22,9 +22,9 @@ struct LoadedBackup {
 // The same checks, without memory for the values.
 [[nodiscard]] Result<wire::BackupHead> verify_backup(std::istream& in);
 
-// The head has the manifest from measure_image().
+// The head has the manifest from storage::measure_image().
 [[nodiscard]] Result<void> write_backup(const std::string& path, bool overwrite, const wire::BackupHead& head,
-                                        const ImageSource& image);
+                                        const storage::ImageSource& image);
 
 // Of a file that is bad input when it is no good.
 [[nodiscard]] Finish fail_on(const std::string& file, const Error& error);

@@ -9,13 +9,16 @@
 
 #include "wire/backup.h"
 
-namespace kvbus::kvctl {
+namespace kvbus::storage {
 
 // Gives the sink the same parts in the same order on each call, and returns their header.
 using ImageSource = std::function<Result<machine::ImageHeader>(machine::ImageSink&)>;
 
 [[nodiscard]] ImageSource image_source_of(machine::Machine& machine);  // which outlives it
 
+[[nodiscard]] Result<wire::SnapshotManifest> encode_image(const raft::SnapshotMeta& meta,
+                                                          const ImageSource& image,
+                                                          std::function<void(wire::SnapshotChunk)> store);
 [[nodiscard]] Result<wire::SnapshotManifest> measure_image(const raft::SnapshotMeta& meta,
                                                            const ImageSource& image);
 
@@ -24,4 +27,4 @@ using ImageSource = std::function<Result<machine::ImageHeader>(machine::ImageSin
 [[nodiscard]] Result<void> stream_backup(const wire::BackupHead& head, const ImageSource& image,
                                          const std::function<Result<void>(std::string_view)>& append);
 
-}  // namespace kvbus::kvctl
+}  // namespace kvbus::storage

@@ -1,6 +1,6 @@
 // The file is read several times instead of being kept. Work that needs memory for each key is done for one
 // partition of the keys at a time.
-#include "kvctl/backup/etcd_snapshot.h"
+#include "storage/backup/etcd_snapshot.h"
 
 #include <algorithm>
 #include <memory>
@@ -16,7 +16,7 @@
 #include "machine/auth.h"
 #include "machine/verification/digests.h"
 
-namespace kvbus::kvctl {
+namespace kvbus::storage {
 namespace {
 
 constexpr std::uint64_t bytes_per_checked_record = 256;  // beside its key
@@ -42,6 +42,11 @@ class EtcdImage {
         Result<void> done = survey(options);
         if (done) done = check_partitions(options);
         return done;
+    }
+
+    // The pages differ between members on which etcdutl has restored one file, but the contents do not.
+    [[nodiscard]] std::uint64_t id() const {
+        return hash_bytes(std::to_string(records_), header_.state_hash) | 1;
     }
 
     Result<machine::ImageHeader> tell(machine::ImageSink& sink) const {
@@ -164,10 +169,11 @@ Result<ConvertedSnapshot> convert_etcd_snapshot(std::string_view bytes, const Co
     if (!users && users.error().code == Code::unsupported)
         return Error{Code::unsupported, users.error().message + ", or convert with --without-users"};
     if (!users) return users.error();
-    const std::uint64_t hash = hash_bytes(snapshot->pages), id = hash | 1;
+    const std::uint64_t hash = hash_bytes(snapshot->pages);
     const auto image = std::make_shared<EtcdImage>(*snapshot, *users);
     if (const Result<void> analyzed = image->analyze(options); !analyzed) return analyzed.error();
 
+    const std::uint64_t id = image->id();
     ConvertedSnapshot result{
         .head = {.cluster = ClusterId{id}, .version = KVBUS_VERSION, .taken = time_of_day()},
         .image = [image](machine::ImageSink& sink) { return image->tell(sink); },
@@ -181,4 +187,4 @@ Result<ConvertedSnapshot> convert_etcd_snapshot(std::string_view bytes, const Co
     return result;
 }
 
-}  // namespace kvbus::kvctl
+}  // namespace kvbus::storage

@@ -1,12 +1,11 @@
-#include "kvctl/backup/backup_stream.h"
+#include "storage/backup/backup_stream.h"
 
 #include <utility>
 
 #include "wire/limits.h"
 #include "wire/stored_chunk.h"
 
-namespace kvbus::kvctl {
-namespace {
+namespace kvbus::storage {
 
 Result<wire::SnapshotManifest> encode_image(const raft::SnapshotMeta& meta, const ImageSource& image,
                                             std::function<void(wire::SnapshotChunk)> store) {
@@ -17,8 +16,6 @@ Result<wire::SnapshotManifest> encode_image(const raft::SnapshotMeta& meta, cons
     writer.finish(manifest);
     return manifest;
 }
-
-}  // namespace
 
 ImageSource image_source_of(machine::Machine& machine) {
     return [&machine](machine::ImageSink& sink) -> Result<machine::ImageHeader> {
@@ -52,4 +49,4 @@ Result<void> stream_backup(const wire::BackupHead& head, const ImageSource& imag
     return written;
 }
 
-}  // namespace kvbus::kvctl
+}  // namespace kvbus::storage

@@ -7,10 +7,10 @@
 
 #include <kvbus/error.h>
 
-#include "kvctl/backup/backup_stream.h"
+#include "storage/backup/backup_stream.h"
 #include "wire/backup.h"
 
-namespace kvbus::kvctl {
+namespace kvbus::storage {
 
 struct ConvertedSnapshot {
     wire::BackupHead head;
@@ -34,4 +34,4 @@ struct ConversionOptions {
 [[nodiscard]] Result<ConvertedSnapshot> convert_etcd_snapshot(std::string_view bytes,
                                                               const ConversionOptions& options = {});
 
-}  // namespace kvbus::kvctl
+}  // namespace kvbus::storage
