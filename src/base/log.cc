@@ -8,6 +8,7 @@
 #include <mutex>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <fcntl.h>
 #include <fmt/format.h>
@@ -96,11 +97,27 @@ std::unique_ptr<spdlog::formatter> make_formatter() {
 // What writes the log, if a thread of its own does. Lives as long as the process: threads may log to its end.
 std::atomic<LogWriter*> writer = nullptr;
 
+struct LogCopy {
+    int fd;
+    LogWriter* writer = nullptr;
+};
+std::vector<LogCopy>& log_copies() {
+    static auto* const copies = new std::vector<LogCopy>;
+    return *copies;
+}
+
 class Stderr final : public spdlog::sinks::base_sink<std::mutex> {
   private:
     void sink_it_(const spdlog::details::log_msg& message) override {
         spdlog::memory_buf_t line;
         formatter_->format(message, line);
+        for (const LogCopy& copy : log_copies()) {
+            if (copy.writer != nullptr) {
+                copy.writer->write({line.data(), line.size()});
+            } else {
+                write_within(copy.fd, {line.data(), line.size()}, last_words_max);
+            }
+        }
         if (LogWriter* const aside = writer) return aside->write({line.data(), line.size()});
         std::fwrite(line.data(), 1, line.size(), stderr);
     }
@@ -159,6 +176,10 @@ const char* journal_priority(LogLevel level) {
     return "";
 }
 
+void copy_log_to(int fd) {
+    log_copies().push_back({fd});
+}
+
 void write_log_aside() {
     KV_CHECK(writer == nullptr);
     (void)logs_to_journal();  // while stderr is what it was
@@ -167,12 +188,16 @@ void write_log_aside() {
     if (log < 0 || nowhere < 0) return;  // the log goes on as it is
     const auto on_stuck = [log, nowhere](bool stuck) { dup2(stuck ? nowhere : log, STDERR_FILENO); };
     writer = new LogWriter(log, {.lost_line = lost_line, .on_stuck = on_stuck});
+    for (LogCopy& copy : log_copies())
+        copy.writer = new LogWriter(copy.fd, {.lost_line = lost_line});
     for (const int signal : {SIGABRT, SIGSEGV, SIGBUS, SIGFPE, SIGILL})
         finish_log_before(signal);
 }
 
 void finish_log() {
     if (LogWriter* const aside = writer) aside->finish(last_words_max);
+    for (const LogCopy& copy : log_copies())
+        if (copy.writer != nullptr) copy.writer->finish(last_words_max);
 }
 
 void set_log_format(LogFormat format) {

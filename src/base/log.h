@@ -21,6 +21,9 @@ enum class LogLevel : std::uint8_t { debug, info, warn, error };
 // either; and what was logged is written before a signal such as SIGABRT ends the process. Once, when the
 // process forks no more.
 void write_log_aside();
+
+// Adds an output beside stderr, and keeps the descriptor. To be called before write_log_aside().
+void copy_log_to(int fd);
 // Before such a program ends: waits for what was logged to be written, two seconds at the most.
 void finish_log();
 

@@ -49,8 +49,12 @@ node::Route Listener::route(std::string_view envelope, bool single) {
     const std::string_view last = address_.view();
     if (!last.starts_with(user_id_) || last.substr(user_id_.size()) != envelope)
         address_ = Blob::copy_of(std::string(user_id_).append(envelope));
-    return {address_, single, static_cast<std::uint8_t>(key().size()),
-            static_cast<std::uint8_t>(user_id_.size() - key().size()), connection_};
+    return {address_,
+            single,
+            static_cast<std::uint8_t>(key().size()),
+            static_cast<std::uint8_t>(user_id_.size() - key().size()),
+            /*is_in_process=*/false,
+            connection_};
 }
 
 bool Listener::look_after(Instant now, const PollSet& polled, const Handler& handler) {

@@ -117,7 +117,7 @@ struct Loop::State final : node::Replies {
                std::ranges::any_of(clients, [](const ClientPort& port) { return port.endpoint->pile_up(); });
     }
     [[nodiscard]] node::Replies& endpoint_of(const node::Route& route) const {
-        if (LocalPort::is_local(route)) return *local;
+        if (route.is_in_process) return *local;
         const auto other =
             std::ranges::find(clients.begin() + 1, clients.end(), route.key(), &ClientPort::caller);
         return *(other == clients.end() ? clients.front() : *other).endpoint;

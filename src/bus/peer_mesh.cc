@@ -110,7 +110,21 @@ void PeerMesh::turn(Instant now, const PollSet& polled, Handler& handler) {
     }
 }
 
+// A new scheme, or a further URL, is no reason to drop a connection.
+void PeerMesh::extend_address(const Member& node) {
+    const auto peer = std::ranges::find(peers_, node.id, [](const Peer& each) { return each.node.id; });
+    const auto address = wire::PeerAddress::parse(node.peer_url);
+    if (peer == peers_.end() || !peer->control || !address ||
+        !address->includes(*wire::PeerAddress::parse(peer->node.peer_url)))
+        return;
+    peer->node.peer_url = node.peer_url;
+    peer->control->dial_in_future(*address);
+    peer->bulk->dial_in_future(*address);
+}
+
 void PeerMesh::choose(const std::vector<Member>& wanted) {
+    for (const Member& node : wanted)
+        extend_address(node);
     const auto is_same = [](const Member& a, const Member& b) {
         return a.id == b.id && a.peer_url == b.peer_url;
     };
@@ -119,14 +133,15 @@ void PeerMesh::choose(const std::vector<Member>& wanted) {
     });
     for (const Member& node : wanted) {
         if (std::ranges::any_of(peers_, [&](const Peer& peer) { return is_same(node, peer.node); })) continue;
-        const auto url = wire::tcp_url_of(node.peer_url);
-        if (!url || url->host == "*") {
+        const auto address = wire::PeerAddress::parse(node.peer_url);
+        if (!address || address->primary.host == "*") {
             log_warn(fmt::format("cannot connect to '{}': name an address of the node '{}'", node.peer_url,
                                  node.name));
             continue;
         }
-        peers_.push_back({.node = node, .url = *url, .has_name = !is_address(url->host)});
-        if (!peers_.back().has_name) open_links(peers_.back(), *url);
+        const TcpUrl& url = address->primary;
+        peers_.push_back({.node = node, .url = url, .has_name = !is_address(url.host)});
+        if (!peers_.back().has_name || network_ != nullptr) open_links(peers_.back(), url);
     }
 }
 
@@ -149,12 +164,16 @@ void PeerMesh::take_addresses(Instant now) {
 void PeerMesh::open_links(Peer& peer, const TcpUrl& address) {
     if (address == peer.address) return;
     peer.address = address;
+    // A Network looks the names up itself, each time that it dials.
+    if (network_ != nullptr && peer.control && !peer.control->is_connected()) return;
     std::optional<PeerLink::Tunnel> tunnel;
     if (socket_directory_) tunnel = PeerLink::Tunnel{*socket_directory_, {wire::peer_socket, peer.url}};
     const auto open = [&](node::Lane lane) -> std::unique_ptr<Link> {
         if (network_ != nullptr)
             return std::make_unique<BridgedLink>(
-                context_, *network_, BridgedLink::Target{peer.node.id, peer.url, address}, lane, timeouts_);
+                context_, *network_,
+                BridgedLink::Target{peer.node.id, *wire::PeerAddress::parse(peer.node.peer_url)}, lane,
+                timeouts_);
         return std::make_unique<PeerLink>(context_, io_thread_, peer.node, lane, address, curve_, tunnel,
                                           timeouts_);
     };

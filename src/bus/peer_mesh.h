@@ -69,6 +69,7 @@ class PeerMesh final : public node::Transport {
         }
     };
 
+    void extend_address(const Member& node);
     void choose(const std::vector<Member>& wanted);
     void take_addresses(Instant now);
     void open_links(Peer& peer, const TcpUrl& address);

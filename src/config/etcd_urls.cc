@@ -1,30 +1,41 @@
 #include "config/etcd_urls.h"
 
+#include <algorithm>
+
 #include "config/setting_values.h"
 #include "wire/limits.h"
 
 namespace kvbus {
 
+namespace {
+
+Error not_an_etcd_url(std::string_view setting, std::string_view text) {
+    return {Code::invalid_argument,
+            std::string(setting) + ": \"" + std::string(text) +
+                "\" is no URL such as http://127.0.0.1:2379 or https://10.0.0.1:2379"};
+}
+
+}  // namespace
+
 Result<std::vector<EtcdUrl>> parse_etcd_urls(std::string_view setting, std::string_view text) {
     std::vector<EtcdUrl> urls;
     for (const std::string_view item : list_items(text)) {
-        std::string word(item);
-        if (word.ends_with('/')) word.pop_back();
-        const bool has_tls = word.starts_with("https://");
-        const auto address = has_tls || word.starts_with("http://")
-                                 ? wire::tcp_url_of("tcp" + word.substr(word.find(':')))
-                                 : std::nullopt;
-        if (!address)
-            return Error{Code::invalid_argument,
-                         std::string(setting) + ": \"" + word +
-                             "\" is no URL such as http://127.0.0.1:2379 or https://10.0.0.1:2379"};
-        urls.push_back({has_tls, *address});
+        const std::optional<EtcdUrl> url = etcd_url_of(item);
+        if (!url || url->address.port == 0) return not_an_etcd_url(setting, item);
+        urls.push_back(*url);
     }
     return urls;
 }
 
-std::string text_of(const EtcdUrl& url) {
-    return text_of(url.address).replace(0, 3, url.has_tls ? "https" : "http");
+Result<std::vector<EtcdUrl>> parse_server_urls(std::string_view setting, std::string_view text) {
+    std::vector<EtcdUrl> urls;
+    for (const std::string_view item : list_items(text)) {
+        const std::optional<EtcdUrl> url = etcd_url_of(item);
+        if (!url && !item.empty()) return not_an_etcd_url(setting, item);
+        if (url && std::ranges::count(urls, *url) == 0) urls.push_back(*url);
+    }
+    if (urls.empty()) return not_an_etcd_url(setting, text);
+    return urls;
 }
 
 std::string etcd_urls_in(const Settings& section) {
@@ -36,7 +47,7 @@ std::string etcd_urls_in(const Settings& section) {
 Result<std::string> advertised_etcd_urls(std::string_view text) {
     if (text.empty()) return std::string();
     const std::string setting = "--advertise-etcd, or the URLs of [etcd]";
-    const auto urls = parse_etcd_urls(setting, text);
+    const auto urls = parse_server_urls(setting, text);
     if (!urls) return urls.error();
     std::string joined;
     for (const EtcdUrl& url : *urls) {

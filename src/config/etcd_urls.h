@@ -8,20 +8,16 @@
 #include <kvbus/error.h>
 
 #include "config/settings_file.h"
-#include "wire/tcp_url.h"
+#include "wire/addresses/etcd_url.h"
 
 namespace kvbus {
 
 constexpr std::string_view default_etcd_url = "http://127.0.0.1:2379";
 
-struct EtcdUrl {
-    bool has_tls = false;
-    wire::TcpUrl address;
-};
-
 // http://HOST:PORT or https://HOST:PORT, one or several. Errors: invalid_argument, with `setting`.
 [[nodiscard]] Result<std::vector<EtcdUrl>> parse_etcd_urls(std::string_view setting, std::string_view text);
-[[nodiscard]] std::string text_of(const EtcdUrl& url);
+// The same for a server, which also takes Unix sockets, port 0, and empty or repeated items.
+[[nodiscard]] Result<std::vector<EtcdUrl>> parse_server_urls(std::string_view setting, std::string_view text);
 
 // What the section [etcd] has clients connect to, unchecked.
 [[nodiscard]] std::string etcd_urls_in(const Settings& section);

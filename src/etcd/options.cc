@@ -178,7 +178,7 @@ Result<void> read_member_settings(Flags& flags, Options& options) {
     options.awaits_migration = flags["await-migration"] == "true";
     options.has_peer_tls = flags["peer-tls"] == "true";
     if (!flags["listen-metrics-urls"].empty()) {
-        auto urls = parse_etcd_urls("listen-metrics-urls", flags["listen-metrics-urls"]);
+        auto urls = parse_server_urls("listen-metrics-urls", flags["listen-metrics-urls"]);
         if (!urls) return urls.error();
         options.listen_metrics = std::move(*urls);
     }
@@ -197,7 +197,7 @@ Result<Options> checked(Flags& flags) {
                              "strict-reconfig-check", "peer-tls", "await-migration"})
         if (flags[name] != "true" && flags[name] != "false")
             return wrong(name + (": is true or false, not " + flags[name]));
-    auto listen = parse_etcd_urls("listen-client-urls", flags["listen-client-urls"]);
+    auto listen = parse_server_urls("listen-client-urls", flags["listen-client-urls"]);
     if (!listen) return listen.error();
     Options options{.listen = std::move(*listen),
                     .endpoints = items_of(flags["kvbus-endpoints"]),
@@ -205,7 +205,7 @@ Result<Options> checked(Flags& flags) {
                     .root_key = flags["root-key"]};
     options.has_anonymous_discovery = flags["anonymous-discovery"] == "true";
     if (flags.contains("advertise-client-urls")) {
-        auto advertised = parse_etcd_urls("advertise-client-urls", flags["advertise-client-urls"]);
+        auto advertised = parse_server_urls("advertise-client-urls", flags["advertise-client-urls"]);
         if (!advertised) return advertised.error();
         options.advertised = std::move(*advertised);
     }

@@ -38,6 +38,8 @@ struct Options {
     bool is_kvbus_etcd = false;  // The node's built-in callers take the place of those two files.
     bool is_in_process = false;  // The node is in this process.
     std::uint32_t threads = 1;
+    std::uint64_t retained_revisions = 0;  // by RevisionCompactor; 0: all
+    std::string scratch_dir;               // for snapshots, if the system has no temporary directory
     Duration progress_interval{};
     Duration election_timeout{};               // of the nodes
     std::optional<std::uint32_t> streams_max;  // of one connection, and of all calls by JSON together

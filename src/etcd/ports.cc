@@ -9,7 +9,7 @@
 
 namespace kvbus::etcd {
 
-Ports::Ports(const Options& options) {
+Ports::Ports(const Options& options) : options_(options) {
     for (const EtcdUrl& url : options.listen)
         ports_.push_back({url, false});
     for (const EtcdUrl& url : options.listen_metrics)
@@ -46,8 +46,9 @@ Result<void> Ports::update(bool is_migrating) {
 
 Result<void> Ports::open(Port& port) {
     if (port.listener) return {};
-    auto listener = http::Listener::open(port.url.address,
-                                         port.is_monitoring ? "listen-metrics-urls" : "listen-client-urls");
+    auto listener = port.is_monitoring
+                        ? http::Listener::open(port.url, options_.listen_metrics, "listen-metrics-urls")
+                        : http::Listener::open(port.url, options_.listen, "listen-client-urls");
     if (!listener) return listener.error();
     port.listener.emplace(std::move(*listener));
     return {};

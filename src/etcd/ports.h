@@ -34,9 +34,10 @@ class Ports {
     void for_each_socket(const std::function<void(int fd, const Port&)>& visit) const;
 
   private:
-    [[nodiscard]] static Result<void> open(Port& port);
+    [[nodiscard]] Result<void> open(Port& port);
     void log_urls() const;
 
+    const Options& options_;
     std::list<Port> ports_;
     bool is_migrating_ = false;
     bool has_migrated_ = false;  // since this process started

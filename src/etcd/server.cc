@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "client/extensions.h"
+#include "etcd/compaction/revision_compactor.h"
 #include "etcd/ports.h"
 #include "etcd/replies/heap.h"
 #include "etcd/threads/api_loop.h"
@@ -67,6 +68,13 @@ class Acceptor final : public Server {
         for (ApiLoop& loop : loops_)
             loop.update_view([state](ClusterView& view) { view.note(state); });
     }
+    void adopt_from_peer_port(int fd) override {
+        tasks_.post([this, socket = std::make_shared<Descriptor>(fd)] {
+            if (phase_ == Phase::ready && !is_stopping_)
+                least_busy().add(socket->release(), nullptr, PortKind::peer);
+        });
+    }
+
     void reload_certificates() override {
         tasks_.post([this] { reload(); });
     }
@@ -77,6 +85,8 @@ class Acceptor final : public Server {
     }
 
   private:
+    ApiLoop& least_busy() { return *std::ranges::min_element(loops_, {}, &ApiLoop::connection_count); }
+
     // Phases only advance.
     void enter(Phase phase, const Result<void>& result = {}) {
         const std::lock_guard lock(phase_mutex_);
@@ -140,6 +150,7 @@ class Acceptor final : public Server {
             log_error("etcd's API cannot serve, because the node no longer accepts the gateway-key " +
                       options_.gateway_key + "; install a valid key there, and restart kvd");
         }
+        compactor_.tick(now, loops_.front().gateway());
         if (certificates_.context && certificates_.files.has_settled_change(now)) reload();
         Result<void> listening = ports_.update(std::ranges::any_of(reports_, &LoopReport::is_migrating));
         if (listening)
@@ -152,9 +163,8 @@ class Acceptor final : public Server {
         Descriptor socket =
             accept_from(listener, options_.is_in_process ? descriptors_kept_with_node : descriptors_kept);
         if (socket) {
-            ApiLoop& loop = *std::ranges::min_element(loops_, {}, &ApiLoop::connection_count);
-            return loop.add(socket.release(), port.url.has_tls ? certificates_.context : nullptr,
-                            port.is_monitoring);
+            return least_busy().add(socket.release(), port.url.has_tls ? certificates_.context : nullptr,
+                                    port.is_monitoring ? PortKind::monitoring : PortKind::client);
         }
         is_full_ = errno == EMFILE || errno == ENFILE || errno == ENOMEM;
         if (!is_full_ || !full_gate_.pass(monotonic_now())) return;
@@ -191,6 +201,7 @@ class Acceptor final : public Server {
     std::vector<LoopReport> reports_;
     std::deque<ApiLoop> loops_;
     Ports ports_{options_};
+    RevisionCompactor compactor_{monotonic_now()};
     Instant next_tick_ = at_once;
     bool is_full_ = false;
     LogGate full_gate_{std::chrono::minutes{1}};

@@ -46,6 +46,7 @@ class Server {
 
     virtual void set_memory(std::uint64_t bytes) = 0;
     virtual void note(LeaderState state) = 0;
+    virtual void adopt_from_peer_port(int fd) = 0;  // any thread
     virtual void reload_certificates() = 0;
     virtual void stop() = 0;  // Calls in flight get five seconds to finish.
 };

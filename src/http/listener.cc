@@ -1,6 +1,8 @@
 #include "http/listener.h"
 
+#include <algorithm>
 #include <cerrno>
+#include <filesystem>
 #include <memory>
 #include <set>
 #include <string>
@@ -10,6 +12,7 @@
 
 #include <netdb.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 namespace kvbus::http {
@@ -61,6 +64,37 @@ Result<Listener> Listener::open(const wire::TcpUrl& address, std::string_view fl
     return bind_all(address, flag, true);
 }
 
+Result<Listener> Listener::open(const EtcdUrl& url, std::span<const EtcdUrl> siblings,
+                                std::string_view flag) {
+    if (!url.socket_path.empty()) return bind_unix(url.socket_path, flag);
+    const auto needs_ipv6 = [&](const EtcdUrl& other) {
+        return other.address.ipv6 && other.address.port == url.address.port;
+    };
+    if (url.address.host == "0.0.0.0" && std::ranges::none_of(siblings, needs_ipv6))
+        if (Result<Listener> both = open({"::", url.address.port, true}, flag)) return both;
+    return open(url.address, flag);
+}
+
+Result<Listener> Listener::bind_unix(const std::string& path, std::string_view flag) {
+    sockaddr_un address{.sun_family = AF_UNIX};
+    path.copy(address.sun_path, sizeof address.sun_path - 1);
+    const auto* any = reinterpret_cast<const sockaddr*>(&address);
+    Listener listener;
+    const int fd = listener.fds_.emplace_back(socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    std::error_code ignored;
+    if (std::filesystem::is_socket(path, ignored) && connect(fd, any, sizeof address) != 0 &&
+        errno == ECONNREFUSED)
+        unlink(path.c_str());
+    if (bind(fd, any, sizeof address) != 0 || listen(fd, backlog) != 0) {
+        const int error = errno;
+        return Error{error == EADDRINUSE ? Code::in_use : Code::io,
+                     "cannot listen on " + path + " (" + std::string(flag) +
+                         "): " + std::generic_category().message(error) + "; choose another path"};
+    }
+    listener.socket_path_ = path;
+    return listener;
+}
+
 Result<void> Listener::try_bind(const wire::TcpUrl& address, std::string_view flag) {
     const Result<Listener> bound = bind_all(address, flag, false);
     return bound ? Result<void>{} : bound.error();
@@ -105,10 +139,12 @@ Result<Listener> Listener::bind_all(const wire::TcpUrl& address, std::string_vie
 }
 
 Listener::~Listener() {
+    if (!socket_path_.empty()) unlink(socket_path_.c_str());
     for (const int fd : fds_)
         close(fd);
 }
 
-Listener::Listener(Listener&& other) noexcept : fds_(std::exchange(other.fds_, {})) {}
+Listener::Listener(Listener&& other) noexcept
+    : fds_(std::exchange(other.fds_, {})), socket_path_(std::exchange(other.socket_path_, {})) {}
 
 }  // namespace kvbus::http

@@ -10,7 +10,7 @@
 
 #include <kvbus/error.h>
 
-#include "wire/tcp_url.h"
+#include "wire/addresses/etcd_url.h"
 
 namespace kvbus::http {
 
@@ -22,6 +22,12 @@ class Listener {
     // `flag`.
     [[nodiscard]] static Result<Listener> open(const wire::TcpUrl& address,
                                                std::string_view flag = "--listen-http");
+    // As in etcd, 0.0.0.0 takes IPv6 too, unless one of `siblings` needs that port there. A Unix socket
+    // replaces
+    // one at which nobody listens.
+    [[nodiscard]] static Result<Listener> open(const EtcdUrl& url, std::span<const EtcdUrl> siblings,
+                                               std::string_view flag);
+
     // Has the errors of open(), but never listens, so it takes no connection from the address's present
     // owner.
     [[nodiscard]] static Result<void> try_bind(const wire::TcpUrl& address, std::string_view flag);
@@ -37,7 +43,10 @@ class Listener {
     [[nodiscard]] static Result<Listener> bind_all(const wire::TcpUrl& address, std::string_view flag,
                                                    bool listens);
 
+    [[nodiscard]] static Result<Listener> bind_unix(const std::string& path, std::string_view flag);
+
     std::vector<int> fds_;
+    std::string socket_path_;  // is removed at the end
 };
 
 }  // namespace kvbus::http

@@ -47,12 +47,16 @@ std::uint64_t id_from(std::string_view text) {
 
 constexpr std::string_view url_form = "a URL of the form tcp://HOST:PORT";
 
+bool is_valid_name(const Flags& flags, std::string_view name) {
+    return flags.is_kvbus_etcd ? wire::is_etcd_member_name(name) : wire::is_member_name(name);
+}
+
 // NAME=URL[,NAME=URL…], sorted by name.
-Result<std::vector<Member>> parse_members(std::string_view flag, std::string_view text) {
+Result<std::vector<Member>> parse_members(const Flags& flags, std::string_view flag, std::string_view text) {
     std::vector<Member> members;
     for (const std::string_view part : list_items(text)) {
         const auto equals = part.find('=');
-        if (equals == std::string_view::npos || !wire::is_member_name(part.substr(0, equals)) ||
+        if (equals == std::string_view::npos || !is_valid_name(flags, part.substr(0, equals)) ||
             !is_reachable_url(part.substr(equals + 1)))
             return bad(flag, part, "NAME=tcp://HOST:PORT");
         members.push_back(
@@ -410,7 +414,7 @@ Result<void> check_budget(const Flags& flags, Config& config) {
 
 Result<Config> check(const Flags& flags) {
     Config config;
-    if (!wire::is_member_name(flags.name))
+    if (!is_valid_name(flags, flags.name))
         return bad("name", flags.name, "a name of 1 to 64 letters, digits, '-', '_' and '.'");
     config.name = flags.name;
     if (auto checked = check_directory("data-dir", flags.data_dir); !checked.ok()) return checked.error();
@@ -426,18 +430,21 @@ Result<Config> check(const Flags& flags) {
     auto peer_url = advertised("advertise-peer", flags.advertise_peer, flags.listen_peer, config.listen_peer);
     if (!peer_url.ok()) return peer_url.error();
     config.advertise_peer = *peer_url;
+    config.advertised_peer = flags.advertised_peer;
+    config.token_lifetime = flags.token_lifetime;
     const auto etcd_urls = advertised_etcd_urls(flags.advertise_etcd);
     if (!etcd_urls.ok()) return etcd_urls.error();
     config.advertise_etcd = *etcd_urls;
 
-    auto members = parse_members("initial-cluster", flags.initial_cluster.empty() || !flags.join.empty()
-                                                        ? flags.name + "=" + config.advertise_peer
-                                                        : flags.initial_cluster);
+    auto members = parse_members(flags, "initial-cluster",
+                                 flags.initial_cluster.empty() || !flags.join.empty()
+                                     ? flags.name + "=" + config.advertise_peer
+                                     : flags.initial_cluster);
     if (!members.ok()) return members.error();
     config.members = std::move(*members);
     if (auto derived = derive_identity(flags, config); !derived.ok()) return derived.error();
     if (!flags.new_addresses.empty()) {
-        auto moved = parse_members("new-addresses", flags.new_addresses);
+        auto moved = parse_members(flags, "new-addresses", flags.new_addresses);
         if (!moved.ok()) return moved.error();
         config.moved = std::move(*moved);
         const auto self = std::ranges::find(config.moved, config.name, &Member::name);

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -16,6 +17,7 @@
 #include "config/setting_values.h"
 #include "etcd/options.h"
 #include "machine/machine.h"
+#include "node/auth/token_lifetime.h"
 #include "node/node.h"
 #include "wire/local/socket_directory.h"
 #include "wire/tcp_url.h"
@@ -75,7 +77,18 @@ struct Config {
     LogLevel log_level = LogLevel::info;
     LogFormat log_format = LogFormat::text;
     std::optional<etcd::Options> api;  // with --serve-etcd
-    bus::Network* network = nullptr;   // kvbus-etcd sets it; see BusOptions
+    node::TokenLifetime token_lifetime;
+    std::string advertised_peer;  // as in node::Config
+
+    // kvbus-etcd sets these.
+    bus::Network* network = nullptr;           // see BusOptions
+    std::function<void()> on_level_peer_urls;  // is called once, by the loop thread
+
+    // What an operator deletes to reset the member.
+    [[nodiscard]] std::string directory_to_delete() const {
+        return network != nullptr && data_dir.parent_path().filename() == "member" ? data_dir.parent_path()
+                                                                                   : data_dir;
+    }
 };
 
 // As a flag takes them: "50ms", "5s"; "64MiB".
@@ -134,6 +147,9 @@ struct Flags {
     bool has_etcd_section = false;  // in the file
     bool is_kvbus_etcd = false;
     std::uint64_t etcd_quota = 0;  // quota-backend-bytes of kvbus-etcd, which yields to the budget; 0: none
+    std::uint64_t retained_revisions = 0;
+    node::TokenLifetime token_lifetime{};
+    std::string advertised_peer{};
 };
 
 // Errors, with the flag, what it was given and what it takes: invalid_argument; io, when it listens on a

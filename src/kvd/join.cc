@@ -14,6 +14,8 @@
 #include "bus/bridge/join_relay.h"
 #include "bus/local/tunnel_request.h"
 #include "client/extensions.h"
+#include "net/sockets.h"
+#include "wire/addresses/peer_address.h"
 #include "wire/announced_member.h"
 
 namespace kvbus::kvd {
@@ -81,7 +83,7 @@ Error other_cluster(const Config& config) {
     if (config.sockets)
         return cannot_join(
             config, {Code::wrong_cluster,
-                     config.data_dir.native() +
+                     config.directory_to_delete() +
                          " belongs to another cluster. To join theirs, delete "
                          "that directory; to go on with its data, set --initial-cluster-state to new"});
     return cannot_join(config,
@@ -113,10 +115,23 @@ Error id_is_taken(const Config& config) {
                                                  "or remove the member and join with an empty one"});
 }
 
+bool is_own_address(const Config& config, const std::string& peer_url) {
+    const auto own = wire::PeerAddress::parse(config.advertised_peer),
+               other = wire::PeerAddress::parse(peer_url);
+    return own && other ? resolve_alike(*own, *other) : peer_url == config.advertise_peer;
+}
+
+// `member add` may have spelt this node's address in another way.
+std::string address_in(const Config& config, const MemberList& list, NodeId self) {
+    const auto place = std::ranges::find(list.members, self, &Member::id);
+    return place != list.members.end() && is_own_address(config, place->peer_url) ? place->peer_url
+                                                                                  : config.advertise_peer;
+}
+
 // None when no member is announced at this node's address.
 NodeId announced_id(const Config& config, const MemberList& list) {
     for (const Member& member : list.members)
-        if (wire::is_announced(member) && member.peer_url == config.advertise_peer) return member.id;
+        if (wire::is_announced(member) && is_own_address(config, member.peer_url)) return member.id;
     return {};
 }
 
@@ -147,7 +162,7 @@ Result<wire::Identity> newcomer(const Config& config) {
         members = client.members();
     if (const NodeId id = members.ok() ? announced_id(config, *members) : NodeId{})
         members = client.change_members(
-            {.kind = MemberChangeKind::update, .member = id, .peer_url = config.advertise_peer});
+            {.kind = MemberChangeKind::update, .member = id, .peer_url = address_in(config, *members, id)});
     if (!members.ok()) return cannot_join(config, members.error());
     const NodeId id = announced_id(config, *members);
     return wire::Identity{members->header.cluster, id ? id : NodeId{random_seed() | 1}, config.name};
@@ -156,17 +171,19 @@ Result<wire::Identity> newcomer(const Config& config) {
 Result<void> join(const Config& config, const wire::Identity& identity) {
     const std::unique_ptr<Client> owned = client_of(config, one_try(config));
     Client& client = *owned;
-    const MemberChange add{.kind = MemberChangeKind::add,
-                           .member = identity.node,
-                           .name = config.name,
-                           .peer_url = config.advertise_peer,
-                           .stays_learner = config.stays_learner,
-                           .reads_level = machine::level_newest.value};
+    MemberChange add{.kind = MemberChangeKind::add,
+                     .member = identity.node,
+                     .name = config.name,
+                     .stays_learner = config.stays_learner,
+                     .reads_level = machine::level_newest.value};
     const Instant begun = monotonic_now();
     for (;;) {
         auto members = client.members();
         if (members.ok() && members->header.cluster != identity.cluster) return other_cluster(config);
-        if (members.ok()) members = client.change_members(add);
+        if (members.ok()) {
+            add.peer_url = address_in(config, *members, identity.node);
+            members = client.change_members(add);
+        }
         if (members.ok() && votes(*members, identity.node)) return id_is_taken(config);
         if (members.ok()) {
             log_info("node " + config.name + " joins " + described(config, *members));

@@ -78,6 +78,8 @@ node::Config node_config(const Config& config, const wire::Identity& identity, c
     node.name = config.name;
     node.client_url = config.advertise_client;
     node.peer_url = config.advertise_peer;
+    node.advertised_peer = config.advertised_peer;
+    node.token_lifetime = config.token_lifetime;
     node.machine_name = machine_name();
     node.moved = config.moved;
     node.lone_wait = lone_wait(config);

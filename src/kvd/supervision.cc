@@ -7,6 +7,7 @@
 
 #include "admin/summary.h"
 #include "base/log.h"
+#include "raft/membership.h"
 
 namespace kvbus::kvd {
 
@@ -32,8 +33,13 @@ void Supervision::turn(Instant now) {
     if (is_ready_ || is_stopping_ || api_ == Api::awaited || !node_.serving()) return;
     is_ready_ = true;
     log_info("node " + name_ + " serves");
-    if (api_ == Api::ready)
-        log_info("ready to serve client requests");  // Scripts wait for these words of etcd.
+    // Scripts wait for these words of etcd, and take the first line for proof that the member was not
+    // removed.
+    if (api_ == Api::ready) {
+        if (raft::members_of(node_.core().membership()).size() > 1)
+            log_info("established TCP streaming connection with remote peer");
+        log_info("ready to serve client requests");
+    }
     sd_notify(0, "READY=1");
 }
 

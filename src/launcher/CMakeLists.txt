@@ -1,12 +1,13 @@
+find_package(nlohmann_json REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(YAML REQUIRED IMPORTED_TARGET yaml-0.1)
 
 kvbus_library(launcher
-  SOURCES data_directory.cc log_output.cc plan.cc
+  SOURCES log_output.cc plan.cc directory/data_directory.cc directory/etcd_files.cc directory/etcd_wal.cc
           settings/flag_table.cc settings/settings.cc settings/values.cc settings/yaml_file.cc
-          peers/handshake.cc peers/peer_network.cc peers/peer_stream.cc peers/peer_tls.cc
+          peers/handshake.cc peers/peer_network.cc peers/peer_plan.cc peers/peer_stream.cc peers/peer_tls.cc peers/reverse_names.cc
   DEPENDS kvbus_kvd
-  PRIVATE_DEPENDS PkgConfig::YAML)
+  PRIVATE_DEPENDS PkgConfig::YAML nlohmann_json::nlohmann_json resolv)
 set_target_properties(kvbus_launcher PROPERTIES UNITY_BUILD_BATCH_SIZE 16)
 target_compile_options(kvbus_launcher PRIVATE ${quick_to_compile})
 

@@ -1,4 +1,4 @@
-// Sends the log of this process, and of the programs that it starts, where --log-outputs says. Main thread.
+// Sends the log of this process where --log-outputs says. Main thread.
 #pragma once
 
 #include <kvbus/error.h>

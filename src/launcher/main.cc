@@ -14,7 +14,7 @@
 #include "kvd/exit_status.h"
 #include "kvd/huge_pages.h"
 #include "kvd/server.h"
-#include "launcher/data_directory.h"
+#include "launcher/directory/data_directory.h"
 #include "launcher/log_output.h"
 #include "launcher/peers/peer_network.h"
 #include "launcher/plan.h"
@@ -39,14 +39,6 @@ int fail(const Error& error, int status = exit_error) {
     write_within(STDERR_FILENO, journal_priority(LogLevel::error) + ("kvbus-etcd: " + error.message) + "\n",
                  last_words_max);
     return status;
-}
-
-Circumstances circumstances_of(const DataDirectory& directory) {
-    const DataDirectory::Identity former = directory.former_identity();
-    return {.has_started_before = directory.has_started_before(),
-            .is_restored = directory.is_restored(),
-            .former_name = former.name,
-            .former_peer_url = former.peer_url};
 }
 
 void begin_log(const EtcdSettings& settings, const Plan& plan) {
@@ -92,7 +84,7 @@ int status_of_refusal(kvd::Flags flags, const DataDirectory& directory) {
 int run_member(const EtcdSettings& settings, const Plan& plan, DataDirectory& directory) {
     const Signals blocked_in_all_threads{SIGTERM, SIGINT, SIGHUP};
     std::optional<ExitOnSignal> while_preparing(std::in_place);
-    const Result<wire::SocketDirectory> sockets = directory.claim();
+    const Result<wire::SocketDirectory> sockets = directory.claim(plan.member.flags.socket_dir.empty());
     if (!sockets) return fail(sockets.error());
     const Result<kvd::CommandLine> line = member_settings(plan.member, directory, *sockets);
     if (!line) return fail(line.error(), kvd::exit_arguments);
@@ -102,14 +94,14 @@ int run_member(const EtcdSettings& settings, const Plan& plan, DataDirectory& di
     const Result<std::unique_ptr<PeerNetwork>> network = PeerNetwork::open(plan.peers);
     if (!network) return fail(network.error());
     Result<void> prepared = directory.has_started_before() ? Result<void>{} : kvd::check_api_files(*config);
-    if (prepared) prepared = directory.store_identity({plan.name, plan.peer_url});
-    if (prepared && settings.is_on("force-new-cluster")) prepared = directory.force_new_cluster();
+    if (prepared) prepared = directory.prepare(plan, settings.is_on("force-new-cluster"));
     if (!prepared) return fail(prepared.error());
     while_preparing.reset();
 
     std::signal(SIGCHLD, SIG_IGN);  // As PID 1 this process inherits the orphans of health checks.
     kvd::prepare_process(*config);
     config->network = network->get();
+    config->on_level_peer_urls = [&] { directory.upgrade_layout(); };
     (*network)->start();
     const Result<void> served = kvd::serve(*config, *line);
     if (!served) return fail(served.error(), kvd::exit_status_of(served.error().code));
@@ -123,13 +115,17 @@ int run(const EtcdSettings& flags) {
         environment.emplace_back(*entry);
     const Result<EtcdSettings> settings = complete_settings(flags, environment);
     if (!settings) return fail(settings.error());
-    Result<DataDirectory> directory = DataDirectory::inspect(data_dir_of(*settings));
-    if (!directory) return fail(settings->error("data-dir", directory.error().message));
-    const Result<Plan> plan = make_plan(*settings, circumstances_of(*directory));
+    DataDirectory directory(data_dir_of(*settings), settings->text("wal-dir"));
+    const Result<Circumstances> circumstances = [&] {
+        const ExitOnSignal while_waiting_for_the_lock;
+        return directory.inspect();
+    }();
+    if (!circumstances) return fail(settings->error("data-dir", circumstances.error().message));
+    const Result<Plan> plan = make_plan(*settings, *circumstances);
     if (!plan) return fail(plan.error());
     if (const Result<void> redirected = redirect_log(*settings); !redirected) return fail(redirected.error());
     begin_log(*settings, *plan);
-    return run_member(*settings, *plan, *directory);
+    return run_member(*settings, *plan, directory);
 }
 
 }  // namespace
@@ -139,7 +135,8 @@ int main(int argc, char** argv) {
     kvd::begin_with_huge_pages(argv);
     // That has started the program again by its real name, and scripts look for the name of the link.
     if (argc > 0) prctl(PR_SET_NAME, std::filesystem::path(argv[0]).filename().c_str());
-    std::signal(SIGPIPE, SIG_IGN);
+    for (const int ignored_by_etcd : {SIGPIPE, SIGUSR1, SIGUSR2, SIGALRM})
+        std::signal(ignored_by_etcd, SIG_IGN);
     std::signal(SIGCHLD, SIG_DFL);  // if the parent ignored it, no child's end would be reported
     const Result<EtcdSettings> flags = parse_command_line({argv + std::min(argc, 1), argv + argc});
     if (!flags)

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <memory>
+#include <set>
 
 #include <fcntl.h>
 #include <netdb.h>
@@ -12,6 +13,7 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
+#include <sys/un.h>
 
 namespace kvbus {
 namespace {
@@ -27,10 +29,10 @@ Addresses look_up(const std::string& host, std::uint16_t port = 0) {
     return {found, freeaddrinfo};
 }
 
-std::string host_text(const sockaddr* address, socklen_t size, int flags) {
+std::string host_text(const sockaddr* address, socklen_t size) {
     constexpr std::string_view mapped = "::ffff:";
     std::array<char, NI_MAXHOST> text{};
-    if (getnameinfo(address, size, text.data(), text.size(), nullptr, 0, flags) != 0) return {};
+    if (getnameinfo(address, size, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) != 0) return {};
     const std::string host = text.data();
     return host.starts_with(mapped) && host.find('.') != host.npos ? host.substr(mapped.size()) : host;
 }
@@ -77,6 +79,16 @@ Result<Descriptor> connect_tcp(const wire::TcpUrl& url, Duration timeout) {
     return failure;
 }
 
+Result<Descriptor> connect_unix(const std::string& path) {
+    sockaddr_un address{.sun_family = AF_UNIX};
+    path.copy(address.sun_path, sizeof address.sun_path - 1);
+    Descriptor connected(socket(AF_UNIX, SOCK_STREAM | socket_flags, 0));
+    if (connected &&
+        connect(connected.fd(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0)
+        return connected;
+    return system_failure("connect");
+}
+
 void tune_for_peer(const Descriptor& socket, const LinkTimeouts& timeouts) {
     const auto unacknowledged_ms = static_cast<int>(to_milliseconds(timeouts.unacknowledged));
     const std::array<int, 3> options[] = {{IPPROTO_TCP, TCP_NODELAY, 1},
@@ -92,20 +104,27 @@ std::string remote_address_of(int socket) {
     sockaddr_storage address{};
     socklen_t size = sizeof address;
     auto* const any = reinterpret_cast<sockaddr*>(&address);
-    return getpeername(socket, any, &size) == 0 ? host_text(any, size, NI_NUMERICHOST) : "";
+    return getpeername(socket, any, &size) == 0 ? host_text(any, size) : "";
 }
 
 std::vector<std::string> addresses_of(const std::string& host) {
     const Addresses found = look_up(host);
     std::vector<std::string> addresses;
     for (const addrinfo* address = found.get(); address != nullptr; address = address->ai_next)
-        addresses.push_back(host_text(address->ai_addr, address->ai_addrlen, NI_NUMERICHOST));
+        addresses.push_back(host_text(address->ai_addr, address->ai_addrlen));
     return addresses;
 }
 
-std::string reverse_name_of(const std::string& address) {
-    const Addresses found = look_up(address);
-    return found ? host_text(found->ai_addr, found->ai_addrlen, NI_NAMEREQD) : "";
+bool resolve_alike(const wire::PeerAddress& one, const wire::PeerAddress& other) {
+    if (wire::share_endpoint(one.text(), other.text())) return true;
+    std::set<std::pair<std::string, std::uint16_t>> resolved;
+    for (const wire::TcpUrl& endpoint : one.endpoints())
+        for (const std::string& address : addresses_of(endpoint.host))
+            resolved.emplace(address, endpoint.port);
+    for (const wire::TcpUrl& endpoint : other.endpoints())
+        for (const std::string& address : addresses_of(endpoint.host))
+            if (resolved.contains({address, endpoint.port})) return true;
+    return false;
 }
 
 }  // namespace kvbus

@@ -8,7 +8,7 @@
 
 #include "base/network/link_timeouts.h"
 #include "net/descriptor.h"
-#include "wire/tcp_url.h"
+#include "wire/addresses/peer_address.h"
 
 namespace kvbus {
 
@@ -19,12 +19,16 @@ namespace kvbus {
 [[nodiscard]] Result<Descriptor> connect_tcp(const wire::TcpUrl& url,
                                              Duration timeout = LinkTimeouts{}.connect);
 
+[[nodiscard]] Result<Descriptor> connect_unix(const std::string& path);
+
 // No delay, and a dead host is noticed as soon as on kvd's own connections.
 void tune_for_peer(const Descriptor& socket, const LinkTimeouts& timeouts = {});
 
 // Numeric addresses. Empty: there is none.
 [[nodiscard]] std::string remote_address_of(int socket);
 [[nodiscard]] std::vector<std::string> addresses_of(const std::string& host);
-[[nodiscard]] std::string reverse_name_of(const std::string& address);
+
+// Whether the two have an endpoint in common, if need be after their names have been resolved.
+[[nodiscard]] bool resolve_alike(const wire::PeerAddress& one, const wire::PeerAddress& other);
 
 }  // namespace kvbus

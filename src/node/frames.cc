@@ -7,7 +7,9 @@
 #include "base/overloaded.h"
 #include "base/sometimes.h"
 #include "node/state.h"
+#include "wire/addresses/peer_address.h"
 #include "wire/local/socket_directory.h"
+#include "wire/members.h"
 
 namespace kvbus::node {
 namespace {
@@ -133,6 +135,10 @@ void Node::State::serve(Instant now, Asker asker, Instant deadline, wire::Reques
         [&](MemberChange& change) {
             if (asker.route.key() == wire::joiner_socket)
                 asker.by = machine::local_root;  // see check_joiner()
+            if (!config.is_behind_tunnel || replica.machine.level() < machine::level_peer_urls) {
+                change.peer_url = wire::primary_url_in(change.peer_url);
+                if (const auto flaw = wire::check_member_change(change)) return answers.error(asker, *flaw);
+            }
             member_changes.serve(asker, deadline, change);
         },
         [&](wire::MembersRequest& members) {

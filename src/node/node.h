@@ -22,6 +22,7 @@
 #include <kvbus/types.h>
 
 #include "machine/machine.h"
+#include "node/auth/token_lifetime.h"
 #include "node/health.h"
 #include "node/memory/budget.h"
 #include "node/ports.h"
@@ -51,15 +52,17 @@ struct Config {
     // 0.19.
     std::uint64_t founding_id = 0;
     std::string name;
-    std::string client_url;     // advertised to clients
-    std::string peer_url;       // advertised to other nodes
-    std::string machine_name;   // for people who look for this process
-    std::vector<Member> moved;  // names and peer URLs of members that are elsewhere than the log says
+    std::string client_url;       // advertised to clients
+    std::string peer_url;         // advertised to other nodes
+    std::string advertised_peer;  // under kvbus-etcd: the same as a wire::PeerAddress with all URLs
+    std::string machine_name;     // for people who look for this process
+    std::vector<Member> moved;    // names and peer URLs of members that are elsewhere than the log says
     std::optional<wire::KeyFile> keys;
     // In place of keys: clients use the sockets of wire/local/socket_directory.h, and a tunnel vouches for
     // peers.
     bool is_behind_tunnel = false;
-    std::string token_key;      // behind a tunnel: random, and new for each process
+    std::string token_key;  // behind a tunnel: random, and new for each process
+    TokenLifetime token_lifetime;
     std::string replaced_keys;  // the fingerprint of other keys in the state, which `keys` may replace
     std::string plain_url;      // advertised to clients without a key, by a node with keys
     std::string etcd_urls;      // advertised to etcd's clients: Member::etcd_urls
@@ -172,6 +175,8 @@ class Node {
     // Whether this node was a member of the cluster, and is none any more: its process must end, and what it
     // holds is of no use to anybody.
     [[nodiscard]] bool is_removed() const;
+    // The leader knows that this node has stored entries, but its log is empty.
+    [[nodiscard]] bool has_lost_log() const;
     // Whether the node dropped its state for a snapshot that then failed to load. The process must end; its
     // disk has the former state.
     [[nodiscard]] bool has_lost_state() const;

@@ -24,6 +24,7 @@ struct Route {
     bool single = false;  // one reply per frame (a REQ socket); otherwise replies may share a frame
     std::uint8_t key_bytes = 0;
     std::uint8_t host_bytes = 0;
+    bool is_in_process = false;
     std::uint32_t connection = 0;  // OpenConnection::id; 0: not known
 
     // Empty at a port without keys.

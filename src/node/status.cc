@@ -105,6 +105,10 @@ bool Node::serving() const {
     if (!state_->bootstrap.is_complete()) return false;
     return state_->config.has_users() ? state_->knows_all_keys() : state_->is_serving();
 }
+bool Node::has_lost_log() const {
+    return state_->lost_entries.has_lost_all();
+}
+
 bool Node::is_removed() const {
     return state_->membership.is_removed();
 }

@@ -23,6 +23,7 @@ constexpr std::size_t envelope_frames_max = 4;           // routing frames befor
 constexpr std::size_t url_bytes_max = 256;
 constexpr std::size_t etcd_urls_bytes_max = 1 << 10;  // of one member, together
 constexpr std::size_t name_bytes_max = 64;
+constexpr std::size_t etcd_name_bytes_max = 255;  // of a member of kvbus-etcd
 constexpr std::size_t user_name_bytes_max = 256;  // of a user or a role
 constexpr std::size_t members_max = 64;
 constexpr std::size_t removed_members_max = 64;  // that are remembered, to tell them

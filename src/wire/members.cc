@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "raft/membership.h"
+#include "wire/addresses/peer_address.h"
 #include "wire/limits.h"
 #include "wire/stored_record.h"
 #include "wire/tcp_url.h"
@@ -57,14 +58,21 @@ std::optional<Error> check_member_change(const MemberChange& change) {
     if (!change.member) return wrong("member: 0, must name a member");
     if (change.kind == MemberChangeKind::replace && (!change.successor || change.successor == change.member))
         return wrong("successor: must name another member");
-    if (change.kind == MemberChangeKind::add && !is_member_name(change.name))
+    const auto address = PeerAddress::parse(change.peer_url);
+    const auto is_valid_name = address && !address->urls.empty() ? is_etcd_member_name : is_member_name;
+    if (change.kind == MemberChangeKind::add && !is_valid_name(change.name))
         return wrong("name: must be 1 to 64 letters, digits, '-', '_' and '.'");
     const bool has_address = change.kind == MemberChangeKind::add || change.kind == MemberChangeKind::update;
-    const auto url = tcp_url_of(change.peer_url);
-    if (has_address && (!url || !is_reachable(*url)))
+    if (has_address && (!address || !is_reachable(address->primary)))
         return wrong(
             "peer_url: must be of the form tcp://HOST:PORT, with an address that others can connect to");
     return std::nullopt;
+}
+
+bool is_etcd_member_name(std::string_view name) {
+    return !name.empty() && name.size() <= limits::etcd_name_bytes_max &&
+           name.find_first_of(",=\"\\\x7f") == name.npos &&
+           std::ranges::none_of(name, [](unsigned char byte) { return byte < ' '; });
 }
 
 bool is_member_name(std::string_view name) {

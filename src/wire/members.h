@@ -44,5 +44,7 @@ struct MemberRecord {
 
 // 1 to 64 letters, digits, '-', '_' and '.', the first of which is no '.'.
 [[nodiscard]] bool is_member_name(std::string_view name);
+// 1 to 255 bytes without a control character, comma, equals sign, double quote or backslash.
+[[nodiscard]] bool is_etcd_member_name(std::string_view name);
 
 }  // namespace kvbus::wire

@@ -48,9 +48,10 @@ struct Greeting {
     std::uint64_t state_bytes_max = 0;  // above which the sender needs history to be compacted; 0: no limit
     std::uint64_t memory_limit_bytes = 0;  // the sender's quota; 0: none
 
-    std::uint64_t stamp_us = 0;   // the sender's clock; a reply repeats that of the request. 0: none
-    std::vector<Alarm> alarms{};  // without their messages
-    std::string token_key{};      // behind a tunnel: what the sending process seals tokens with
+    std::uint64_t stamp_us = 0;     // the sender's clock; a reply repeats that of the request. 0: none
+    std::vector<Alarm> alarms{};    // without their messages
+    std::string token_key{};        // behind a tunnel: what the sending process seals tokens with
+    std::string advertised_peer{};  // the PeerAddress of the sender's settings, until the log has it
 };
 
 // Writes that arrived at a node that does not lead.

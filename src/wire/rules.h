@@ -40,6 +40,8 @@ constexpr Size value_size{limits::value_bytes_max};
 constexpr Size short_value_size{limits::short_value_bytes_max};
 constexpr Size name_size{limits::name_bytes_max};
 constexpr Size url_size{limits::url_bytes_max};
+constexpr Size member_name_size{limits::etcd_name_bytes_max};
+constexpr Size peer_url_size{limits::etcd_urls_bytes_max};
 
 struct NotZero {
     const char* rule;

@@ -11,7 +11,7 @@ BridgedLink::BridgedLink(zmq::Context context, Network& network, Target peer, no
       network_(network),
       peer_(std::move(peer)),
       handshake_timeout_(timeouts.handshake),
-      crash_detector_(lane, peer_.address, timeouts.connect) {}
+      crash_detector_(lane, peer_.address.primary, timeouts.connect) {}
 
 bool BridgedLink::send(std::string frame, node::Lane lane, std::uint64_t unsent_bytes_max) {
     const auto& unsent = lane == node::Lane::forwarded ? unsent_forwarded_ : unsent_;
@@ -41,7 +41,7 @@ void BridgedLink::turn(Instant now, const PollSet& polled, PeerSockets /*own*/, 
     if (crash_detector_.has_found_crash(now)) handler.peer_lost(now, peer_.id);
     if (now < next_dial_) return;
     next_dial_ = never;
-    network_.dial({wire::peer_socket, peer_.url}, [dialed = dialed_](std::unique_ptr<Stream> stream) {
+    network_.dial(wire::peer_socket, peer_.address, [dialed = dialed_](std::unique_ptr<Stream> stream) {
         (void)dialed->push(std::move(stream));
     });
 }
@@ -49,6 +49,7 @@ void BridgedLink::turn(Instant now, const PollSet& polled, PeerSockets /*own*/, 
 void BridgedLink::take_dialed(Instant now) {
     for (std::unique_ptr<Stream>& stream : dialed_->take_all()) {
         if (!stream) return dial_later(now);
+        crash_detector_.probe_peer_of(stream->fd());
         connection_.emplace(std::move(stream), ZmtpRole::dealer, 0, now + handshake_timeout_);
     }
 }

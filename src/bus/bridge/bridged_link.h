@@ -16,8 +16,7 @@ class BridgedLink final : public Link {
   public:
     struct Target {
         NodeId id;
-        TcpUrl url;      // The peer's certificate must name this host.
-        TcpUrl address;  // The host has been resolved to it.
+        wire::PeerAddress address;
     };
 
     BridgedLink(zmq::Context context, Network& network, Target peer, node::Lane lane,
@@ -25,6 +24,7 @@ class BridgedLink final : public Link {
 
     [[nodiscard]] bool send(std::string frame, node::Lane lane, std::uint64_t unsent_bytes_max) override;
     void flush() override;
+    void dial_in_future(const wire::PeerAddress& address) override { peer_.address = address; }
 
     void poll_for(PollSet& polled) const override;
     [[nodiscard]] Instant deadline() const override;

@@ -38,7 +38,7 @@ void relay(std::unique_ptr<Stream> stream, ZmtpRole role, FramePipe& pipe, Durat
 std::shared_ptr<FramePipe> dial_as_joiner(Network& network, const wire::TcpUrl& member,
                                           Duration handshake_timeout) {
     auto pipe = std::make_shared<FramePipe>();
-    network.dial({wire::joiner_socket, member}, [pipe, handshake_timeout](std::unique_ptr<Stream> stream) {
+    network.dial(wire::joiner_socket, {member}, [pipe, handshake_timeout](std::unique_ptr<Stream> stream) {
         relay(std::move(stream), ZmtpRole::dealer, *pipe, handshake_timeout);
     });
     return pipe;

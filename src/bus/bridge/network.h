@@ -11,6 +11,7 @@
 #include <string_view>
 
 #include "net/transfer.h"
+#include "wire/addresses/peer_address.h"
 #include "wire/local/socket_directory.h"
 
 namespace kvbus::bus {
@@ -34,9 +35,11 @@ class Network {
 
     virtual ~Network() = default;
 
-    virtual void dial(const wire::TunnelRoute& route, OnDialed done) = 0;
+    virtual void dial(std::string_view socket, const wire::PeerAddress& member, OnDialed done) = 0;
     // Until this call, other members are told that this one is starting.
     virtual void accept(OnAccepted take) = 0;
+    // `take` gets the sockets of gRPC clients, and must not block. It is not called after close_port().
+    virtual void forward_clients(std::function<void(int fd)> take) = 0;
     // The other members elect a leader at once when they find the port closed.
     virtual void close_port() = 0;
 };

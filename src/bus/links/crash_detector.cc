@@ -19,6 +19,12 @@ Duration probe_interval(Duration since_end) {
 
 }  // namespace
 
+void CrashDetector::probe_peer_of(int socket) {
+    SocketAddress address{.length = sizeof(sockaddr_storage)};
+    if (probes_ && getpeername(socket, reinterpret_cast<sockaddr*>(&address.storage), &address.length) == 0)
+        probed_ = address;
+}
+
 void CrashDetector::connected() {
     probe_.cancel();
     next_probe_ = never;

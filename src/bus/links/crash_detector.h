@@ -15,9 +15,11 @@ class CrashDetector {
   public:
     // Only the control lane probes.
     CrashDetector(node::Lane lane, const TcpUrl& address, Duration connect_timeout)
-        : probed_(lane == node::Lane::control ? socket_address(address) : std::nullopt),
+        : probes_(lane == node::Lane::control),
+          probed_(probes_ ? socket_address(address) : std::nullopt),
           connect_timeout_(connect_timeout) {}
 
+    void probe_peer_of(int socket);  // for a peer that may be reached at several addresses
     void connected();
     void disconnected(Instant now);
 
@@ -26,6 +28,7 @@ class CrashDetector {
     [[nodiscard]] bool has_found_crash(Instant now);  // To be asked in each turn; true once for each crash.
 
   private:
+    bool probes_;
     std::optional<SocketAddress> probed_;
     Duration connect_timeout_;
     ConnectProbe probe_;

@@ -8,6 +8,7 @@
 #include "base/polling/poll_set.h"
 #include "bus/handler.h"
 #include "bus/peer_sockets.h"
+#include "wire/addresses/peer_address.h"
 
 namespace kvbus::bus {
 
@@ -22,15 +23,15 @@ class Link {
     // Returns false if the frame was dropped.
     [[nodiscard]] virtual bool send(std::string frame, node::Lane lane, std::uint64_t unsent_bytes_max) = 0;
     virtual void flush() {}
+    virtual void dial_in_future(const wire::PeerAddress& /*address*/) {}  // An open connection stays.
 
     virtual void poll_for(PollSet& polled) const = 0;
     [[nodiscard]] virtual Instant deadline() const = 0;
     virtual void turn(Instant now, const PollSet& polled, PeerSockets own, Handler& handler) = 0;
 
     [[nodiscard]] virtual bool is_connected() const = 0;
-    [[nodiscard]] virtual bool is_refused() const {
-        return false;
-    }  // The peer does not know this node's key.
+    // Whether the peer does not know this node's key.
+    [[nodiscard]] virtual bool is_refused() const { return false; }
     [[nodiscard]] virtual bool is_connected_by_push() const { return false; }
 };
 

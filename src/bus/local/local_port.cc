@@ -25,10 +25,6 @@ std::shared_ptr<FramePipe> LocalListener::connect(std::string_view key) {
     return waiting_.back().pipe;
 }
 
-bool LocalPort::is_local(const node::Route& route) {
-    return route.envelope().starts_with(local_envelope_mark);
-}
-
 void LocalPort::accept(Instant now) {
     const std::lock_guard lock(listener_->mutex_);
     for (const auto& [key, pipe] : std::exchange(listener_->waiting_, {})) {
@@ -36,6 +32,7 @@ void LocalPort::accept(Instant now) {
         ++stats_.client_handshakes;
         const node::Route route{.address = Blob::copy_of(key + local_envelope_mark + std::to_string(id)),
                                 .key_bytes = static_cast<std::uint8_t>(key.size()),
+                                .is_in_process = true,
                                 .connection = id};
         clients_.emplace(id, Client{pipe, route, now});
         pipe->accept();

@@ -43,7 +43,7 @@ class LocalPort final : public node::Replies {
     ~LocalPort() override { shut_down(); }
 
     [[nodiscard]] const std::shared_ptr<LocalListener>& listener() const { return listener_; }
-    [[nodiscard]] static bool is_local(const node::Route& route);
+
     void limit_queue(std::uint64_t bytes) { queue_bytes_max_ = bytes; }
 
     void poll_for(PollSet& polled) const { polled.add(listener_->wake_->fd()); }

@@ -48,6 +48,9 @@ void CertificateUsers::tick() {
 // Root's view comes first, since the audit log would record a failed login for each certificate without a
 // user.
 Result<CertificateUsers::Identity> CertificateUsers::ask_for(const std::string& name) const {
+    // A backup must work without a quorum. An anonymous caller gains no right from a stale answer.
+    const Result<AuthResult> local = client::auth(client_, {.serializable = true});
+    if (local && !local->header.leader && !local->state.is_enabled) return Identity{};
     const Result<AuthResult> auth = root_ ? root_->auth() : AuthResult{};
     if (root_ && auth && is_of_root(*auth)) {
         const auto user = std::ranges::find(auth->state.users, name, &User::name);

@@ -30,9 +30,13 @@ void RequestHead::add_field(std::string_view lower_case_name, std::string_view v
     if (name == ":method") {
         method = value;
     } else if (name == ":path") {
-        target = value;
+        // A client may send the whole URL, as it does to a proxy.
+        const bool is_absolute = value.starts_with("http://") || value.starts_with("https://");
+        target =
+            value.substr(is_absolute ? std::min(value.find('/', value.find("//") + 2), value.size()) : 0);
     } else if (name == "content-type") {
-        is_grpc = value == "application/grpc" || value.starts_with("application/grpc+");
+        is_grpc = value == "application/grpc" || value.starts_with("application/grpc+") ||
+                  value.starts_with("application/grpc;");
     } else if (name == "token" || name == "grpc-metadata-token" || name == "authorization") {
         if (name != "authorization" || token.empty())
             token = value.substr(value.starts_with(bearer) ? bearer.size() : 0);

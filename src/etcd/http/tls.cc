@@ -102,11 +102,15 @@ Result<void> choose_ciphers(SSL_CTX* context, const std::vector<std::string>& su
         // Go leaves the hash out of these names.
         const std::string full = suite + (suite.ends_with("POLY1305") ? "_SHA256" : "");
         const std::string_view name = OPENSSL_cipher_name(full.c_str());
+        // Go still has these weak ciphers. The suites of TLS 1.3, which lack the word WITH, are always on.
+        const auto has = [&](const char* word) { return suite.find(word) != suite.npos; };
+        if (name == "(NONE)" ? has("_WITH_3DES_") || has("_WITH_RC4_") : !has("_WITH_")) continue;
         if (name == "(NONE)")
             return Error{Code::invalid_argument,
                          "cipher-suites: there is no " + suite + "; 'openssl ciphers -stdname' lists them"};
         list.append(name).append(":");
     }
+    if (list.empty() && !suites.empty()) SSL_CTX_set_min_proto_version(context, TLS1_3_VERSION);
     if (list.empty() || SSL_CTX_set_cipher_list(context, list.c_str()) == 1) return {};
     return unusable("cipher-suites", suites.front(), "suites of TLS 1.2");
 }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <typeinfo>
+#include <utility>
 
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/message.h>
@@ -35,6 +37,17 @@ std::string number_of(GrpcCode code) {
     return std::to_string(static_cast<int>(code));
 }
 
+// libprotobuf refuses a string that is not UTF-8, and JSON would take a field of bytes for base64.
+template <class Request>
+std::optional<Status> parse_with_password(std::string_view bytes, Request& request) {
+    pb::BinaryPassword split;
+    if (!split.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) return errors::malformed;
+    std::string password = std::exchange(*split.mutable_password(), {});
+    if (!request.ParseFromString(split.SerializeAsString())) return errors::malformed;
+    request.set_password(std::move(password));
+    return std::nullopt;
+}
+
 int depth_of(const pb::TxnReply& txn) {
     int inner = 0;
     for (const pb::OperationReply& each : txn.responses())
@@ -59,6 +72,10 @@ std::string json_of_deep(const pb::TxnReply& txn) {
 
 std::optional<Status> parse_binary(std::string_view bytes, Message& message) {
     if (auto refusal = check_binary_shape(bytes, message)) return refusal;
+    if (typeid(message) == typeid(pb::User))
+        return parse_with_password(bytes, static_cast<pb::User&>(message));
+    if (typeid(message) == typeid(pb::PasswordChange))
+        return parse_with_password(bytes, static_cast<pb::PasswordChange&>(message));
     protobuf::io::CodedInputStream in(reinterpret_cast<const std::uint8_t*>(bytes.data()),
                                       static_cast<int>(bytes.size()));
     in.SetRecursionLimit(message_depth_max);

@@ -11,10 +11,16 @@ namespace kvbus::etcd {
 
 class Call;
 
+enum class PortKind : std::uint8_t {
+    client,
+    monitoring,  // serves no method
+    peer,        // serves the methods with which scripts change the members
+};
+
 struct Origin {
     std::string host;
-    std::string certificate_name{};                   // empty unless the client's certificate names its user
-    bool is_monitoring = false;                       // at listen-metrics-urls, which serves no method
+    std::string certificate_name{};  // empty unless the client's certificate names its user
+    PortKind port = PortKind::client;
     std::shared_ptr<ReadWindow<Call>> range_streams;  // of a fixed size
     std::shared_ptr<ReadWindow<Call>> reads = std::make_shared<ReadWindow<Call>>();
     // Its part of each quota of SharedState.

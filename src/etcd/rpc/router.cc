@@ -17,6 +17,11 @@ std::string_view query_of(const RequestHead& head, std::string_view path) {
     return std::string_view(head.target).substr(std::min(head.target.size(), path.size() + 1));
 }
 
+bool is_served_at(PortKind port, const Method& method) {
+    if (port != PortKind::peer) return port == PortKind::client;
+    return method.name().starts_with("Cluster/") || method.name() == "Auth/Authenticate";
+}
+
 Page page_for(const RequestHead& head, std::string_view path, const Method* method, const Gateway& gateway) {
     if (method != nullptr && head.method != "POST")
         return refusal(405, GrpcCode::unimplemented, "Method Not Allowed: send the request by POST");
@@ -34,7 +39,8 @@ std::shared_ptr<Receiver> route(Gateway& gateway, RequestHead head, const Origin
                                 Responder& responder) {
     const std::string_view path = std::string_view(head.target).substr(0, head.target.find('?'));
     const Method* method = head.is_grpc ? find_grpc_method(path) : find_json_method(path);
-    if (origin.is_monitoring || (!head.is_grpc && !gateway.options.serves_json)) method = nullptr;
+    if (method != nullptr && !is_served_at(origin.port, *method)) method = nullptr;
+    if (!head.is_grpc && !gateway.options.serves_json) method = nullptr;
     if (method != nullptr && head.method == "POST" && !head.is_from_web_page) {
         auto call = std::make_shared<Call>(gateway, *method, std::move(head), origin, responder);
         call->start();

@@ -5,6 +5,7 @@
 #include "config/etcd_urls.h"
 #include "config/setting_values.h"
 #include "etcd/services/services.h"
+#include "wire/addresses/peer_address.h"
 #include "wire/announced_member.h"
 
 namespace kvbus::etcd {
@@ -18,8 +19,11 @@ pb::MembersReply members_reply(const MemberList& list, const Options& options) {
         told.set_id(member.id.value);
         if (!wire::is_announced(member)) told.set_name(member.name);  // else it has not started
         told.set_islearner(member.learner);
-        if (const auto peer = wire::tcp_url_of(member.peer_url))
-            told.add_peerurls(text_of(EtcdUrl{options.has_peer_tls, *peer}));
+        if (auto peer = wire::PeerAddress::parse(member.peer_url)) {
+            if (peer->urls.empty()) peer->urls = {{options.has_peer_tls, peer->primary}};
+            for (const EtcdUrl& url : peer->urls)
+                told.add_peerurls(text_of(url));
+        }
         if (member.etcd_urls.empty()) continue;
         for (const std::string_view url : list_items(member.etcd_urls))
             told.add_clienturls(std::string(url));
@@ -41,12 +45,18 @@ void answer_with_members(Call& call) {
     }));
 }
 
-// A node has one address for its peers.
-std::optional<std::string> peer_url_of(const auto& request) {
-    if (request.peerurls_size() != 1) return std::nullopt;
-    const auto urls = parse_etcd_urls("", request.peerurls(0));
-    if (!urls || urls->size() != 1) return std::nullopt;
-    return text_of(urls->front().address);
+// A plain kvd has one TCP address for its peers.
+std::optional<std::string> peer_url_of(const auto& request, const Options& options) {
+    std::vector<EtcdUrl> urls;
+    for (const std::string& text : request.peerurls()) {
+        const std::optional<EtcdUrl> url = etcd_url_of(list_items(text).front());
+        if (!url || text.find(',') != text.npos) return std::nullopt;
+        urls.push_back(*url);
+    }
+    if (!urls.empty() && options.is_kvbus_etcd && options.is_in_process)
+        return wire::PeerAddress::of(urls).text();
+    if (urls.size() != 1 || urls.front().address.port == 0) return std::nullopt;
+    return text_of(urls.front().address);
 }
 
 OrStatus<pb::MembersReply> change_member(const Caller& caller, MemberChange change) {
@@ -89,7 +99,7 @@ void list_members(Call& call, pb::MemberList& request) {
 }
 
 OrStatus<pb::MemberAddReply> add_member(const Caller& caller, const pb::MemberAdd& request) {
-    const auto peer_url = peer_url_of(request);
+    const auto peer_url = peer_url_of(request, caller.gateway.options);
     if (!peer_url) return errors::bad_member_urls;
     const Result<MemberList> before = caller.client.members();
     if (!before) return status_of(before.error());
@@ -120,7 +130,7 @@ OrStatus<pb::MembersReply> remove_member(const Caller& caller, const pb::MemberC
 }
 
 OrStatus<pb::MembersReply> update_member(const Caller& caller, const pb::MemberChange& request) {
-    const auto peer_url = peer_url_of(request);
+    const auto peer_url = peer_url_of(request, caller.gateway.options);
     if (!peer_url) return errors::bad_member_urls;
     return change_member(
         caller, {.kind = MemberChangeKind::update, .member = NodeId{request.id()}, .peer_url = *peer_url});

@@ -17,11 +17,11 @@ pb::Alarm::Type type_of(const Alarm& alarm) {
     return etcd_name_of(alarm) == "CORRUPT" ? pb::Alarm::CORRUPT : pb::Alarm::NOSPACE;
 }
 
-pb::StatusReply status_reply(const EndpointStatus& status, std::uint64_t quota_bytes) {
+pb::StatusReply status_reply(const wire::NodeStatus& status, std::uint64_t quota_bytes) {
     auto reply = reply_at<pb::StatusReply>(status.header.revision);
     reply.set_version(std::string(etcd_version));
     reply.set_storageversion(std::string(etcd_version));
-    reply.set_dbsize(static_cast<std::int64_t>(status.disk_bytes));
+    reply.set_dbsize(static_cast<std::int64_t>(status.memory_bytes + status.fragmented_bytes));
     reply.set_dbsizeinuse(static_cast<std::int64_t>(status.memory_bytes));
     reply.set_dbsizequota(
         static_cast<std::int64_t>(quota_bytes > 0 ? quota_bytes : status.memory_limit_bytes));
@@ -120,7 +120,7 @@ class HealthWatch final : public Handler {
 }  // namespace
 
 void node_status(Call& call, pb::Empty& /*request*/) {
-    ask_own_node(call, call.gateway().client, [&call](const EndpointStatus& status) {
+    ask_own_node(call, call.gateway().client, [&call](const wire::NodeStatus& status) {
         pb::StatusReply reply = status_reply(status, call.gateway().options.quota_bytes);
         reply.mutable_header()->set_revision(
             signed_of(std::max(status.header.revision, call.gateway().shared.highest_revision_sent())));

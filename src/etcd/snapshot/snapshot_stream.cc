@@ -58,9 +58,14 @@ class SnapshotSource {
     }
 
   private:
+    static std::string temporary_directory(const Options& options) {
+        if (const char* chosen = std::getenv("TMPDIR")) return chosen;
+        return access("/var/tmp", W_OK) == 0 || options.scratch_dir.empty() ? "/var/tmp"
+                                                                            : options.scratch_dir;
+    }
+
     std::optional<Status> open(const Caller& caller) {
-        const char* parent = std::getenv("TMPDIR");
-        std::string directory = std::string(parent != nullptr ? parent : "/var/tmp") + "/kvetcd.XXXXXX";
+        std::string directory = temporary_directory(caller.gateway.options) + "/kvetcd.XXXXXX";
         if (mkdtemp(directory.data()) == nullptr)
             return no_temporary_file(directory + ": " + std::strerror(errno));
         std::optional<Status> failure = download(caller, directory + "/backup");
@@ -81,13 +86,17 @@ class SnapshotSource {
     }
 
     std::optional<Status> download(const Caller& caller, const std::string& path) {
-        BackupOptions options{.endpoints = caller.endpoints,
-                              .cancelled = [&] { return caller.is_gone.load(); }};
+        BackupOptions options{.endpoints = caller.endpoints, .notice = log_warn, .cancelled = [&] {
+                                  return caller.is_gone.load();
+                              }};
         if (const Result<MemberList> list = caller.client.members()) {
             for (const Member& member : list->members)
                 if (!member.client_url.empty()) options.endpoints.push_back(member.client_url);
         }
-        const auto saved = save_backup(caller.client, path, options);
+        // Asking members that are down for their status would delay every snapshot.
+        const auto staleness = options.endpoints.size() == 1 ? client::Staleness::without_leader
+                                                             : client::Staleness::as_last_resort;
+        const auto saved = client::save_backup(caller.client, path, staleness, options);
         if (!saved) return snapshot_failure(saved.error());
         const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
         void* bytes = fd < 0 ? MAP_FAILED : mmap(nullptr, saved->bytes, PROT_READ, MAP_PRIVATE, fd, 0);

@@ -41,10 +41,10 @@ void tune(int fd) {
 ApiLoop::ApiLoop(SharedState& shared, const NodeLink& link, std::function<void(const LoopReport&)> on_report)
     : gateway_(shared, link, monotonic_now), on_report_(std::move(on_report)), thread_([this] { run(); }) {}
 
-void ApiLoop::add(int fd, const TlsContext& tls, bool is_monitoring) {
+void ApiLoop::add(int fd, const TlsContext& tls, PortKind port) {
     ++connection_count_;
     tune(fd);
-    gateway_.tasks.post([this, fd, tls, is_monitoring] { adopt(fd, tls, is_monitoring); });
+    gateway_.tasks.post([this, fd, tls, port] { adopt(fd, tls, port); });
 }
 
 void ApiLoop::update_view(std::function<void(ClusterView&)> update) {
@@ -123,7 +123,7 @@ void ApiLoop::tick(Instant now) {
     buffers_.uploads.tick(std::max<std::size_t>(1, upload_bytes / options.request_bytes_max));
     const bool is_migrating = gateway_.is_migrating();
     close_if([&](const Accepted& each) {
-        if (now >= drain_by_ || (is_migrating && !each.is_monitoring)) return true;
+        if (now >= drain_by_ || (is_migrating && each.port != PortKind::monitoring)) return true;
         return now - each.since > silence_max && !each.connection->has_spoken();
     });
     close_slow_readers(now);
@@ -141,7 +141,7 @@ void ApiLoop::report() {
     on_report_(reported_);
 }
 
-void ApiLoop::adopt(int fd, const TlsContext& tls, bool is_monitoring) {
+void ApiLoop::adopt(int fd, const TlsContext& tls, PortKind port) {
     Accepted& accepted = accepted_.try_emplace(fd, gateway_.shared.unsent_bytes).first->second;
     const auto route_request = [this, fd, &accepted](RequestHead head, Responder& responder) {
         return route(gateway_, std::move(head), origin_of(fd, accepted), responder);
@@ -153,7 +153,7 @@ void ApiLoop::adopt(int fd, const TlsContext& tls, bool is_monitoring) {
     const Host host{route_request, wake, gateway_.options.streams_max.value_or(usual_streams_max), &buffers_};
     accepted.connection = std::make_unique<Connection>(fd, tls, host);
     accepted.since = monotonic_now();
-    accepted.is_monitoring = is_monitoring;
+    accepted.port = port;
     epoll_.control(EPOLL_CTL_ADD, fd, accepted.events);
 }
 
@@ -163,7 +163,7 @@ const Origin& ApiLoop::origin_of(int fd, Accepted& accepted) const {
     const std::string host = remote_address_of(fd);
     accepted.origin = Origin{host.empty() ? "unknown" : host.substr(0, wire::limits::name_bytes_max),
                              tls != nullptr && gateway_.options.tls.names_users ? tls->common_name() : "",
-                             accepted.is_monitoring, std::make_shared<ReadWindow<Call>>()};
+                             accepted.port, std::make_shared<ReadWindow<Call>>()};
     accepted.origin->range_streams->limit_calls(range_streams_per_connection(gateway_.shares.large_replies));
     return *accepted.origin;
 }

@@ -34,7 +34,7 @@ class ApiLoop {
     ApiLoop(SharedState& shared, const NodeLink& link, std::function<void(const LoopReport&)> on_report);
 
     // Another thread calls these. All but the last return before they take effect.
-    void add(int fd, const TlsContext& tls, bool is_monitoring);  // takes over the socket
+    void add(int fd, const TlsContext& tls, PortKind port);  // takes over the socket
     void update_view(std::function<void(ClusterView&)> update);
     void begin();
     void close_revoked(const TlsContext& tls);
@@ -49,7 +49,7 @@ class ApiLoop {
         explicit Accepted(Quota& all_unsent) : unsent(all_unsent, std::make_shared<std::size_t>()) {}
 
         Instant since;
-        bool is_monitoring = false;
+        PortKind port = PortKind::client;
         std::optional<Origin> origin;  // from the first request on
         std::uint32_t events = EPOLLIN | EPOLLRDHUP;
         bool is_due = false;
@@ -63,7 +63,7 @@ class ApiLoop {
     void wait();
     void tick(Instant now);
     void report();
-    void adopt(int fd, const TlsContext& tls, bool is_monitoring);
+    void adopt(int fd, const TlsContext& tls, PortKind port);
     [[nodiscard]] const Origin& origin_of(int fd, Accepted& accepted) const;
     void make_due(int fd, Accepted& accepted);
     void give_turn(int fd);

@@ -10,6 +10,8 @@ namespace {
 constexpr std::uint64_t default_etcd_quota = std::uint64_t{2} << 30;
 constexpr std::uint64_t budget_per_api_thread = 256 << 20;  // Each thread has its own pipes and free memory.
 constexpr std::uint64_t node_buffers_max = 768 << 20;       // the node's queues and caches at their largest
+constexpr std::uint64_t budget_per_stream = 32 << 10;       // of one connection
+constexpr std::uint64_t default_streams_min = 4096, default_streams_max = 65536;
 constexpr std::uint64_t assumed_budget = 1 << 30;
 
 }  // namespace
@@ -41,6 +43,12 @@ Result<void> check_api(const Flags& flags, Config& config) {
     if (!given.contains("api-threads") && config.memory.total != 0)
         options->threads = static_cast<std::uint32_t>(
             std::clamp<std::uint64_t>(config.memory.total / budget_per_api_thread, 1, options->threads));
+    // etcd has no such limit, and some clients open a stream for each watch.
+    if (!options->streams_max && flags.is_kvbus_etcd)
+        options->streams_max = static_cast<std::uint32_t>(std::clamp<std::uint64_t>(
+            config.memory.total / budget_per_stream, default_streams_min, default_streams_max));
+    options->retained_revisions = flags.retained_revisions;
+    if (config.sockets) options->scratch_dir = config.sockets->path;
     config.api = std::move(*options);
     return {};
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "base/clock.h"
+#include "bus/bridge/network.h"
 #include "kvd/api/hosted_api.h"
 #include "kvd/exit_status.h"
 #include "kvd/freed_memory.h"
@@ -68,6 +69,9 @@ class RunningNode final : public bus::Handler {
             if (!api) return api.error();
             bus_.add_source(api_.emplace(std::move(*api)).server().fd(), [this] { take_api_phase(); });
             if (config_.api->is_kvbus_etcd) supervision_.await_api();
+            if (config_.network != nullptr)
+                config_.network->forward_clients(
+                    [&server = api_->server()](int fd) { server.adopt_from_peer_port(fd); });
         }
         bus_.add_source(disk_.completions_fd(), [this] { complete(disk_, node_); });
         bus_.add_source(opened_.stop.fd(), [this] { take_stop_signal(); });
@@ -78,7 +82,7 @@ class RunningNode final : public bus::Handler {
         log_info("node " + config_.name + " listens " + addresses_of(config_));
         bus_.run(*this);
         log_info("node " + config_.name + " stops");
-        return has_api_ended_ ? api_->server().result() : Result<void>{};
+        return has_api_ended_ ? api_->server().result() : outcome_;
     }
 
     void client_frame(Instant now, const node::Route& route, std::string_view body) override {
@@ -110,6 +114,7 @@ class RunningNode final : public bus::Handler {
         node_.turn(now);
         bus_.flush();
         if (node_.is_removed()) return end_as_removed();
+        if (config_.network != nullptr && node_.has_lost_log()) return end_without_log();
         if (node_.has_lost_state())
             stop_at_once({Code::io, "node " + config_.name +
                                         " could not load the snapshot for which it dropped its state; the "
@@ -118,6 +123,8 @@ class RunningNode final : public bus::Handler {
         if (!node_.foreign_keys().empty()) end_with_foreign_keys();
         if (node_.machine().level() >= machine::level_dealer_router) bus_.change_over();
         if (node_.machine().level() >= machine::level_wal_only) disk_.upgrade();
+        if (config_.on_level_peer_urls && node_.machine().level() >= machine::level_peer_urls)
+            std::exchange(config_.on_level_peer_urls, {})();
         const Instant end = monotonic_now();
         node_.turn_ended(end);
         if (node_.should_yield(end)) {
@@ -242,9 +249,23 @@ class RunningNode final : public bus::Handler {
         if (const auto marked = storage::write_mark(config_.data_dir, storage::Mark::removed, error.message);
             !marked.ok())
             log_warn(marked.error().message);
-        if (config_.network == nullptr)
-            end_for_configuration(error.message, config_.sockets ? exit_removed : exit_configuration);
-        log_error(error.message);
+        if (!api_) end_for_configuration(error.message, config_.sockets ? exit_removed : exit_configuration);
+        if (config_.network == nullptr) {
+            outcome_ = error;
+        } else {
+            log_error(error.message);
+        }
+        bus_.stop();
+    }
+
+    // etcd exits too. Start scripts look for its line of JSON, and then add the member again.
+    void end_without_log() {
+        outcome_ = Error{Code::io, "member " + config_.name +
+                                       " has lost its data; check that its volume is mounted. Otherwise run "
+                                       "'etcdctl member remove' and 'member add', delete " +
+                                       config_.directory_to_delete() +
+                                       ", and start it with --initial-cluster-state existing\n" +
+                                       R"({"level":"fatal","error":"member has already been bootstrapped"})"};
         bus_.stop();
     }
 
@@ -265,6 +286,7 @@ class RunningNode final : public bus::Handler {
     std::optional<HostedApi> api_;
     bool is_api_stopping_ = false;
     bool has_api_ended_ = false;
+    Result<void> outcome_;
     std::optional<std::uint64_t> machine_memory_;
     Instant next_memory_check_ = at_once;
     Instant admitted_at_ = monotonic_now();
@@ -289,8 +311,10 @@ Error removal_of(const Config& config) {
     const std::filesystem::path& data_dir = config.data_dir;
     if (config.sockets)
         return {Code::wrong_cluster,
-                "member " + name + " was removed from its cluster. To bring it back, delete " +
-                    data_dir.native() +
+                "member " + name +
+                    " was removed from its cluster (in etcd's words: the member has been permanently removed "
+                    "from the cluster). To bring it back, delete " +
+                    config.directory_to_delete() +
                     ", run 'etcdctl member add', and start it with --initial-cluster-state existing"};
     return {
         Code::wrong_cluster,

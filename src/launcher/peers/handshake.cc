@@ -1,5 +1,6 @@
 #include "launcher/peers/handshake.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "base/clock.h"
@@ -22,21 +23,46 @@ std::string tls_failure_of(const PeerStream& stream) {
 
 }  // namespace
 
-std::unique_ptr<PeerStream> Handshakes::connect(const wire::TunnelRoute& route) {
-    const std::string member =
-        "the member at " + text_of(route.node).substr(std::string_view("tcp://").size());
-    Result<Descriptor> connected = connect_tcp(route.node, timeouts_.connect);
-    if (!connected) {
-        warn(member + " is down", member + " is unreachable: " + connected.error().message);
-        return nullptr;
+// A member may have restarted with https before its URLs were updated, so TLS is tried after http. The
+// reverse would let the network switch TLS off.
+std::vector<EtcdUrl> Handshakes::urls_to_try(const wire::PeerAddress& member) const {
+    const auto initial =
+        std::ranges::find(options_.initial_members, member.primary, &wire::PeerAddress::primary);
+    std::vector<EtcdUrl> urls =
+        member.urls.empty() && initial != options_.initial_members.end() ? initial->urls : member.urls;
+    if (urls.empty()) urls = {{std::ranges::all_of(options_.listen, &EtcdUrl::has_tls), member.primary}};
+    std::ranges::stable_partition(urls, &EtcdUrl::has_tls);
+    for (EtcdUrl url : std::vector(urls))
+        if (tls_ && !std::exchange(url.has_tls, true)) urls.push_back(url);
+    return urls;
+}
+
+std::unique_ptr<PeerStream> Handshakes::connect(std::string_view socket, const wire::PeerAddress& member) {
+    std::string failures;
+    for (const EtcdUrl& url : urls_to_try(member)) {
+        auto peer = connect_at(socket, reachable(url));
+        if (peer) return std::move(*peer);
+        const std::string& reason = peer.error().message;
+        if (reason.empty()) return nullptr;
+        if (failures.find(reason) == failures.npos)
+            failures.append(failures.empty() ? "" : "; ").append(reason);
     }
-    tune_for_peer(*connected, timeouts_);
-    auto peer = std::make_unique<PeerStream>(std::move(*connected), tls_, route.node.host);
-    const Result<void> greeted = greet(*peer, route.socket);
-    if (greeted) return peer;
-    if (!greeted.error().message.empty())
-        warn(member, "no connection to " + member + ": " + greeted.error().message);
+    warn(failures, failures);
     return nullptr;
+}
+
+Result<std::unique_ptr<PeerStream>> Handshakes::connect_at(std::string_view socket, const EtcdUrl& url) {
+    const std::string text = text_of(url), member = "the member at " + text.substr(text.find("//") + 2);
+    Result<Descriptor> connected =
+        url.socket_path.empty() ? connect_tcp(url.address, timeouts_.connect) : connect_unix(url.socket_path);
+    if (!connected) return Error{Code::io, member + " is unreachable: " + connected.error().message};
+    tune_for_peer(*connected, timeouts_);
+    auto peer =
+        std::make_unique<PeerStream>(std::move(*connected), url.has_tls ? tls_ : nullptr, url.address.host);
+    const Result<void> greeted = greet(*peer, socket);
+    if (greeted) return peer;
+    if (greeted.error().message.empty()) return greeted.error();
+    return Error{Code::io, "no connection to " + member + ": " + greeted.error().message};
 }
 
 Result<void> Handshakes::greet(PeerStream& peer, std::string_view socket) {
@@ -53,8 +79,8 @@ Result<void> Handshakes::greet(PeerStream& peer, std::string_view socket) {
     if (monotonic_now() >= deadline)
         return Error{Code::timeout,
                      "the handshake timed out; if that member is far away, raise election-timeout"};
-    return Error{Code::io, tls_ ? "it has refused this member; see its log"
-                                : "it has stopped, or expects https; see its log"};
+    return Error{Code::io, peer.tls() ? "it has refused this member; see its log"
+                                      : "it has stopped, or expects https; see its log"};
 }
 
 std::string_view Handshakes::answer(PeerStream& peer, bool is_starting) {

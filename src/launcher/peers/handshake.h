@@ -1,8 +1,7 @@
 // The beginning of a connection between members. It blocks, so each one has a thread of its own.
 //
 // The side that connects completes the TLS handshake, if there is TLS, and sends the line "kvbus SOCKET". The
-// other side answers "kvbus ok", or "kvbus starting". All
-// further bytes are ZeroMQ's.
+// other side answers "kvbus ok", or "kvbus starting". All further bytes are ZeroMQ's.
 //
 // Always: no byte reaches a node before the other side's certificate was accepted.
 #pragma once
@@ -23,22 +22,26 @@ namespace kvbus::launcher {
 // What all connections share. Any thread.
 class Handshakes {
   public:
-    // `tls` is null for http.
-    Handshakes(std::shared_ptr<PeerTls> tls, const LinkTimeouts& timeouts)
-        : tls_(std::move(tls)), timeouts_(timeouts) {}
+    // `tls` is null without certificates.
+    Handshakes(std::shared_ptr<PeerTls> tls, PeerOptions options)
+        : tls_(std::move(tls)), options_(std::move(options)) {}
 
     // Both log the reason of a failure, and return nothing then. The second returns the wanted socket.
-    [[nodiscard]] std::unique_ptr<PeerStream> connect(const wire::TunnelRoute& route);
+    [[nodiscard]] std::unique_ptr<PeerStream> connect(std::string_view socket,
+                                                      const wire::PeerAddress& member);
     [[nodiscard]] std::string_view answer(PeerStream& peer, bool is_starting);
 
   private:
+    [[nodiscard]] std::vector<EtcdUrl> urls_to_try(const wire::PeerAddress& member) const;
     // An error without a message is not worth a line in the log.
     [[nodiscard]] Result<std::string_view> admit(PeerStream& peer, const std::string& address);
+    [[nodiscard]] Result<std::unique_ptr<PeerStream>> connect_at(std::string_view socket, const EtcdUrl& url);
     [[nodiscard]] Result<void> greet(PeerStream& peer, std::string_view socket);
     void warn(const std::string& topic, const std::string& line);
 
     std::shared_ptr<PeerTls> tls_;
-    LinkTimeouts timeouts_;
+    const PeerOptions options_;
+    const LinkTimeouts timeouts_ = options_.timeouts;
     std::mutex mutex_;
     std::map<std::string, LogGate> gates_;  // by topic
 };

@@ -6,7 +6,7 @@
 
 #include "base/network/link_timeouts.h"
 #include "etcd/http/tls.h"
-#include "wire/tcp_url.h"
+#include "wire/addresses/peer_address.h"
 
 namespace kvbus::launcher {
 
@@ -17,7 +17,9 @@ struct PeerTlsOptions {
 };
 
 struct PeerOptions {
-    std::vector<wire::TcpUrl> listen;
+    std::vector<EtcdUrl> listen;
+    std::vector<wire::PeerAddress> initial_members;  // for the URLs that the log does not have yet
+    bool forwards_clients = false;                   // gRPC at an http port reaches etcd's API
     std::optional<PeerTlsOptions> tls;
     LinkTimeouts timeouts{};
 };

@@ -25,9 +25,44 @@ constexpr long connections_max = 1024;
 constexpr int descriptors_kept = 256;  // for the node's files, and one more for each handshake
 constexpr Duration file_check_interval = std::chrono::milliseconds{250};
 
+constexpr char tls_first_byte = 0x16, http2_first_byte = 'P';
+
+struct PeerListener {
+    http::Listener listener;
+    bool has_tls;
+};
+
+// Returns 0 if none arrives in time.
+char peek_first_byte(const Descriptor& socket, Duration timeout) {
+    PollSet polled;
+    polled.add(socket.fd());
+    polled.wait(timeout);
+    char byte = 0;
+    return recvfrom(socket.fd(), &byte, 1, MSG_PEEK, nullptr, nullptr) == 1 ? byte : '\0';
+}
+
 // What the threads of handshakes share with the acceptor, and may keep for longer.
 struct Shared {
-    Shared(const std::shared_ptr<PeerTls>& tls, const LinkTimeouts& timeouts) : handshakes(tls, timeouts) {}
+    Shared(const std::shared_ptr<PeerTls>& certificates, const PeerOptions& given)
+        : tls(certificates), options(given), handshakes(certificates, given) {}
+
+    // An http port takes TLS too, since `member update` may name https before the member restarts.
+    void serve(Descriptor socket, bool has_tls, std::shared_ptr<void> counted_by,
+               const bus::Network::OnAccepted& taker) {
+        const char first = has_tls ? tls_first_byte : peek_first_byte(socket, options.timeouts.handshake);
+        if (first == 0 || (first == http2_first_byte && options.forwards_clients)) {
+            end_handshake(socket.fd());
+            const std::lock_guard lock(mutex);
+            if (first != 0 && take_client) take_client(socket.release());
+            return;
+        }
+        auto stream =
+            std::make_unique<PeerStream>(std::move(socket), first == tls_first_byte ? tls : nullptr, "");
+        stream->counted_by = std::move(counted_by);
+        const std::string_view wanted = handshakes.answer(*stream, !taker);
+        end_handshake(stream->fd());
+        if (!wanted.empty()) taker(wanted, std::move(stream));
+    }
 
     // Returns who takes the connection afterwards; nobody while the node starts.
     bus::Network::OnAccepted begin_handshake(int fd) {
@@ -44,27 +79,28 @@ struct Shared {
         std::erase(unfinished, fd);
     }
 
+    const std::shared_ptr<PeerTls> tls;
+    const PeerOptions options;
     Handshakes handshakes;
     std::mutex mutex;
     std::deque<int> unfinished;  // the oldest first
     bus::Network::OnAccepted take;
+    std::function<void(int fd)> take_client;
 };
 
 class TcpNetwork final : public PeerNetwork {
   public:
-    TcpNetwork(std::shared_ptr<PeerTls> tls, std::vector<http::Listener> ports, const LinkTimeouts& timeouts)
-        : tls_(std::move(tls)),
-          timeouts_(timeouts),
-          shared_(std::make_shared<Shared>(tls_, timeouts)),
-          ports_(std::move(ports)) {}
+    TcpNetwork(std::shared_ptr<PeerTls> tls, std::vector<PeerListener> ports, const PeerOptions& options)
+        : tls_(std::move(tls)), shared_(std::make_shared<Shared>(tls_, options)), ports_(std::move(ports)) {}
     ~TcpNetwork() override { TcpNetwork::close_port(); }
 
     void start() override {
         thread_ = std::thread([this] { run(); });
     }
 
-    void dial(const wire::TunnelRoute& route, OnDialed done) override try {
-        run_in_background([shared = shared_, route, done] { done(shared->handshakes.connect(route)); });
+    void dial(std::string_view socket, const wire::PeerAddress& member, OnDialed done) override try {
+        run_in_background(
+            [shared = shared_, socket, member, done] { done(shared->handshakes.connect(socket, member)); });
     } catch (const std::system_error&) {
         done(nullptr);
     }
@@ -74,7 +110,13 @@ class TcpNetwork final : public PeerNetwork {
         shared_->take = std::move(take);
     }
 
+    void forward_clients(std::function<void(int fd)> take) override {
+        const std::lock_guard lock(shared_->mutex);
+        shared_->take_client = std::move(take);
+    }
+
     void close_port() override {
+        TcpNetwork::forward_clients({});
         stop_.wake();
         if (thread_.joinable()) thread_.join();
         ports_.clear();
@@ -85,41 +127,37 @@ class TcpNetwork final : public PeerNetwork {
         pthread_setname_np(pthread_self(), "peer-accept");
         for (PollSet polled;; polled.clear()) {
             polled.add(stop_.fd());
-            for (const http::Listener& port : ports_)
-                for (const int fd : port.fds())
+            for (const PeerListener& port : ports_)
+                for (const int fd : port.listener.fds())
                     polled.add(fd);
             polled.wait(tls_ ? file_check_interval : std::chrono::hours{1});
             if (polled.is_ready(stop_.fd())) return;
-            for (const http::Listener& port : ports_)
-                for (const int fd : port.fds())
-                    if (polled.is_ready(fd)) accept_one(fd);
+            for (const PeerListener& port : ports_)
+                for (const int fd : port.listener.fds())
+                    if (polled.is_ready(fd)) accept_one(fd, port.has_tls);
             if (tls_) tls_->reload_if_changed(monotonic_now());
         }
     }
 
-    void accept_one(int listener) {
+    void accept_one(int listener, bool has_tls) {
         Descriptor socket = accept_from(listener, descriptors_kept);
         if (!socket && (errno == EMFILE || errno == ENFILE || errno == ENOMEM))
             pause(system_failure("accept a peer").message);
         if (!socket) return;
-        if (connection_count_.use_count() <= connections_max) return begin_handshake(std::move(socket));
+        if (connection_count_.use_count() <= connections_max)
+            return begin_handshake(std::move(socket), has_tls);
         if (gate_.pass(monotonic_now()))
             log_warn("the peer port has " + std::to_string(connections_max) +
                      " connections, and closes further ones; let only members reach it");
     }
 
-    void begin_handshake(Descriptor socket) {
-        tune_for_peer(socket, timeouts_);
+    void begin_handshake(Descriptor socket, bool has_tls) {
+        tune_for_peer(socket, shared_->options.timeouts);
         const int fd = socket.fd();
-        auto stream = std::make_unique<PeerStream>(std::move(socket), tls_, "");
-        stream->counted_by = connection_count_;
         try {
-            std::thread([shared = shared_, take = shared_->begin_handshake(fd),
-                         stream = std::move(stream)]() mutable {
-                const std::string_view wanted = shared->handshakes.answer(*stream, !take);
-                shared->end_handshake(stream->fd());
-                if (!wanted.empty()) take(wanted, std::move(stream));
-            }).detach();
+            std::thread(&Shared::serve, shared_, std::move(socket), has_tls, connection_count_,
+                        shared_->begin_handshake(fd))
+                .detach();
         } catch (const std::system_error& error) {
             shared_->end_handshake(fd);
             pause(std::string("cannot start a thread for a peer: ") + error.what());
@@ -133,10 +171,10 @@ class TcpNetwork final : public PeerNetwork {
     }
 
     std::shared_ptr<PeerTls> tls_;
-    LinkTimeouts timeouts_;
+
     std::shared_ptr<Shared> shared_;
     std::shared_ptr<void> connection_count_ = std::make_shared<char>();
-    std::vector<http::Listener> ports_;
+    std::vector<PeerListener> ports_;
     Wake stop_;
     LogGate gate_{std::chrono::minutes{1}};
     std::thread thread_;
@@ -148,14 +186,14 @@ Result<std::unique_ptr<PeerNetwork>> PeerNetwork::open(const PeerOptions& option
     Result<std::shared_ptr<PeerTls>> tls =
         options.tls ? PeerTls::load(*options.tls) : std::shared_ptr<PeerTls>();
     if (!tls) return tls.error();
-    std::vector<http::Listener> ports;
-    for (const wire::TcpUrl& url : options.listen) {
-        Result<http::Listener> port = http::Listener::open(url, "listen-peer-urls");
+    std::vector<PeerListener> ports;
+    for (const EtcdUrl& url : options.listen) {
+        Result<http::Listener> port = http::Listener::open(url, options.listen, "listen-peer-urls");
         if (!port) return port.error();
-        ports.push_back(std::move(*port));
+        ports.push_back({std::move(*port), url.has_tls});
     }
     return std::unique_ptr<PeerNetwork>(
-        std::make_unique<TcpNetwork>(std::move(*tls), std::move(ports), options.timeouts));
+        std::make_unique<TcpNetwork>(std::move(*tls), std::move(ports), options));
 }
 
 }  // namespace kvbus::launcher

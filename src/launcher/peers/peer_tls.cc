@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "launcher/peers/reverse_names.h"
 #include "net/sockets.h"
 
 namespace kvbus::launcher {
@@ -61,14 +62,15 @@ etcd::TlsContext PeerTls::context(bool is_outgoing) const {
     return is_outgoing ? outgoing_ : incoming_;
 }
 
-// As in etcd: by an IP address, by a name that resolves to the address, or by the address's reverse name.
+// As in etcd: by an IP address, by any reverse name of the address, or by a name that resolves to it.
 bool PeerTls::fits_address(const etcd::TlsStream& stream, const std::string& address) const {
     const std::vector<std::string> hosts = stream.hosts();
     if (!options_.checks_address || hosts.empty() || stream.is_valid_for(address)) return true;
     const auto resolves_to_it = [&](const std::string& host) {
         return !host.starts_with('*') && std::ranges::count(addresses_of(host), address) > 0;
     };
-    return std::ranges::any_of(hosts, resolves_to_it) || stream.is_valid_for(reverse_name_of(address));
+    return has_reverse_name(address, [&](const std::string& name) { return stream.is_valid_for(name); }) ||
+           std::ranges::any_of(hosts, resolves_to_it);
 }
 
 }  // namespace kvbus::launcher

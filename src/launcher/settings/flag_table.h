@@ -24,8 +24,8 @@ struct FlagGroup {
     Effect effect;
     bool is_protective;  // about security or durability, and so never ignored
     // With spaces between them. A name may end in a type (`?` boolean, `#` number, `~` duration, `$` size,
-    // `^` milliseconds), and then in
-    // `=` and the values that are not refused, with `|` between them. An empty value never is.
+    // `^` milliseconds), and then in `=` and the values that are not refused, with `|` between them. An empty
+    // value never is.
     std::string_view flags;
     std::string_view note;
     bool is_of_kvbus = false;  // etcd lacks these flags, so they have no ETCD_* variables

@@ -6,6 +6,8 @@
 
 #include "base/nearest_name.h"
 #include "config/config_file.h"
+#include "config/etcd_urls.h"
+#include "config/setting_values.h"
 #include "launcher/settings/values.h"
 #include "launcher/settings/yaml_file.h"
 
@@ -111,6 +113,10 @@ Result<void> check_refusals(const EtcdSettings& settings) {
             std::ranges::count(flag.harmless_values, setting.value) == 0)
             return settings.error(name, "is not supported: " + std::string(flag.group->note));
     }
+    for (const auto& [dropped, current] :
+         {std::pair("ca-file", "trusted-ca-file"), {"peer-ca-file", "peer-trusted-ca-file"}})
+        if (settings.has(dropped) && !settings.has(current))
+            return settings.error(dropped, std::string("etcd has dropped this setting; use --") + current);
     return {};
 }
 
@@ -127,6 +133,27 @@ Result<void> EtcdSettings::set(const Flag& flag, std::string_view value, const s
 std::string EtcdSettings::text(std::string_view flag, std::string_view otherwise) const {
     const auto found = by_flag.find(flag);
     return found == by_flag.end() ? std::string(otherwise) : found->second.value;
+}
+
+std::vector<std::string> EtcdSettings::items(std::string_view flag) const {
+    const std::string list = text(flag);
+    std::vector<std::string> found;
+    for (const std::string_view item : list_items(list))
+        if (!item.empty()) found.emplace_back(item);
+    return found;
+}
+
+Result<std::vector<EtcdUrl>> EtcdSettings::urls(std::string_view flag, std::string_view otherwise) const {
+    if (text(flag, otherwise).empty()) return std::vector<EtcdUrl>{};
+    auto parsed = parse_server_urls("", text(flag, otherwise));
+    if (!parsed) return error(flag, parsed.error().message.substr(2));  // behind the empty name
+    return parsed;
+}
+
+std::string_view EtcdSettings::first_given(std::initializer_list<std::string_view> flags) const {
+    const auto* found =
+        std::ranges::find_if(flags, [&](std::string_view flag) { return text(flag, "false") != "false"; });
+    return found == flags.end() ? std::string_view{} : *found;
 }
 
 Error EtcdSettings::error(std::string_view flag, const std::string& message) const {

@@ -10,6 +10,7 @@
 #include <kvbus/error.h>
 
 #include "launcher/settings/flag_table.h"
+#include "wire/addresses/etcd_url.h"
 
 namespace kvbus::launcher {
 
@@ -30,6 +31,11 @@ struct EtcdSettings {
     [[nodiscard]] bool has(std::string_view flag) const { return by_flag.contains(flag); }
     [[nodiscard]] std::string text(std::string_view flag, std::string_view otherwise = {}) const;
     [[nodiscard]] bool is_on(std::string_view flag) const { return text(flag) == "true"; }
+    [[nodiscard]] std::vector<std::string> items(std::string_view flag) const;  // without empty ones
+    [[nodiscard]] Result<std::vector<EtcdUrl>> urls(std::string_view flag,
+                                                    std::string_view otherwise = {}) const;
+    // The first of these flags that asks for something, or nothing.
+    [[nodiscard]] std::string_view first_given(std::initializer_list<std::string_view> flags) const;
     // Begins with the flag's origin.
     [[nodiscard]] Error error(std::string_view flag, const std::string& message) const;
 };

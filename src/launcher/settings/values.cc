@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cctype>
+#include <charconv>
 #include <cstdint>
+#include <optional>
 
 #include "config/go_duration.h"
 #include "config/setting_values.h"
@@ -25,15 +27,25 @@ Result<std::string> canonical_boolean(std::string_view text) {
     return is_not(text, "true or false");
 }
 
+// Go's syntax: 0x, 0o, 0b or 0 sets the base, and underscores may group the digits.
+std::optional<std::int64_t> go_integer(std::string digits) {
+    std::erase(digits, '_');
+    int base = 10;
+    if (digits.size() > 1 && digits.front() == '0') {
+        const int letter = std::tolower(static_cast<unsigned char>(digits[1]));
+        base = letter == 'x' ? 16 : letter == 'b' ? 2 : 8;
+        digits.erase(0, base != 8 || letter == 'o' ? 2 : 1);
+    }
+    std::int64_t number = 0;
+    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), number, base);
+    return error == std::errc{} && *end == '\0' ? std::optional(number) : std::nullopt;
+}
+
 // Helm prints large numbers as 8.589934592e+09, which etcd's YAML reader takes.
 Result<std::string> canonical_number(std::string_view text) {
     constexpr double exact_max = 9e15;
     const std::string_view digits = text.substr(text.starts_with('+') ? 1 : 0);
-    if (const auto whole = leading_number<std::int64_t>(digits); whole && whole->second.empty()) {
-        const bool is_octal_to_go = digits.starts_with('0') && whole->first > 7;
-        if (is_octal_to_go) return is_not(text, "a decimal number; remove the leading zero");
-        return std::to_string(whole->first);
-    }
+    if (const auto whole = go_integer(std::string(digits))) return std::to_string(*whole);
     const auto real = leading_number<double>(digits);
     if (real && real->second.empty() && real->first >= 0 && real->first < exact_max) {
         const auto whole = static_cast<std::int64_t>(real->first);
@@ -47,7 +59,8 @@ Result<std::string> canonical_number(std::string_view text) {
 Result<std::string> canonical_value(Type type, std::string_view text) {
     if (text.empty()) return std::string();
     if (type == Type::boolean) return canonical_boolean(text);
-    const bool has_unit = std::isalpha(static_cast<unsigned char>(text.back())) != 0;
+    const bool has_unit =
+        std::isalpha(static_cast<unsigned char>(text.back())) != 0 && !go_integer(std::string(text));
     if (type == Type::size && has_unit) {
         const Result<std::uint64_t> bytes = parse_bytes(std::string(text));
         if (!bytes) return bytes.error();

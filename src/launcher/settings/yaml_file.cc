@@ -27,6 +27,7 @@ constexpr SectionKey section_keys[] = {
     {client_section, "client-cert-file", "client-cert-file"},
     {client_section, "client-key-file", "client-key-file"},
     {client_section, "client-cert-auth", "client-cert-auth"},
+    {client_section, "ca-file", "ca-file"},
     {client_section, "trusted-ca-file", "trusted-ca-file"},
     {client_section, "auto-tls", "auto-tls"},
     {client_section, "allowed-hostname", "client-cert-allowed-hostname"},
@@ -35,6 +36,8 @@ constexpr SectionKey section_keys[] = {
     {peer_section, "client-cert-file", "peer-client-cert-file"},
     {peer_section, "client-key-file", "peer-client-key-file"},
     {peer_section, "client-cert-auth", "peer-client-cert-auth"},
+    {peer_section, "peer-client-cert-auth", "peer-client-cert-auth"},
+    {peer_section, "ca-file", "peer-ca-file"},
     {peer_section, "trusted-ca-file", "peer-trusted-ca-file"},
     {peer_section, "auto-tls", "peer-auto-tls"},
     {peer_section, "allowed-cn", "peer-cert-allowed-cn"},
@@ -174,7 +177,7 @@ class YamlReader {
         names.insert(names.end(), {client_section, peer_section});
         const std::string hint = suggestion(name, names);
         const bool is_harmless =
-            name == "socket-options" || name == "debug" || (hint.empty() && value.type != YAML_MAPPING_NODE);
+            name == "socket-options" || (hint.empty() && value.type != YAML_MAPPING_NODE);
         if (!is_harmless)
             return error_at(key, "unknown key '" + name + "'" + (hint.empty() ? "; remove it" : hint));
         settings_.warnings.push_back(place_of(key) + ": '" + name + "' is ignored");

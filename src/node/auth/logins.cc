@@ -28,11 +28,13 @@ Error token_has_ended() {
 }
 
 // Of a token that is valid.
+machine::ClusterTime issue_time_of(std::string_view token) {
+    return machine::ClusterTime(wire::load_big_endian<std::uint64_t>(from_hex(token)->data() + 8));
+}
+
 bool predates_enabling(const machine::Machine& machine, std::string_view token) {
     const machine::TokenUse* enabled = machine.tokens().find(machine::enable_mark);
-    return enabled != nullptr &&
-           machine::ClusterTime{wire::load_big_endian<std::uint64_t>(from_hex(token)->data() + 8)} <
-               enabled->time;
+    return enabled != nullptr && issue_time_of(token) < enabled->time;
 }
 
 // Without the verifier. Released clients refuse a reply with any recipe but one of Argon2id.
@@ -171,7 +173,9 @@ machine::TokenDigest Logins::digest_of(std::string_view token) const {
 void Logins::note_use(const machine::UseToken& token) {
     const machine::Machine& machine = replica_.machine;
     const machine::TokenUse* last = machine.tokens().find(token.digest);
-    if (last != nullptr && machine.time() - last->time < token_record_interval) return;
+    if (last != nullptr &&
+        machine.time() - last->time < std::min(token_record_interval, config_.token_lifetime.idle / 8))
+        return;
     if (machine.level() >= machine::UseToken::level && proposed_.insert(token.digest).second)
         uses_.push_back(token);
 }
@@ -179,7 +183,7 @@ void Logins::note_use(const machine::UseToken& token) {
 std::vector<machine::UseToken> Logins::take_uses(Instant now) {
     if (now >= proposed_until_) {
         proposed_.clear();
-        proposed_until_ = now + config_.request_timeout;
+        proposed_until_ = now + std::min(config_.request_timeout, config_.token_lifetime.idle / 8);
     }
     return std::exchange(uses_, {});
 }
@@ -193,6 +197,10 @@ Result<CredentialId> Logins::bearer_of(std::string_view token) {
     if (!credential) return credential;
     const machine::Principal* who = machine.auth().find(*credential);
     if (who == nullptr) return token_has_ended();
+    const machine::ClusterTime issued = issue_time_of(token), used = last != nullptr ? last->time : issued;
+    const bool is_of_password = *credential != who->id;  // The others stand for certificates.
+    if (is_of_password && config_.token_lifetime.has_ended(machine.time() - issued, machine.time() - used))
+        return token_has_ended();
     note_use({digest, *credential, who->id});
     return credential;
 }

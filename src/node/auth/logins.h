@@ -28,7 +28,7 @@ namespace kvbus::node {
 
 class Logins {
   public:
-    static constexpr Duration token_life = std::chrono::hours{12};
+    static constexpr Duration token_life = TokenLifetime::idle_max;
 
     Logins(const Config& config, const Replica& replica, const Gate& gate, Answers& answers, Audit& audit);
 

@@ -2,6 +2,7 @@
 
 #include <chrono>
 
+#include "wire/addresses/peer_address.h"
 #include "wire/limits.h"
 
 namespace kvbus::node {
@@ -45,7 +46,7 @@ std::string Outage::describe(Instant now, NodeId self, const std::vector<Member>
             last != heard_.end() && now - last->second < silence_max) {
             add(heard, member.name);
         } else {
-            add(silent, member.name + " (" + member.peer_url + ")");
+            add(silent, member.name + " (" + wire::primary_url_in(member.peer_url) + ")");
         }
     }
     std::string text =

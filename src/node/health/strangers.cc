@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "wire/addresses/peer_address.h"
 #include "wire/limits.h"
 
 namespace kvbus::node {
@@ -14,7 +15,8 @@ constexpr Duration remembered_for = std::chrono::seconds{30};
 }  // namespace
 
 void Strangers::greeted(Instant now, NodeId from, const wire::Greeting& greeting) {
-    const std::string place = greeting.peer_url.empty() ? "" : " (" + greeting.peer_url + ")";
+    const std::string place =
+        greeting.peer_url.empty() ? "" : " (" + wire::primary_url_in(greeting.peer_url) + ")";
     const Stranger stranger{from, greeting.name + place, now};
     deadline_ = std::min(deadline_, now + remembered_for);
     const auto known = std::ranges::find(heard_, from, &Stranger::id);

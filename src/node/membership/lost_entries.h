@@ -22,11 +22,13 @@ class LostEntries {
         const auto* heartbeat = message != nullptr ? std::get_if<raft::Heartbeat>(&message->body) : nullptr;
         if (newcomer_.has_nothing()) {
             committed_elsewhere_ = std::max(committed_elsewhere_, frame.header.log->commit);
+            was_member_ = was_member_ || (heartbeat != nullptr && heartbeat->commit);
         } else if (heartbeat != nullptr) {
             acknowledged_ = std::max(acknowledged_, heartbeat->commit);
         }
     }
 
+    [[nodiscard]] bool has_lost_all() const { return was_member_ && newcomer_.has_nothing(); }
     [[nodiscard]] bool is_old_copy() const { return core_.last() < acknowledged_; }
 
     [[nodiscard]] bool must_ignore(const raft::Message& message) const {
@@ -42,6 +44,7 @@ class LostEntries {
     const Newcomer& newcomer_;
     Index committed_elsewhere_;
     Index acknowledged_;
+    bool was_member_ = false;
 };
 
 }  // namespace kvbus::node

@@ -154,7 +154,7 @@ void MemberChanges::promote_learners(Instant now) {
 
 // A member that starts at a new address greets the members that it knows. The others learn it from the log.
 void MemberChanges::record_moves(Instant now) {
-    const std::vector<Member> moved = membership_.members().moved();
+    const std::vector<Member> moved = membership_.members().moved(replica_.machine.level());
     if (moved.empty() || !replica_.core.may_reconfigure().ok()) return;
     auto wanted = with_new_addresses(replica_.core.membership(), moved);
     if (!wanted) return;  // until the member that had one of the addresses has named its new one
@@ -187,7 +187,10 @@ std::optional<Error> MemberChanges::result_of(Instant now, const Pending& pendin
         pending.change.kind == MemberChangeKind::lead && replica_.role.leader == pending.change.member;
     const bool is_done = pending.stage == Stage::in_log && replica_.applied.index >= pending.index &&
                          replica_.core.applied_membership().outgoing.empty();
-    if (is_done || leads_now) return Error{Code::ok, {}};
+    // A removed node gets no further entry, and so may never apply its own removal.
+    const bool has_removed_itself = pending.change.kind == MemberChangeKind::remove &&
+                                    pending.change.member == config_.self && membership_.is_removed();
+    if (is_done || leads_now || has_removed_itself) return Error{Code::ok, {}};
     const bool is_final = pending.next_try == never && pending.stage == Stage::here;
     if (is_final || now >= pending.deadline) return pending.obstacle;
     return std::nullopt;

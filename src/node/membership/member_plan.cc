@@ -7,6 +7,7 @@
 
 #include "base/check.h"
 #include "raft/membership.h"
+#include "wire/addresses/peer_address.h"
 #include "wire/announced_member.h"
 #include "wire/limits.h"
 
@@ -137,7 +138,7 @@ class Draft {
     [[nodiscard]] const MemberRecord* other_with(const MemberChange& change) const {
         const auto found = std::ranges::find_if(directory_, [&](const MemberRecord& record) {
             return record.id != change.member && raft::is_member(membership_, record.id) &&
-                   (record.name == change.name || record.peer_url == change.peer_url);
+                   (record.name == change.name || wire::share_endpoint(record.peer_url, change.peer_url));
         });
         return found == directory_.end() ? nullptr : &*found;
     }

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/mutant.h"
 #include "raft/membership.h"
+#include "wire/addresses/peer_address.h"
 #include "wire/limits.h"
 #include "wire/tcp_url.h"
 
@@ -40,8 +41,8 @@ const Member* find_in(const std::vector<Member>& members, NodeId node) {
 }
 
 bool is_reachable(std::string_view url) {
-    const auto parsed = wire::tcp_url_of(url);
-    return parsed && wire::is_reachable(*parsed);
+    const auto parsed = wire::PeerAddress::parse(url);
+    return parsed && wire::is_reachable(parsed->primary);
 }
 
 }  // namespace
@@ -72,6 +73,7 @@ void Members::changed(Instant now, const raft::Membership& membership) {
         if (member.peer_url.empty() || !is_news) member.peer_url = known->peer_url;
     }
     std::erase_if(guests_, [&](const Guest& guest) { return find(guest.node.id) != nullptr; });
+    forget_recorded_addresses();
     std::erase_if(round_trips_, [&](const auto& each) { return find(each.first) == nullptr; });
     std::erase_if(readers_, [&](const auto& reader) { return find(reader.first) == nullptr; });
     for (Member& member : before) {
@@ -97,6 +99,24 @@ void Members::greeted(Instant now, NodeId from, const wire::Greeting& greeting) 
                       .client_url = greeting.client_url,
                       .etcd_urls = greeting.etcd_urls});
     }
+}
+
+void Members::advertise(NodeId node, const std::string& peer_address) {
+    advertised_[node] = peer_address;
+    forget_recorded_addresses();
+}
+
+std::string Members::own_advertisement() const {
+    return advertised_.contains(self_.id) ? advertised_.at(self_.id) : "";
+}
+
+// Otherwise a member that has not been restarted yet would undo `member update`.
+void Members::forget_recorded_addresses() {
+    std::erase_if(advertised_, [&](const auto& each) {
+        const Member* record = find_in(recorded_, each.first);
+        return each.second.empty() ||
+               (record == nullptr ? each.first != self_.id : record->peer_url == each.second);
+    });
 }
 
 void Members::measured(NodeId node, Duration round_trip) {
@@ -205,12 +225,18 @@ const Member* Members::find(NodeId node) const {
     return find_in(members_, node);
 }
 
-std::vector<Member> Members::moved() const {
+std::vector<Member> Members::moved(machine::Level level) const {
     std::vector<Member> moved;
     for (std::size_t i = 0; i < members_.size(); ++i) {
         const std::string& recorded = recorded_[i].peer_url;
         const bool has_spoken = !members_[i].client_url.empty();
-        if (has_spoken && !recorded.empty() && members_[i].peer_url != recorded) moved.push_back(members_[i]);
+        const auto advertised = advertised_.find(members_[i].id);
+        if (has_spoken && !recorded.empty() && members_[i].peer_url != recorded) {
+            moved.push_back(members_[i]);
+        } else if (level >= machine::level_peer_urls && advertised != advertised_.end() &&
+                   wire::refines(advertised->second, recorded)) {
+            moved.emplace_back(members_[i]).peer_url = advertised->second;
+        }
     }
     return moved;
 }

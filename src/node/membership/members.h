@@ -57,7 +57,11 @@ class Members {
     [[nodiscard]] std::pair<NodeId, std::uint64_t> lowest_memory_limit() const;
 
     // The members that by their own word, which counts, are reached elsewhere than the log says.
-    [[nodiscard]] std::vector<Member> moved() const;
+    [[nodiscard]] std::vector<Member> moved(machine::Level level) const;
+
+    // Once after each start, a member of kvbus-etcd may refine its address by its settings (wire::refines).
+    void advertise(NodeId node, const std::string& peer_address);
+    [[nodiscard]] std::string own_advertisement() const;  // empty: the log has had it
 
     // The nodes to greet now: at each interval those that have not greeted yet, at each second one all, since
     // somebody may have forgotten where this node is, or never known.
@@ -81,6 +85,7 @@ class Members {
     };
     [[nodiscard]] machine::Level read_by(Instant now, const Member& member) const;  // by its own word
     void welcome(Instant now, Member node);
+    void forget_recorded_addresses();
 
     struct Reader {
         machine::Level reads;
@@ -98,6 +103,7 @@ class Members {
     std::vector<Member> members_;
     std::vector<Member> recorded_;  // the same ones, as the log describes them
     std::vector<Guest> guests_;
+    std::map<NodeId, std::string> advertised_;
     bool links_changed_ = true;
     Instant next_{};
     Instant all_again_{};

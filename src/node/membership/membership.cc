@@ -7,6 +7,7 @@
 #include "base/sometimes.h"
 #include "base/version.h"
 #include "node/membership/member_plan.h"
+#include "wire/addresses/peer_address.h"
 
 namespace kvbus::node {
 namespace {
@@ -33,6 +34,7 @@ Membership::Membership(const Config& config, const Replica& replica, const Gate&
       as_of_(std::max(replica.applied.index, Index{1})) {
     peers_.set_members(members_.list());
     check_own_removal();
+    members_.advertise(config.self, config.advertised_peer);
     for (const std::string& name : members_.expect_at(config.moved))
         log_warn("node " + config.name + ": --new-addresses names " + name + ", which is no member");
     connect();
@@ -40,10 +42,14 @@ Membership::Membership(const Config& config, const Replica& replica, const Gate&
 
 void Membership::serve(const Asker& asker) const {
     std::vector<Member> members = members_.list();
+    if (is_removed_ && asker.type == wire::RequestType::member_change)
+        std::erase_if(members, [&](const Member& member) { return member.id == config_.self; });
     std::vector<std::string> cluster_keys;
     if (config_.is_behind_tunnel) {
-        for (Member& member : members)
+        for (Member& member : members) {
             member.client_url.clear();  // a client reaches only the node on its own machine
+            if (!asker.route.is_in_process) member.peer_url = wire::primary_url_in(member.peer_url);
+        }
     } else if (!asker.route.key().empty()) {
         cluster_keys = replica_.machine.auth().state().cluster_keys;
     } else if (config_.keys) {
@@ -78,6 +84,9 @@ void Membership::greet(Instant now, NodeId to, const wire::Greeting* in_reply_to
     if (const Member* self = members_.find(config_.self); self != nullptr && !self->peer_url.empty())
         greeting.peer_url = self->peer_url;
     greeting.etcd_urls = config_.etcd_urls;
+    // The leader looks at an advertisement in each turn, so a stale setting stays here.
+    if (wire::refines(members_.own_advertisement(), greeting.peer_url))
+        greeting.advertised_peer = members_.own_advertisement();
     greeting.state_bytes_max = members_.own_state_bytes_max();
     greeting.memory_limit_bytes = config_.memory_limit_bytes;
     greeting.stamp_us = reply_wanted ? stamp_of(now) : in_reply_to->stamp_us;
@@ -112,6 +121,7 @@ void Membership::on_greeting(Instant now, NodeId from, const wire::Greeting& gre
     if (config_.is_behind_tunnel && members_.find(from) != nullptr && from != replica_.role.leader)
         believed.peer_url.clear();
     if (!twins_.runs_twice(now, from)) members_.greeted(now, from, believed);
+    members_.advertise(from, greeting.advertised_peer);
     connect();
     if (!greeting.reply_wanted) {
         unanswered_.erase(from);

@@ -252,6 +252,8 @@ Instant Writes::expiry_deadline() const {
     const machine::Machine& machine = replica_.machine;
     machine::ClusterTime end = machine.next_expiry();
     if (config_.has_users()) end = std::min(end, machine.time() + Logins::token_life);
+    if (config_.token_lifetime.is_limited() && machine.auth().state().is_enabled)
+        end = std::min(end, machine.time() + config_.token_lifetime.resolution());
     // Without memory no client may write, yet only entries release compacted history and end idle sessions.
     if (alarms_.is_raised(AlarmType::memory)) {
         const bool last_entry_helped = machine.history_bytes() != history_bytes_tried_;

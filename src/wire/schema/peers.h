@@ -205,16 +205,17 @@ void fields(auto& io, Of<StateReport> auto& report) {
 template <>
 inline constexpr Kind kind_of<Greeting>{9, "greeting"};
 void fields(auto& io, Of<Greeting> auto& greeting) {
-    io("name", text(greeting.name), name_size);
+    io("name", text(greeting.name), member_name_size);
     io("client_url", text(greeting.client_url), url_size);
     io("version", text(greeting.version), name_size);
     io("reply_wanted", greeting.reply_wanted);
     io.optional();
-    io("peer_url", text(greeting.peer_url), url_size);
+    io("peer_url", text(greeting.peer_url), peer_url_size);
     io("reads_level", greeting.reads);
     io("process", greeting.process);
     io("machine", text(greeting.machine), name_size);
-    const bool has_health = greeting.stamp_us != 0 || !greeting.alarms.empty() || !greeting.token_key.empty();
+    const bool has_health = greeting.stamp_us != 0 || !greeting.alarms.empty() ||
+                            !greeting.token_key.empty() || !greeting.advertised_peer.empty();
     const bool has_quota = greeting.memory_limit_bytes != 0 || has_health;
     const bool has_limits = greeting.state_bytes_max != 0 || has_quota;
     const bool has_tail = !greeting.etcd_urls.empty() || has_limits;
@@ -229,6 +230,8 @@ void fields(auto& io, Of<Greeting> auto& greeting) {
     io("stamp_us", greeting.stamp_us);
     io("alarms", list(greeting.alarms, limits::alarms_max));
     io("token_key", greeting.token_key, Size{token_key_bytes});
+    if (io.rare(!greeting.advertised_peer.empty()))
+        io("advertised_peer", text(greeting.advertised_peer), peer_url_size);
 }
 
 template <>

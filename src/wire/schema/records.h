@@ -93,8 +93,8 @@ void fields(auto& io, Of<Identity> auto& identity) {
 
 void fields(auto& io, Of<MemberRecord> auto& member) {
     io("id", member.id);
-    io("name", text(member.name), name_size);
-    io("peer_url", text(member.peer_url), url_size);
+    io("name", text(member.name), member_name_size);
+    io("peer_url", text(member.peer_url), peer_url_size);
     io("stays_learner", member.stays_learner);
 }
 

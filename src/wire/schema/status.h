@@ -36,7 +36,7 @@ void fields(auto& io, Of<RequestLatencies> auto& requests) {
 
 void fields(auto& io, Of<PeerStatus> auto& peer) {
     io("id", peer.id);
-    io("name", text(peer.name), name_size);
+    io("name", text(peer.name), member_name_size);
     io("is_learner", peer.is_learner);
     io("silence_ms", peer.silence_ms);
     io("lag", peer.lag);

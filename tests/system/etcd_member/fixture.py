@@ -19,6 +19,7 @@ class MemberCase(EtcdCase):
     def setUp(self):
         super().setUp()
         self.needs_etcd()
+        self.log_starts = {}
         self.env["ETCDCTL_COMMAND_TIMEOUT"] = self.env["ETCDCTL_DIAL_TIMEOUT"] = "30s"
 
     def port_of(self, name):
@@ -41,13 +42,18 @@ class MemberCase(EtcdCase):
                 "--initial-cluster=" + ",".join(f"{each}={self.peer_url(each)}" for each in names)]
 
     def run_member(self, name, *flags, wait=True, prefix=()):
+        self.log_starts[name] = len(self.log(name)) if (self.dir / f"{name}.log").exists() else 0
         return self.spawn(name, [*prefix, self.kvd.with_name(KVBUS_ETCD.name), *self.flags_of(name), *flags], READY * wait)
 
     def bootstrap(self, names, *flags, absent=()):
         for name in names:
             self.run_member(name, *self.first_start(name, [*names, *absent]), *flags, wait=False)
         for name in names:
-            self.wait_for_log(name, READY)
+            self.await_ready(name)
+
+    def await_ready(self, name):
+        """Since the member's last start."""
+        self.wait_for_log(name, READY, self.log_starts.get(name, 0))
 
     def ctl(self, name, command):
         return self.sh(f"etcdctl --endpoints {HOST}:{self.ports[name]} {command}").strip()

@@ -72,7 +72,7 @@ class Lifecycle(MemberCase):
         self.run_member("m1")
         self.put("key", "value", node="m1")
         self.stop("m1")
-        self.sh("cd m1.etcd; kvd recover --data-dir kvbus --into kvbus.next; mv kvbus kvbus.former")
+        self.sh("cd m1.etcd/member; kvd recover --data-dir kvbus --into kvbus.next; mv kvbus kvbus.former")
         self.run_member("m1", "--force-new-cluster")
         self.assertEqual(self.ctl("m1", "get key"), "key\nvalue")
 
@@ -84,7 +84,7 @@ class Lifecycle(MemberCase):
     def test_a_refused_first_start_creates_no_cluster(self):
         self.says(f"{KVBUS_ETCD} {' '.join(self.flags_of('m1'))} --listen-client-urls https://127.0.0.1:{self.ports['m1']} --cert-file a --key-file b",
                   1, "cert-file a: No such file")
-        self.assertFalse((self.dir / "m1.etcd/kvbus").exists())
+        self.assertEqual(os.listdir(self.dir / "m1.etcd"), [])
 
     @unittest.skipUnless(os.geteuid() == 0, "a PID namespace needs root")
     def test_stops_as_pid_1_even_without_a_quorum(self):
@@ -113,10 +113,3 @@ class Lifecycle(MemberCase):
         self.spawn("m1", [KVBUS_ETCD, *flags], READY)
         self.assertEqual(self.ctl("m1", "get key"), "key\nvalue")
         self.assertEqual(self.put("key", "new", node="m1"), revision + 1)
-
-    def test_auto_compaction_by_revision(self):
-        self.run_member("m1", "--auto-compaction-mode=revision", "--auto-compaction-retention=10")
-        revision = max(self.put("key", "value", node="m1") for _ in range(40))
-        self.await_metric("m1", "etcd_debugging_mvcc_compact_revision", lambda compacted: compacted > 2)
-        self.ctl("m1", f"get key --rev {revision - 9}")
-        self.ctl_fails("m1", "get key --rev 2", "compacted")

@@ -54,8 +54,10 @@ TEST(Plan, SettingsForTheFirstStartMayBeStaleOrGoneLater) {
 TEST(Plan, CompactionAndQuota) {
     EXPECT_THAT(planned("--auto-compaction-retention 2"), HasSubstr("--history-age=7200s "));
     EXPECT_THAT(planned("--auto-compaction-retention 1m30s"), HasSubstr("--history-age=90s "));
-    EXPECT_THAT(planned("--auto-compaction-mode revision --auto-compaction-retention 5"),
-                HasSubstr("--history-revisions=5 "));
+    const kvd::Config by_revision =
+        configured("--auto-compaction-mode revision --auto-compaction-retention 5");
+    EXPECT_EQ(by_revision.api->retained_revisions, 5U);
+    EXPECT_EQ(by_revision.history.revisions_max, 0U);
     const kvd::Config small = configured("--quota-backend-bytes 10000000");
     EXPECT_EQ(small.memory_limit_bytes, 10'000'000U);
     EXPECT_EQ(small.history.bytes_max, 9'000'000U);
@@ -70,14 +72,38 @@ TEST(Plan, CompactionAndQuota) {
 
 TEST(Plan, NoProtectionGoesWithoutEffect) {
     for (const std::string& line : std::initializer_list<std::string>{
-             "--client-cert-auth", "--trusted-ca-file a", "--auto-tls",
-             "--peer-cert-file a --peer-key-file b", "--peer-client-cert-auth", "--peer-auto-tls", https_peer,
-             https_peer + "--peer-auto-tls --peer-trusted-ca-file a",
-             https_peer + "--peer-cert-file a --peer-key-file b --peer-cert-allowed-cn c",
-             https_peer + "--peer-auto-tls --listen-peer-urls https://a:1,http://a:2",
-             https_peer + "--peer-auto-tls --initial-cluster default=https://a:1,b=http://b:1"})
+             "--client-cert-auth", "--trusted-ca-file a", "--peer-client-cert-auth",
+             "--discovery-srv example.com", "--initial-cluster default=http://localhost:2380,b=https://b:1",
+             https_peer, https_peer + "--peer-auto-tls --peer-trusted-ca-file a",
+             https_peer + "--peer-cert-file a --peer-key-file b --peer-cert-allowed-cn c"})
         EXPECT_THAT(planned(line), testing::StartsWith("error: --")) << line;
     EXPECT_THAT(planned("--client-cert-auth=false --peer-auto-tls=false"), Not(HasSubstr("error")));
+}
+
+TEST(Plan, SaysWhatDiffersInsteadOfRefusing) {
+    for (const auto& [line, warning] :
+         {std::pair("--auto-tls", "is not used"),
+          {"--peer-cert-file a --peer-key-file b", "protect nothing until"},
+          {"--max-request-bytes 52428800", "which uses 10485760"},
+          {"--auth-token jwt,ttl=10m", "expire after 600s"},
+          {"--auth-token jwt", "expire after 300s"},
+          {"--auth-token-ttl 86400", "which uses 43200"},
+          {"--auto-compaction-mode revision --auto-compaction-retention 5m", "each nanosecond"}})
+        EXPECT_THAT(make_plan(given(line).value(), {}).value().warnings,
+                    testing::ElementsAre(HasSubstr(warning)))
+            << line;
+    EXPECT_GT(configured("--memory-budget 512MiB").api->streams_max, 4096U);
+}
+
+TEST(Plan, ARestoredMemberIsAloneOnlyIfItWasToldSo) {
+    const std::string line =
+        "--listen-peer-urls http://10.0.0.1:1 --initial-advertise-peer-urls http://10.0.0.1:1";
+    const auto is_alone = HasSubstr("--initial-cluster=default=tcp://10.0.0.1:1 ");
+    EXPECT_THAT(planned(line, {.is_restored = true}), HasSubstr("would begin a separate cluster"));
+    EXPECT_THAT(planned(line + " --force-new-cluster", {.is_restored = true}), is_alone);
+    EXPECT_THAT(planned(line + " --initial-cluster default=http://10.0.0.1:1", {.is_restored = true}),
+                is_alone);
+    EXPECT_THAT(planned(line, {.is_restored = true, .is_backup_of_one_member = true}), is_alone);
 }
 
 TEST(Plan, ReplacesASilentLeaderEarlyUnlessTheTimingIsGiven) {

@@ -12,6 +12,8 @@ using testing::HasSubstr;
 using testing::StartsWith;
 
 TEST(EtcdCommandLine, FollowsTheRulesOfGo) {
+    for (const std::string number : {"0xff", "0377", "0o377", "0b11111111", "2_55"})
+        EXPECT_EQ(shown(given("--quota-backend-bytes " + number)), "quota-backend-bytes=255");
     EXPECT_EQ(shown(given("-name a --name=b --auto-tls --pre-vote=F --data-dir= --max-wals +5 --")),
               "auto-tls=true max-wals=5 name=b pre-vote=false");
     EXPECT_EQ(shown(given("--experimental-watch-progress-notify-interval 1m30s")),
@@ -25,7 +27,8 @@ TEST(EtcdCommandLine, NamesEachSlip) {
              {"--data-dir --name=a", "--data-dir needs a value"},
              {"--heartbeat-interval 100msec", "--heartbeat-interval: '100msec' is not a time"},
              {"--max-txn-ops 1k", "--max-txn-ops: '1k' is not a whole number"},
-             {"--heartbeat-interval 0100", "leading zero"},
+             {"--heartbeat-interval 0x", "is not a time"},
+             {"--peer-ca-file a", "use --peer-trusted-ca-file"},
              {"--corrupt-check-time 5", "not a duration"},
              {"grpc-proxy start", "etcd's own works in front"}})
         EXPECT_THAT(shown(given(line)), HasSubstr(message));
@@ -58,9 +61,7 @@ TEST(EtcdVariables, AMisspeltProtectionStopsTheStartAndThoseOfKubernetesDoNot) {
 TEST(FlagTable, RefusesUnlessTheValueAsksForNothing) {
     EXPECT_EQ(shown(given("--unsafe-no-fsync=false --proxy off --cors * --wal-dir=")),
               "cors=* proxy=off unsafe-no-fsync=false");
-    for (const char* line :
-         {"--unsafe-no-fsync", "--wal-dir /wal", "--auth-token jwt,ttl=1s", "--bcrypt-cost 14",
-          "--host-whitelist a", "--discovery-srv example.com", "--enable-v2"})
+    for (const char* line : {"--bcrypt-cost 14", "--host-whitelist a", "--proxy on"})
         EXPECT_THAT(shown(given(line)), HasSubstr(": is not supported: ")) << line;
 }
 

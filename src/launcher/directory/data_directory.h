@@ -1,0 +1,69 @@
+// The directory of --data-dir. Main thread.
+//
+//   member/kvbus/          the node's data
+//   member/kvbus.member    the member's name and peer URLs, for a start with other flags or without them
+//   member/kvbus.restored  the members that etcdutl was told, until the node has started
+//   member/kvbus.former/   the node's data before the last restore or --force-new-cluster
+//   member/snap, wal       placeholders, or what etcdutl has restored (etcd_files.h)
+//   kvbus.run/             the Unix socket for kvctl, while the member runs
+//
+// Releases before 0.21 keep their files beside kvbus.run, and refuse a directory that has `member`. Such
+// files therefore move only once the cluster's level rules out a rollback.
+//
+// Always: a directory on which etcd has run is refused before anything is written. After a crash, the next
+// start completes or repeats each change.
+#pragma once
+
+#include <filesystem>
+#include <string>
+#include <thread>
+
+#include <kvbus/error.h>
+
+#include "launcher/directory/etcd_files.h"
+#include "launcher/plan.h"
+#include "net/descriptor.h"
+#include "wire/local/socket_directory.h"
+
+namespace kvbus::launcher {
+
+class DataDirectory {
+  public:
+    DataDirectory(const std::string& path, const std::string& wal_dir);
+    ~DataDirectory();  // leaves only the member's data, since scripts test whether the directory is empty
+    DataDirectory(const DataDirectory&) = delete;
+    DataDirectory& operator=(const DataDirectory&) = delete;
+
+    // Locks the directory if it exists, and finds the node's data. Errors: invalid_argument, in_use, io.
+    [[nodiscard]] Result<Circumstances> inspect();
+    // Creates the directory, and kvbus.run unless the socket is elsewhere. Errors: in_use, io.
+    [[nodiscard]] Result<wire::SocketDirectory> claim(bool holds_socket);
+    // Makes node_dir() ready for the node. The process must have one thread. Errors: io, no_space.
+    [[nodiscard]] Result<void> prepare(const Plan& plan, bool forces_new_cluster);
+    // Moves an older release's files in the background. node_dir() stays valid.
+    void upgrade_layout();
+
+    [[nodiscard]] std::filesystem::path node_dir() const { return home_ / "kvbus"; }
+    [[nodiscard]] bool has_started_before() const;
+
+  private:
+    [[nodiscard]] Result<void> check_etcd_files();
+    [[nodiscard]] Result<void> find_node_data();
+    [[nodiscard]] Result<void> move_into_member(bool leaves_link) const;
+    [[nodiscard]] Result<void> import_restore();
+    [[nodiscard]] Result<void> force_new_cluster() const;
+    [[nodiscard]] Circumstances circumstances() const;
+    void remove_links() const;
+
+    std::string given_path_;
+    std::filesystem::path path_;
+    std::filesystem::path member_ = path_ / "member";
+    std::filesystem::path home_ = member_;  // of the node's files; in the old layout, path_
+    EtcdFiles etcd_files_;
+    std::optional<RestoredCluster> awaits_import_;
+    Descriptor lock_, run_lock_;
+    bool is_prepared_ = false;
+    std::thread upgrade_;
+};
+
+}  // namespace kvbus::launcher

@@ -1,0 +1,42 @@
+// The files that etcd has in the directory `member`: snap/db, and the log in wal/. One thread at a time.
+#pragma once
+
+#include <filesystem>
+
+#include <kvbus/error.h>
+
+#include "launcher/directory/etcd_wal.h"
+
+namespace kvbus::launcher {
+
+[[nodiscard]] bool is_present(const std::filesystem::path& path);  // also as a link that leads nowhere
+
+class EtcdFiles {
+  public:
+    enum class Content : std::uint8_t {
+        none,
+        placeholders,  // which kvbus-etcd has written
+        data,          // which etcd or etcdutl has written
+    };
+
+    // `wal_dir` is etcd's setting, and may be empty.
+    EtcdFiles(const std::filesystem::path& member, const std::filesystem::path& wal_dir)
+        : member_(member), wal_dir_(wal_dir.empty() ? member / "wal" : wal_dir) {}
+
+    [[nodiscard]] std::filesystem::path database() const { return member_ / "snap/db"; }
+    [[nodiscard]] Content content() const;
+    // Nothing unless the log is as etcdutl has left it, and no etcd has the database open.
+    [[nodiscard]] std::optional<RestoredCluster> restored_cluster() const;
+
+    // Writes the database as a restored data directory of a node. Errors: those of storage::restore().
+    [[nodiscard]] Result<void> convert_into(const std::filesystem::path& node_dir) const;
+
+    // The database is replaced first, and in one step. Errors: io, no_space.
+    [[nodiscard]] Result<void> write_placeholders() const;
+
+  private:
+    std::filesystem::path member_;
+    std::filesystem::path wal_dir_;
+};
+
+}  // namespace kvbus::launcher

@@ -1,0 +1,157 @@
+"""Backups and restores by etcd's tools, and scripts that handle the directory `member`."""
+import json
+import os
+import re
+import unittest
+
+from etcd_member.fixture import KVBUS_ETCD, READY
+from guarantees.fixture import NAMES, ThreeMembers
+from harness.cluster import PATIENCE
+from security.namespaces import can_make_namespaces
+
+
+class RestoreCase(ThreeMembers):
+    def save_and_go_on(self, *flags):
+        """The snapshot has the key `saved`, and the stopped member also has `later`."""
+        self.bootstrap(["m1"], *flags)
+        self.put("saved", "", node="m1")
+        self.ctl("m1", "snapshot save s.db")
+        self.put("later", "", node="m1")
+        self.stop("m1")
+
+    def restore(self, name, names, flags="", file="s.db"):
+        self.sh(f"etcdctl snapshot restore {file} --name {name} {' '.join(self.first_start(name, names))} {flags}")
+
+    def refuses(self, name, text, *flags):
+        self.says(" ".join([str(KVBUS_ETCD), *self.flags_of(name), *flags]), 1, text)
+
+    def assert_one_cluster(self):
+        for name in NAMES:
+            self.await_ready(name)
+            self.put(name, "", node=name)
+        self.assertEqual([self.keys(name) for name in NAMES], [[*NAMES, "saved"]] * 3)
+
+
+class Restores(RestoreCase):
+    def test_members_need_no_flags_for_the_first_start_even_after_a_failed_one(self):
+        self.save_and_go_on()
+        self.sh("rm -r m1.etcd/member")
+        for name in NAMES:
+            self.restore(name, NAMES, f"--wal-dir {name}.wal --data-dir {name}.new")
+        self.says(" ".join([str(KVBUS_ETCD), *self.flags_of("m1"), "--data-dir=m1.new --wal-dir=m1.wal --audit=changes --audit-file=no/such/file"]), 3, "no/such/file")
+        for name in NAMES:
+            self.run_member(name, f"--data-dir={name}.new", f"--wal-dir={name}.wal", "--initial-cluster-state=existing", wait=False)
+        self.assert_one_cluster()
+
+    def test_a_restore_without_members_takes_those_of_the_flags_or_is_refused(self):
+        self.save_and_go_on()
+        for name in NAMES:
+            self.sh(f"rm -rf {name}.etcd; etcdctl snapshot restore s.db --data-dir {name}.etcd")
+        self.refuses("m1", "would begin a separate cluster")
+        self.refuses("m1", "a restored backup begins a new cluster", *self.first_start("m1", NAMES), "--initial-cluster-state=existing")
+        self.bootstrap(NAMES)
+        self.assert_one_cluster()
+
+    def test_each_way_through_kvctl_gives_the_same_cluster(self):
+        self.save_and_go_on()
+        self.sh("kvctl snapshot restore s.db --data-dir m1.etcd/kvbus --bump-revision 1000 --mark-compacted;"
+                "kvctl snapshot restore s.db --data-dir m2.etcd --bump-revision 1000;"
+                "kvctl snapshot convert s.db s.kvb; kvctl snapshot restore s.kvb --data-dir m3.etcd/kvbus --bump-revision 1000")
+        self.refuses("m2", "would begin a separate cluster")
+        self.bootstrap(NAMES)
+        self.assertEqual(json.loads(self.ctl("m3", "get saved -w json"))["header"]["revision"], 1002)
+        self.ctl_fails("m2", "get saved --rev 2", "compacted")
+        self.assert_one_cluster()
+
+    def test_a_restore_that_is_copied_over_the_data_wins_once(self):
+        self.save_and_go_on()
+        self.restore("m1", ["m1"], "--data-dir new")
+        self.sh("cp -r new/member m1.etcd")
+        self.run_member("m1")
+        self.put("newest", "", node="m1")
+        self.kill("m1")
+        self.run_member("m1")
+        self.assertEqual(self.keys("m1"), ["newest", "saved"])
+        self.assertIn("2 keys at revision 3", self.sh("kvd recover --data-dir m1.etcd/member/kvbus.former"))
+
+    def test_a_restore_on_which_etcd_has_run_or_whose_log_is_damaged_stays_untouched(self):
+        self.save_and_go_on()
+        for name in ("m2", "m3"):
+            self.restore(name, [name])
+        self.spawn("etcd", ["etcd", *self.flags_of("m2"), "--advertise-client-urls=http://127.0.0.1:1"], READY)
+        self.stop("etcd")
+        self.sh("""sed -i 's/"name":"m3"/"name":"m4"/' m3.etcd/member/wal/*.wal""")
+        listing = "find m[23].etcd -printf '%p %s %T@\\n'"
+        before = self.sh(listing)
+        for name in ("m2", "m3"):
+            self.refuses(name, "holds etcd's data")
+        self.assertEqual(self.sh(listing), before)
+
+    def test_the_last_member_saves_its_state_and_says_that_it_may_be_behind(self):
+        self.begin()
+        self.put("saved", "", node="m1")
+        self.kill("m2")
+        self.kill("m3")
+        self.await_metric("m1", "etcd_server_has_leader", lambda has: has == 0)
+        self.ctl("m1", "snapshot save s.db")
+        self.wait_for_log("m1", "may be behind")
+        saved = self.attempt("kvctl --endpoints ipc://$PWD/m1.etcd/kvbus.run/root --command-timeout 2s snapshot save s.kvb")
+        self.assertEqual((saved.returncode, b"may be behind" in saved.stderr), (0, True), saved)
+        self.restore("m4", ["m4"])
+        self.run_member("m4")
+        self.assertEqual(self.keys("m4"), ["saved"])
+
+    @unittest.skipUnless(can_make_namespaces(), "a read-only mount needs root")
+    def test_a_snapshot_needs_no_temporary_directory(self):
+        script = 'mount --bind $PWD $PWD && mount --rbind /var/tmp /var/tmp && mount -o remount,bind,ro /var/tmp && exec env -u TMPDIR "$@"'
+        self.run_member("m1", prefix=["unshare", "--mount", "sh", "-c", script, "-"])
+        self.assertIn("saved at", self.ctl("m1", "snapshot save s.db"))
+
+
+class MemberDirectory(RestoreCase):
+    def test_it_has_all_of_the_data(self):
+        self.save_and_go_on()
+        self.sh("test -f m1.etcd/member/snap/db; etcdctl defrag --data-dir m1.etcd; mv m1.etcd/member aside; rmdir m1.etcd")
+        self.run_member("m1")
+        self.assertEqual(self.keys("m1"), [])
+        self.kill("m1")
+        self.sh("rm -r m1.etcd/member; mv aside m1.etcd/member")
+        self.run_member("m1")
+        self.assertEqual(self.keys("m1"), ["later", "saved"])
+
+    def test_a_part_of_it_is_neither_a_backup_nor_a_reset(self):
+        self.save_and_go_on()
+        self.says("kvctl snapshot restore m1.etcd/member/snap/db --data-dir copy", 3, "is a placeholder without data")
+        self.sh("mkdir -p m2.etcd/member; mv m1.etcd/member/snap m1.etcd/member/wal m2.etcd/member")
+        for name in ("m1", "m2"):
+            self.refuses(name, "is incomplete")
+        self.sh("mv m1.etcd/member/kvbus* m1.etcd")
+        self.run_member("m1")
+        self.assertEqual(self.keys("m1"), ["later", "saved"])
+
+    def test_the_old_layout_moves_while_the_member_runs(self):
+        self.save_and_go_on()
+        self.sh("cd m1.etcd; mv member/kvbus* .; rm -r member")
+        self.run_member("m1")
+        self.wait_for_log("m1", "the member's data is in")
+        self.put("moved", "", node="m1")
+        self.ctl("m1", "snapshot save again.db")
+        self.kill("m1")
+        self.run_member("m1", "--name=other", "--data-dir=m1.etcd")
+        self.assertEqual((self.keys("m1"), list(self.members("m1"))), (["later", "moved", "saved"], ["m1"]))
+        self.stop("m1")
+        self.assertEqual(os.listdir(self.dir / "m1.etcd"), ["member"])
+
+    def test_a_member_that_has_lost_it_exits_and_names_the_way_back(self):
+        self.begin()
+        self.put("key", "", node="m3")
+        self.keys("m3")
+        self.stop("m3")
+        self.sh("rm -r m3.etcd/member")
+        self.assertEqual(self.run_member("m3", *self.first_start("m3", NAMES), wait=False).wait(PATIENCE), 1)
+        self.assertIn('"level":"fatal"', self.log("m3"))
+        self.ctl("m1", f"member remove {self.members('m1')['m3']['ID']:x}")
+        self.ctl("m1", f"member add m3 --peer-urls {self.peer_url('m3')}")
+        self.sh("rm -r " + re.search(r"delete (\S+),", self.log("m3"))[1])
+        self.run_member("m3", *self.first_start("m3", NAMES), "--initial-cluster-state=existing")
+        self.assertEqual(self.keys("m3"), ["key"])
