@@ -63,10 +63,9 @@ def add_user(name, role, key, directory):
 
 
 def take_over_restored(directory):
-    """What etcdctl has restored moves over as deploy/ETCD.md says."""
+    """Unlike kvbus-etcd, kvd does not start from what etcdctl has restored. etcd's format has no keys, so add_user starts anew."""
     if (directory / "member/snap/db").exists() and not (directory / "kvd").exists():
-        kvctl("snapshot", "convert", "member/snap/db", "e.kvb", cwd=directory)
-        kvctl("snapshot", "restore", "e.kvb", "--data-dir", "kvd", cwd=directory)
+        kvctl("snapshot", "restore", "member/snap/db", "--without-users", "--data-dir", "kvd", cwd=directory)
 
 
 def run(flags, children):
