@@ -166,7 +166,7 @@ endforeach()
 foreach(part locks history timing)
   kvbus_python_test(guarantees_${part} system -m unittest guarantees.${part}_test FIXTURES etcd)
 endforeach()
-foreach(part lifecycle members peer_tls users metrics threads memory)
+foreach(part lifecycle members peer_tls users metrics threads memory restore addresses settings)
   kvbus_python_test(etcd_member_${part} system -m unittest etcd_member.${part}_test FIXTURES etcd)
 endforeach()
 foreach(part live failures users members stopping)
@@ -220,6 +220,22 @@ kvbus_python_test(migration_shutdown system-differential -m unittest migration.s
 set_tests_properties(differential_test PROPERTIES TIMEOUT 3600)
 add_dependencies(tests_system-differential product)
 add_dependencies(tests_system-manual product)
+
+# Each runs on kvbus-etcd, and on etcd 3.5 as the control.
+kvbus_python_test(etcd_deployments_configurations system -m unittest etcd_deployments.configurations_test FIXTURES etcd)
+foreach(part configurations guides bitnami kubespray statefulset)
+  set(arguments system-deployments -m unittest etcd_deployments.${part}_test FIXTURES reference)
+  if(NOT part STREQUAL configurations)
+    kvbus_python_test(etcd_deployments_${part} ${arguments})
+  endif()
+  kvbus_python_test(etcd_deployments_${part}_control ${arguments})
+  set_property(TEST etcd_deployments_${part}_control APPEND PROPERTY ENVIRONMENT KVBUS_TEST_SERVER=etcd)
+endforeach()
+# The first of the two installs kube-apiserver.
+set_tests_properties(etcd_deployments_guides etcd_deployments_guides_control PROPERTIES RESOURCE_LOCK kubernetes TIMEOUT 1800)
+kvbus_python_test(etcd_member_compaction system-deployments -m unittest etcd_member.compaction_test FIXTURES etcd)
+add_custom_target(tests_system-deployments)
+add_dependencies(tests_system-deployments product)
 
 # The tests that the table of etcd's requests names are there, and the table of limits is true.
 add_test(NAME etcd_table
