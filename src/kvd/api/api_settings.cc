@@ -12,6 +12,9 @@ constexpr std::uint64_t budget_per_api_thread = 256 << 20;  // Each thread has i
 constexpr std::uint64_t node_buffers_max = 768 << 20;       // the node's queues and caches at their largest
 constexpr std::uint64_t budget_per_stream = 32 << 10;       // of one connection
 constexpr std::uint64_t default_streams_min = 4096, default_streams_max = 65536;
+// The kernel holds about this much for 150 busy connections. A cgroup counts it, and the process cannot see
+// it.
+constexpr std::uint64_t socket_buffers_max = 32 << 20;
 constexpr std::uint64_t assumed_budget = 1 << 30;
 
 }  // namespace
@@ -79,7 +82,8 @@ std::uint64_t etcd_history_bytes(const Flags& flags, std::uint64_t memory_limit)
 std::uint64_t api_memory(const node::MemoryBudget& budget, std::uint64_t state_bytes) {
     if (budget.ceiling == 0) return (budget.total != 0 ? budget.total : assumed_budget) / 2;
     const std::uint64_t taken = state_bytes + std::min(budget.headroom / 3 * 2, node_buffers_max);
-    return std::max(budget.ceiling, taken + 1) - taken;
+    const std::uint64_t share = std::max(budget.ceiling, taken + 1) - taken;
+    return share - std::min(share / 2, socket_buffers_max);
 }
 
 // The node builds four replies at once, and a reply has as many copies on its way through the API. Together
