@@ -106,7 +106,8 @@ class Download {
         if (local)
             notify("there is no leader, so the backup has the state of " + holder_ + " at revision " +
                    std::to_string(head_.manifest.header.revision.value) +
-                   ", which may be behind; compare it with the other members that are left");
+                   ", which may be behind; compare it with the other members that are left. "
+                   "A forced new cluster also keeps the last writes in its log");
         chunks_ = bytes_ = 0;
         if (auto emptied = file_.truncate(0); !emptied.ok()) return emptied;
         return append(wire::encode_backup_head(head_));

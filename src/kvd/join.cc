@@ -137,9 +137,10 @@ NodeId announced_id(const Config& config, const MemberList& list) {
 
 // Through a tunnel a node cannot add itself. The member that answers may learn of the announcement late.
 Result<MemberList> await_announcement(const Config& config, Client& client) {
-    for (const Instant end = monotonic_now() + one_try(config); monotonic_now() < end;) {
+    for (Instant end = never; monotonic_now() < end;) {
         auto members = client.members();
         if (!members.ok() || announced_id(config, *members)) return members;
+        end = std::min(end, monotonic_now() + std::max<Duration>(3s, config.election_timeout));
         std::this_thread::sleep_for(pause_between_tries);
     }
     return Error{

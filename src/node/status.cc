@@ -4,6 +4,7 @@
 
 #include "base/version.h"
 #include "node/state.h"
+#include "wire/founding/founding.h"
 
 namespace kvbus::node {
 
@@ -106,7 +107,9 @@ bool Node::serving() const {
     return state_->config.has_users() ? state_->knows_all_keys() : state_->is_serving();
 }
 bool Node::has_lost_log() const {
-    return state_->lost_entries.has_lost_all();
+    // A restored backup has no founding until the node has got one from a leader.
+    const LostEntries& lost = state_->lost_entries;
+    return lost.has_lost_all() || (lost.is_old_copy() && wire::founding_of(core().membership()).id == 0);
 }
 
 bool Node::is_removed() const {

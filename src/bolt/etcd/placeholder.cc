@@ -11,7 +11,10 @@ std::string placeholder_file() {
     const auto record = [](std::size_t) {
         return Item{std::string(placeholder_key), std::string(placeholder_explanation)};
     };
-    Writer writer({Bucket{"key", 1, record}});
+    // `etcdutl snapshot restore` stops at a member id that is no number, and prints it.
+    const auto member = [](std::size_t) { return Item{std::string(placeholder_explanation), "{}"}; };
+    Writer writer(
+        {Bucket{"key", 1, record}, Bucket{"members", 1, member}, Bucket{"members_removed"}, Bucket{"meta"}});
     return writer.next(writer.bytes_left());
 }
 

@@ -1,6 +1,6 @@
 // The file that kvbus-etcd keeps at member/snap/db, since scripts look for one there. Pure.
 //
-// It is a valid bbolt file, which `etcdutl defrag` accepts. Its only record is malformed on purpose, so that
+// It is a valid bbolt file, which `etcdutl defrag` accepts. Its records are malformed on purpose, so that
 // neither etcd nor kvbus takes a copy of it for an empty store.
 #pragma once
 
@@ -11,7 +11,7 @@ namespace kvbus::bolt {
 
 constexpr std::string_view placeholder_explanation =
     "the file member/snap/db of kvbus-etcd is a placeholder without data. Start the member with its whole "
-    "directory, and run 'etcdctl snapshot save', which needs no quorum";
+    "directory, and with --force-new-cluster if the quorum is lost, and run 'etcdctl snapshot save'";
 
 [[nodiscard]] std::string placeholder_file();
 [[nodiscard]] bool is_placeholder(std::string_view file);

@@ -261,7 +261,9 @@ class RunningNode final : public bus::Handler {
     // etcd exits too. Start scripts look for its line of JSON, and then add the member again.
     void end_without_log() {
         outcome_ = Error{Code::io, "member " + config_.name +
-                                       " has lost its data; check that its volume is mounted. Otherwise run "
+                                       " has lost its data, or was restored while its cluster runs. Check "
+                                       "that its volume is mounted. "
+                                       "To go back to a backup, stop all members first. Otherwise run "
                                        "'etcdctl member remove' and 'member add', delete " +
                                        config_.directory_to_delete() +
                                        ", and start it with --initial-cluster-state existing\n" +

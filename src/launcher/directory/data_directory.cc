@@ -19,6 +19,7 @@
 #include "storage/data_dir.h"
 #include "storage/durable_file.h"
 #include "storage/restore.h"
+#include "wire/stored_chunk.h"
 
 namespace kvbus::launcher {
 namespace {
@@ -129,6 +130,19 @@ Result<void> finish_replacement(const fs::path& home) {
     return rename_durably(home / next_name, home / node_name);
 }
 
+// A restore by kvctl writes its chunks first.
+Result<void> check_for_unfinished_restore(const fs::path& dir) {
+    std::error_code ignored;
+    for (const fs::directory_entry& entry : fs::directory_iterator(dir, ignored)) {
+        const std::string name = entry.path().filename();
+        if (name == wire::snapshot_file_name(std::strtoull(name.c_str(), nullptr, 16)))
+            return Error{Code::invalid_argument,
+                         "a restore into " + dir.native() +
+                             " was interrupted; empty that directory, and restore again"};
+    }
+    return {};
+}
+
 fs::path absolute_path_of(const std::string& path) {
     std::error_code unknown;
     return (fs::absolute(path, unknown) / "").lexically_normal().parent_path();
@@ -192,7 +206,8 @@ Result<void> DataDirectory::check_etcd_files() {
     const Content content = etcd_files_.content();
     const std::optional<RestoredCluster> restored = etcd_files_.restored_cluster();
     if (content == Content::data) {
-        if (!restored) return holds_etcds_data(path_);
+        if (!restored || etcd_files_.applied_index() > restored->members.size())
+            return holds_etcds_data(path_);
         if (storage::is_restored(path_) || storage::is_restored(path_ / node_name))
             return refusal(
                 " has a restore by etcdutl and one by kvctl; restore once, into an empty directory");
@@ -208,7 +223,10 @@ Result<void> DataDirectory::find_node_data() {
     const fs::path outer = path_ / node_name, inner = member_ / node_name;
     Result<void> done = finish_replacement(member_);
     if (done) done = finish_replacement(path_);
-    if (done) done = storage::move_restored(path_, outer);
+    for (const fs::path& dir : {path_, member_}) {
+        if (done) done = storage::move_restored(dir, outer);
+        if (done) done = check_for_unfinished_restore(dir);
+    }
     if (done && storage::is_restored(outer)) done = set_aside(inner, member_);
     if (!done) return done;
 

@@ -7,12 +7,14 @@
 #include "base/log.h"
 #include "bolt/etcd/placeholder.h"
 #include "bolt/mapped_file.h"
+#include "bolt/reader.h"
 #include "net/descriptor.h"
 #include "process/machine_memory.h"
 #include "storage/backup/etcd_snapshot.h"
 #include "storage/data_dir.h"
 #include "storage/durable_file.h"
 #include "storage/restore.h"
+#include "wire/big_endian.h"
 
 namespace kvbus::launcher {
 namespace {
@@ -60,6 +62,20 @@ std::optional<RestoredCluster> EtcdFiles::restored_cluster() const {
     const Descriptor file(open(database().c_str(), O_RDONLY | O_CLOEXEC));
     if (!file || (flock(file.fd(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK)) return std::nullopt;
     return restored_cluster_at(files_with(".wal", wal_dir_).empty() ? member_ / "wal" : wal_dir_);
+}
+
+// The conversion reports a damaged file.
+std::uint64_t EtcdFiles::applied_index() const {
+    const bolt::MappedFile file(database());
+    const Result<bolt::Reader> reader = bolt::Reader::open(file.bytes());
+    std::uint64_t index = 0;
+    if (!reader) return index;
+    (void)reader->for_each_in("meta", [&](std::string_view name, std::string_view value) {
+        if (name == "consistent_index" && value.size() == sizeof index)
+            index = wire::load_big_endian<std::uint64_t>(value.data());
+        return Result<void>{};
+    });
+    return index;
 }
 
 Result<void> EtcdFiles::convert_into(const fs::path& node_dir) const {

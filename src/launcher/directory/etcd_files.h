@@ -28,6 +28,9 @@ class EtcdFiles {
     // Nothing unless the log is as etcdutl has left it, and no etcd has the database open.
     [[nodiscard]] std::optional<RestoredCluster> restored_cluster() const;
 
+    // Shows that etcd has run on a restore even if it kept its log elsewhere.
+    [[nodiscard]] std::uint64_t applied_index() const;
+
     // Writes the database as a restored data directory of a node. Errors: those of storage::restore().
     [[nodiscard]] Result<void> convert_into(const std::filesystem::path& node_dir) const;
 

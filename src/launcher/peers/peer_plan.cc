@@ -141,8 +141,9 @@ class PeerPlanner {
     // The backup names no members, and other members may be starting from the same one.
     Result<void> check_members_of_backup() {
         const std::string way_out =
-            "give all members the same initial-cluster and the state new, or start only this one with "
-            "force-new-cluster, and add the others";
+            "if a restored member already runs, empty this data directory, and join by 'etcdctl member add'. "
+            "Otherwise give all members the same initial-cluster and the state new, or start only one, with "
+            "force-new-cluster";
         if (joins_)
             return settings_.error("initial-cluster-state",
                                    "a restored backup begins a new cluster; " + way_out);
@@ -163,13 +164,13 @@ class PeerPlanner {
 
     // A member at http URLs needs the files while its cluster moves to https.
     Result<void> add_tls() {
-        const std::string_view check = settings_.first_given(
-            {"peer-client-cert-auth", "peer-crl-file", "peer-cert-allowed-cn", "peer-cert-allowed-hostname"});
-        const bool has_files =
-            !settings_
-                 .first_given({"peer-trusted-ca-file", "peer-cert-file", "peer-key-file",
-                               "peer-client-cert-file", "peer-client-key-file", "peer-auto-tls"})
-                 .empty();
+        const std::string_view check =
+            settings_.first_given({"peer-client-cert-auth", "peer-crl-file", "peer-cert-allowed-cn",
+                                   "peer-cert-allowed-hostname", "peer-trusted-ca-file"});
+        const bool has_files = !settings_
+                                    .first_given({"peer-cert-file", "peer-key-file", "peer-client-cert-file",
+                                                  "peer-client-key-file", "peer-auto-tls"})
+                                    .empty();
         const auto uses_tls = [](const auto& member) {
             return std::ranges::any_of(member.second.urls, &EtcdUrl::has_tls);
         };
@@ -177,7 +178,7 @@ class PeerPlanner {
             std::ranges::any_of(plan_.peers.listen, &EtcdUrl::has_tls) ||
             (!circumstances_.has_started_before && std::ranges::any_of(members_, uses_tls));
         if (!needs_tls && !has_files && check.empty()) return {};
-        if (!needs_tls && !check.empty() && !has_data() && !joins_)
+        if (!needs_tls && !check.empty() && !circumstances_.has_started_before && !joins_)
             return settings_.error(check,
                                    "would have no effect, since the peer URLs begin with http://; change "
                                    "them to https, or remove it");

@@ -156,7 +156,10 @@ void Logins::answer(Instant now, const Asker& asker, const wire::LoginRequest& r
     if (!credential) return answers_.error(asker, credential.error());
     std::string claim(claim_bytes, '\0');
     wire::store_big_endian(claim.data(), credential->value);
-    wire::store_big_endian(claim.data() + 8, static_cast<std::uint64_t>(replica_.machine.time().count()));
+    // Cluster time may not have moved since a start or an outage, which has ended the tokens of that time.
+    const machine::ClusterTime time = replica_.machine.time(),
+                               issued = time + machine::ClusterTime{horizon_.has_ended(time, time) ? 1 : 0};
+    wire::store_big_endian(claim.data() + 8, static_cast<std::uint64_t>(issued.count()));
     audit_.answered(asker, "login", request.name);
     const std::string token = to_hex(claim + seal_of("token", claim));
     note_use({digest_of(token), *credential, replica_.machine.auth().find(*credential)->id});
@@ -181,6 +184,7 @@ void Logins::note_use(const machine::UseToken& token) {
 }
 
 std::vector<machine::UseToken> Logins::take_uses(Instant now) {
+    horizon_.advance(now, replica_.machine.time());
     if (now >= proposed_until_) {
         proposed_.clear();
         proposed_until_ = now + std::min(config_.request_timeout, config_.token_lifetime.idle / 8);
@@ -199,7 +203,8 @@ Result<CredentialId> Logins::bearer_of(std::string_view token) {
     if (who == nullptr) return token_has_ended();
     const machine::ClusterTime issued = issue_time_of(token), used = last != nullptr ? last->time : issued;
     const bool is_of_password = *credential != who->id;  // The others stand for certificates.
-    if (is_of_password && config_.token_lifetime.has_ended(machine.time() - issued, machine.time() - used))
+    if (is_of_password && (config_.token_lifetime.has_ended(machine.time() - issued, machine.time() - used) ||
+                           horizon_.has_ended(issued, used)))
         return token_has_ended();
     note_use({digest, *credential, who->id});
     return credential;

@@ -23,6 +23,7 @@
 #include "node/auth/audit.h"
 #include "node/auth/gate.h"
 #include "node/auth/guess_limit.h"
+#include "node/auth/token_horizon.h"
 
 namespace kvbus::node {
 
@@ -69,6 +70,7 @@ class Logins {
     std::string sealing_key_;
     std::map<NodeId, std::string> members_sealing_keys_;
     GuessLimit guesses_;
+    TokenHorizon horizon_{config_.token_lifetime};
     std::vector<machine::UseToken> uses_;
     std::set<machine::TokenDigest> proposed_;  // lately, and perhaps not applied yet
     Instant proposed_until_{};

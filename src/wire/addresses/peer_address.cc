@@ -75,6 +75,10 @@ bool share_endpoint(std::string_view peer_url, std::string_view other) {
 bool refines(std::string_view advertised, std::string_view recorded) {
     const auto wanted = PeerAddress::parse(advertised), known = PeerAddress::parse(recorded);
     if (!wanted || !known || advertised == recorded) return false;
+    const auto loses_tls = [&](const EtcdUrl& url) {
+        return !url.has_tls && std::ranges::count(known->urls, url) == 0;
+    };
+    if (!known->urls.empty() && std::ranges::any_of(wanted->urls, loses_tls)) return false;
     return wanted->includes(*known) && (known->urls.empty() || known->includes(*wanted));
 }
 

@@ -29,7 +29,7 @@ struct PeerAddress {
 
 [[nodiscard]] bool share_endpoint(std::string_view peer_url, std::string_view other);
 
-// Whether `advertised` adds the URLs that `recorded` lacks, or only changes their schemes.
+// Whether `advertised` adds the URLs that `recorded` lacks, or only moves them to TLS.
 [[nodiscard]] bool refines(std::string_view advertised, std::string_view recorded);
 
 }  // namespace kvbus::wire

@@ -126,13 +126,14 @@ class EtcdGuide(GuideCase):
         self.assert_one_cluster(THREE)
         self.stop_members()
         self.sh("cp data1/member/snap/db snapshot.db; rm -r data?")
-        self.restore_and_start(THREE, "--skip-hash-check")
         if IS_CONTROL:
+            self.restore_and_start(THREE, "--skip-hash-check")
             self.assert_recovered()
         else:
-            for host in THREE:
-                self.assertNotEqual(self.nodes[f"m{host}"].wait(PATIENCE), 0)
-                self.assertIn("member/snap/db", self.log(f"m{host}"))
+            self.assertFalse(self.succeeds("etcdutl snapshot status snapshot.db"))
+            self.says("etcdutl snapshot restore snapshot.db --data-dir data1 --skip-hash-check", 2, "is a placeholder without data")
+            self.start_member(1, self.founding(THREE))
+            self.assertEqual(self.nodes["m1"].wait(PATIENCE), 1)
 
     def test_a_forced_new_cluster(self):
         self.assert_one_cluster(THREE)

@@ -43,6 +43,13 @@ class Restores(RestoreCase):
             self.run_member(name, f"--data-dir={name}.new", f"--wal-dir={name}.wal", "--initial-cluster-state=existing", wait=False)
         self.assert_one_cluster()
 
+        # The running cluster would overwrite a second restore.
+        self.eventually(f"etcdctl --endpoints {','.join(f'127.0.0.1:{self.ports[name]}' for name in NAMES)} move-leader {self.members('m1')['m1']['ID']:x}")
+        self.put("key", "", node="m3")
+        self.stop("m3")
+        self.restore("m3", NAMES)
+        self.refuses("m3", "was restored while its cluster runs")
+
     def test_a_restore_without_members_takes_those_of_the_flags_or_is_refused(self):
         self.save_and_go_on()
         for name in NAMES:
@@ -56,7 +63,9 @@ class Restores(RestoreCase):
         self.save_and_go_on()
         self.sh("kvctl snapshot restore s.db --data-dir m1.etcd/kvbus --bump-revision 1000 --mark-compacted;"
                 "kvctl snapshot restore s.db --data-dir m2.etcd --bump-revision 1000;"
-                "kvctl snapshot convert s.db s.kvb; kvctl snapshot restore s.kvb --data-dir m3.etcd/kvbus --bump-revision 1000")
+                "kvctl snapshot convert s.db s.kvb; kvctl snapshot restore s.kvb --data-dir m3.etcd/member --bump-revision 1000")
+        self.sh("mkdir m4.etcd; cp m2.etcd/*.snapshot m4.etcd")
+        self.refuses("m4", "was interrupted")
         self.refuses("m2", "would begin a separate cluster")
         self.bootstrap(NAMES)
         self.assertEqual(json.loads(self.ctl("m3", "get saved -w json"))["header"]["revision"], 1002)
@@ -78,7 +87,9 @@ class Restores(RestoreCase):
         self.save_and_go_on()
         for name in ("m2", "m3"):
             self.restore(name, [name])
-        self.spawn("etcd", ["etcd", *self.flags_of("m2"), "--advertise-client-urls=http://127.0.0.1:1"], READY)
+        self.sh("cp -r m2.etcd/member/wal elsewhere")
+        self.spawn("etcd", ["etcd", *self.flags_of("m2"), "--advertise-client-urls=http://127.0.0.1:1", "--wal-dir=elsewhere"], READY)
+        self.put("key", "", node="m2")
         self.stop("etcd")
         self.sh("""sed -i 's/"name":"m3"/"name":"m4"/' m3.etcd/member/wal/*.wal""")
         listing = "find m[23].etcd -printf '%p %s %T@\\n'"

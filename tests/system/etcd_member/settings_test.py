@@ -12,8 +12,8 @@ REMOVED = "the member has been permanently removed from the cluster"
 
 
 class Tokens(ThreeMembers):
-    def log_in(self, flag):
-        self.bootstrap(["m1"], flag)
+    def log_in(self, flag, names=("m1",)):
+        self.bootstrap(names, flag)
         for command in ("user add root:pw", "user grant-role root root", "auth enable"):
             self.ctl("m1", command)
         return self.client("m1").log_in("root")
@@ -34,6 +34,20 @@ class Tokens(ThreeMembers):
         time.sleep(4)
         self.ctl("m1", "--user root:pw put key value")
         self.assertIn("invalid auth token", root.attempt("Range", key=b"key"))
+
+    def test_a_token_ages_without_a_quorum_and_ends_with_a_restart(self):
+        flag = "--auth-token=jwt,ttl=4s"
+        root = self.log_in(flag, ["m1", "m2"])
+        for _ in range(2):  # The second write stores the commit index of the first.
+            self.ctl("m1", "--user root:pw put key value")
+        self.kill("m2")
+        wait_for(lambda: "invalid auth token" in root.attempt("Range", key=b"key", serializable=True), self.logs)
+        self.run_member("m2", flag)
+        self.ctl("m1", "--user root:pw put key value")
+        for name in ("m1", "m2"):
+            other = self.client(name)
+            other.metadata = root.metadata
+            self.assertIn("invalid auth token", other.attempt("Put", key=b"key"))
 
     def test_a_password_need_not_be_utf_8(self):
         self.log_in("--auth-token=simple")

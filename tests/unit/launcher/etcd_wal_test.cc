@@ -82,11 +82,11 @@ TEST(EtcdWal, DamageNeverGivesOtherMembers) {
     }
 }
 
-TEST(PeerAddress, AnAdvertisementAddsUrlsOrChangesSchemesButMovesNothing) {
+TEST(PeerAddress, AnAdvertisementAddsUrlsOrTlsButMovesNothing) {
     EXPECT_TRUE(wire::refines("tcp://a:1 http://a:1,http://b:1", "tcp://b:1"));
     EXPECT_TRUE(wire::refines("tcp://a:1 https://a:1", "tcp://a:1 http://a:1"));
-    for (const char* recorded :
-         {"tcp://c:1", "tcp://a:1 http://a:1", "tcp://a:1 http://a:1,http://b:1", "tcp://a:1 ", ""})
+    for (const char* recorded : {"tcp://c:1", "tcp://a:1 http://a:1", "tcp://a:1 http://a:1,http://b:1",
+                                 "tcp://a:1 http://a:1,https://b:1", "tcp://a:1 ", ""})
         EXPECT_FALSE(wire::refines("tcp://a:1 http://a:1,http://b:1", recorded)) << recorded;
 }
 
