@@ -96,6 +96,8 @@ struct Event {
     bool is_put = true;  // else the key was removed, and of `record` only key and mod_revision count
     Record record;       // as it was then
     std::optional<Record> previous;  // what it replaced, unless that is compacted or there was nothing
+    // Only a compacted event can have lost its values (retention/retained_events.h).
+    bool has_values = true;
 };
 
 struct EventPosition {

@@ -3,6 +3,9 @@
 // Compaction is replicated, so it cannot wait for the watches of one node. These copies are local: no
 // outcome, hash or snapshot depends on them.
 //
+// When the copies exceed their limit, the oldest ones first lose large values and keep their keys. A burst of
+// large puts then ends only the watches of those keys.
+//
 // Invariant: every event from first() on is either here or still in the History.
 #pragma once
 
@@ -47,14 +50,18 @@ class RetainedEvents {
         EventPosition position;
         KeyValue record;
         std::optional<KeyValue> previous;
+        bool has_values = true;
         [[nodiscard]] std::size_t bytes() const;
     };
 
     void add(EventPosition position, const Event& event);
     void drop_oldest();
+    void trim_next();
 
     std::deque<Copy> copies_;
     std::size_t bytes_ = 0;
+    std::size_t trimmed_ = 0;  // So many of the oldest copies have no large value.
+    std::size_t trimmed_bytes_ = 0;
     std::size_t limit_ = bytes_max;
     EventPosition first_;
     EventPosition end_;

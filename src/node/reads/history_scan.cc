@@ -42,7 +42,12 @@ bool HistoryScan::scan(const machine::Machine& machine) {
         goes_on = update_active();
         if (!goes_on) return false;
         const WatchSet::Match& match = active_.match(event);
-        budget_.spend(watch_cost::change + match.work + active_.deliver(event, match.groups));
+        budget_.spend(watch_cost::change + match.work);
+        if (event.has_values) {
+            budget_.spend(active_.deliver(event, match.groups));
+        } else {
+            give_up(match.groups);
+        }
         ++position_.offset;
         ++scanned_;
         return true;
@@ -91,6 +96,14 @@ void HistoryScan::finish(WatchSet& caught_up) {
 void HistoryScan::give_up_one() {
     outbox_.add(active_.empty() ? take_next() : active_.take_any(position_));
     budget_.spend(watch_cost::move);
+}
+
+void HistoryScan::give_up(std::span<const WatchSet::Group> groups) {
+    budget_.spend(watch_cost::move * groups.size());
+    WatchGroups taken = active_.take(groups, position_);
+    for (WatchGroup& group : taken)
+        group.has_lost_event = true;
+    outbox_.add(std::move(taken));
 }
 
 WatchGroups HistoryScan::take_next() {

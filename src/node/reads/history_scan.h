@@ -39,6 +39,7 @@ class HistoryScan {
     [[nodiscard]] bool update_active();
     void finish(WatchSet& caught_up);
     void give_up_one();
+    void give_up(std::span<const WatchSet::Group> groups);
     [[nodiscard]] WatchGroups take_next();
     [[nodiscard]] bool may_go_on() const {
         return !budget_.is_spent() && outbox_.bytes < pace_.held_bytes_max;

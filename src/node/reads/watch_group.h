@@ -66,6 +66,7 @@ struct WatchGroup {
     Revision last_event{};
     std::multimap<Instant, Asker> askers{};  // by deadline
     WatchPosition position{};                // outdated while the group is in a WatchSet
+    bool has_lost_event = false;             // It wants the event at `position`, whose values are gone.
 
     // Its entries in a WatchSet.
     std::vector<WatchGroups::iterator>* bucket = nullptr;

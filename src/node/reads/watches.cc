@@ -106,11 +106,12 @@ void Watches::on_change(const machine::Event& event, std::uint64_t index) {
     auto& groups = caught_up_.match(event).groups;
     if (groups.empty()) return;
     const Revision revision = event.record.mod_revision;
-    const bool has_memory = caught_up_.bytes() + outbox_.bytes < limits_.pace.held_bytes_max;
+    const bool can_deliver =
+        event.has_values && caught_up_.bytes() + outbox_.bytes < limits_.pace.held_bytes_max;
     std::vector<WatchSet::Group> behind;
     std::erase_if(groups, [&](WatchSet::Group group) {
         const bool is_idle = group->events.empty();
-        if (has_memory && !group->is_full() && (is_idle || !on_change_budget_.is_spent())) return false;
+        if (can_deliver && !group->is_full() && (is_idle || !on_change_budget_.is_spent())) return false;
         behind.push_back(group);
         return true;
     });
@@ -276,7 +277,8 @@ void Watches::send(WatchOutbox& outbox, const machine::Machine& machine, Answers
         const Asker& asker = group.askers.begin()->second;
         if (refuse_unless_allowed(group, asker, machine, answers)) {
             // It gets none of the events, not even those from before it lost the permission.
-        } else if (group.events.empty() && group.position < machine.first_held_event()) {
+        } else if (group.events.empty() &&
+                   (group.has_lost_event || group.position < machine.first_held_event())) {
             refuse_as_compacted(asker, next, compacted, answers);
             // Only its waiting request can still tell the client that it has missed no event.
             left.spend(caught_up_.expire(group.range(), asker.route));

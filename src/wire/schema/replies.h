@@ -117,14 +117,19 @@ void outcome_fields(auto& io, Of<machine::Outcome> auto& outcome) {
 
 // --- other replies -----------------------------------------------------------------------------------------
 
-void fields(auto& io, Of<machine::Event, WatchEvent> auto& event) {
-    auto& [is_put, record, previous] = event;
+void event_fields(auto& io, auto& is_put, auto& record, auto& previous) {
     RequestType type = is_put ? RequestType::put : RequestType::remove;
     io("type", type);
     io.require(type == RequestType::put || type == RequestType::remove, "type: no event");
     derive(is_put, type == RequestType::put);
     io("record", record);
     if (io.rare(previous.has_value())) io("previous", content(previous));
+}
+void fields(auto& io, Of<machine::Event> auto& event) {
+    event_fields(io, event.is_put, event.record, event.previous);
+}
+void fields(auto& io, Of<WatchEvent> auto& event) {
+    event_fields(io, event.is_put, event.kv, event.previous);
 }
 
 void watch_fields(auto& io, auto& next, auto& next_offset, const auto& events) {

@@ -264,6 +264,27 @@ TEST_F(Watching, WhatDidNotFitAndIsCompactedInTheSameTurnIsNotPassedOver) {
     EXPECT_EQ(rest.error->code, Code::compacted);
 }
 
+TEST_F(Watching, ABurstOfLargeValuesEndsOnlyTheWatchesOfTheirKeys) {
+    ASSERT_EQ(must_tell({.key = "a"}).next, 2U);
+    put("a", "before");
+    for (int i = 0; i < 20; ++i)
+        put("large", std::string(1 << 20, 'v'));
+    put("a", "after");
+    write(machine::Compact{Revision{23}});
+    put("z");
+    EXPECT_THAT(must_tell({.key = "a", .from = Revision{2}, .resumes = true}).events,
+                ElementsAre("2 put a=before", "23 put a=after"));
+    const Told all = must_tell({.key = "a", .range_end = "z", .from = Revision{2}, .resumes = true});
+    EXPECT_THAT(all.events, ElementsAre("2 put a=before"));
+    ASSERT_EQ(all.next, 3U);
+    const Told rest = must_tell({.key = "a", .range_end = "z", .from = Revision{3}, .resumes = true});
+    ASSERT_TRUE(rest.error);
+    EXPECT_EQ(rest.error->code, Code::compacted);
+    const Told last = must_tell({.key = "large", .from = Revision{22}, .resumes = true});
+    ASSERT_EQ(last.events.size(), 1U);
+    EXPECT_GT(last.events[0].size(), 1U << 20);
+}
+
 TEST_F(Watching, ARangeOfTheCompactedPastNamesTheFirstRevisionToo) {
     for (int i = 0; i < 3; ++i)
         put("a");
