@@ -8,7 +8,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} does not answer"
-          description: "Look at 'systemctl status kvd' there. One more failure may stop the cluster."
+          description: "Look at its service or pod, and run 'kvctl doctor'. One more failure may stop the cluster."
       - alert: KvbusNoLeader
         expr: kvbus_raft_has_leader == 0
         for: 30s

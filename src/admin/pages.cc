@@ -102,6 +102,11 @@ constexpr Page pages[] = {{"/", overview, false}, {"/metrics", metrics, false}, 
 
 }  // namespace
 
+std::string published_metrics(Instant now, const Published& published) {
+    const View view{now, published.health, published.report(), false};
+    return view.report ? metrics(view).body : "";
+}
+
 Answer answer(Instant now, const Question& question, const Published& published) {
     const auto* const page = std::ranges::find(pages, question.path, &Page::path);
     if (page == std::end(pages)) return {.status = 404, .body = "{\"error\":\"no such page\"}\n"};

@@ -26,4 +26,7 @@ struct Answer {
 // HEAD is answered as GET, whose body the server leaves out. 405 for another method, 404 for another path.
 [[nodiscard]] Answer answer(Instant now, const Question& question, const Published& published);
 
+// The body of /metrics, for another port. Empty while the node starts.
+[[nodiscard]] std::string published_metrics(Instant now, const Published& published);
+
 }  // namespace kvbus::admin

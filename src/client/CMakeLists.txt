@@ -2,7 +2,7 @@
 kvbus_library(client_core SIMULATED
   SOURCES call_table.cc cluster_check.cc endpoints.cc failure.cc lease_keeper.cc paging/pager.cc sequence_window.cc
           session.cc session_holds.cc session_members.cc session_probe.cc session_retry.cc stored_operation.cc watch_place.cc
-          operations.cc locks/claim.cc
+          operations.cc locks/claim.cc links/etcd_endpoints.cc
   DEPENDS kvbus_wire)
 
 kvbus_library(client

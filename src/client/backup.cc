@@ -12,7 +12,6 @@
 #include "base/clock.h"
 #include "base/version.h"
 #include "client/client_impl.h"
-#include "client/endpoint_url.h"
 #include "client/extensions.h"
 #include "client/part_file.h"
 #include "wire/stored_chunk.h"
@@ -243,7 +242,7 @@ Result<BackupInfo> client::save_backup(Client& client, const std::string& path, 
     if (impl.on_loop_thread()) return Client::Impl::waits_for_itself();
     if (options.endpoints.empty()) options.endpoints = impl.endpoints();
     for (const std::string& endpoint : options.endpoints)
-        if (auto valid = client::validate_endpoint_url(endpoint); !valid.ok()) return valid.error();
+        if (auto valid = impl.check_endpoint(endpoint); !valid.ok()) return valid.error();
     auto file = client::PartFile::open(path, options.overwrite);
     if (!file.ok()) return file.error();
     return Download(client, std::move(*file), staleness, std::move(options)).run();

@@ -4,7 +4,6 @@
 
 #include "client/client_impl.h"
 #include "client/client_options.h"
-#include "client/endpoint_url.h"
 #include "client/operations.h"
 #include "client/watch_impl.h"
 
@@ -148,13 +147,13 @@ void Client::compact_async(Revision revision, OnDone done) {
 }
 
 Result<EndpointStatus> Client::status(const std::string& endpoint) {
-    if (Result<void> valid = client::validate_endpoint_url(endpoint); !valid.ok()) return valid.error();
+    if (Result<void> valid = impl_->check_endpoint(endpoint); !valid.ok()) return valid.error();
     Result<EndpointStatus> status = impl_->ask<EndpointStatus>(wire::StatusRequest{}, {.url = endpoint});
     if (status.ok()) status->endpoint = endpoint;
     return status;
 }
 void Client::status_async(const std::string& endpoint, OnStatus done) {
-    if (Result<void> valid = client::validate_endpoint_url(endpoint); !valid.ok()) return done(valid.error());
+    if (Result<void> valid = impl_->check_endpoint(endpoint); !valid.ok()) return done(valid.error());
     OnStatus named = [endpoint, done = std::move(done)](Result<EndpointStatus> status) {
         if (status.ok()) status->endpoint = endpoint;
         done(std::move(status));
@@ -163,12 +162,12 @@ void Client::status_async(const std::string& endpoint, OnStatus done) {
 }
 
 Result<ConnectionList> Client::connections(const std::string& endpoint) {
-    if (Result<void> valid = client::validate_endpoint_url(endpoint); !valid.ok()) return valid.error();
+    if (Result<void> valid = impl_->check_endpoint(endpoint); !valid.ok()) return valid.error();
     return impl_->ask<ConnectionList>(wire::ConnectionsRequest{}, {.url = endpoint});
 }
 
 Result<Done> Client::close_connection(const std::string& endpoint, std::uint64_t id) {
-    if (Result<void> valid = client::validate_endpoint_url(endpoint); !valid.ok()) return valid.error();
+    if (Result<void> valid = impl_->check_endpoint(endpoint); !valid.ok()) return valid.error();
     if (id == 0) return Error{Code::name_not_found, "there is no connection 0; they count from 1"};
     const auto closed = impl_->ask<ConnectionList>(wire::ConnectionsRequest{id}, {.url = endpoint});
     if (!closed.ok()) return closed.error();
@@ -176,7 +175,7 @@ Result<Done> Client::close_connection(const std::string& endpoint, std::uint64_t
 }
 
 Result<SettingList> Client::settings(const std::string& endpoint) {
-    if (Result<void> valid = client::validate_endpoint_url(endpoint); !valid.ok()) return valid.error();
+    if (Result<void> valid = impl_->check_endpoint(endpoint); !valid.ok()) return valid.error();
     return impl_->ask<SettingList>(wire::SettingsRequest{}, {.url = endpoint});
 }
 
@@ -186,12 +185,12 @@ Result<UsagePart> Client::usage(std::string_view prefix, const UsageOptions& opt
 }
 
 void Client::take_snapshot_async(const std::string& endpoint, std::uint64_t at_least, OnSnapshot done) {
-    if (Result<void> valid = client::validate_endpoint_url(endpoint); !valid.ok()) return done(valid.error());
+    if (Result<void> valid = impl_->check_endpoint(endpoint); !valid.ok()) return done(valid.error());
     impl_->submit(wire::SnapshotRequest{Index{at_least}}, std::move(done), {.url = endpoint});
 }
 void Client::snapshot_chunk_async(const std::string& endpoint, const ChunkPlace& place,
                                   OnSnapshotChunk done) {
-    if (Result<void> valid = client::validate_endpoint_url(endpoint); !valid.ok()) return done(valid.error());
+    if (Result<void> valid = impl_->check_endpoint(endpoint); !valid.ok()) return done(valid.error());
     const wire::ChunkName name{place.snapshot, static_cast<wire::SnapshotSection>(place.section),
                                place.number};
     impl_->submit(wire::SnapshotChunkRequest{name}, std::move(done), {.url = endpoint});

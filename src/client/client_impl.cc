@@ -16,8 +16,10 @@ Result<std::unique_ptr<client::Loop>> start_loop(ClientOptions options, std::vec
         options.keys.empty() ? wire::KeyFile{} : client::read_key_file(options.keys);
     if (!keys) return keys.error();
     if (endpoints.empty()) options.endpoints = endpoints = keys->endpoints;
-    if (Result<void> valid = client::validate(options); !valid.ok()) return valid.error();
     client::SessionOptions session;
+    session.takes_etcd_urls = hosting.dial_etcd_url != nullptr;
+    if (Result<void> valid = client::validate(options, session.takes_etcd_urls); !valid.ok())
+        return valid.error();
     session.endpoints = options.endpoints;
     session.stay_on_endpoints = options.stay_on_endpoints;
     session.compare_clusters = true;
@@ -46,12 +48,13 @@ Result<client::Loop*> kept_in(std::unique_ptr<client::Loop>& owner,
 
 Client::Impl::Impl(const ClientOptions& options, const client::Hosting& hosting)
     : endpoints_(options.endpoints),
+      takes_etcd_urls_(hosting.dial_etcd_url != nullptr),
       loop_(kept_in(own_loop_, start_loop(options, endpoints_, hosting))),
       gate_(std::make_shared<client::LoopGate>(loop(), options.watches_max)) {}
 
 // A node skips a bearer that it cannot read, and the call would be made as the user before it in the frame.
 Client::Impl::Impl(const Impl& shared, client::Identity identity)
-    : endpoints_(shared.endpoints_), loop_(shared.loop_) {
+    : endpoints_(shared.endpoints_), takes_etcd_urls_(shared.takes_etcd_urls_), loop_(shared.loop_) {
     if (shared.loop() == nullptr) loop_ = shared.reason();
     if (identity == client::Identity{} || identity.token.size() > wire::token_bytes_max)
         loop_ = Error{Code::unauthenticated, "the token is not one that log_in() gave; log in again"};

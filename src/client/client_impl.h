@@ -11,6 +11,7 @@
 #include <kvbus/client.h>
 
 #include "client/blocking.h"
+#include "client/endpoint_url.h"
 #include "client/fork_detector.h"
 #include "client/loop.h"
 #include "client/loop_gate.h"
@@ -30,6 +31,9 @@ class Client::Impl {
     // Waits until a watch without a revision has one, so that it misses no later write.
     void await_start(Watch::Impl& watch);
     [[nodiscard]] const std::vector<std::string>& endpoints() const { return endpoints_; }  // of the options
+    [[nodiscard]] Result<void> check_endpoint(std::string_view url) const {
+        return client::validate_endpoint_url(url, takes_etcd_urls_);
+    }
 
     // Any thread. Without a timeout of its own the call has that of the client.
     void submit(const client::Operation& operation, client::Callback done, client::Route route = {});
@@ -58,6 +62,7 @@ class Client::Impl {
     client::ForkDetector fork_;
     std::atomic<Instant> watches_wait_from_{};
     std::vector<std::string> endpoints_;
+    bool takes_etcd_urls_;
     std::unique_ptr<client::Loop> own_loop_;  // none when the loop is another client's
     Result<client::Loop*> loop_;
     std::shared_ptr<client::LoopGate> gate_;  // closed before the loop goes

@@ -15,7 +15,7 @@ Result<void> validate_timeout(std::string_view name, std::chrono::milliseconds t
                                              " ms is out of range; 1 ms to 60000 ms is possible"};
 }
 
-Result<void> validate(const ClientOptions& options) {
+Result<void> validate(const ClientOptions& options, bool takes_etcd_urls) {
     if (options.endpoints.empty()) {
         return Error{Code::invalid_argument,
                      "no endpoint given; name at least one, as in tcp://127.0.0.1:4370"};
@@ -26,7 +26,7 @@ Result<void> validate(const ClientOptions& options) {
                                                  std::to_string(wire::limits::members_max) + " are used"};
     }
     for (const std::string& url : options.endpoints) {
-        if (Result<void> valid = validate_endpoint_url(url); !valid.ok()) return valid;
+        if (Result<void> valid = validate_endpoint_url(url, takes_etcd_urls); !valid.ok()) return valid;
     }
     if (!options.token.empty() && (options.keys.empty() || options.token.size() > wire::token_bytes_max))
         return Error{Code::invalid_argument,

@@ -34,7 +34,8 @@ LinkEvent Connection::failed_handshake(bool is_reported) {
                                             : "it has no keys, and this client has " + key_path_,
                 .is_refused = true};
     if (key_path_.empty())
-        return {.reason = is_reported ? "it does not speak ZeroMQ, or it takes a key"
+        return {.reason = is_reported ? "it does not speak ZeroMQ, or it takes a key; kvctl takes etcd's "
+                                        "port as http:// or https://"
                                       : "connection closed by the other side"};
     return {.reason = "it ended the handshake: " + key_path_ +
                       " may be of another cluster, or its server-key outdated",

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <string>
 
+#include "client/links/etcd_endpoints.h"
+#include "wire/addresses/etcd_url.h"
 #include "wire/limits.h"
 #include "wire/local/socket_directory.h"
 #include "wire/tcp_url.h"
@@ -19,7 +21,12 @@ std::string printable(std::string_view text) {
 
 }  // namespace
 
-Result<void> validate_endpoint_url(std::string_view url) {
+Result<void> validate_endpoint_url(std::string_view url, bool takes_etcd_urls) {
+    if (takes_etcd_urls && is_etcd_endpoint(url)) {
+        if (const auto parsed = etcd_url_of(url); parsed && parsed->address.port != 0) return {};
+        return Error{Code::invalid_argument,
+                     "endpoint \"" + printable(url) + "\" is no client URL, such as https://127.0.0.1:2379"};
+    }
     if (url.starts_with(wire::ipc_scheme) && url.substr(wire::ipc_scheme.size()).starts_with('/')) {
         if (url.size() <= wire::ipc_scheme.size() + wire::socket_path_bytes_max) return {};
         return Error{Code::invalid_argument, "endpoint \"" + printable(url) +

@@ -7,6 +7,6 @@
 
 namespace kvbus::client {
 
-[[nodiscard]] Result<void> validate_endpoint_url(std::string_view url);
+[[nodiscard]] Result<void> validate_endpoint_url(std::string_view url, bool takes_etcd_urls = false);
 
 }  // namespace kvbus::client

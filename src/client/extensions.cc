@@ -3,7 +3,6 @@
 #include <utility>
 
 #include "client/client_impl.h"
-#include "client/endpoint_url.h"
 #include "client/key_files.h"
 #include "client/operations.h"
 #include "client/watch_impl.h"
@@ -36,14 +35,16 @@ Driven* loop_of(Client& client) {
 }
 
 Result<wire::NodeStatus> full_status(Client& client, const std::string& endpoint) {
-    if (const Result<void> valid = validate_endpoint_url(endpoint); !valid) return valid.error();
+    if (const Result<void> valid = Client::Impl::of(client).check_endpoint(endpoint); !valid)
+        return valid.error();
     auto status = Client::Impl::of(client).ask<wire::NodeStatus>(wire::StatusRequest{}, {.url = endpoint});
     if (status) status->endpoint = endpoint;
     return status;
 }
 
 void full_status_async(Client& client, const std::string& endpoint, OnNodeStatus done) {
-    if (const Result<void> valid = validate_endpoint_url(endpoint); !valid) return done(valid.error());
+    if (const Result<void> valid = Client::Impl::of(client).check_endpoint(endpoint); !valid)
+        return done(valid.error());
     OnNodeStatus with_endpoint = [endpoint, done = std::move(done)](Result<wire::NodeStatus> status) {
         if (status) status->endpoint = endpoint;
         done(std::move(status));
@@ -52,18 +53,21 @@ void full_status_async(Client& client, const std::string& endpoint, OnNodeStatus
 }
 
 void status_async(Client& client, const std::string& endpoint, Duration timeout, Client::OnStatus done) {
-    if (const Result<void> valid = validate_endpoint_url(endpoint); !valid) return done(valid.error());
+    if (const Result<void> valid = Client::Impl::of(client).check_endpoint(endpoint); !valid)
+        return done(valid.error());
     Client::Impl::of(client).submit(wire::StatusRequest{}, std::move(done), {endpoint, timeout});
 }
 
 Result<wire::NodeStatus> defragment(Client& client, const std::string& endpoint) {
-    if (const Result<void> valid = validate_endpoint_url(endpoint); !valid) return valid.error();
+    if (const Result<void> valid = Client::Impl::of(client).check_endpoint(endpoint); !valid)
+        return valid.error();
     constexpr Duration timeout = std::chrono::minutes{1};  // the longest that a node holds a request
     return Client::Impl::of(client).ask<wire::NodeStatus>(wire::DefragmentRequest{}, {endpoint, timeout});
 }
 
 Result<wire::Timeline> timeline(Client& client, const std::string& endpoint) {
-    if (const Result<void> valid = validate_endpoint_url(endpoint); !valid) return valid.error();
+    if (const Result<void> valid = Client::Impl::of(client).check_endpoint(endpoint); !valid)
+        return valid.error();
     const Loop* loop = Client::Impl::of(client).loop();
     if (loop == nullptr) return Client::Impl::of(client).reason();
     const Duration timeout = loop->timeout() / 2;  // the other members can tell the same
@@ -87,6 +91,13 @@ void compact_async(Client& client, const machine::Compact& compact, Client::OnDo
 Result<Done> migrate(Client& client, machine::MigrationStep step) {
     return Client::Impl::of(client).ask<Done>(machine::without_session(
         machine::Migrate{std::make_shared<const machine::MigrationStep>(std::move(step))}));
+}
+
+// Who is not root sees its own user, no other user, and no nodes.
+bool is_of_root(const AuthResult& auth) {
+    const auto own = std::ranges::find(auth.state.users, auth.caller, &User::name);
+    return !auth.state.nodes.empty() || own == auth.state.users.end() ||
+           std::ranges::count(own->roles, root_role) > 0;
 }
 
 Result<AuthResult> auth(Client& client, const wire::AuthRequest& request) {

@@ -54,6 +54,8 @@ void wait_async(Client& client, const Claim& claim, Duration timeout, Client::On
 void compact_async(Client& client, const machine::Compact& compact, Client::OnDone done);
 [[nodiscard]] Result<Done> migrate(Client& client, machine::MigrationStep step);
 
+// Whether the user or node that has asked may do everything.
+[[nodiscard]] bool is_of_root(const AuthResult& auth);
 [[nodiscard]] Result<AuthResult> auth(Client& client, const wire::AuthRequest& request);
 void auth_async(Client& client, const wire::AuthRequest& request, Client::OnAuth done);
 void log_in_async(Client& client, const wire::LoginRequest& request,

@@ -1,11 +1,15 @@
 #include "client/failure.h"
 
+#include "client/links/etcd_endpoints.h"
 #include "wire/rules.h"
 
 namespace kvbus::client {
 namespace {
 
-constexpr const char* name_the_key = "; name the right key file (--keys), or ask root for one";
+// The refusal at a client URL has its own advice.
+std::string key_advice_for(const std::string& url) {
+    return is_etcd_endpoint(url) ? "" : "; name the right key file (--keys), or ask root for one";
+}
 
 std::string after_tries(const Call& call) {
     return call.tries <= 1 ? "" : " (" + std::to_string(call.tries) + " tries)";
@@ -53,13 +57,14 @@ Error failure_at_deadline(const Call& call, const Endpoints& endpoints) {
 }
 
 Error failure_to_get_in(const Endpoints& endpoints) {
-    return {Code::unauthenticated, "not let in by " + endpoints.reasons() + name_the_key};
+    return {Code::unauthenticated,
+            "not let in by " + endpoints.reasons() + key_advice_for(endpoints.url(EndpointId{1}))};
 }
 
 Error failure_to_reach(EndpointId endpoint, const Endpoints& endpoints) {
     if (endpoints.refuses(endpoint))
-        return {Code::unauthenticated,
-                endpoints.url(endpoint) + ": " + endpoints.reason(endpoint) + name_the_key};
+        return {Code::unauthenticated, endpoints.url(endpoint) + ": " + endpoints.reason(endpoint) +
+                                           key_advice_for(endpoints.url(endpoint))};
     return {Code::connection, endpoints.url(endpoint) + ": " + endpoints.reason(endpoint) +
                                   "; check that the node runs and that the endpoint is right"};
 }

@@ -43,10 +43,12 @@ Duration wait_time(Instant now, Instant deadline) {
 Result<std::unique_ptr<Loop>> Loop::start(SessionOptions options, Duration timeout, OwnKey key,
                                           const Hosting& hosting) {
     std::unique_ptr<Loop> loop(new Loop(std::move(options), timeout, !key.secret_key.empty()));
-    auto links = hosting.dial ? make_pipe_links(loop->session_, hosting.dial)
+    auto links = hosting.dial ? make_pipe_links(loop->session_, hosting.dial, PipesFor::native_endpoints)
                               : make_zmq_links(loop->session_, timeout, std::move(key));
     if (!links.ok()) return links.error();
-    loop->links_ = std::move(*links);
+    loop->links_.push_back(std::move(*links));
+    if (hosting.dial_etcd_url)
+        loop->links_.push_back(make_pipe_links(loop->session_, hosting.dial_etcd_url, PipesFor::etcd_urls));
     if (!hosting.has_own_thread) return loop;
     loop->has_own_thread_ = true;
     try {
@@ -69,7 +71,7 @@ Loop::~Loop() {
     stopping_ = true;
     stop_.wake();
     if (thread_.joinable()) thread_.join();
-    if (!has_own_thread_ && links_) close();
+    if (!has_own_thread_ && !links_.empty()) close();
 }
 
 Result<void> Loop::enqueue(const Operation& operation, Callback& done, const Route& route) {
@@ -139,20 +141,25 @@ void Loop::poll_for(PollSet& polled) {
     if (falls_back_) session_.fall_back_on_members();
     if (reads_locally_) session_.read_locally();
     polled.add(mailbox_.fd());
-    links_->poll_for(polled);
+    for (const auto& links : links_)
+        links->poll_for(polled);
 }
 
 Instant Loop::deadline() const {
     const Instant next_timer =
         timers_.deadline() == never ? never : std::min(timers_.deadline(), now_ + glance_interval);
-    return std::min({session_.deadline(), links_->deadline(), next_timer});
+    Instant first = std::min(session_.deadline(), next_timer);
+    for (const auto& links : links_)
+        first = std::min(first, links->deadline());
+    return first;
 }
 
 void Loop::receive(Instant now, const PollSet& polled) {
     driver_.store(std::this_thread::get_id(), std::memory_order_relaxed);
     now_ = now;
     if (polled.is_ready(mailbox_.fd())) take_submissions();
-    links_->receive(now, polled);
+    for (const auto& links : links_)
+        links->receive(now, polled);
     if (cancelled_watches_ > 0) session_.note_cancelled_watches(cancelled_watches_.exchange(0));
     session_.tick(now);
     timers_.run(now);

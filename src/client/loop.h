@@ -69,7 +69,10 @@ class Loop final : public Driven {
     void poll_for(PollSet& polled) override;
     [[nodiscard]] Instant deadline() const override;
     void receive(Instant now, const PollSet& polled) override;  // runs the callbacks
-    void send(Instant now) override { links_->send(now); }
+    void send(Instant now) override {
+        for (const auto& links : links_)
+            links->send(now);
+    }
 
   private:
     struct Submission {
@@ -104,7 +107,7 @@ class Loop final : public Driven {
     Callbacks callbacks_;
     Timers timers_;
     Instant now_;
-    std::unique_ptr<Driven> links_;
+    std::vector<std::unique_ptr<Driven>> links_;  // Each endpoint belongs to one of them.
     StoredOperation spare_;
     std::vector<Submission> submissions_;
     std::vector<Completion> completions_;

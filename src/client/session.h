@@ -53,6 +53,7 @@ constexpr std::size_t lock_watches_max = 4096;  // of its locks' keys, besides; 
 struct SessionOptions {
     std::vector<std::string> endpoints;
     bool stay_on_endpoints = false;  // neither learn others nor move to the leader
+    bool takes_etcd_urls = false;    // as endpoints
     ClientId client;                 // unique among all clients of the cluster, never none
     std::uint64_t seed = 1;          // of the jitter
     std::size_t calls_max = 8192;    // under way at once; further ones fail with overloaded. At most 16,384

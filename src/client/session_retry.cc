@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "client/failure.h"
+#include "client/links/etcd_endpoints.h"
 #include "client/session.h"
 #include "wire/rules.h"
 #include "wire/watch_limit.h"
@@ -72,6 +73,9 @@ void Session::received(Instant now, EndpointId endpoint, std::string_view body) 
             ++bad_replies_;
             return;
         }
+        auto* list = std::get_if<wire::MembersReply>(&reply->body);
+        if (list != nullptr && options_.takes_etcd_urls && !endpoints_.url(endpoint).starts_with("tcp://"))
+            use_etcd_urls(list->members, reply->head.header.node, endpoints_.url(endpoint));
         answered(now, endpoint, std::move(*reply));
     }
 }

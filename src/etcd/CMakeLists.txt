@@ -26,6 +26,8 @@ add_library(kvbus_etcd_messages STATIC ${generated}/etcd/etcd.pb.cc)
 target_include_directories(kvbus_etcd_messages SYSTEM PUBLIC ${generated})
 target_link_libraries(kvbus_etcd_messages PUBLIC protobuf::libprotobuf)
 
+kvbus_library(etcd_native SOURCES native/relayed_frames.cc DEPENDS kvbus_wire)
+
 # Shared with kvbus-etcd.
 kvbus_library(etcd_tls
   SOURCES http/tls.cc certificates/client_verifier.cc certificates/file_watch.cc certificates/names.cc
@@ -43,9 +45,9 @@ kvbus_library(etcd
           watch/encoded_events.cc watch/feeds.cc watch/relayed_watch.cc watch/watch_cursor.cc watch/watch_stream.cc
           replies/reply_budget.cc replies/large_reply.cc replies/sending.cc replies/spare_mappings.cc
           ranges/paged_calls.cc ranges/range_reader.cc ranges/range_stream.cc ranges/reply_filler.cc limits/request_shape.cc
-          limits/shared_limits.cc threads/api_loop.cc threads/startup.cc
+          limits/shared_limits.cc threads/api_loop.cc threads/startup.cc native/native_streams.cc
   DEPENDS kvbus_etcd_http kvbus_etcd_messages kvbus_etcd_tls kvbus_bolt kvbus_client_extensions kvbus_config kvbus_process
-          kvbus_listener kvbus_net
+          kvbus_etcd_native kvbus_listener kvbus_net
   PRIVATE_DEPENDS fmt::fmt OpenSSL::SSL PkgConfig::CRYPT)
 set_target_properties(kvbus_etcd PROPERTIES UNITY_BUILD_BATCH_SIZE 15)
 set_source_files_properties(command_line.cc PROPERTIES COMPILE_OPTIONS "${quick_to_compile}")

@@ -37,16 +37,10 @@ std::unique_ptr<Client> root_client(const Options& options, client::Hosting host
 
 }  // namespace
 
-// Who is not root sees its own user, no other user, and no nodes.
-bool is_of_root(const AuthResult& auth) {
-    const auto own = std::ranges::find(auth.state.users, auth.caller, &User::name);
-    return !auth.state.nodes.empty() || own == auth.state.users.end() ||
-           std::ranges::count(own->roles, root_role) > 0;
-}
-
 Gateway::Gateway(SharedState& state, const NodeLink& link, Clock clock, std::optional<std::uint64_t> seed)
     : shared(state),
       now(std::move(clock)),
+      node(link),
       owned_client(client::make_hosted(client_options(options, options.gateway_key),
                                        {.has_own_thread = false, .dial = link.as_gateway, .seed = seed})),
       root(root_client(options, {.has_own_thread = false, .dial = link.as_root, .seed = seed})) {
@@ -59,6 +53,7 @@ Gateway::Gateway(SharedState& state, const NodeLink& link, Clock clock, std::opt
 
 void Gateway::poll_for(PollSet& polled) {
     tasks.poll_for(polled);
+    native_streams.poll_for(polled);
     for (client::Driven* loop : client_loops)
         loop->poll_for(polled);
 }
@@ -67,8 +62,9 @@ Instant Gateway::deadline() const {
     // Another thread may free what these wait for.
     constexpr Duration shared_limit_pause = std::chrono::milliseconds{5};
     const bool awaits_shared_limit = !unstarted_streams.empty() || json_calls.waiting() > 0;
-    Instant first = std::min({tasks.deadline(), gathering.deadline(), renewals.deadline(),
-                              awaits_shared_limit ? now() + shared_limit_pause : never});
+    Instant first =
+        std::min({tasks.deadline(), gathering.deadline(), renewals.deadline(), native_streams.deadline(now),
+                  awaits_shared_limit ? now() + shared_limit_pause : never});
     for (const client::Driven* loop : client_loops)
         first = std::min(first, loop->deadline());
     return first;
@@ -78,6 +74,7 @@ void Gateway::receive(Instant time, const PollSet& polled) {
     for (client::Driven* loop : client_loops)
         loop->receive(time, polled);
     tasks.run(polled);
+    native_streams.turn(polled);
 }
 
 // The calls of one turn share a frame.

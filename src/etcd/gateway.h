@@ -16,10 +16,12 @@
 #include "etcd/cluster_view.h"
 #include "etcd/leases/renewal_batch.h"
 #include "etcd/monitoring/read_probe.h"
+#include "etcd/native/native_streams.h"
 #include "etcd/rpc/admission.h"
 #include "etcd/rpc/gathering.h"
 #include "etcd/rpc/stall_tracker.h"
 #include "etcd/tasks.h"
+#include "etcd/threads/node_link.h"
 #include "etcd/threads/shared_state.h"
 #include "etcd/watch/feeds.h"
 
@@ -28,9 +30,6 @@ namespace kvbus::etcd {
 class Call;
 
 constexpr Duration tick_interval = std::chrono::milliseconds{250};
-
-// Whether the user or node that has asked may do everything.
-[[nodiscard]] bool is_of_root(const AuthResult& auth);
 
 // Each member may use those above it, also while it is destroyed. Connections take their turns between
 // receive() and send().
@@ -58,8 +57,10 @@ struct Gateway final : client::Driven {
     SharedState& shared;
     const Options& options = shared.options;
     const Clock now;
+    const NodeLink node;
     BufferShares shares = shared.shares();  // as of the last tick
     Feeds feeds;
+    NativeStreams native_streams;
     Admission<Call> admission{admitted_calls_max, admitted_bytes_max};
     Admission<Call> stream_requests{admitted_calls_max, stream_request_bytes_max};
     Admission<Call> json_calls{0, SIZE_MAX};

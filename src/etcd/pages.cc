@@ -76,7 +76,9 @@ std::optional<Page> page_at(std::string_view path, std::string_view query, const
         return Page{200, Content::json,
                     R"({"etcdserver":")" + version + R"(","etcdcluster":")" + version + "\"}"};
     }
-    if (path == "/metrics") return Page{200, Content::text, metrics_of(gateway)};
+    if (path == "/metrics")
+        return Page{200, Content::text,
+                    metrics_of(gateway) + (gateway.node.metrics ? gateway.node.metrics() : "")};
     return health_page(path, query, condition_of(gateway));
 }
 

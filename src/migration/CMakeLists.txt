@@ -1,16 +1,14 @@
 find_package(CLI11 REQUIRED)
 find_package(fmt REQUIRED)
 find_package(OpenSSL 3 REQUIRED)
-find_package(PkgConfig REQUIRED)
-pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 
 kvbus_library(migration
-  SOURCES comparison.cc cutover.cc fence.cc follower.cc interruption.cc leases.cc migration.cc options.cc
-          preflight.cc progress.cc stopping.cc target.cc users.cc grpc/connection.cc grpc/transport.cc
-          grpc/dial.cc members/client_urls.cc members/etcd_members.cc members/kvbus_members.cc
+  SOURCES comparison.cc cutover.cc fence.cc follower.cc leases.cc migration.cc options.cc
+          preflight.cc progress.cc stopping.cc target.cc users.cc
+          members/client_urls.cc members/etcd_members.cc members/kvbus_members.cc
           snapshot/copy.cc snapshot/download.cc source.cc
-  DEPENDS kvbus_bolt kvbus_client_extensions kvbus_config kvbus_etcd_messages kvbus_net
-  PRIVATE_DEPENDS CLI11::CLI11 fmt::fmt OpenSSL::SSL PkgConfig::NGHTTP2)
+  DEPENDS kvbus_bolt kvbus_client_extensions kvbus_config kvbus_etcd_messages kvbus_grpc kvbus_net
+  PRIVATE_DEPENDS CLI11::CLI11 fmt::fmt OpenSSL::SSL)
 set_target_properties(kvbus_migration PROPERTIES UNITY_BUILD_BATCH_SIZE 24)
 target_compile_options(kvbus_migration PRIVATE ${quick_to_compile})
 

@@ -7,13 +7,13 @@
 #include "bolt/etcd/users.h"
 #include "migration/comparison.h"
 #include "migration/fence.h"
-#include "migration/interruption.h"
 #include "migration/leases.h"
 #include "migration/members/kvbus_members.h"
 #include "migration/preflight.h"
 #include "migration/snapshot/download.h"
 #include "migration/stopping.h"
 #include "migration/users.h"
+#include "process/interruption.h"
 
 namespace kvbus::migration {
 namespace {

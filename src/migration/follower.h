@@ -38,7 +38,7 @@ class Follower {
 
     Source source_;
     Target* target_;
-    CallId stream_;
+    grpc::CallId stream_;
     Revision complete_;  // kvbus has all events up to here
     std::optional<Touched> touched_;
 };

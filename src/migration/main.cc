@@ -4,8 +4,8 @@
 #include <cstdio>
 
 #include "base/standard_files.h"
-#include "migration/interruption.h"
 #include "migration/migration.h"
+#include "process/interruption.h"
 
 namespace {
 

@@ -8,11 +8,11 @@
 #include "base/log.h"
 #include "migration/cutover.h"
 #include "migration/fence.h"
-#include "migration/interruption.h"
 #include "migration/members/kvbus_members.h"
 #include "migration/preflight.h"
 #include "migration/snapshot/copy.h"
 #include "migration/snapshot/download.h"
+#include "process/interruption.h"
 
 namespace kvbus::migration {
 namespace {

@@ -19,7 +19,7 @@ namespace {
 struct Flags {
     std::string from, user, password_file, to, keys, stop_command, assumed_stopped, skipped_urls;
     std::string timeout = "2m";
-    TlsFiles tls;
+    grpc::TlsFiles tls;
     bool is_dry_run = false, cuts_over = false, opens_without_etcd = false, allows_fewer_voters = false;
 };
 
@@ -162,7 +162,7 @@ Result<Options> options_of(const Flags& flags) {
     Result<ClientOptions> to = target_of(flags);
     if (!to) return to.error();
     options.to = std::move(*to);
-    Result<TlsContext> tls = make_tls_context(flags.tls);
+    Result<grpc::TlsContext> tls = grpc::make_tls_context(flags.tls);
     if (!tls) return tls.error();
     options.tls = std::move(*tls);
     if (const Result<void> read = read_user(flags, options); !read) return read.error();

@@ -10,7 +10,7 @@
 
 #include "base/time.h"
 #include "config/etcd_urls.h"
-#include "migration/grpc/transport.h"
+#include "grpc/transport.h"
 
 namespace kvbus::migration {
 
@@ -20,7 +20,7 @@ struct Options {
     std::string text_to_print{};  // for --help and --version; nothing else is set then
     Mode mode = Mode::follow;
     std::vector<EtcdUrl> from{};
-    TlsContext tls{};
+    grpc::TlsContext tls{};
     std::string user{};
     std::string password{};
     ClientOptions to{};

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/clock.h"
-#include "migration/grpc/dial.h"
+#include "grpc/dial.h"
 #include "migration/target.h"
 
 namespace kvbus::migration {
@@ -34,7 +34,8 @@ Result<Source> Source::connect(const Options& options, std::size_t first) {
     std::string reasons;
     for (std::size_t tried = 0; tried < options.from.size(); ++tried) {
         const EtcdUrl& url = options.from[(first + tried) % options.from.size()];
-        Result<Connection> connection = Connection::open(url, options.tls, monotonic_now() + answer_timeout);
+        Result<grpc::Connection> connection =
+            grpc::Connection::open(url, options.tls, monotonic_now() + grpc::answer_timeout);
         Result<Source> source = connection ? Result<Source>(Source(options, url, std::move(*connection)))
                                            : at_member("etcd", url, connection.error());
         const Result<void> greeted = source ? source->greet() : source.error();
@@ -46,7 +47,7 @@ Result<Source> Source::connect(const Options& options, std::size_t first) {
 }
 
 Result<void> Source::greet() {
-    const Duration usual = std::exchange(timeout_, answer_timeout);
+    const Duration usual = std::exchange(timeout_, grpc::answer_timeout);
     if (Result<void> logged_in = log_in(); !logged_in) return logged_in;
     const Result<Revision> served = revision();
     timeout_ = usual;
@@ -56,7 +57,7 @@ Result<void> Source::greet() {
 
 Result<Source> Source::open(const Options& options, const EtcdUrl& url, Duration timeout,
                             const char* server) {
-    Result<Connection> connection = Connection::open(url, options.tls, monotonic_now() + timeout);
+    Result<grpc::Connection> connection = grpc::Connection::open(url, options.tls, monotonic_now() + timeout);
     if (!connection) return at_member(server, url, connection.error());
     Source source(options, url, std::move(*connection));
     source.server_ = server;
@@ -111,7 +112,7 @@ Result<std::vector<std::string>> Source::exchange(std::string_view method,
 
 Result<std::vector<std::string>> Source::try_exchange(std::string_view method,
                                                       std::span<const std::string> requests) {
-    std::vector<CallId> calls;
+    std::vector<grpc::CallId> calls;
     std::vector<std::string> replies;
     while (replies.size() < requests.size()) {
         while (calls.size() < std::min(requests.size(), replies.size() + calls_in_flight_max))
@@ -127,11 +128,11 @@ Result<std::vector<std::string>> Source::try_exchange(std::string_view method,
     return replies;
 }
 
-CallId Source::open_stream(std::string_view method, const google::protobuf::MessageLite& request) {
+grpc::CallId Source::open_stream(std::string_view method, const google::protobuf::MessageLite& request) {
     return connection_.start(method, request.SerializeAsString(), token_, true);
 }
 
-Result<bool> Source::read(CallId stream, google::protobuf::MessageLite& message, Instant deadline) {
+Result<bool> Source::read(grpc::CallId stream, google::protobuf::MessageLite& message, Instant deadline) {
     const auto bytes = connection_.next(stream, deadline);
     if (!bytes) return at_member(server_, url_, bytes.error());
     if (*bytes && !message.ParseFromString(**bytes)) return not_of_etcd();

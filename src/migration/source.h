@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "etcd/etcd.pb.h"
+#include "grpc/connection.h"
 #include "machine/record.h"
-#include "migration/grpc/connection.h"
 #include "migration/options.h"
 
 namespace kvbus::migration {
@@ -39,7 +39,7 @@ class Source {
     [[nodiscard]] Result<pb::StatusReply> status() {
         return call<pb::StatusReply>("Maintenance/Status", pb::Empty());
     }
-    [[nodiscard]] Connection& connection() { return connection_; }
+    [[nodiscard]] grpc::Connection& connection() { return connection_; }
 
     template <class Reply>
     [[nodiscard]] Result<Reply> call(std::string_view method, const google::protobuf::MessageLite& request) {
@@ -60,12 +60,14 @@ class Source {
         return replies;
     }
 
-    [[nodiscard]] CallId open_stream(std::string_view method, const google::protobuf::MessageLite& request);
+    [[nodiscard]] grpc::CallId open_stream(std::string_view method,
+                                           const google::protobuf::MessageLite& request);
     // False: the stream has ended well.
-    [[nodiscard]] Result<bool> read(CallId stream, google::protobuf::MessageLite& message, Instant deadline);
+    [[nodiscard]] Result<bool> read(grpc::CallId stream, google::protobuf::MessageLite& message,
+                                    Instant deadline);
 
   private:
-    Source(const Options& options, EtcdUrl url, Connection connection)
+    Source(const Options& options, EtcdUrl url, grpc::Connection connection)
         : options_(&options), url_(std::move(url)), connection_(std::move(connection)) {}
     [[nodiscard]] Result<void> greet();
     [[nodiscard]] Result<void> log_in();
@@ -78,7 +80,7 @@ class Source {
     const Options* options_;
     const char* server_ = "etcd";
     EtcdUrl url_;
-    Connection connection_;
+    grpc::Connection connection_;
     std::string token_;
     std::uint64_t cluster_ = 0;
     Duration timeout_ = std::chrono::seconds{30};

@@ -10,7 +10,7 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "migration/interruption.h"
+#include "process/interruption.h"
 
 namespace kvbus::migration {
 namespace {

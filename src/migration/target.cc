@@ -7,7 +7,7 @@
 #include "base/random.h"
 #include "client/extensions.h"
 #include "config/setting_values.h"
-#include "migration/interruption.h"
+#include "process/interruption.h"
 #include "wire/limits.h"
 
 namespace kvbus::migration {

@@ -4,8 +4,8 @@
 #include <string>
 
 #include "machine/auth.h"
-#include "migration/interruption.h"
 #include "migration/progress.h"
+#include "process/interruption.h"
 
 namespace kvbus::migration {
 namespace {

@@ -37,7 +37,7 @@ Connection::Connection(Source& source, Share share, Listener& listener)
       key_(plan_.prefix),
       write_options_{.lease = plan_.leases.empty() ? LeaseId{} : plan_.leases.front()},
       read_options_{.serializable = plan_.workload == Workload::sget},
-      client_(plan_.connections[share.connection]) {}
+      client_(plan_.make_client(plan_.connections[share.connection])) {}
 
 bool Connection::start(std::uint32_t slot, Instant started) {
     switch (plan_.workload) {
@@ -80,14 +80,14 @@ bool Connection::start(std::uint32_t slot, Instant started) {
 // Each callback captures 16 bytes at most, which std::function holds without allocating.
 void Connection::put(std::uint32_t slot, std::uint64_t key, std::string_view value) {
     key_.set(key);
-    client_.put_async(key_.text(), value, write_options_, [this, slot](const Result<PutResult>& result) {
+    client_->put_async(key_.text(), value, write_options_, [this, slot](const Result<PutResult>& result) {
         listener_.ended(slot, result.ok() ? nullptr : &result.error());
     });
 }
 
 void Connection::get(std::uint32_t slot, std::uint64_t key, std::uint32_t records) {
     key_.set(key);
-    client_.get_async(key_.text(), read_options_, [this, slot, records](const Result<GetResult>& result) {
+    client_->get_async(key_.text(), read_options_, [this, slot, records](const Result<GetResult>& result) {
         if (!result.ok()) return listener_.ended(slot, &result.error());
         listener_.ended(slot, result->kvs.size() < records ? missing_key() : nullptr);
     });
@@ -107,7 +107,7 @@ void Connection::txn(std::uint32_t slot) {
     update.compares.push_back(mod_revision_of(key_.text(), Relation::greater, 0));
     update.success.push_back({TxnPut{key_.text(), std::string{random_value()}, write_options_}});
     update.failure.push_back({TxnGet{key_.text()}});
-    client_.txn_async(update, [this, slot](const Result<TxnResult>& result) {
+    client_->txn_async(update, [this, slot](const Result<TxnResult>& result) {
         if (!result.ok()) return listener_.ended(slot, &result.error());
         listener_.ended(slot, result->succeeded ? nullptr : missing_key());
     });
@@ -116,13 +116,13 @@ void Connection::txn(std::uint32_t slot) {
 void Connection::lock(std::uint32_t slot) {
     const auto release = [this, slot](const Result<Candidacy>& held) {
         if (!held.ok()) return listener_.ended(slot, &held.error());
-        client_.remove_async(held->key, {}, [this, slot](const Result<RemoveResult>& result) {
+        client_->remove_async(held->key, {}, [this, slot](const Result<RemoveResult>& result) {
             listener_.ended(slot, result.ok() ? nullptr : &result.error());
         });
     };
     const std::uint32_t client = share_.first_client + slot;
     key_.set(client % plan_.locks);
-    client_.campaign_async(key_.text(), plan_.leases[client], "", lock_timeout, release);
+    client_->campaign_async(key_.text(), plan_.leases[client], "", lock_timeout, release);
 }
 
 // The value after this one is drawn now, so that it is in the cache when its turn comes.

@@ -59,7 +59,7 @@ class Connection {
     std::string stamped_;
     PutOptions write_options_;
     GetOptions read_options_;
-    Client client_;  // last: it is gone before what its callbacks use
+    std::unique_ptr<Client> client_;  // last: it is gone before what its callbacks use
 };
 
 }  // namespace kvbus::bench

@@ -3,6 +3,8 @@
 
 #include <chrono>
 #include <cstdint>
+#include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -30,6 +32,8 @@ constexpr std::uint32_t connection_clients_max = 16'384;  // calls that one Clie
 struct Plan {
     Workload workload = Workload::put;
     std::vector<ClientOptions> connections{};
+    std::function<std::unique_ptr<Client>(const ClientOptions&)> make_client =
+        [](const ClientOptions& options) { return std::make_unique<Client>(options); };
     std::uint32_t clients = 1;  // operations in flight, dealt out over the connections; with a rate, at most
     std::uint64_t rate = 0;     // operations per second over all connections; 0: a closed loop
     Duration tick = std::chrono::milliseconds{1};  // see Schedule::send_time()

@@ -37,9 +37,19 @@ Globals with_calls_within(Globals globals, Duration timeout) {
     return globals;
 }
 
+Result<AuthResult> auth_of(const Globals& globals, Client& client, bool serializable) {
+    if (globals.keys.empty() && !globals.is_at_etcd_port()) return AuthResult{};
+    Result<AuthResult> auth = client::auth(client, {.serializable = serializable});
+    // A kvd without keys has no users. A refused certificate fails the next call in the same way.
+    const bool has_no_users =
+        !auth && auth.error().code == Code::unauthenticated && globals.keys.empty() && globals.token.empty();
+    if (has_no_users) return AuthResult{};
+    return auth;
+}
+
 Result<void> await_connection(const Globals& globals) {
     if (!globals.dial_chosen) return {};
-    if (!globals.keys.empty()) {  // a read may not be allowed
+    if (!globals.keys.empty() || globals.is_at_etcd_port()) {  // a read may not be allowed
         const auto members = connect(globals).members();
         return members || members.error().code != Code::connection ? Result<void>{} : members.error();
     }

@@ -9,7 +9,7 @@
 #include <kvbus/client.h>
 
 #include "base/time.h"
-#include "kvctl/contexts/contexts.h"
+#include "kvctl/contexts/selection.h"
 #include "kvctl/printer.h"
 #include "kvctl/session.h"
 #include "wire/node_status.h"
@@ -21,8 +21,7 @@ class App;
 namespace kvbus::kvctl {
 
 // The flags that all commands share, checked.
-struct Globals {
-    std::vector<std::string> endpoints;
+struct Globals : Selection {
     Duration dial_timeout{};
     Duration timeout{};
     PrintOptions print;
@@ -30,11 +29,8 @@ struct Globals {
     Session* session = nullptr;
     bool dial_chosen = false;     // dial_timeout is the user's
     bool ends_literally = false;  // the last argument stands right behind --
-    std::string keys{};           // the path of the key file; empty: none
-    std::string user{};           // of --user
-    std::string token{};          // that the user has logged in for
-    Context given{};              // by flags on the command line itself
-    std::string context{};        // the name of the one that applies
+
+    Context given{};  // by flags on the command line itself
 };
 
 // How a command ended. Errors go to stderr, each as one line "Error: …".
@@ -54,6 +50,9 @@ using Command = std::function<Finish(const Globals&)>;
 [[nodiscard]] Client& connect(const Globals& globals);  // the session's
 // For a command with a timeout of its own: no single call takes much longer than that.
 [[nodiscard]] Globals with_calls_within(Globals globals, Duration timeout);
+
+// The caller's view of the users. It is empty where the caller is no user, and may do everything.
+[[nodiscard]] Result<AuthResult> auth_of(const Globals& globals, Client& client, bool serializable = false);
 
 // A watch waits for a connection for ever, and a call to one node not at all. With a --dial-timeout of the
 // user's these wait that long.

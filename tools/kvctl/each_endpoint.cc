@@ -5,7 +5,6 @@
 
 #include "base/clock.h"
 #include "kvctl/exit_status.h"
-#include "wire/local/socket_directory.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -22,14 +21,7 @@ bool lacks_an_endpoint(const MemberList& list) {
 }  // namespace
 
 // A node may serve before the others have told it their endpoints. It asks them twice a second.
-Result<void> check_reaches_members(const Globals& globals) {
-    if (globals.endpoints.empty() || !globals.endpoints.front().starts_with(wire::ipc_scheme)) return {};
-    return Error{Code::unsupported,
-                 "a socket of kvbus-etcd leads to its own member only; use etcdctl for the whole cluster"};
-}
-
 Result<MemberList> members_with_endpoints(const Globals& globals) {
-    if (const Result<void> possible = check_reaches_members(globals); !possible) return possible.error();
     const Duration patience = globals.dial_chosen ? globals.dial_timeout : std::chrono::seconds{1};
     Client& client = connect(globals);
     Result<MemberList> members = client.members();

@@ -18,8 +18,6 @@ constexpr std::string_view place_unknown = "it has not told the cluster its endp
 
 // The member list, after a short wait for endpoints that the answering node does not know yet.
 [[nodiscard]] Result<MemberList> members_with_endpoints(const Globals& globals);
-// Errors: unsupported, at a Unix socket.
-[[nodiscard]] Result<void> check_reaches_members(const Globals& globals);
 
 struct Targets {
     std::vector<std::string> endpoints;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/clock.h"
+#include "client/links/etcd_endpoints.h"
 #include "kvctl/add_command.h"
 #include "kvctl/each_endpoint.h"
 #include "kvctl/exit_status.h"
@@ -50,7 +51,8 @@ std::string error_in(const auto& read) {
 // succeeds: it has a leader, and that a quorum. Asking for the status first finds a node that is not there at
 // once, where the read would wait for it.
 Health check_health(const Globals& globals, const std::string& endpoint) {
-    Client client(client_options(globals, {endpoint}));
+    const std::unique_ptr<Client> owned = make_client(globals, client_options(globals, {endpoint}));
+    Client& client = *owned;
     const auto status = await_status(globals, client, endpoint);
     if (!status.ok()) return {endpoint, {}, status.error().message};
     const ClusterId cluster = status->header.cluster;
@@ -59,7 +61,7 @@ Health check_health(const Globals& globals, const std::string& endpoint) {
         write_warning(status->name +
                       " has a port that is open to the network without keys; see 'kvctl keys --help'");
     const Instant start = monotonic_now();
-    const std::string error = globals.keys.empty()
+    const std::string error = globals.keys.empty() && !client::is_etcd_endpoint(endpoint)
                                   ? error_in(client.get("health", {.count_only = true}))
                                   : error_in(client.lease_status(LeaseId{1}));  // any user may
     return {endpoint, monotonic_now() - start, error, cluster};

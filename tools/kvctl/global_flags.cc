@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cstdlib>
-#include <sstream>
 #include <utility>
 
 #include <CLI/CLI.hpp>
@@ -18,20 +17,6 @@ namespace kvbus::kvctl {
 namespace {
 
 constexpr const char* global_group = "Global options";
-
-// Also takes HOST:PORT, as etcdctl does.
-std::vector<std::string> split_endpoints(const std::string& list) {
-    std::vector<std::string> endpoints;
-    std::istringstream stream(list);
-    for (std::string endpoint; std::getline(stream, endpoint, ',');) {
-        const auto first = endpoint.find_first_not_of(" \t\r\n");
-        if (first == std::string::npos) continue;
-        endpoint = endpoint.substr(first, endpoint.find_last_not_of(" \t\r\n") - first + 1);
-        if (endpoint.find("://") == std::string::npos) endpoint.insert(0, "tcp://");
-        endpoints.push_back(endpoint);
-    }
-    return endpoints;
-}
 
 // Who said this: the flag, or the variable that stands in for it.
 std::string source_of(const std::string& text, const std::string& flag, const char* variable) {
@@ -57,23 +42,33 @@ Result<Duration> timeout_of(const std::string& text, const std::string& flag, co
                                              "\" is not a duration between 1ms and 60s, as in 500ms or 5s"};
 }
 
-// --context overrides variables and the shell's defaults, but not the flags beside it. The default context
-// applies only if nothing else names a cluster.
-Result<void> apply_context(GlobalFlags& flags, const CLI::App& parsed, const std::vector<std::string>& words,
-                           Globals& globals) {
-    const bool is_cluster_named = parsed.count("--endpoints") + parsed.count("--keys") > 0;
-    if ((is_cluster_named && !names_flag(words, "--context")) || parsed.get_subcommand("context")->parsed())
-        return {};
-    const Result<Contexts> contexts = read_contexts();
-    if (!contexts) return contexts.error();
-    globals.context = flags.context.empty() ? contexts->current : flags.context;
-    if (globals.context.empty()) return {};
-    const Result<Context> context = contexts->find(globals.context);
-    if (!context) return context.error();
-    if (!names_flag(words, "--endpoints")) flags.endpoints = context->endpoints;
-    if (!names_flag(words, "--keys")) flags.keys = context->keys;
-    if (!names_flag(words, "--user") && (is_cluster_named || flags.user.empty())) flags.user = context->user;
-    return {};
+SelectionFlags selection_flags(const GlobalFlags& flags, const CLI::App& parsed,
+                               const std::vector<std::string>& words) {
+    const auto typed = [&](const char* flag, const std::string& value) {
+        return names_flag(words, flag) ? value : "";
+    };
+    return {
+        .given = {typed("--endpoints", flags.endpoints), typed("--keys", flags.keys),
+                  typed("--user", flags.user), flags.cacert, flags.cert, flags.key, flags.skips_verification},
+        .context = typed("--context", flags.context),
+        .has_endpoints = names_flag(words, "--endpoints"),
+        .wants_tls = !flags.is_transport_insecure,
+        .reads_contexts = !parsed.get_subcommand("context")->parsed(),
+        .dial_timeout = parse_duration(flags.dial_timeout).value_or(Duration{})};
+}
+
+// etcdctl takes longer timeouts and more formats than kvctl, so its variables apply as far as they can.
+void apply_etcdctl_variables(const CLI::App& parsed, Globals& globals) {
+    const auto apply = [&](const char* flag, const char* variable, Duration& timeout) {
+        const std::optional<Duration> value = parse_duration(environment_variable(variable));
+        if (parsed.count(flag) > 0 || value < std::chrono::milliseconds{1}) return false;
+        timeout = std::min<Duration>(*value, std::chrono::minutes{1});
+        return true;
+    };
+    apply("--command-timeout", "ETCDCTL_COMMAND_TIMEOUT", globals.timeout);
+    if (apply("--dial-timeout", "ETCDCTL_DIAL_TIMEOUT", globals.dial_timeout)) globals.dial_chosen = true;
+    const std::optional<Format> format = parse_format(environment_variable("ETCDCTL_WRITE_OUT"));
+    if (format && !std::exchange(globals.print.chosen, true)) globals.print.format = *format;
 }
 
 }  // namespace
@@ -84,7 +79,8 @@ bool names_flag(const std::vector<std::string>& words, const std::string& flag) 
 }
 
 void add_global_flags(CLI::App& app, GlobalFlags& flags) {
-    app.add_option("--endpoints", flags.endpoints, "Nodes to talk to, tcp://HOST:PORT[,…]")
+    app.add_option("--endpoints", flags.endpoints,
+                   "Members to talk to: tcp://HOST:PORT, or client URLs of etcd's API, with commas")
         ->envname("KVCTL_ENDPOINTS")
         ->capture_default_str()
         ->take_last()
@@ -98,7 +94,20 @@ void add_global_flags(CLI::App& app, GlobalFlags& flags) {
         ->envname("KVCTL_KEYS")
         ->take_last()
         ->group(global_group);
-    app.add_option("--user", flags.user, "Log in as NAME[:PASSWORD], through the connection of --keys")
+    app.add_option("--cacert", flags.cacert, "CA bundle for an https:// endpoint (or ETCDCTL_CACERT)")
+        ->take_last()
+        ->group(global_group);
+    app.add_option("--cert", flags.cert, "TLS client certificate (or ETCDCTL_CERT)")
+        ->take_last()
+        ->group(global_group);
+    app.add_option("--key", flags.key, "The private key of --cert (or ETCDCTL_KEY)")
+        ->take_last()
+        ->group(global_group);
+    app.add_flag("--insecure-skip-tls-verify", flags.skips_verification, "Accept any server certificate")
+        ->group(global_group);
+    app.add_flag("--insecure-transport", flags.is_transport_insecure, "Of etcdctl; false asks for TLS")
+        ->group("");
+    app.add_option("--user", flags.user, "Log in as NAME[:PASSWORD], at a client URL or beside --keys")
         ->envname("KVCTL_USER")
         ->take_last()
         ->group(global_group);
@@ -153,14 +162,7 @@ std::vector<std::string> misspelt_variables() {
 }
 
 std::vector<std::string> global_words(const Globals& globals) {
-    std::string endpoints;
-    for (const std::string& endpoint : globals.endpoints)
-        endpoints += (endpoints.empty() ? "" : ",") + endpoint;
-    std::vector<std::string> words{"--endpoints", endpoints,
-
-                                   "--command-timeout", format_duration(globals.timeout)};
-    if (!globals.keys.empty()) words.push_back("--keys=" + globals.keys);
-    if (!globals.user.empty()) words.push_back("--user=" + globals.user);
+    std::vector<std::string> words{"--command-timeout", format_duration(globals.timeout)};
     if (globals.dial_chosen)
         words.insert(words.end(), {"--dial-timeout", format_duration(globals.dial_timeout)});
     if (globals.print.chosen)
@@ -183,7 +185,8 @@ std::optional<std::string> password_of(const GlobalFlags& flags) {
     return flags.password.empty() ? std::nullopt : std::optional(flags.password);
 }
 
-Result<Globals> check(GlobalFlags& flags, const CLI::App& parsed, const std::vector<std::string>& words) {
+Result<Globals> check(GlobalFlags& flags, const CLI::App& parsed, const std::vector<std::string>& words,
+                      const Selection* shell) {
     // As from an unset variable. The command would run with the default key, which is usually root's.
     for (const auto& [flag, value] :
          {std::pair{"--keys", flags.keys}, {"--user", flags.user}, {"--context", flags.context}})
@@ -192,19 +195,18 @@ Result<Globals> check(GlobalFlags& flags, const CLI::App& parsed, const std::vec
                          std::string(flag) + " is empty; give it a value, or leave it out"};
     if (parsed.count("--keepalive-time") + parsed.count("--debug") > 0)
         write_warning("etcdctl's options for tuning and debugging gRPC have no effect in kvctl");
+    const SelectionFlags selecting = selection_flags(flags, parsed, words);
+    const Result<Selection> selection = select_cluster(selecting, shell);
+    if (!selection) return selection.error();
     Globals globals;
-    if (const Result<void> applied = apply_context(flags, parsed, words, globals); !applied)
-        return applied.error();
-    const bool has_endpoints = globals.context.empty()
-                                   ? parsed.count("--endpoints") > 0
-                                   : !flags.endpoints.empty() || names_flag(words, "--endpoints");
-    globals.endpoints = split_endpoints(has_endpoints ? flags.endpoints : GlobalFlags{}.endpoints);
-    globals.keys = flags.keys;
-    choose_keys(globals, has_endpoints);
+    static_cast<Selection&>(globals) = *selection;
+    flags.user = selection->user;
+    if (!names_flag(words, "--password")) flags.password = environment_variable("KVCTL_PASSWORD");
+    if (globals.uses_etcdctl_variables && !flags.user.empty() && !password_of(flags))
+        flags.password = environment_variable("ETCDCTL_PASSWORD");
     globals.user = flags.user.substr(0, end_of_user_name(flags));
-    globals.given = {names_flag(words, "--endpoints") ? flags.endpoints : "",
-                     names_flag(words, "--keys") ? flags.keys : "",
-                     names_flag(words, "--user") ? globals.user : ""};
+    globals.given = selecting.given;
+    if (!globals.given.user.empty()) globals.given.user = globals.user;
     if (globals.user.empty() && password_of(flags))
         return Error{Code::invalid_argument, "there is a password and no user; name one with --user"};
     const Result<Duration> dial_timeout =
@@ -227,6 +229,11 @@ Result<Globals> check(GlobalFlags& flags, const CLI::App& parsed, const std::vec
     globals.print.columns = terminal_columns();
     globals.print.hex = flags.hex;
     globals.print.text = flags.text;
+    if (globals.uses_etcdctl_variables) apply_etcdctl_variables(parsed, globals);
+    // TLS and the login by certificate take several round trips more than ZeroMQ's handshake.
+    if (globals.is_at_etcd_port() && !globals.dial_chosen)
+        globals.dial_timeout =
+            std::max(globals.dial_timeout, std::min<Duration>(globals.timeout, std::chrono::seconds{10}));
     return globals;
 }
 

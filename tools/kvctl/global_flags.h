@@ -20,18 +20,25 @@ struct GlobalFlags {
     std::string keys;
     std::string user;  // NAME, or NAME:PASSWORD
     std::string password;
+    std::string cacert;
+    std::string cert;
+    std::string key;
+    bool skips_verification = false;
+    bool is_transport_insecure = true;
     bool hex = false;
     bool text = false;
 };
 
 void add_global_flags(CLI::App& app, GlobalFlags& flags);
 
-// The words that make the same globals of a command line.
+// The words that make the same globals of a command line, but for the selection.
+
 [[nodiscard]] std::vector<std::string> global_words(const Globals& globals);
 
 // The error names the flag, or the variable, and what it takes. `words` are those of the command line itself.
 [[nodiscard]] Result<Globals> check(GlobalFlags& flags, const CLI::App& parsed,
-                                    const std::vector<std::string>& words = {});
+                                    const std::vector<std::string>& words = {},
+                                    const Selection* shell = nullptr);
 
 [[nodiscard]] bool names_flag(const std::vector<std::string>& words, const std::string& flag);
 

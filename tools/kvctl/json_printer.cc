@@ -4,6 +4,7 @@
 #include <functional>
 
 #include "base/overloaded.h"
+#include "config/setting_values.h"
 #include "kvctl/go_duration.h"
 #include "kvctl/json_object.h"
 #include "kvctl/monitor/status_figures.h"
@@ -190,7 +191,9 @@ std::string health_text(const Health& endpoint) {
 }
 
 std::string member_text(const Member& member) {
-    const auto urls = [](const std::string& url) { return "[" + json_string(url) + "]"; };
+    const auto urls = [](const std::string& list) {
+        return json_array(list_items(list), [](std::string_view url) { return json_string(url); });
+    };
     JsonObject object;
     object.add("ID", member.id.value);
     object.add("name", member.name);

@@ -178,6 +178,10 @@ LineEditor::LineEditor(std::string prompt, const std::filesystem::path& path, Co
     el_source(state.line, nullptr);  // ~/.editrc
 }
 
+void LineEditor::set_prompt(std::string prompt) {
+    state_->prompt = std::move(prompt);
+}
+
 LineEditor::~LineEditor() {
     history_end(state_->history);
     el_end(state_->line);

@@ -34,6 +34,7 @@ class LineEditor {
     };
     // A line that ends with a backslash goes on in the next. The history is saved after each.
     [[nodiscard]] std::optional<Line> next();  // none: the end
+    void set_prompt(std::string prompt);
 
   private:
     struct State;

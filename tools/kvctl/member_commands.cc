@@ -5,23 +5,47 @@
 
 #include "base/clock.h"
 #include "base/random.h"
+#include "config/setting_values.h"
 #include "kvctl/add_command.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
 #include "kvctl/interruption.h"
 #include "kvctl/parse_text.h"
 #include "kvctl/text_forms.h"
+#include "wire/addresses/peer_address.h"
+#include "wire/announced_member.h"
 
 namespace kvbus::kvctl {
 namespace {
 
 constexpr const char* member_help = "The member's name or hex id, as \"member list\" shows them";
 
+// A member of etcd's API is shown with all URLs that it advertises.
+std::string printed(const Globals& globals, MemberList list) {
+    for (Member& member : list.members) {
+        if (globals.etcd_port && !member.etcd_urls.empty()) member.client_url = member.etcd_urls;
+        if (const auto peer = wire::PeerAddress::parse(member.peer_url); peer && !peer->urls.empty())
+            member.peer_url = text_of(peer->urls);
+    }
+    return make_printer(globals.print)->members(list);
+}
+
+// Translates etcd's peer URLs. Anything else stays, and the client library checks it.
+std::string peer_address_of(const Globals& globals, const std::string& list) {
+    std::vector<EtcdUrl> urls;
+    for (const std::string_view item : list_items(list)) {
+        const std::optional<EtcdUrl> url = etcd_url_of(item);
+        if (!url || !globals.etcd_port) return list;
+        urls.push_back(*url);
+    }
+    return urls.empty() ? list : wire::PeerAddress::of(urls).text();
+}
+
 Finish list_members(const Globals& globals) {
     Client& client = connect(globals);
     const auto members = client.members();
     if (!members.ok()) return fail(members.error());
-    return {exit_ok, make_printer(globals.print)->members(*members), {}};
+    return {exit_ok, printed(globals, *members), {}};
 }
 
 const Member* named(const MemberList& list, const std::string& name) {
@@ -47,7 +71,7 @@ Result<NodeId> id_of(Client& client, const std::string& name) {
 // For people a sentence, for programs the members there are now.
 Finish done(const Globals& globals, const std::string& sentence, const MemberList& members) {
     if (globals.print.format == Format::simple) return {exit_ok, sentence + "\n", {}};
-    return {exit_ok, make_printer(globals.print)->members(members), {}};
+    return {exit_ok, printed(globals, members), {}};
 }
 
 Finish change(const Globals& globals, const MemberChange& wanted, const char* what) {
@@ -69,12 +93,14 @@ struct AddFlags {
 
 void add_add_flags(CLI::App& app, AddFlags& flags) {
     add_required(app, "NAME", flags.name, "The new node's --name");
-    add_required(app, "--peer-urls", flags.peer_url, "The node's --advertise-peer, tcp://HOST:PORT");
+    add_required(app, "--peer-urls", flags.peer_url,
+                 "The node's --advertise-peer, tcp://HOST:PORT, or the peer URLs of kvbus-etcd");
     add_switch(app, "--learner", flags.learner, "Keep the node a learner until \"member promote\"");
 }
 
 // Through a node that answered just now: the first endpoint may be the one that is to be replaced.
 std::string join_url(const Globals& globals, const MemberList& members) {
+    if (globals.etcd_port) return "tcp://MEMBER:PORT";
     const auto found = std::ranges::find(members.members, members.header.node, &Member::id);
     const bool is_known = found != members.members.end() && !found->client_url.empty();
     return is_known ? found->client_url : globals.endpoints.front();
@@ -84,17 +110,25 @@ std::string join_url(const Globals& globals, const MemberList& members) {
 Finish add(const Globals& globals, const AddFlags& flags) {
     const auto members = connect(globals).members();
     if (!members.ok()) return fail(members.error());
+    const std::string address = peer_address_of(globals, flags.peer_url);
+    const bool is_of_etcd = address != flags.peer_url;  // Such a member brings its name when it joins.
     const auto announced = std::ranges::find_if(members->members, [&](const Member& member) {
-        return member.name == flags.name && member.peer_url == flags.peer_url;
+        if (is_of_etcd) return wire::is_announced(member) && wire::share_endpoint(member.peer_url, address);
+        return member.name == flags.name && member.peer_url == address;
     });
-    const bool is_known = announced != members->members.end();
+    const NodeId id = announced != members->members.end() ? announced->id : NodeId{random_seed() | 1};
     const MemberChange wanted{.kind = MemberChangeKind::add,
-                              .member = is_known ? announced->id : NodeId{random_seed() | 1},
-                              .name = flags.name,
-                              .peer_url = flags.peer_url,
+                              .member = id,
+                              .name = is_of_etcd ? wire::announced_name(id) : flags.name,
+                              .peer_url = address,
                               .stays_learner = flags.learner};
     Finish finish = change(globals, wanted, "added to");
-    if (finish.status == exit_ok && globals.print.format == Format::simple)
+    if (finish.status != exit_ok || globals.print.format != Format::simple) return finish;
+    if (is_of_etcd)
+        finish.out += "Start it: kvbus-etcd --name " + flags.name + " --initial-advertise-peer-urls " +
+                      flags.peer_url +
+                      " --initial-cluster-state existing, with all members in --initial-cluster\n";
+    else
         finish.out += "Start it: kvd --name " + flags.name +
                       " --listen-client tcp://HOST:PORT --listen-peer " + flags.peer_url + " --join " +
                       join_url(globals, *members) + "\n";
@@ -124,14 +158,18 @@ void add_remove_flags(CLI::App& app, MemberFlags& flags) {
 
 void add_update_flags(CLI::App& app, MemberFlags& flags) {
     add_member(app, flags);
-    add_required(app, "--peer-urls", flags.peer_url, "The new peer URL, tcp://HOST:PORT");
+    add_required(app, "--peer-urls", flags.peer_url,
+                 "The new peer URL, tcp://HOST:PORT, or those of kvbus-etcd");
 }
 
 Finish change_one(const Globals& globals, const MemberFlags& flags, MemberChangeKind kind, const char* what) {
     const auto member = id_of(connect(globals), flags.member);
     if (!member.ok()) return fail(member.error());
     return change(globals,
-                  {.kind = kind, .member = *member, .peer_url = flags.peer_url, .is_forced = flags.force},
+                  {.kind = kind,
+                   .member = *member,
+                   .peer_url = peer_address_of(globals, flags.peer_url),
+                   .is_forced = flags.force},
                   what);
 }
 
@@ -177,7 +215,7 @@ std::string state_of_replacement(Client& client, const MemberList& members, cons
     const Member* successor = named(members, flags.new_member);
     if (successor == nullptr)
         return "waiting for " + flags.new_member + " to join: start it with kvd --name " + flags.new_member +
-               " --join URL";
+               " --join URL, or after 'kvctl member add'";
     const auto status = successor->client_url.empty() ? Result<EndpointStatus>(Error{})
                                                       : client.status(successor->client_url);
     if (!status.ok()) return "waiting for " + flags.new_member + ", which cannot be reached";

@@ -7,6 +7,7 @@
 #include <kvbus/lock.h>
 
 #include "kvctl/child_process.h"
+#include "kvctl/contexts/inheritance.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
 #include "kvctl/interruption.h"
@@ -80,7 +81,7 @@ struct Candidate {
 
     // Signals are passed on to the command. When it ends after one, so do the processes that it had started.
     [[nodiscard]] Finish run_command(const Leadership& place) const {
-        auto child = ChildProcess::start(globals.run, lock_environment(place));
+        auto child = ChildProcess::start(globals.run, with_selection(lock_environment(place), globals));
         if (!child.ok()) return fail(exit_error, child.error().message);
         for (bool signalled = false;;) {
             if (const auto status = child->wait(between_looks))

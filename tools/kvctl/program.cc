@@ -77,7 +77,7 @@ void add_everything(CLI::App& app, GlobalFlags& flags, Command& chosen) {
         "Example: kvctl --endpoints tcp://127.0.0.1:4370 put greeting hello");
 }
 
-Finish run_words(std::vector<std::string> words, Session& session, const std::vector<std::string>& defaults) {
+Finish run_words(std::vector<std::string> words, Session& session, const Globals* shell) {
     CLI::App app{"", "kvctl"};
     GlobalFlags flags;
     Command chosen;
@@ -87,6 +87,8 @@ Finish run_words(std::vector<std::string> words, Session& session, const std::ve
     const bool format_demanded = names_format(line.own);
     const bool ends_literally = line.own.end() - std::ranges::find(line.own, "--") == 2;
     const std::vector<std::string> typed = line.own;
+    const std::vector<std::string> defaults =
+        shell != nullptr ? global_words(*shell) : std::vector<std::string>{};
     line.own.insert(line.own.begin(), defaults.begin(), defaults.end());
     auto own = words_for_parser(app, line.own);
     if (!own.ok()) return fail(exit_arguments, own.error().message + "; see kvctl --help");
@@ -108,14 +110,17 @@ Finish run_words(std::vector<std::string> words, Session& session, const std::ve
     if (!chosen) return fail(exit_arguments, "a command is missing; see kvctl --help");
     if (line.ends_at_separator)
         return fail(exit_arguments, "there is no command behind --; leave out --, or say what to run");
-    Result<Globals> globals = check(flags, app, typed);
+    Result<Globals> globals = check(flags, app, typed, shell);
     if (!globals.ok()) return fail(exit_arguments, globals.error().message);
     globals->run = std::move(line.run);
     globals->print.demanded = format_demanded;
     globals->ends_literally = ends_literally;
     globals->session = &session;
     if (!globals->user.empty() && !app.get_subcommand("context")->parsed()) {
-        const Result<std::string> token = session.log_in(*globals, password_of(flags));
+        const bool is_of_shell = shell != nullptr && !names_flag(typed, "--context");
+        globals->token.clear();
+        const Result<std::string> token =
+            session.log_in(*globals, password_of(flags), is_of_shell ? shell->context : globals->context);
         if (!token.ok()) return fail(token.error());
         globals->token = *token;
     }

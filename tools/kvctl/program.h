@@ -13,9 +13,10 @@ namespace kvbus::kvctl {
 // All commands; the flags and what is chosen outlive the parsing.
 void add_everything(CLI::App& app, GlobalFlags& flags, Command& chosen);
 
-// `words` without the program's name. `defaults` are global flags, which those among `words` override.
+// `words` without the program's name. `shell` has the globals of the REPL, which the flags among `words`
+// override.
 [[nodiscard]] Finish run_words(std::vector<std::string> words, Session& session,
-                               const std::vector<std::string>& defaults = {});
+                               const Globals* shell = nullptr);
 
 // Writes what there is to write; the exit status.
 [[nodiscard]] int write_finish(const Finish& finish, const std::string& before_errors = {});

@@ -22,11 +22,11 @@ namespace {
 // Runs lines with the flags of the command line that began it; a line's own come later, and count.
 class Repl {
   public:
-    Repl(const Globals& globals, bool is_typed)
-        : globals_(globals), first_words_(global_words(globals)), is_typed_(is_typed) {}
+    Repl(Globals globals, bool is_typed) : globals_(std::move(globals)), is_typed_(is_typed) {}
 
     [[nodiscard]] bool wants_to_end() const { return wants_to_end_; }
     [[nodiscard]] int status() const { return status_; }
+    [[nodiscard]] std::string prompt() const { return cluster_name(globals_) + "> "; }
 
     // `place` stands before each error. Errors end nothing.
     void run(const std::string& line, const std::string& place) {
@@ -87,25 +87,29 @@ class Repl {
     }
 
     void run_command(const std::vector<std::string>& given, const std::string& place) {
-        if (const int status = write_finish(run_words(given, *globals_.session, first_words_), place);
+        if (const int status = write_finish(run_words(given, *globals_.session, &globals_), place);
             status != 0)
             status_ = status;
+        const std::string context = globals_.session->take_next_context();
+        if (context.empty()) return;
+        const Result<Selection> next =
+            select_cluster({.context = context, .dial_timeout = globals_.dial_timeout}, &globals_);
+        if (next) {
+            static_cast<Selection&>(globals_) = *next;
+            return;
+        }
+        // The next lines are not meant for the old cluster.
+        status_ = write_finish(fail_on_argument(next.error()), place);
+        wants_to_end_ = true;
     }
 
-    const Globals& globals_;
-    std::vector<std::string> first_words_;
+    Globals globals_;
     bool is_typed_;
     mutable std::istringstream no_values_;
     mutable Session completing_{no_values_};
     int status_ = exit_ok;
     bool wants_to_end_ = false;
 };
-
-std::string prompt_of(const Globals& globals) {
-    std::string text = globals.endpoints.empty() ? "kvctl" : globals.endpoints.front();
-    if (globals.endpoints.size() > 1) text += "+" + std::to_string(globals.endpoints.size() - 1);
-    return text + "> ";
-}
 
 Finish on_terminal(const Globals& globals) {
     Repl repl(globals, true);
@@ -116,12 +120,13 @@ Finish on_terminal(const Globals& globals) {
     const auto find_keys = [&](const std::string& prefix, std::size_t max) {
         return repl.find_keys(prefix, max);
     };
-    LineEditor editor(prompt_of(globals), history_path(), [&](std::string_view line) {
+    LineEditor editor(repl.prompt(), history_path(), [&](std::string_view line) {
         return complete_line(app, line, find_keys, [&] { return repl.find_members(); });
     });
     Interruption interruption;  // Ctrl-C ends a line, or the command that runs
     while (!repl.wants_to_end()) {
         interruption.forget();
+        editor.set_prompt(repl.prompt());
         const auto line = editor.next();
         if (!line) return {exit_ok, "\n", {}};
         if (!line->interrupted) repl.run(line->text, "");

@@ -7,6 +7,7 @@
 #include "client/extensions.h"
 #include "kvctl/auth/credentials.h"
 #include "kvctl/command.h"
+#include "kvctl/etcd_port/etcd_port.h"
 
 namespace kvbus::kvctl {
 
@@ -17,31 +18,44 @@ ClientOptions client_options(const Globals& globals, std::vector<std::string> en
     options.connect_timeout = std::chrono::duration_cast<std::chrono::milliseconds>(globals.dial_timeout);
     options.stay_on_endpoints = true;
     options.keys = globals.keys;
-    options.token = globals.token;
+    if (!globals.is_at_etcd_port()) options.token = globals.token;
     return options;
 }
 
+std::unique_ptr<Client> make_client(const Globals& globals, const ClientOptions& options) {
+    if (!globals.etcd_port) return std::make_unique<Client>(options);
+    return client::make_hosted(options,
+                               {.dial_etcd_url = dialer_of(globals.etcd_port, globals.token,
+                                                           std::max(globals.dial_timeout, globals.timeout))});
+}
+
 Client& Session::client(const Globals& globals) {
-    Target target{globals.endpoints, globals.dial_timeout, globals.timeout, globals.keys, globals.token};
+    Target target{globals.endpoints, globals.dial_timeout, globals.timeout,
+                  globals.keys,      globals.token,        globals.etcd_port};
     if (!client_ || target != target_) {
-        client_ = std::make_unique<Client>(client_options(globals, globals.endpoints));
+        client_ = make_client(globals, client_options(globals, globals.endpoints));
         target_ = std::move(target);
+        warn_of_etcdctl_endpoints(globals, *client_);
     }
-    if (outlives_endpoints_ || in_repl_) client::fall_back_on_members(*client_);
+    // The caller at a socket is root only there.
+    if ((outlives_endpoints_ || in_repl_) && !globals.is_at_socket()) client::fall_back_on_members(*client_);
     return *client_;
 }
 
-Result<std::string> Session::log_in(const Globals& globals, std::optional<std::string> password) {
-    if (!password && globals.user == user_) return token_;
+Result<std::string> Session::log_in(const Globals& globals, std::optional<std::string> password,
+                                    const std::string& context) {
+    const std::pair login{context, globals.user};
+    if (!password && tokens_.contains(login)) return tokens_[login];
     if (!password) {
         auto typed = read_password(globals, "Password of " + globals.user + ": ", true);
         if (!typed) return typed;
         password = std::move(*typed);
     }
-    auto token = kvbus::log_in(client(globals), globals.user, *password);
+    auto token = globals.is_at_etcd_port()
+                     ? globals.etcd_port->log_in(globals.endpoints, globals.user, *password, globals.timeout)
+                     : kvbus::log_in(client(globals), globals.user, *password);
     if (!token) return token;
-    user_ = globals.user;
-    return token_ = *token;
+    return tokens_[login] = *token;
 }
 
 }  // namespace kvbus::kvctl

@@ -6,6 +6,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "kvctl/contexts/inheritance.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/json_object.h"
 #include "kvctl/output.h"
@@ -42,10 +43,11 @@ class MemoryFile {
 };
 
 // The kernel bounds each variable, and all together. The longest go until it takes the rest.
-Result<ChildProcess> start_with_what_fits(const std::vector<std::string>& words, Environment environment) {
+Result<ChildProcess> start_with_what_fits(const std::vector<std::string>& words, Environment environment,
+                                          const Selection& selection) {
     constexpr std::size_t always_kept_bytes = 1024;
     while (true) {
-        auto child = ChildProcess::start(words, environment);
+        auto child = ChildProcess::start(words, with_selection(environment, selection));
         std::string& longest = *std::ranges::max_element(environment, {}, &std::string::size);
         if (child.ok() || child.error().code != Code::too_large || longest.size() <= always_kept_bytes)
             return child;
@@ -100,7 +102,7 @@ std::optional<Finish> WatchStream::run_command(const WatchEvent& event) {
     Environment environment = change_environment(event);
     environment.push_back(key.variable("KVBUS_KEY_FILE"));
     environment.push_back(value.variable("KVBUS_VALUE_FILE"));
-    auto child = start_with_what_fits(request_.run, std::move(environment));
+    auto child = start_with_what_fits(request_.run, std::move(environment), globals_);
     if (!child.ok()) return fail(exit_error, child.error().message);
     std::optional<int> status;
     while (!(status = child->wait(between_looks))) {

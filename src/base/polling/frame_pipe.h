@@ -65,9 +65,16 @@ class FramePipe {
   public:
     enum class State : std::uint8_t { connecting, open, closed };
 
-    // A server may give all of its pipes the same Wake.
-    explicit FramePipe(std::shared_ptr<Wake> server = std::make_shared<Wake>())
-        : requests(std::move(server)) {}
+    // Why a pipe that stands for a network connection was closed.
+    struct Failure {
+        std::string reason;
+        bool is_refusal = false;  // Another try would fail in the same way.
+    };
+
+    // Either side may give all of its pipes the same Wake.
+    explicit FramePipe(std::shared_ptr<Wake> server = std::make_shared<Wake>(),
+                       std::shared_ptr<Wake> client = std::make_shared<Wake>())
+        : requests(std::move(server)), replies(std::move(client)) {}
 
     [[nodiscard]] State state() const { return state_; }
     void accept() {
@@ -80,11 +87,20 @@ class FramePipe {
         replies.wake_reader();
     }
 
+    // Only the server calls this, and only once.
+    void fail(Failure failure) {
+        failure_ = std::move(failure);
+        close();
+    }
+    // The client may read it once the server has closed the pipe.
+    [[nodiscard]] const std::optional<Failure>& failure() const { return failure_; }
+
     FrameQueue requests;
-    FrameQueue replies{std::make_shared<Wake>()};
+    FrameQueue replies;
 
   private:
     std::atomic<State> state_ = State::connecting;
+    std::optional<Failure> failure_;
 };
 
 }  // namespace kvbus

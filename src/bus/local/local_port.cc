@@ -17,24 +17,26 @@ constexpr std::size_t always_sent_bytes_max = 64 << 10;
 
 }  // namespace
 
-std::shared_ptr<FramePipe> LocalListener::connect(std::string_view key) {
+std::shared_ptr<FramePipe> LocalListener::connect(std::string_view key, std::string address,
+                                                  std::shared_ptr<Wake> reader) {
     const std::lock_guard lock(mutex_);
     if (is_closed_) return nullptr;
-    waiting_.push_back({std::string(key), std::make_shared<FramePipe>(wake_)});
+    waiting_.push_back(
+        {std::string(key), std::move(address), std::make_shared<FramePipe>(wake_, std::move(reader))});
     wake_->wake();
     return waiting_.back().pipe;
 }
 
 void LocalPort::accept(Instant now) {
     const std::lock_guard lock(listener_->mutex_);
-    for (const auto& [key, pipe] : std::exchange(listener_->waiting_, {})) {
+    for (const auto& [key, address, pipe] : std::exchange(listener_->waiting_, {})) {
         const auto id = static_cast<std::uint32_t>(++stats_.client_connections);
         ++stats_.client_handshakes;
         const node::Route route{.address = Blob::copy_of(key + local_envelope_mark + std::to_string(id)),
                                 .key_bytes = static_cast<std::uint8_t>(key.size()),
                                 .is_in_process = true,
                                 .connection = id};
-        clients_.emplace(id, Client{pipe, route, now});
+        clients_.emplace(id, Client{pipe, route, address, now});
         pipe->accept();
     }
 }
@@ -42,7 +44,7 @@ void LocalPort::accept(Instant now) {
 void LocalPort::shut_down() {
     const std::lock_guard lock(listener_->mutex_);
     listener_->is_closed_ = true;
-    for (const auto& [key, pipe] : std::exchange(listener_->waiting_, {}))
+    for (const auto& [key, address, pipe] : std::exchange(listener_->waiting_, {}))
         pipe->close();
     for (const auto& [id, client] : std::exchange(clients_, {}))
         client.pipe->close();
@@ -120,7 +122,7 @@ std::vector<node::OpenConnection> LocalPort::connections() const {
 }
 
 std::string LocalPort::address_of(std::uint32_t connection) const {
-    return clients_.contains(connection) ? "in-process" : "";
+    return clients_.contains(connection) ? clients_.at(connection).address : "";
 }
 
 bool LocalPort::close(std::uint32_t connection) {

@@ -19,12 +19,15 @@ struct LoopStats;
 class LocalListener {
   public:
     // The node takes `key` for the caller's Route::key() without any proof. Null once the port has closed.
-    [[nodiscard]] std::shared_ptr<FramePipe> connect(std::string_view key);
+    // `address` stands in the list of clients. `reader` is woken for replies.
+    [[nodiscard]] std::shared_ptr<FramePipe> connect(std::string_view key, std::string address = "in-process",
+                                                     std::shared_ptr<Wake> reader = std::make_shared<Wake>());
 
   private:
     friend class LocalPort;
     struct Caller {
         std::string key;
+        std::string address;
         std::shared_ptr<FramePipe> pipe;
     };
 
@@ -65,6 +68,7 @@ class LocalPort final : public node::Replies {
     struct Client {
         std::shared_ptr<FramePipe> pipe;
         node::Route route;
+        std::string address;
         Instant began;
         std::uint64_t bytes_in = 0;
         bool has_lost_reply = false;

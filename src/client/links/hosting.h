@@ -30,6 +30,7 @@ using PipeDialer = std::function<std::shared_ptr<FramePipe>(const std::string& u
 struct Hosting {
     bool has_own_thread = true;
     PipeDialer dial{};                    // Without one, the client uses ZeroMQ.
+    PipeDialer dial_etcd_url{};           // With one, endpoints may also be http:// and https://.
     std::optional<std::uint64_t> seed{};  // Only a simulation sets it.
 };
 

@@ -17,6 +17,8 @@ constexpr std::size_t bytes_per_turn_max = 128 << 10;
 
 // `timeout` is that of the client's calls. Errors: io.
 [[nodiscard]] Result<std::unique_ptr<Driven>> make_zmq_links(Session& session, Duration timeout, OwnKey key);
-[[nodiscard]] std::unique_ptr<Driven> make_pipe_links(Session& session, PipeDialer dial);
+// Pipes serve either the client URLs of etcd's API, or all other endpoints in the place of ZeroMQ.
+enum class PipesFor : std::uint8_t { native_endpoints, etcd_urls };
+[[nodiscard]] std::unique_ptr<Driven> make_pipe_links(Session& session, PipeDialer dial, PipesFor kind);
 
 }  // namespace kvbus::client

@@ -3,19 +3,22 @@
 #include <utility>
 #include <vector>
 
+#include "client/links/etcd_endpoints.h"
 #include "client/links/links.h"
 
 namespace kvbus::client {
 namespace {
 
 constexpr Duration redial_pause = std::chrono::milliseconds{100};
+constexpr Duration refusal_pause = std::chrono::seconds{1};
 // Further calls wait in the session, which does not repeat what it has not sent.
 constexpr std::size_t unread_request_bytes_max = 2 << 20;
 constexpr Duration full_pipe_pause = std::chrono::microseconds{500};
 
 class PipeLinks final : public Driven {
   public:
-    PipeLinks(Session& session, PipeDialer dial) : session_(session), dial_(std::move(dial)) {}
+    PipeLinks(Session& session, PipeDialer dial, PipesFor kind)
+        : session_(session), dial_(std::move(dial)), kind_(kind) {}
     ~PipeLinks() override {
         for (Link& link : links_)
             link.close();
@@ -26,7 +29,9 @@ class PipeLinks final : public Driven {
         for (std::size_t i = 0; i < links_.size(); ++i) {
             const EndpointId endpoint{i + 1};
             Link& link = links_[i];
-            if (!session_.endpoints().wanted(endpoint)) {
+            const bool is_ours =
+                is_etcd_endpoint(session_.endpoints().url(endpoint)) == (kind_ == PipesFor::etcd_urls);
+            if (!is_ours || !session_.endpoints().wanted(endpoint)) {
                 link.close();
             } else if (!link.pipe && (link.due == never || link.due <= now_)) {
                 link.pipe = dial_(session_.endpoints().url(endpoint));
@@ -95,21 +100,27 @@ class PipeLinks final : public Driven {
             session_.received(now_, endpoint, *frame);
         }
         if (!is_closed) return;
-        session_.disconnected(endpoint,
-                              link.is_connected ? "connection lost" : "connection refused, or no answer");
-        link = {.due = now_ + redial_pause};
+        const FramePipe::Failure failure = link.pipe->failure().value_or(
+            FramePipe::Failure{link.is_connected ? "connection lost" : "connection refused, or no answer"});
+        if (failure.is_refusal) {
+            session_.refused_by(endpoint, failure.reason);
+        } else {
+            session_.disconnected(endpoint, failure.reason);
+        }
+        link = {.due = now_ + (failure.is_refusal ? refusal_pause : redial_pause)};
     }
 
     Session& session_;
     PipeDialer dial_;
+    PipesFor kind_;
     Instant now_{};
     std::vector<Link> links_;  // by endpoint
 };
 
 }  // namespace
 
-std::unique_ptr<Driven> make_pipe_links(Session& session, PipeDialer dial) {
-    return std::make_unique<PipeLinks>(session, std::move(dial));
+std::unique_ptr<Driven> make_pipe_links(Session& session, PipeDialer dial, PipesFor kind) {
+    return std::make_unique<PipeLinks>(session, std::move(dial), kind);
 }
 
 }  // namespace kvbus::client

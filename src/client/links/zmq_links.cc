@@ -6,6 +6,7 @@
 
 #include "base/clock.h"
 #include "base/resolver.h"
+#include "client/links/etcd_endpoints.h"
 #include "client/links/links.h"
 #include "wire/tcp_url.h"
 
@@ -150,7 +151,7 @@ class ZmqLinks final : public Driven {
         for (std::size_t i = 0; i < links_.size(); ++i) {
             const EndpointId endpoint{i + 1};
             Link& link = links_[i];
-            if (!session_.endpoints().wanted(endpoint)) {
+            if (!is_wanted(endpoint)) {
                 link.close();
                 continue;
             }
@@ -161,13 +162,18 @@ class ZmqLinks final : public Driven {
         }
     }
 
+    [[nodiscard]] bool is_wanted(EndpointId endpoint) const {
+        return session_.endpoints().wanted(endpoint) && !is_etcd_endpoint(session_.endpoints().url(endpoint));
+    }
+
     [[nodiscard]] bool may_have_moved(std::size_t link) const {
-        return is_down(link) || session_.endpoints().has_other_node(EndpointId{link + 1});
+        const EndpointId endpoint{link + 1};
+        return is_down(link) || (session_.endpoints().has_other_node(endpoint) && is_wanted(endpoint));
     }
 
     [[nodiscard]] bool is_down(std::size_t link) const {
         const EndpointId endpoint{link + 1};
-        return session_.endpoints().wanted(endpoint) && !session_.endpoints().is_connected(endpoint);
+        return is_wanted(endpoint) && !session_.endpoints().is_connected(endpoint);
     }
 
     [[nodiscard]] Instant next_try() const {

@@ -52,7 +52,7 @@ Result<CertificateUsers::Identity> CertificateUsers::ask_for(const std::string& 
     const Result<AuthResult> local = client::auth(client_, {.serializable = true});
     if (local && !local->header.leader && !local->state.is_enabled) return Identity{};
     const Result<AuthResult> auth = root_ ? root_->auth() : AuthResult{};
-    if (root_ && auth && is_of_root(*auth)) {
+    if (root_ && auth && client::is_of_root(*auth)) {
         const auto user = std::ranges::find(auth->state.users, name, &User::name);
         if (user == auth->state.users.end()) return Identity{};
         if (std::ranges::count(user->roles, root_role) > 0) return Identity{.is_root = true};

@@ -18,6 +18,12 @@ Duration leaderless_max(const Options& options) {
     return 3 * std::max<Duration>(options.election_timeout, std::chrono::seconds{1});
 }
 
+// A frame of the native protocol holds several requests.
+std::size_t request_bytes_max_of(const Method& method, const Options& options) {
+    return method.open == open_native ? wire::limits::client_frame_bytes_with(options.request_bytes_max)
+                                      : options.request_bytes_max;
+}
+
 }  // namespace
 
 Call::Call(Gateway& gateway, const Method& method, RequestHead head, const Origin& origin,
@@ -28,7 +34,7 @@ Call::Call(Gateway& gateway, const Method& method, RequestHead head, const Origi
       host_(origin.host),
       certificate_name_(origin.certificate_name),
       responder_(&responder),
-      reader_(head_.is_grpc, gateway.options.request_bytes_max),
+      reader_(head_.is_grpc, request_bytes_max_of(method, gateway.options)),
       held_(gateway.shared.held_bytes, origin.held_bytes),
       kept_(gateway.shared.held_bytes, origin.held_bytes),
       waiting_call_(gateway.shared.waiting_calls, origin.waiting_calls),

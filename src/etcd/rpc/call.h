@@ -67,8 +67,14 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
         return is_root() ? gateway_.options.root_endpoints : gateway_.options.endpoints;
     }
     [[nodiscard]] const std::string& host() const { return host_; }
+    [[nodiscard]] bool is_anonymous() const { return caller_ == CallerState::anonymous; }
+    // Whether the call acts under the root key.
+    [[nodiscard]] bool is_root() const {
+        return caller_ == CallerState::root || caller_ == CallerState::rechecking_root;
+    }
+    [[nodiscard]] const std::string& token() const { return token_; }  // of a stream's user
     // Of a stream. Streams with the same one have the same permissions.
-    [[nodiscard]] const std::string& credential() const { return credential_; }
+    [[nodiscard]] std::string credential() const { return (is_root() ? "root " : "token ") + token_; }
     // For what kvetcd answers itself. A node checks the caller against the rule of that name in
     // wire/access/rules.h, and audits a refusal, which ends the call.
     void authorize(std::string_view rule, std::function<void()> then);
@@ -166,10 +172,6 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void drained() override;
     void detach() override;
 
-    [[nodiscard]] bool is_anonymous() const { return caller_ == CallerState::anonymous; }
-    [[nodiscard]] bool is_root() const {
-        return caller_ == CallerState::root || caller_ == CallerState::rechecking_root;
-    }
     void identify();
     void act_as(const CertificateUsers::Identity& identity);
     void check_root_again();
@@ -207,7 +209,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     RequestHead head_;
     std::string host_;
     std::string certificate_name_;
-    std::string credential_;
+    std::string token_;
     std::shared_ptr<ReadWindow<Call>> reads_;
     Responder* responder_;
     MessageReader reader_;

@@ -28,7 +28,7 @@ void Call::act_as(const CertificateUsers::Identity& identity) {
         transition(caller_, CallerState::anonymous, identity.is_root ? CallerState::root : CallerState::user);
     as_caller_ = client::acting_as(is_root() ? *gateway_.root : gateway_.client,
                                    {identity.token, host_, is_anonymous()});
-    if (method_.open != nullptr) credential_ = (is_root() ? "root " : "token ") + identity.token;
+    if (method_.open != nullptr) token_ = identity.token;
     if (method_.open != nullptr && !identity.token.empty())
         on_stream_ =
             client::acting_as(gateway_.client, {.token = identity.token, .host = host_, .is_stream = true});

@@ -126,6 +126,8 @@ constexpr Method methods[] = {
                                   Streams::replies)),
     unary<resign>("/v3electionpb.Election/Resign", "/election/resign"),
 
+    lasting<pb::NativeFrame>("/kvbus.Native/Connect", "", open_native, Streams::both),
+
     unary<check_health>("/grpc.health.v1.Health/Check", ""),
     lasting<pb::Empty>("/grpc.health.v1.Health/Watch", "", open_health_watch, Streams::replies),
 };

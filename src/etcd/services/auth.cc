@@ -43,7 +43,7 @@ struct Administration {
     }
     // What somebody does not see may be there all the same.
     [[nodiscard]] Status unless_hidden(const KnownError& absence) const {
-        return is_of_root(auth) ? absence : errors::denied;
+        return client::is_of_root(auth) ? absence : errors::denied;
     }
 
     [[nodiscard]] OrStatus<pb::Done> change(const AuthChange& change) const {
@@ -188,7 +188,7 @@ OrStatus<pb::RolesReply> get_user(const Caller& caller, const pb::User& request)
 
 OrStatus<pb::UsersReply> list_users(const Caller& caller, const pb::Empty& /*request*/) {
     return administer<pb::UsersReply>(caller, [](const Administration& users) -> OrStatus<pb::UsersReply> {
-        if (!is_of_root(users.auth)) return errors::denied;
+        if (!client::is_of_root(users.auth)) return errors::denied;
         pb::UsersReply reply;
         for (const User& user : users.auth.state.users)
             reply.add_users(user.name);
@@ -233,7 +233,8 @@ OrStatus<pb::PermissionsReply> get_role(const Caller& caller, const pb::RoleRang
         caller, [&](const Administration& users) -> OrStatus<pb::PermissionsReply> {
             pb::PermissionsReply reply;
             const Role* role = users.role(request.role());
-            if (role == nullptr && is_of_root(users.auth) && users.has_role(request.role())) return reply;
+            if (role == nullptr && client::is_of_root(users.auth) && users.has_role(request.role()))
+                return reply;
             if (role == nullptr) return users.unless_hidden(errors::role_not_found);
             for (const Permission& permission : role->permissions)
                 *reply.add_perm() = message_of(permission);
@@ -243,7 +244,7 @@ OrStatus<pb::PermissionsReply> get_role(const Caller& caller, const pb::RoleRang
 
 OrStatus<pb::RolesReply> list_roles(const Caller& caller, const pb::Empty& /*request*/) {
     return administer<pb::RolesReply>(caller, [](const Administration& users) -> OrStatus<pb::RolesReply> {
-        if (!is_of_root(users.auth)) return errors::denied;
+        if (!client::is_of_root(users.auth)) return errors::denied;
         std::set<std::string> names{std::string(root_role), std::string(gateway_role)};
         for (const Role& role : users.auth.state.roles)
             if (role.name != root_was_added) names.insert(role.name);
@@ -272,7 +273,8 @@ OrStatus<pb::Done> grant_permission(const Caller& caller, const pb::NamedRole& r
     const pb::Permission& given = request.perm();
     if (!pb::Permission::Type_IsValid(given.permtype())) return errors::invalid_management;
     return administer<pb::Done>(caller, [&](const Administration& users) -> OrStatus<pb::Done> {
-        if (request.name() == root_role && is_of_root(users.auth)) return pb::Done{};  // it has them all
+        if (request.name() == root_role && client::is_of_root(users.auth))
+            return pb::Done{};  // it has them all
         if (!users.has_role(request.name())) return users.unless_hidden(errors::role_not_found);
         return users.change({.kind = Kind::grant_permission,
                              .role = request.name(),

@@ -21,6 +21,7 @@ void range_stream(Call& call, pb::Range& request);
 
 // watch_stream.cc
 std::unique_ptr<Handler> open_watch(Call& call);
+std::unique_ptr<Handler> open_native(Call& call);
 
 // lease.cc
 void grant_lease(Call& call, pb::Grant& request);

@@ -7,10 +7,17 @@
 
 namespace kvbus::etcd {
 
-// A stand-alone kvetcd has neither dialer, and uses ZeroMQ.
+// Returns a pipe of its own for the client at `host`, or null once the node has stopped.
+using RelayDialer =
+    std::function<std::shared_ptr<FramePipe>(const std::string& host, std::shared_ptr<Wake> reader)>;
+
+// A stand-alone kvetcd has none of these, and uses ZeroMQ.
 struct NodeLink {
     client::PipeDialer as_gateway{};
     client::PipeDialer as_root{};
+    RelayDialer relay_as_gateway{};
+    RelayDialer relay_as_root{};
+    std::function<std::string()> metrics{};  // The node's own series. Any thread may call it.
 };
 
 enum class LeaderState : std::uint8_t {

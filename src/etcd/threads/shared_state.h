@@ -53,6 +53,7 @@ class SharedState {
     std::atomic<std::size_t> watches = 0;
     std::atomic<std::size_t> watch_key_bytes = 0;
     std::atomic<std::size_t> json_calls = 0;
+    std::atomic<std::size_t> native_streams = 0;
     std::atomic<int> snapshots = 0;               // that are being made or sent
     std::atomic<std::uint64_t> user_changes = 0;  // that were made through this server
     // The size of the last write that quota-backend-bytes refused; 0: none, or the alarm was disarmed.

@@ -15,7 +15,7 @@ Result<Header> greet(Client& client, const std::string& key_file) {
     // Without a leader what the node knows must do, or not even serializable reads could be served.
     const auto auth = client::auth(client, wire::AuthRequest{.serializable = !members->header.leader});
     if (!auth) return auth.error();
-    if (!is_of_root(*auth)) return auth->header;
+    if (!client::is_of_root(*auth)) return auth->header;
     return Error{
         Code::invalid_argument,
         "gateway-key " + key_file + ": " + auth->caller +
@@ -45,7 +45,7 @@ void warn_of_missing_roles(Gateway& gateway) {
             own->caller + " gateway");
     if (!gateway.root) return;
     const auto root = client::auth(*gateway.root, {.serializable = true});
-    if (root && !is_of_root(*root))
+    if (root && !client::is_of_root(*root))
         log_warn("root-key has no effect: its user " + root->caller + " lacks the role root");
 }
 

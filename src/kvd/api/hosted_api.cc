@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "admin/pages.h"
+#include "base/clock.h"
 #include "bus/local/local_port.h"
 #include "client/key_files.h"
 #include "kvd/api/api_settings.h"
@@ -14,25 +16,39 @@ constexpr Duration memory_update_interval = std::chrono::milliseconds{50};
 constexpr Duration greeting_gap_max = std::chrono::seconds{2};  // Members greet each other every second.
 
 // The API is the same caller as a stand-alone kvetcd with these settings.
-Result<client::PipeDialer> dialer_of(const Config& config, const bus::Loop& bus, std::string_view built_in,
-                                     const std::string& key_file) {
+Result<std::string> caller_key(const Config& config, std::string_view built_in, const std::string& key_file) {
     const Result<wire::KeyFile> file = key_file.empty() ? wire::KeyFile{} : client::read_key_file(key_file);
     if (!file) return file.error();
-    const std::string key = config.sockets ? std::string(built_in) : file->public_key;
-    return client::PipeDialer([listener = bus.local_listener(), key](const std::string& /*url*/) {
-        return listener->connect(key);
-    });
+    return config.sockets ? std::string(built_in) : file->public_key;
+}
+
+client::PipeDialer dialer_of(const bus::Loop& bus, const std::string& key) {
+    return
+        [listener = bus.local_listener(), key](const std::string& /*url*/) { return listener->connect(key); };
+}
+
+etcd::RelayDialer relay_dialer_of(const bus::Loop& bus, const std::string& key) {
+    return [listener = bus.local_listener(), key](const std::string& host, std::shared_ptr<Wake> reader) {
+        return listener->connect(key, host, std::move(reader));
+    };
 }
 
 }  // namespace
 
 Result<HostedApi> HostedApi::start(const Config& config, etcd::Certificates certificates,
-                                   const node::Node& node, const bus::Loop& bus) {
-    const auto as_gateway = dialer_of(config, bus, wire::gateway_socket, config.api->gateway_key);
-    if (!as_gateway) return as_gateway.error();
-    const auto as_root = dialer_of(config, bus, wire::root_socket, config.api->root_key);
-    if (!as_root) return as_root.error();
-    auto server = etcd::Server::start(*config.api, std::move(certificates), {*as_gateway, *as_root},
+                                   const node::Node& node, const bus::Loop& bus,
+                                   const admin::Published& published) {
+    const auto gateway = caller_key(config, wire::gateway_socket, config.api->gateway_key);
+    if (!gateway) return gateway.error();
+    const auto root = caller_key(config, wire::root_socket, config.api->root_key);
+    if (!root) return root.error();
+    const etcd::NodeLink link{
+        .as_gateway = dialer_of(bus, *gateway),
+        .as_root = dialer_of(bus, *root),
+        .relay_as_gateway = relay_dialer_of(bus, *gateway),
+        .relay_as_root = relay_dialer_of(bus, *root),
+        .metrics = [&published] { return admin::published_metrics(monotonic_now(), published); }};
+    auto server = etcd::Server::start(*config.api, std::move(certificates), link,
                                       api_memory(config.memory, node.machine().memory_bytes()));
     if (!server) return server.error();
     return HostedApi(config, node, bus, std::move(*server));

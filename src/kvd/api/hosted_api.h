@@ -4,6 +4,7 @@
 
 #include <memory>
 
+#include "admin/published.h"
 #include "bus/loop.h"
 #include "etcd/server.h"
 #include "kvd/config.h"
@@ -15,7 +16,8 @@ class HostedApi {
     // `config` is the one in force. It outlives the result, and its `api` does not change. Errors: io,
     // invalid_argument.
     [[nodiscard]] static Result<HostedApi> start(const Config& config, etcd::Certificates certificates,
-                                                 const node::Node& node, const bus::Loop& bus);
+                                                 const node::Node& node, const bus::Loop& bus,
+                                                 const admin::Published& published);
 
     void turn(Instant now);
     [[nodiscard]] etcd::Server& server() { return *server_; }

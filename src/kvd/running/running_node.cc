@@ -65,7 +65,8 @@ class RunningNode final : public bus::Handler {
         if (!filesystem_warning_.empty())
             log_warn(config_.data_dir.native() + " is on " + filesystem_warning_ + "; use ext4 or XFS");
         if (config_.api) {
-            Result<HostedApi> api = HostedApi::start(config_, *opened_.certificates, node_, bus_);
+            Result<HostedApi> api =
+                HostedApi::start(config_, *opened_.certificates, node_, bus_, opened_.published);
             if (!api) return api.error();
             bus_.add_source(api_.emplace(std::move(*api)).server().fd(), [this] { take_api_phase(); });
             if (config_.api->is_kvbus_etcd) supervision_.await_api();
@@ -284,7 +285,8 @@ class RunningNode final : public bus::Handler {
                      boot_of(std::move(opened_.store.recovered), opened_.corrupt),
                      {bus_.transport(), disk_, bus_.replies()},
                      monotonic_now()};
-    Supervision supervision_{config_.name, node_, disk_, opened_.published, config_.listen_http.has_value()};
+    Supervision supervision_{config_.name, node_, disk_, opened_.published,
+                             config_.listen_http || config_.api};
     std::optional<HostedApi> api_;
     bool is_api_stopping_ = false;
     bool has_api_ended_ = false;

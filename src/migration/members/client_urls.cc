@@ -7,10 +7,10 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "migration/grpc/dial.h"
-#include "migration/interruption.h"
+#include "grpc/dial.h"
 #include "migration/members/parallel.h"
 #include "migration/source.h"
+#include "process/interruption.h"
 
 namespace kvbus::migration {
 namespace {
@@ -22,7 +22,7 @@ bool has_address(const std::vector<EtcdUrl>& urls, const EtcdUrl& url) {
 }
 
 Result<pb::StatusReply> status_at(const Options& options, const EtcdUrl& url) {
-    Result<Source> connection = Source::open(options, url, answer_timeout, "the server");
+    Result<Source> connection = Source::open(options, url, grpc::answer_timeout, "the server");
     return connection ? connection->status() : connection.error();
 }
 
@@ -66,7 +66,7 @@ Result<ClientUrls> ClientUrls::of(const Options& options, Target& target, std::u
 }
 
 Result<void> ClientUrls::check_port(const EtcdUrl& url) const {
-    Result<Dialed> dialed = dial(url.address, monotonic_now() + answer_timeout);
+    Result<grpc::Dialed> dialed = grpc::dial(url.address, monotonic_now() + grpc::answer_timeout);
     if (!dialed) return dialed.error();
     if (dialed->is_refused) return {};
     std::string problem = "this host does not reach it (" + dialed->failure + ")";
@@ -128,7 +128,7 @@ Result<void> ClientUrls::await_kvbus() const {
     for (;;) {
         Result<void> serves = check_each(urls_, [&](const EtcdUrl& url) { return check_serves(url); });
         if (serves || !is_transient(serves.error()) ||
-            monotonic_now() > begun + std::max(options_->timeout, answer_timeout))
+            monotonic_now() > begun + std::max(options_->timeout, grpc::answer_timeout))
             return serves;
         if (gate.pass(monotonic_now())) log_info("waiting for kvbus: " + serves.error().message);
         if (Result<void> waited = pause_for(url_poll_interval); !waited) return waited;
@@ -137,7 +137,7 @@ Result<void> ClientUrls::await_kvbus() const {
 
 Result<void> check_etcd_refuses(const Options& options) {
     return check_each(options.from, [](const EtcdUrl& url) -> Result<void> {
-        const Result<Dialed> dialed = dial(url.address, monotonic_now() + answer_timeout);
+        const Result<grpc::Dialed> dialed = grpc::dial(url.address, monotonic_now() + grpc::answer_timeout);
         if (!dialed) return dialed.error();
         if (dialed->is_refused) return {};
         return Error{Code::in_use,

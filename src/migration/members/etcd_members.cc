@@ -8,8 +8,8 @@
 
 #include "base/clock.h"
 #include "base/log.h"
+#include "grpc/dial.h"
 #include "migration/fence.h"
-#include "migration/grpc/dial.h"
 #include "migration/members/parallel.h"
 #include "migration/target.h"
 #include "net/sockets.h"
@@ -60,7 +60,7 @@ Result<EtcdMembers> EtcdMembers::find(const Options& options, Source& source) {
 
 Result<EtcdMembers::Endpoint> EtcdMembers::connect(const EtcdUrl& url) const {
     const Instant begun = monotonic_now();
-    Result<Source> connection = source_->connect_to(url, answer_timeout);
+    Result<Source> connection = source_->connect_to(url, grpc::answer_timeout);
     const Result<pb::StatusReply> status = connection ? connection->status() : connection.error();
     if (!status) return status.error();
     if (status->header().cluster_id() != source_->cluster())
@@ -94,7 +94,7 @@ Result<void> EtcdMembers::find_peer_ports(Member& member) {
     for (const EtcdUrl& url : tcp_urls_in(member.listed.peerurls())) {
         for (const std::string& host : addresses_of(url.address.host)) {
             const wire::TcpUrl port{host, url.address.port, host.find(':') != host.npos};
-            const Result<Dialed> dialed = dial(port, monotonic_now() + answer_timeout);
+            const Result<grpc::Dialed> dialed = grpc::dial(port, monotonic_now() + grpc::answer_timeout);
             if (!dialed) return dialed.error();
             if (dialed->socket) member.peer_ports.push_back(port);
         }
@@ -166,9 +166,9 @@ Result<pb::StatusReply> EtcdMembers::poll_status(Endpoint& endpoint) const {
 
 Result<bool> EtcdMembers::answers(Endpoint& endpoint, Revision revision) const {
     if (endpoint.idle) {
-        const IdleState state = endpoint.idle->connection().poll_idle();
-        endpoint.has_closed_idle = state == IdleState::closed_by_server;
-        if (state != IdleState::open) endpoint.idle.reset();
+        const grpc::IdleState state = endpoint.idle->connection().poll_idle();
+        endpoint.has_closed_idle = state == grpc::IdleState::closed_by_server;
+        if (state != grpc::IdleState::open) endpoint.idle.reset();
     }
     const Result<pb::StatusReply> status = poll_status(endpoint);
     if (!status) {
@@ -199,9 +199,10 @@ Result<std::string> EtcdMembers::why_running(Member& member, Revision revision) 
         if (*has_answered) answer = "answers at " + text_of(endpoint.url);
     }
     if (!answer.empty()) return answer;
-    const Duration timeout = member.endpoints.empty() ? answer_timeout : member.endpoints.front().timeout;
+    const Duration timeout =
+        member.endpoints.empty() ? grpc::answer_timeout : member.endpoints.front().timeout;
     for (const wire::TcpUrl& port : member.peer_ports) {
-        const Result<Dialed> dialed = dial(port, monotonic_now() + timeout);
+        const Result<grpc::Dialed> dialed = grpc::dial(port, monotonic_now() + timeout);
         if (!dialed) return dialed.error();
         if (dialed->socket) return "listens at " + text_of(port);
         if (!dialed->is_refused && !member.is_assumed_stopped)
@@ -227,7 +228,7 @@ Result<std::string> EtcdMembers::running(Revision revision) {
 Result<void> EtcdMembers::check_not_restarted() const {
     for (const Member& member : members_) {
         for (const wire::TcpUrl& port : member.peer_ports) {
-            const Result<Dialed> dialed = dial(port, monotonic_now() + answer_timeout);
+            const Result<grpc::Dialed> dialed = grpc::dial(port, monotonic_now() + grpc::answer_timeout);
             if (!dialed) return dialed.error();
             if (dialed->socket)
                 return Error{Code::in_use,

@@ -5,9 +5,9 @@
 
 #include <fcntl.h>
 
-#include "migration/interruption.h"
 #include "migration/progress.h"
 #include "net/descriptor.h"
+#include "process/interruption.h"
 
 namespace kvbus::migration {
 namespace {
@@ -30,7 +30,7 @@ bool write_all(const Descriptor& file, std::string_view bytes) {
 
 Result<void> receive_snapshot(Source& source, const Descriptor& file, const std::string& directory) {
     if (const Result<Revision> is_current = source.revision(); !is_current) return is_current.error();
-    const CallId stream = source.open_stream("Maintenance/Snapshot", pb::Empty());
+    const grpc::CallId stream = source.open_stream("Maintenance/Snapshot", pb::Empty());
     Progress progress("MiB of etcd's snapshot received");
     pb::SnapshotReply piece;
     for (std::uint64_t received = 0;;) {

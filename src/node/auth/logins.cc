@@ -251,8 +251,13 @@ Result<CredentialId> Logins::unseal(std::string_view token) const {
 }
 
 void Logins::answer(const Asker& asker, const wire::AuthRequest& request) {
-    if (!request.etcd_method.empty()) return answers_.reply(asker, wire::append_auth_reply, AuthResult{});
     const machine::Auth& auth = replica_.machine.auth();
+    if (!request.etcd_method.empty()) {
+        AuthResult status;
+        if (request.etcd_method == "Auth/AuthStatus")
+            status.state = {auth.state().revision, auth.state().is_enabled};
+        return answers_.reply(asker, wire::append_auth_reply, status);
+    }
     const machine::Principal& who = *auth.find(asker.by);
     AuthResult result{.header = {}, .caller = std::string(who.name), .state = as_seen_by(auth, who)};
     if (request.with_cluster_secret) {

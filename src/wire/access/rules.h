@@ -55,6 +55,7 @@ inline constexpr AccessRule access_rules[] = {
     {Need::discovery, RequestType::timeline, "", "see the times of revisions"},
     {Need::discovery, {}, "Maintenance/Alarm", "list alarms"},
     {Need::discovery, {}, "Auth/AuthStatus", "see whether authentication is on"},
+    {Need::discovery, {}, "Native/Connect", "use the native protocol"},
     {Need::root, RequestType::member_change, "Cluster/MemberAdd", "change the members"},
     {Need::root, {}, "Cluster/MemberRemove", "change the members"},
     {Need::root, {}, "Cluster/MemberUpdate", "change the members"},

@@ -40,7 +40,7 @@ class Users(Issuer, MemberCase):
         for command in SETUP:
             self.ctl("m1", command)
         self.sh(f"kvctl --endpoints ipc://{self.dir}/m1.etcd/kvbus.run/root snapshot save all.kvb")
-        self.says(f"kvctl --endpoints ipc://{self.dir}/m1.etcd/kvbus.run/root doctor", 4, "use etcdctl")
+        self.assertIn(b"1 of 1 voters run", self.attempt(f"kvctl --endpoints ipc://{self.dir}/m1.etcd/kvbus.run/root doctor").stdout)
         self.stop("m1")
         self.sh("rm -r m1.etcd; kvctl snapshot restore all.kvb --data-dir m1.etcd/kvbus")
         self.says(f"{KVBUS_ETCD} {' '.join(self.flags_of('m1'))} --initial-cluster-state existing", 1, "set this to new")

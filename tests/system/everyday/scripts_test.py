@@ -151,7 +151,7 @@ class Words(KvctlCase):
     def test_words_of_etcdctl(self):
         self.says("kvctl --keepalive-time=2s get k --keepalive-timeout 6s --debug", 0, "no effect")
         for line, reason in [("check perf --auto-defrag", "continuously"), ("alarm disarm", "go by themselves"),
-                             ("get k --cacert ca.pem", "no TLS")]:
+                             ("get k --cacert ca.pem --endpoints tcp://127.0.0.1:4370", "no TLS")]:
             with self.subTest(line):
                 self.says("kvctl " + line, 128, reason)
         for line in ("--user=root:secret get k", "user get root"):

@@ -70,7 +70,15 @@ Finish change_auth(const Globals& globals, const AuthChange& change, const std::
     return failure;
 }
 
+Result<void> check_uses_key_files(const Globals& globals) {
+    if (!globals.etcd_port) return {};
+    return Error{Code::unsupported,
+                 "key files are managed at a native endpoint of kvd, tcp://HOST:PORT; kvbus-etcd has none, "
+                 "and uses certificates and passwords"};
+}
+
 Result<wire::KeyFile> cluster_part_of_key_files(const Globals& globals, const AuthState& state) {
+    if (const Result<void> possible = check_uses_key_files(globals); !possible) return possible.error();
     const Result<MemberList> members = members_with_endpoints(globals);
     if (!members) return members.error();
     if (state.cluster_keys.empty())

@@ -47,4 +47,7 @@ struct Listing {
 // As etcdctl's "role get" prints it.
 [[nodiscard]] std::string role_text(const Role& role);
 
+// Errors: unsupported, at a client URL or a socket.
+[[nodiscard]] Result<void> check_uses_key_files(const Globals& globals);
+
 }  // namespace kvbus::kvctl

@@ -44,29 +44,26 @@ std::string service_key_path() {
 }  // namespace
 
 std::string own_key_path() {
-    const auto variable = [](const char* name) {
-        const char* value = std::getenv(name);
-        return std::string(value == nullptr ? "" : value);
-    };
-    const std::string config = variable("XDG_CONFIG_HOME"), home = variable("HOME");
+    const std::string config = environment_variable("XDG_CONFIG_HOME"), home = environment_variable("HOME");
     if (config.empty() && home.empty()) return "";
     return (config.empty() ? home + "/.config" : config) + "/kvbus/kvctl.key";
 }
 
 // A file that cannot be used is still chosen: the client says what is wrong with it, if the command needs
 // one.
-void choose_keys(Globals& globals, bool are_endpoints_named) {
-    const bool is_named = !globals.keys.empty();
+void choose_keys(Selection& selection, bool are_endpoints_named) {
+    const bool is_named = !selection.keys.empty();
     if (is_named && are_endpoints_named) return;
     for (const std::string& path :
-         is_named ? std::vector{globals.keys}
+         is_named ? std::vector{selection.keys}
                   : std::vector<std::string>{service_key_path(), own_key_path(), node_key_path}) {
         if (access(path.c_str(), R_OK) != 0) continue;
         const Result<wire::KeyFile> file = client::read_key_file(path);
-        if (!are_endpoints_named && file && !file->endpoints.empty()) globals.endpoints = file->endpoints;
-        if (!are_endpoints_named || (file && std::ranges::find_first_of(globals.endpoints, file->endpoints) !=
-                                                 globals.endpoints.end())) {
-            globals.keys = path;
+        if (!are_endpoints_named && file && !file->endpoints.empty()) selection.endpoints = file->endpoints;
+        if (!are_endpoints_named ||
+            (file &&
+             std::ranges::find_first_of(selection.endpoints, file->endpoints) != selection.endpoints.end())) {
+            selection.keys = path;
             return;
         }
     }

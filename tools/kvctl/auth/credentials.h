@@ -16,7 +16,7 @@ namespace kvbus::kvctl {
 //
 // A file that was only found counts for its own endpoints alone. So commands for another cluster, such as
 // that of kvd dev, go on as they did before there was one.
-void choose_keys(Globals& globals, bool are_endpoints_named);
+void choose_keys(Selection& selection, bool are_endpoints_named);
 
 // One line: from the terminal without an echo, or else from the session's values.
 [[nodiscard]] Result<std::string> read_password(const Globals& globals, const std::string& prompt,

@@ -68,6 +68,7 @@ Finish write_cluster(const KeysFlags& flags, const std::vector<NodePlace>& nodes
 
 // Clients without a key keep their port, and those with one get another.
 Finish create_for_cluster(const Globals& globals, const KeysFlags& flags) {
+    if (const Result<void> possible = check_uses_key_files(globals); !possible) return fail(possible.error());
     constexpr std::uint16_t port_distance = 3;  // beyond those for nodes and for HTTP
     const Result<MemberList> members = members_with_endpoints(globals);
     if (!members) return fail(members.error());
@@ -138,6 +139,7 @@ void add_keys_add_flags(CLI::App& app, KeysFlags& flags) {
 }
 
 Finish add_node_key(const Globals& globals, const KeysFlags& flags) {
+    if (const Result<void> possible = check_uses_key_files(globals); !possible) return fail(possible.error());
     const auto places = parse_node_places({flags.node});
     if (!places) return fail_on_argument(places.error());
     const NodePlace& node = places->front();
@@ -161,6 +163,7 @@ void add_keys_remove_flags(CLI::App& app, KeysFlags& flags) {
 }
 
 Finish remove_node_key(const Globals& globals, const KeysFlags& flags) {
+    if (const Result<void> possible = check_uses_key_files(globals); !possible) return fail(possible.error());
     return change_auth(globals, {.kind = AuthChangeKind::remove_node, .name = flags.node},
                        "The key of " + flags.node + " is removed");
 }
@@ -211,6 +214,7 @@ void add_keys_renew_flags(CLI::App& app, KeysFlags& flags) {
 }
 
 Finish renew_key(const Globals& globals, const KeysFlags& flags) {
+    if (const Result<void> possible = check_uses_key_files(globals); !possible) return fail(possible.error());
     const Result<AuthResult> auth = connect(globals).auth(true);
     if (!auth) return fail(auth.error());
     const Result<wire::KeyFile> shared = shared_by_nodes(globals, *auth);
@@ -246,6 +250,7 @@ void warn_of_retired_key(const std::string& path, const AuthState& state) {
 }
 
 Finish list_keys(const Globals& globals) {
+    if (const Result<void> possible = check_uses_key_files(globals); !possible) return fail(possible.error());
     const Result<AuthResult> auth = connect(globals).auth();
     if (!auth) return fail(auth.error());
     const AuthState& state = auth->state;

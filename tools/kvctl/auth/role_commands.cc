@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "client/extensions.h"
 #include "kvctl/add_command.h"
 #include "kvctl/auth/auth_support.h"
 #include "kvctl/exit_status.h"
@@ -135,7 +136,9 @@ Finish disable_auth(const Globals& globals) {
 }
 
 Finish auth_status(const Globals& globals) {
-    const Result<AuthResult> auth = connect(globals).auth();
+    Result<AuthResult> auth = connect(globals).auth();
+    if (!auth && auth.error().code == Code::permission_denied && globals.is_at_etcd_port())
+        auth = client::auth(connect(globals), {.etcd_method = "Auth/AuthStatus"});
     if (!auth) return fail(auth.error());
     const std::string enabled = auth->state.is_enabled ? "true" : "false",
                       revision = std::to_string(auth->state.revision);

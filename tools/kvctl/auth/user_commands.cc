@@ -8,6 +8,7 @@
 
 #include <kvbus/password.h>
 
+#include "client/extensions.h"
 #include "client/key_files.h"
 #include "kvctl/add_command.h"
 #include "kvctl/auth/auth_support.h"
@@ -40,7 +41,7 @@ void add_user_name(CLI::App& app, UserFlags& flags) {
 Result<User> user_named(const AuthResult& auth, const std::string& name) {
     const auto found = std::ranges::find(auth.state.users, name, &User::name);
     if (found != auth.state.users.end()) return *found;
-    if (auth.state.cluster_keys.empty())
+    if (!client::is_of_root(auth))
         return Error{Code::permission_denied,
                      "user " + auth.caller + " may see only itself; that takes the role root"};
     return Error{Code::name_not_found,
@@ -113,6 +114,7 @@ void add_user_add_flags(CLI::App& app, UserFlags& flags) {
 
 Finish add_user(const Globals& globals, const UserFlags& given) {
     UserFlags flags = given;
+    if (!check_uses_key_files(globals)) flags.no_key = true;
     if (const auto colon = given.name.find(':');
         colon != std::string::npos && !given.no_password && !given.password) {
         flags.name = given.name.substr(0, colon);

@@ -62,8 +62,7 @@ std::vector<KeyRange> Scope::within(std::string_view prefix, std::string_view fr
 }
 
 Result<Scope> scope_of(const Globals& globals, Client& client) {
-    if (globals.keys.empty()) return Scope();
-    const Result<AuthResult> auth = client.auth();
+    const Result<AuthResult> auth = auth_of(globals, client);
     if (!auth) return auth.error();
     return Scope(*auth);
 }

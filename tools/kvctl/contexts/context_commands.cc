@@ -1,11 +1,11 @@
 // context: names for clusters.
 #include <cstdlib>
-#include <filesystem>
 
 #include "client/endpoint_url.h"
 #include "client/extensions.h"
 #include "kvctl/add_command.h"
 #include "kvctl/contexts/contexts.h"
+#include "kvctl/etcd_port/etcd_port.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
 #include "kvctl/output.h"
@@ -32,6 +32,7 @@ void add_use_flags(CLI::App& app, ContextFlags& flags) {
 
 // `change` returns what to print.
 Finish change_contexts(const std::function<Result<std::string>(Contexts&)>& change) {
+    const Descriptor lock = lock_contexts();
     Result<Contexts> contexts = read_contexts();
     const Result<std::string> done = contexts ? change(*contexts) : contexts.error();
     if (!done) return fail(done.error());
@@ -43,18 +44,35 @@ Finish add_context(const Globals& globals, const ContextFlags& flags) {
     if (!wire::is_member_name(flags.name))
         return fail(exit_input, "NAME has 1 to 64 letters, digits, dots, dashes and underscores");
     Context context = globals.given;
+    // A context does not use the variables, so it keeps what they have contributed.
+    if (globals.is_at_etcd_port()) {
+        const grpc::TlsFiles& files = globals.etcd_port->files();
+        context = {context.endpoints.empty() ? "" : globals.endpoint_list(),
+                   "",
+                   globals.user,
+                   files.ca,
+                   files.certificate,
+                   files.key,
+                   files.skips_verification};
+    }
     if (context.endpoints.empty() && context.keys.empty())
         return fail(exit_arguments, "name the cluster with --endpoints or --keys");
     if (!context.keys.empty()) {
         if (const Result<void> usable = client::check_key_file(context.keys); !usable)
             return fail(usable.error());
-        std::error_code ignored;
-        context.keys = std::filesystem::absolute(context.keys, ignored).lexically_normal();
     }
+    if (context.has_tls()) {
+        if (const auto usable = grpc::make_tls_context({context.cacert, context.cert, context.key}); !usable)
+            return fail(usable.error());
+    }
+    for (std::string* path : {&context.keys, &context.cacert, &context.cert, &context.key})
+        *path = absolute_path(*path);
     for (const std::string& endpoint : globals.endpoints)
-        if (const Result<void> valid = client::validate_endpoint_url(endpoint); !valid)
+        if (const Result<void> valid = client::validate_endpoint_url(endpoint, /*takes_etcd_urls=*/true);
+            !valid)
             return fail(valid.error());
-    if (!is_utf8(context.endpoints + context.keys + context.user))
+    if (!is_utf8(context.endpoints + context.keys + context.user + context.cacert + context.cert +
+                 context.key))
         return fail(exit_input, "a context takes only text in UTF-8");
     return change_contexts([&](Contexts& contexts) -> Result<std::string> {
         if (!contexts.named.emplace(flags.name, context).second)
@@ -71,9 +89,9 @@ void warn_of_variables() {
                           " is set, and overrides the default context; unset it, or pass --context");
 }
 
-Finish use_context(const Globals& /*globals*/, const ContextFlags& flags) {
+Finish use_context(const Globals& globals, const ContextFlags& flags) {
     if (flags.name.empty() != flags.is_none) return fail(exit_arguments, "give either NAME or --none");
-    return change_contexts([&](Contexts& contexts) -> Result<std::string> {
+    Finish finish = change_contexts([&](Contexts& contexts) -> Result<std::string> {
         if (const Result<Context> found = contexts.find(flags.name); !found && !flags.is_none)
             return found.error();
         contexts.current = flags.name;
@@ -81,6 +99,13 @@ Finish use_context(const Globals& /*globals*/, const ContextFlags& flags) {
         return flags.is_none ? "No context is used by default"
                              : "Context " + flags.name + " is used by default";
     });
+    if (finish.status != exit_ok || !globals.session->in_repl()) return finish;
+    if (flags.is_none) {
+        write_warning("this shell stays on " + cluster_name(globals));
+    } else {
+        globals.session->switch_context(flags.name);
+    }
+    return finish;
 }
 
 Finish remove_context(const Globals& /*globals*/, const ContextFlags& flags) {
@@ -118,8 +143,9 @@ void add_context_commands(CLI::App& app, Command& chosen) {
     CLI::App& group = add_group(app, "context", "Names clusters, and switches between them",
                                 "Example: kvctl context use staging");
     add_command(group, chosen,
-                {"add", "Saves --endpoints, --keys and --user under a name",
-                 "The key file stays where it is. No password is saved.\n\n"
+                {"add", "Saves the endpoints and credentials under a name",
+                 "It saves --endpoints, --keys, --user and the TLS flags. Files stay where they are, and no "
+                 "password is saved.\n\n"
                  "Examples: kvctl context add prod --keys prod/root.key\n"
                  "          kvctl context add dev --endpoints 127.0.0.1:4370"},
                 add_context_name, add_context);

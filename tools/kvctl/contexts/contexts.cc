@@ -9,6 +9,7 @@
 
 #include <fcntl.h>
 #include <nlohmann/json.hpp>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include "base/saved_text.h"
@@ -19,6 +20,8 @@
 
 namespace kvbus::kvctl {
 namespace {
+
+constexpr const char* skips_verification_field = "insecure-skip-tls-verify";
 
 std::filesystem::path contexts_path() {
     const std::string key = own_key_path();
@@ -32,16 +35,24 @@ Error bad_contexts(const std::string& why) {
 Result<Context> context_in(const std::string& name, const nlohmann::json& object) {
     Context context;
     const std::map<std::string, std::string*> fields{
-        {"endpoints", &context.endpoints}, {"keys", &context.keys}, {"user", &context.user}};
+        {"endpoints", &context.endpoints}, {"keys", &context.keys}, {"user", &context.user},
+        {"cacert", &context.cacert},       {"cert", &context.cert}, {"key", &context.key}};
+    const auto bad = [&](const std::string& why) { return bad_contexts("context " + go_quoted(name) + why); };
+    if (!object.is_object()) return bad(" must be an object");
     for (const auto& [field, value] : object.items()) {
+        if (field == skips_verification_field) {
+            if (!value.is_boolean()) return bad(": " + field + " must be true or false");
+            context.skips_verification = value.get<bool>();
+            continue;
+        }
         const auto known = fields.find(field);
-        if (known == fields.end() || !value.is_string())
-            return bad_contexts("context " + go_quoted(name) +
-                                " takes the strings endpoints, keys and user, and not " + go_quoted(field));
+        if (known == fields.end())
+            return bad(" takes endpoints, keys, user, cacert, cert and key, and not " + go_quoted(field));
+        if (!value.is_string())
+            return bad(": " + field + " must be one string" + (field == "endpoints" ? ", with commas" : ""));
         *known->second = value.get<std::string>();
     }
-    if (context.endpoints.empty() && context.keys.empty())
-        return bad_contexts("context " + go_quoted(name) + " has neither endpoints nor keys");
+    if (context.endpoints.empty() && context.keys.empty()) return bad(" has neither endpoints nor keys");
     return context;
 }
 
@@ -105,9 +116,16 @@ Result<Contexts> parse_contexts(std::string_view bytes) {
 
 std::string text_of(const Contexts& contexts) {
     nlohmann::json file{{"current", contexts.current}, {"contexts", nlohmann::json::object()}};
-    for (const auto& [name, context] : contexts.named)
-        file["contexts"][name] = {
-            {"endpoints", context.endpoints}, {"keys", context.keys}, {"user", context.user}};
+    for (const auto& [name, context] : contexts.named) {
+        nlohmann::json& object = file["contexts"][name];
+        object = {{"endpoints", context.endpoints}, {"keys", context.keys}, {"user", context.user}};
+        // Releases before 0.22 refuse a file that has these fields.
+        if (context.has_tls())
+            object.update({{"cacert", context.cacert},
+                           {"cert", context.cert},
+                           {"key", context.key},
+                           {skips_verification_field, context.skips_verification}});
+    }
     return file.dump(2) + "\n";
 }
 
@@ -121,6 +139,18 @@ Result<Contexts> read_contexts() {
     if (!contexts)
         return bad_contexts(path + ": " + contexts.error().message + "; correct the file, or delete it");
     return contexts;
+}
+
+// The lock is on the directory, since each change replaces the file. write_contexts() reports a directory
+// that is unusable.
+Descriptor lock_contexts() {
+    std::error_code ignored;
+    std::filesystem::create_directories(contexts_path().parent_path(), ignored);
+    Descriptor directory(
+        open(std::filesystem::weakly_canonical(contexts_path(), ignored).parent_path().c_str(),
+             O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    flock(directory.fd(), LOCK_EX);
+    return directory;
 }
 
 Result<void> write_contexts(const Contexts& contexts) {

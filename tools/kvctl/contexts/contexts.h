@@ -7,6 +7,8 @@
 
 #include <kvbus/error.h>
 
+#include "net/descriptor.h"
+
 namespace kvbus::kvctl {
 
 // Each field stands for the global flag of its name; empty: it is not given.
@@ -14,6 +16,12 @@ struct Context {
     std::string endpoints;
     std::string keys;
     std::string user;
+    std::string cacert{};
+    std::string cert{};
+    std::string key{};
+    bool skips_verification = false;  // --insecure-skip-tls-verify
+
+    [[nodiscard]] bool has_tls() const { return skips_verification || !(cacert + cert + key).empty(); }
 
     friend bool operator==(const Context&, const Context&) = default;
 };
@@ -33,6 +41,8 @@ struct Contexts {
 
 // A missing file has none. Errors name the file.
 [[nodiscard]] Result<Contexts> read_contexts();
+// Other processes wait to change the file while the result lives.
+[[nodiscard]] Descriptor lock_contexts();
 [[nodiscard]] Result<void> write_contexts(const Contexts& contexts);
 
 }  // namespace kvbus::kvctl

@@ -51,6 +51,7 @@ void add_flags(CLI::App& app, PerfFlags& flags) {
 bench::Plan perf_plan(const Globals& globals, const PerfFlags& flags, const bench::Leases& leases) {
     return {.workload = bench::Workload::put,
             .connections = {client_options(globals, globals.endpoints)},
+            .make_client = [&globals](const ClientOptions& options) { return make_client(globals, options); },
             .clients = 4096,
             .rate = flags.rate,
             .prefix = bench::unique_prefix(flags.prefix),

@@ -3,6 +3,7 @@
 #include <map>
 #include <set>
 
+#include "client/links/etcd_endpoints.h"
 #include "config/setting_values.h"
 #include "kvctl/go_duration.h"
 #include "kvctl/memory/breakdown.h"
@@ -63,8 +64,19 @@ class Diagnosis {
         return peer == node.peers.end() ? std::nullopt : std::optional(!peer->is_silent());
     }
 
+    // The leader. If that does not answer this client, a member that hears it.
+    [[nodiscard]] const wire::NodeStatus* witness() const {
+        if (const wire::NodeStatus* leader = leader_in(survey_)) return leader;
+        for (const Seen* node : nodes_) {
+            const NodeId leader = node->status.header.leader;
+            if (status_of(leader) == nullptr && hears(node->status, leader).value_or(false))
+                return &node->status;
+        }
+        return nullptr;
+    }
+
     [[nodiscard]] bool is_up(const Member& member) const {
-        const wire::NodeStatus* leader = leader_in(survey_);
+        const wire::NodeStatus* leader = witness();
         return (leader != nullptr ? hears(*leader, member.id) : std::nullopt)
             .value_or(status_of(member.id) != nullptr);
     }
@@ -74,11 +86,16 @@ class Diagnosis {
             if (status_of(member.id) != nullptr) continue;
             if (seen) {
                 add("wrong-node", "another node than " + member.name + " answers at " + member.client_url,
-                    "Give each node an advertise-client of its own, and see that " + member.name +
+                    "Give each node an advertised client URL of its own, and see that " + member.name +
                         " has its data directory");
+            } else if (seen.error().code == Code::unauthenticated &&
+                       client::is_etcd_endpoint(member.client_url)) {
+                add("not-examined", member.name + " runs, but was not examined: " + seen.error().message,
+                    "Give kvctl the --cacert, --cert and --key of a client");
             } else {
                 add("no-answer", member.name + " does not answer: " + seen.error().message,
-                    "Look at 'systemctl status kvd' there, and at the firewall. If it is gone for good: "
+                    "Look at its service or pod ('systemctl status kvd' or etcd), and at the firewall. If it "
+                    "is gone for good: "
                     "kvctl member replace");
             }
         }
@@ -92,13 +109,13 @@ class Diagnosis {
             up += !member.learner && is_up(member) ? 1 : 0;
         }
         const std::string count = std::to_string(up) + " of " + std::to_string(voters) + " voters run";
-        if (leader_in(survey_) == nullptr) {
+        if (witness() == nullptr) {
             add("no-leader", "no member says that it leads; " + count,
                 "More than half of them must run and hear each other. If they cannot, see RECOVERY.md");
         } else if (up <= voters / 2 + 1) {
             add("no-margin", count + ": one more failure stops the cluster",
                 up < voters ? "Bring the others back before you restart any node"
-                            : "Add members, to have three: kvctl keys add");
+                            : "Add members, to have three: kvctl keys add, or kvctl member add");
         } else if (voters % 2 == 0) {
             add("even-voters",
                 std::to_string(voters) + " voters survive no more failures than " +
@@ -155,13 +172,15 @@ class Diagnosis {
             add("memory-nearly-full",
                 node.name + " uses " + size_text(node.memory_bytes) + " of its " +
                     size_text(node.memory_limit_bytes) + (node.rss_bytes == 0 ? "" : " (" + process + ")"),
-                "'kvctl du' shows what fills it. Remove keys and compact, or raise memory-limit and reload");
+                "'kvctl du' shows what fills it. Remove keys and compact, or raise memory-limit and reload "
+                "(kvbus-etcd: quota-backend-bytes, and restart)");
         if (node.memory_budget_bytes != 0 && node.memory_limit_bytes != 0 && node.memory_pressure <= 1 &&
             has("MEMORY") && node.memory_bytes > node.memory_limit_bytes / 10 * 9)
             add("memory-pressure",
                 node.name + " is short of memory, with a memory-limit of " +
                     size_text(node.memory_limit_bytes) + " (" + process + ")",
-                "'kvctl du' shows the data. Remove keys, or raise memory-limit and reload");
+                "'kvctl du' shows the data. Remove keys, or raise memory-limit and reload (kvbus-etcd: "
+                "quota-backend-bytes, and restart)");
         if (node.memory_pressure > 1)
             add("memory-pressure",
                 node.name + " is short of memory, with a budget of " + size_text(node.memory_budget_bytes) +

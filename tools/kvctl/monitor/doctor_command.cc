@@ -11,7 +11,7 @@ Finish doctor(const Globals& globals) {
     Client& client = connect(globals);
     const auto members = members_with_endpoints(globals);
     if (!members) return fail(members.error());
-    const std::vector<Finding> findings = examine(client, members->members, !globals.keys.empty()).findings;
+    const std::vector<Finding> findings = examine(globals, client, members->members).findings;
     Rows rows({{"", "kind"}, {"", "finding"}, {"", "wayOut"}});
     std::string text;
     for (const auto& [kind, what, way_out] : findings) {

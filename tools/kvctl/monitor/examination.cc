@@ -6,11 +6,10 @@
 
 namespace kvbus::kvctl {
 
-Examination examine(Client& client, const std::vector<Member>& members, bool has_key_file) {
+Examination examine(const Globals& globals, Client& client, const std::vector<Member>& members) {
     Survey nodes = survey(client, members);
-    const auto auth = !has_key_file ? Result<AuthResult>(AuthResult{})
-                                    : client::auth(client, wire::AuthRequest{.serializable = true});
-    const bool may_see_settings = auth && (!auth->state.is_enabled || !auth->state.nodes.empty());
+    const auto auth = auth_of(globals, client, /*serializable=*/true);
+    const bool may_see_settings = auth && (!auth->state.is_enabled || client::is_of_root(*auth));
     for (auto& [member, seen] : nodes) {
         if (!seen || !may_see_settings) continue;
         if (auto list = client.settings(member.client_url)) seen->settings = std::move(list->settings);

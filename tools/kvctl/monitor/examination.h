@@ -12,6 +12,6 @@ struct Examination {
     std::vector<Finding> findings;
 };
 
-[[nodiscard]] Examination examine(Client& client, const std::vector<Member>& members, bool has_key_file);
+[[nodiscard]] Examination examine(const Globals& globals, Client& client, const std::vector<Member>& members);
 
 }  // namespace kvbus::kvctl

@@ -37,26 +37,26 @@ Finish top(const Globals& globals, const TopFlags& flags) {
     if (globals.print.demanded && is_for_programs(globals.print.format))
         return fail(exit_arguments,
                     "top is for people; programs use kvctl endpoint status -w json, or /metrics");
-    if (const Result<void> possible = check_reaches_members(globals); !possible)
-        return fail(possible.error());
+
     const auto first = connect_for_long(globals).members();
     if (!first) return fail(first.error());
     std::vector<Member> members = first->members;
     ClientOptions options = client_options(globals, globals.endpoints);
-    options.stay_on_endpoints = false;          // the node that was named may be the one that fails
-    options.timeout = std::chrono::seconds{1};  // and a silent one must not hold up the screen
-    Client client(options);
+    options.stay_on_endpoints = globals.is_at_socket();  // the node that was named may be the one that fails
+    options.timeout = std::chrono::seconds{1};           // and a silent one must not hold up the screen
+    const std::unique_ptr<Client> client = make_client(globals, options);
     const Interruption interruption;
     TopScreen screen;
     for (std::uint64_t shown = 1;; ++shown) {
         const Instant next = monotonic_now() + flags.interval;
         const std::size_t columns = terminal_columns();
-        const std::string text = screen.next(survey(client, members), columns != 0 ? columns : usual_columns);
+        const std::string text =
+            screen.next(survey(*client, members), columns != 0 ? columns : usual_columns);
         if (!write_out(columns != 0 ? over_the_last(text) : text + "\n"))
             return interruption.over() ? Finish{} : fail(exit_error, cannot_write);
         if (shown == flags.count || interruption.wait(std::max(next - monotonic_now(), Duration{})))
             return {};
-        if (const auto list = client.members()) members = list->members;
+        if (const auto list = client->members()) members = list->members;
     }
 }
 

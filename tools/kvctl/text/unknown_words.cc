@@ -20,8 +20,7 @@ struct WordAdvice {
 constexpr WordAdvice etcdctl_words[] = {
     {" --auto-defrag ", "nodes defragment their memory continuously; kvctl defrag returns the rest at once"},
     {" disarm ", "alarms go by themselves when their cause is gone; kvctl alarm list names it"},
-    {" --cacert --cert --key --insecure-transport --insecure-skip-tls-verify ",
-     "kvbus has no TLS, but keys of its own: leave it out, and name a key file with --keys"},
+
     {" -d --discovery-srv --discovery-srv-name ",
      "kvbus reads no SRV records: name the nodes with --endpoints"},
     {" make-mirror migrate ", "keys are copied with kvctl export and kvctl import"},

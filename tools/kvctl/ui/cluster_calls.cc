@@ -130,10 +130,9 @@ UiReply ui_locks(const UiCall& call) {
 }
 
 UiReply ui_members(const UiCall& call) {
-    if (const Result<void> reaches = check_reaches_members(call.globals); !reaches) return reaches.error();
     const Result<MemberList> list = call.client.members();
     if (!list) return list.error();
-    const Examination seen = examine(call.client, list->members, !call.globals.keys.empty());
+    const Examination seen = examine(call.globals, call.client, list->members);
     const wire::NodeStatus* leader = leader_in(seen.nodes);
     const auto member_json = [&](const MemberAnswer<Seen>& node) {
         JsonObject member;

@@ -56,7 +56,7 @@ Result<Revision> oldest_revision(Client& client, const std::string& readable_key
 }
 
 UiReply ui_state(const UiCall& call) {
-    const Result<AuthResult> auth = call.globals.keys.empty() ? AuthResult{} : call.client.auth();
+    const Result<AuthResult> auth = auth_of(call.globals, call.client);
     if (!auth) return auth.error();
     const std::vector<KeyRange> readable = Scope(*auth).within("");
     if (readable.empty()) return Error{Code::permission_denied, "user " + auth->caller + " may read no key"};
@@ -65,7 +65,7 @@ UiReply ui_state(const UiCall& call) {
         oldest ? call.client.get(readable.front().key, {.count_only = true}) : oldest.error();
     if (!now) return now.error();
     return JsonObject()
-        .add("cluster", call.globals.context.empty() ? call.globals.endpoints.front() : call.globals.context)
+        .add("cluster", cluster_name(call.globals, now->header.cluster))
         .add("user", auth->caller)
         .add("readOnly", call.is_read_only ? 1 : 0)
         .add("oldest", oldest->value)

@@ -30,8 +30,7 @@ Result<RevisionTimes> ask_members_once(const Globals& globals, Client& client) {
     if (!list) return list.error();
     std::vector<std::string> endpoints = globals.endpoints;
     for (const Member& member : list->members)
-        if (check_reaches_members(globals) && !member.client_url.empty() &&
-            std::ranges::count(endpoints, member.client_url) == 0)
+        if (!member.client_url.empty() && std::ranges::count(endpoints, member.client_url) == 0)
             endpoints.push_back(member.client_url);
     auto answers =
         ask_each<std::pair<Result<wire::Timeline>, Moment>>(endpoints, [&](const std::string& endpoint) {

@@ -1,11 +1,11 @@
-#include "migration/interruption.h"
+#include "process/interruption.h"
 
 #include <atomic>
 #include <csignal>
 
 #include <poll.h>
 
-namespace kvbus::migration {
+namespace kvbus {
 namespace {
 
 std::atomic<bool> is_interrupted = false;
@@ -29,4 +29,4 @@ Result<void> pause_for(Duration time) {
     return check_interruption();
 }
 
-}  // namespace kvbus::migration
+}  // namespace kvbus

@@ -11,18 +11,21 @@
 #include <kvbus/error.h>
 
 #include "base/time.h"
-#include "config/etcd_urls.h"
 #include "net/descriptor.h"
+#include "wire/addresses/etcd_url.h"
 
 struct bio_st;
 struct ssl_ctx_st;
 
-namespace kvbus::migration {
+namespace kvbus::grpc {
 
 struct TlsFiles {
     std::string ca;  // empty: the system's
     std::string certificate;
     std::string key;
+    bool skips_verification = false;  // of the server's certificate
+
+    friend bool operator==(const TlsFiles&, const TlsFiles&) = default;
 };
 using TlsContext = std::shared_ptr<ssl_ctx_st>;
 [[nodiscard]] Result<TlsContext> make_tls_context(const TlsFiles& files);  // Errors: invalid_argument
@@ -41,9 +44,11 @@ class Transport {
     // Both return the number of bytes; 0 when the socket is not ready.
     [[nodiscard]] Result<std::size_t> read(std::span<char> buffer);
     [[nodiscard]] Result<std::size_t> write(std::string_view bytes);
-    // Until the socket is ready, the deadline has passed, or a moment. Errors: closed (interruption.h).
+    // Until the socket is ready, the deadline has passed, or a moment. Errors: closed
+    // (process/interruption.h).
     [[nodiscard]] Result<void> wait(bool to_write, Instant deadline) const;
     [[nodiscard]] IdleState state() const;
+    [[nodiscard]] int fd() const { return socket_.fd(); }
     void close();
 
   private:
@@ -58,4 +63,4 @@ class Transport {
     std::unique_ptr<bio_st, FreeChain> chain_;
 };
 
-}  // namespace kvbus::migration
+}  // namespace kvbus::grpc

@@ -1,24 +1,28 @@
-#include "migration/grpc/connection.h"
+#include "grpc/connection.h"
 
 #include <array>
 #include <map>
 #include <utility>
 #include <vector>
 
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <nghttp2/nghttp2.h>
 
 #include "base/check.h"
 #include "base/clock.h"
 #include "wire/big_endian.h"
 
-namespace kvbus::migration {
+namespace kvbus::grpc {
 namespace {
 
 constexpr std::size_t prefix_bytes = 5;  // of a message: a flag for compression, and its length
 constexpr std::int32_t window_bytes = 16 << 20;
 
 struct OpenCall {
-    std::string unsent;
+    bool is_stream = false;
+    std::string unsent{};
+    std::size_t sent = 0;  // of `unsent`
     std::string received{};
     std::size_t taken = 0;  // of `received`
     std::string status{};
@@ -52,7 +56,8 @@ Error error_of(const OpenCall& call) {
         code = Code::permission_denied;
     if (call.status == "12") code = Code::unsupported;
     if (call.status == "15") code = Code::damaged;
-    if (call.status == "16" || says("invalid auth token") || says("revision of auth store is old"))
+    if (call.status == "16" || says("authentication failed") || says("invalid auth token") ||
+        says("revision of auth store is old"))
         code = Code::unauthenticated;
     if (says("has been compacted")) code = Code::compacted;
     return {code, call.status_text};
@@ -100,10 +105,33 @@ struct Connection::State {
     static ssize_t give_request(nghttp2_session* /*session*/, CallId id, std::uint8_t* buffer,
                                 std::size_t size, std::uint32_t* flags, nghttp2_data_source* /*source*/,
                                 void* state) {
-        std::string& unsent = call_of(state, id).unsent;
-        const std::size_t given = unsent.copy(reinterpret_cast<char*>(buffer), size);
-        if (unsent.erase(0, given).empty()) *flags |= NGHTTP2_DATA_FLAG_EOF;
+        OpenCall& call = call_of(state, id);
+        if (call.unsent.empty()) return NGHTTP2_ERR_DEFERRED;
+        const std::size_t given = call.unsent.copy(reinterpret_cast<char*>(buffer), size, call.sent);
+        call.sent += given;
+        if (call.sent == call.unsent.size()) {
+            call.unsent.clear();
+            call.sent = 0;
+            if (!call.is_stream) *flags |= NGHTTP2_DATA_FLAG_EOF;
+        }
         return static_cast<ssize_t>(given);
+    }
+
+    CallId begin_call(std::string_view path, const std::string& token, bool needs_leader) {
+        const std::string address = text_of(url);
+        std::vector fields{field_of(":method", "POST"),
+                           field_of(":scheme", url.has_tls ? "https" : "http"),
+                           field_of(":authority", std::string_view(address).substr(address.find("//") + 2)),
+                           field_of(":path", path),
+                           field_of("content-type", "application/grpc"),
+                           field_of("te", "trailers")};
+        if (!token.empty()) fields.push_back(field_of("token", token));
+        if (needs_leader) fields.push_back(field_of("hasleader", "true"));
+        const nghttp2_data_provider body{{}, give_request};
+        const CallId id =
+            nghttp2_submit_request(session.get(), nullptr, fields.data(), fields.size(), &body, nullptr);
+        calls[id] = {.is_closed = id < 0};
+        return id;
     }
 
     void begin_session() {
@@ -162,22 +190,26 @@ Result<Connection> Connection::open(const EtcdUrl& url, const TlsContext& tls, I
 
 CallId Connection::start(std::string_view method, std::string_view request, const std::string& token,
                          bool needs_leader) {
-    const std::string path = "/etcdserverpb." + std::string(method), url = text_of(state_->url);
-    std::vector fields{field_of(":method", "POST"),
-                       field_of(":scheme", state_->url.has_tls ? "https" : "http"),
-                       field_of(":authority", std::string_view(url).substr(url.find("//") + 2)),
-                       field_of(":path", path),
-                       field_of("content-type", "application/grpc"),
-                       field_of("te", "trailers")};
-    if (!token.empty()) fields.push_back(field_of("token", token));
-    if (needs_leader) fields.push_back(field_of("hasleader", "true"));
-    const nghttp2_data_provider body{{}, State::give_request};
-    const CallId id =
-        nghttp2_submit_request(state_->session.get(), nullptr, fields.data(), fields.size(), &body, nullptr);
-    std::string message(prefix_bytes, '\0');
-    wire::store_big_endian(message.data() + 1, static_cast<std::uint32_t>(request.size()));
-    state_->calls[id] = {.unsent = message.append(request), .is_closed = id < 0};
+    const CallId id = state_->begin_call("/etcdserverpb." + std::string(method), token, needs_leader);
+    send(id, request);
     return id;
+}
+
+CallId Connection::start_stream(std::string_view path, const std::string& token) {
+    const CallId id = state_->begin_call(path, token, /*needs_leader=*/false);
+    state_->calls.at(id).is_stream = true;
+    return id;
+}
+
+void Connection::send(CallId stream, std::string_view message) {
+    std::string prefix(prefix_bytes, '\0');
+    wire::store_big_endian(prefix.data() + 1, static_cast<std::uint32_t>(message.size()));
+    state_->calls.at(stream).unsent.append(prefix).append(message);
+    nghttp2_session_resume_data(state_->session.get(), stream);
+}
+
+bool Connection::has_unsent(CallId stream) const {
+    return !state_->output.empty() || !state_->calls.at(stream).unsent.empty();
 }
 
 Result<std::optional<std::string>> Connection::next(CallId id, Instant deadline) {
@@ -210,8 +242,24 @@ IdleState Connection::poll_idle() {
     return state_->transport.state();
 }
 
+void Connection::poll_for(PollSet& polled) const {
+    polled.add(state_->transport.fd(),
+               static_cast<short>(state_->output.empty() ? POLLIN : POLLIN | POLLOUT));
+}
+
+void Connection::limit_silence(std::chrono::seconds time) {
+    const auto set = [&](int level, int name, int value) {
+        setsockopt(state_->transport.fd(), level, name, &value, sizeof value);
+    };
+    const auto seconds = static_cast<int>(time.count());
+    set(SOL_SOCKET, SO_KEEPALIVE, 1);
+    set(IPPROTO_TCP, TCP_KEEPIDLE, seconds / 2);
+    set(IPPROTO_TCP, TCP_KEEPINTVL, 1);
+    set(IPPROTO_TCP, TCP_USER_TIMEOUT, seconds * 1000);
+}
+
 void Connection::close() {
     state_->transport.close();
 }
 
-}  // namespace kvbus::migration
+}  // namespace kvbus::grpc

@@ -1,4 +1,4 @@
-#include "migration/grpc/transport.h"
+#include "grpc/transport.h"
 
 #include <array>
 
@@ -11,9 +11,9 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "migration/grpc/dial.h"
+#include "grpc/dial.h"
 
-namespace kvbus::migration {
+namespace kvbus::grpc {
 namespace {
 
 constexpr std::array<unsigned char, 3> http2_protocol{2, 'h', '2'};
@@ -35,10 +35,11 @@ Error bad_file(std::string_view flag, const std::string& path) {
 }  // namespace
 
 Result<TlsContext> make_tls_context(const TlsFiles& files) {
+    OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, nullptr);  // A handshake on another thread may outlast main().
     TlsContext context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
     SSL_CTX* const tls = context.get();
     KV_CHECK(tls != nullptr, "out of memory");
-    SSL_CTX_set_verify(tls, SSL_VERIFY_PEER, nullptr);
+    SSL_CTX_set_verify(tls, files.skips_verification ? SSL_VERIFY_NONE : SSL_VERIFY_PEER, nullptr);
     SSL_CTX_set_mode(tls, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
     SSL_CTX_set_options(tls, SSL_OP_IGNORE_UNEXPECTED_EOF);
     SSL_CTX_set_alpn_protos(tls, http2_protocol.data(), http2_protocol.size());
@@ -83,13 +84,14 @@ Result<void> Transport::shake_hands(const std::string& host, const TlsContext& t
     }
     for (ERR_clear_error(); monotonic_now() < deadline;) {
         const Result<std::size_t> done = outcome_of(BIO_do_handshake(chain_.get()));
-        if (const long verdict = SSL_get_verify_result(ssl); verdict != X509_V_OK)
+        if (const long verdict = SSL_get_verify_result(ssl);
+            verdict != X509_V_OK && SSL_get_verify_mode(ssl) != SSL_VERIFY_NONE)
             return Error{Code::unauthenticated, std::string("its certificate is not trusted (") +
                                                     X509_verify_cert_error_string(verdict) +
-                                                    "); check --cacert and the host in --from"};
+                                                    "); check --cacert and the host in the URL"};
         if (!done && done.error().code == Code::connection)
             return Error{Code::connection, "the TLS handshake has failed: " + done.error().message +
-                                               "; if etcd serves without TLS, use http:// in --from"};
+                                               "; if it serves without TLS, use http://"};
         if (!done) return done.error();
         if (*done > 0) return {};
         if (Result<void> waited = wait(BIO_should_write(chain_.get()) != 0, deadline); !waited) return waited;
@@ -131,4 +133,4 @@ void Transport::close() {
     shutdown(socket_.fd(), SHUT_RDWR);
 }
 
-}  // namespace kvbus::migration
+}  // namespace kvbus::grpc

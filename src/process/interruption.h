@@ -5,7 +5,7 @@
 
 #include "base/time.h"
 
-namespace kvbus::migration {
+namespace kvbus {
 
 void catch_interruptions();
 
@@ -13,4 +13,4 @@ void catch_interruptions();
 [[nodiscard]] Result<void> check_interruption();
 [[nodiscard]] Result<void> pause_for(Duration time);
 
-}  // namespace kvbus::migration
+}  // namespace kvbus

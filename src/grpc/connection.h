@@ -1,4 +1,4 @@
-// A gRPC client for one member of etcd. Each call sends one message, and receives any number. The socket is
+// A gRPC client for one server of etcd's API. The socket is
 // read only while the caller waits for a message, so a slow caller slows the sender. One thread.
 #pragma once
 
@@ -8,9 +8,10 @@
 #include <string>
 #include <string_view>
 
-#include "migration/grpc/transport.h"
+#include "base/polling/poll_set.h"
+#include "grpc/transport.h"
 
-namespace kvbus::migration {
+namespace kvbus::grpc {
 
 using CallId = std::int32_t;
 
@@ -25,6 +26,10 @@ class Connection {
     // `method` is such as "KV/Range". A member without a leader refuses a call that needs one.
     [[nodiscard]] CallId start(std::string_view method, std::string_view request, const std::string& token,
                                bool needs_leader);
+    // A call that sends any number of messages. They leave during next().
+    [[nodiscard]] CallId start_stream(std::string_view path, const std::string& token);
+    void send(CallId stream, std::string_view message);
+    [[nodiscard]] bool has_unsent(CallId stream) const;
     // The call's next message; none: the call has ended well. A deadline in the past reads what has arrived.
     // Errors: timeout, after which the call goes on; those of Transport; and by the call's status:
     // unavailable, unauthenticated, permission_denied, compacted, damaged, unsupported or internal.
@@ -32,6 +37,10 @@ class Connection {
 
     // For a connection without calls. It answers the server's pings, and does not wait.
     [[nodiscard]] IdleState poll_idle();
+    // For a caller that waits by itself until next() can go on.
+    void poll_for(PollSet& polled) const;
+    // The kernel ends the connection when the server has been unreachable for about this long.
+    void limit_silence(std::chrono::seconds time);
     void close();  // later calls fail
 
   private:
@@ -41,4 +50,4 @@ class Connection {
     std::unique_ptr<State> state_;
 };
 
-}  // namespace kvbus::migration
+}  // namespace kvbus::grpc

@@ -1,4 +1,4 @@
-#include "migration/grpc/dial.h"
+#include "grpc/dial.h"
 
 #include <algorithm>
 #include <memory>
@@ -8,9 +8,9 @@
 #include <sys/socket.h>
 
 #include "base/clock.h"
-#include "migration/interruption.h"
+#include "process/interruption.h"
 
-namespace kvbus::migration {
+namespace kvbus::grpc {
 namespace {
 
 constexpr Duration wait_max = std::chrono::milliseconds{200};  // a signal may go to another thread
@@ -62,4 +62,4 @@ Result<bool> poll_socket(const Descriptor& socket, short events, Instant deadlin
     return ready.revents != 0;
 }
 
-}  // namespace kvbus::migration
+}  // namespace kvbus::grpc

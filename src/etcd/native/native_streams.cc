@@ -1,0 +1,174 @@
+#include "etcd/native/native_streams.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "client/extensions.h"
+#include "etcd/native/relayed_frames.h"
+#include "etcd/services/services.h"
+
+namespace kvbus::etcd {
+namespace {
+
+constexpr std::size_t unread_native_bytes_max = 1 << 20;
+// The node does not say when it has read a request.
+constexpr Duration full_pipes_pause = std::chrono::milliseconds{1};
+
+}  // namespace
+
+class NativeStream final : public Handler {
+  public:
+    explicit NativeStream(Call& call)
+        : call_(call), gateway_(call.gateway()), all_(gateway_.native_streams) {}
+    ~NativeStream() override {
+        if (root_pipe_) root_pipe_->close();
+        if (!pipe_) return;
+        pipe_->close();
+        all_.streams_.remove(this);
+        --gateway_.shared.native_streams;
+    }
+
+    void request(Message& message) override {
+        if (!pipe_ && !connect()) return;
+        const Options& options = gateway_.options;
+        RelayedFrames relayed = relay_frame(
+            static_cast<pb::NativeFrame&>(message).body(),
+            {.caller = options.has_users() ? wire::Bearer{call_.token(), call_.host(), call_.is_anonymous()}
+                                           : wire::Bearer{},
+             .has_anonymous_discovery = options.has_anonymous_discovery,
+             .request_bytes_max = options.request_bytes_max,
+             .has_quota_for = [this](std::size_t bytes) { return gateway_.has_quota_for(bytes); },
+             .header = gateway_.cluster.header()});
+        for (std::string& frame : relayed.frames)
+            to_node(*pipe_, std::move(frame));
+        if (!relayed.refusals.empty()) to_client(std::move(relayed.refusals));
+        if (!relayed.administrative.empty()) administer(std::move(relayed.administrative));
+    }
+
+    [[nodiscard]] bool is_ready() const override { return undecided_.empty() && (!pipe_ || all_.has_room()); }
+
+    // Returns the bytes that the node has not read.
+    std::size_t pass_replies() {
+        std::size_t unread = 0;
+        for (FramePipe* pipe : {pipe_.get(), root_pipe_.get()}) {
+            if (pipe == nullptr) continue;
+            const bool is_closed = pipe->state() == FramePipe::State::closed;
+            while (std::optional<std::string> frame = pipe->replies.pop())
+                to_client(std::move(*frame));
+            if (is_closed)
+                call_.finish({GrpcCode::unavailable, "kvbus: the member has closed the connection"});
+            unread += pipe->requests.bytes();
+        }
+        return unread;
+    }
+
+    void read_on() { call_.take_requests(); }
+
+  private:
+    // An empty frame tells the client that it is connected.
+    bool connect() {
+        const RelayDialer& dial =
+            call_.is_root() ? gateway_.node.relay_as_root : gateway_.node.relay_as_gateway;
+        if (!dial)
+            return refuse({GrpcCode::unimplemented, "a separate kvetcd does not carry the native protocol"});
+        // Each thread keeps a quarter of its share for other hosts.
+        const auto of_host = std::ranges::count_if(
+            all_.streams_, [&](const NativeStream* each) { return each->call_.host() == call_.host(); });
+        if (gateway_.shared.native_streams >= native_streams_max ||
+            std::cmp_greater_equal(of_host * gateway_.options.threads, native_streams_max * 3 / 4))
+            return refuse(errors::too_many_requests);
+        pipe_ = dial(call_.host(), all_.wake_);
+        if (!pipe_) return refuse(errors::stopped);
+        all_.streams_.push_back(this);
+        ++gateway_.shared.native_streams;
+        to_client({});
+        return true;
+    }
+
+    bool refuse(const Status& why) {
+        call_.finish(why);
+        return false;
+    }
+
+    void to_node(FramePipe& pipe, std::string frame) {
+        all_.unread_bytes_ += frame.size();
+        pipe.requests.push(std::move(frame));
+        pipe.requests.flush();
+    }
+
+    // A client that has lost replies connects again, and repeats its requests.
+    void to_client(std::string frame) {
+        if (call_.has_too_much_unread()) return call_.finish(errors::too_many_requests);
+        pb::NativeFrame reply;
+        reply.set_body(std::move(frame));
+        call_.send(reply);
+    }
+
+    void administer(std::vector<AdministrativeRequest> requests) {
+        undecided_ = std::move(requests);
+        if (call_.is_root() || !gateway_.root) return decide(false);
+        std::size_t bytes = 0;
+        for (const AdministrativeRequest& each : undecided_)
+            bytes += each.as_caller.size() + each.as_root.size();
+        call_.note_kept_size(bytes);
+        client::auth_async(gateway_.client, {}, call_.on_result([this](const Result<AuthResult>& auth) {
+            decide(auth ? Result<bool>(!auth->state.is_enabled) : auth.error());
+            call_.note_kept_size(0);
+            call_.take_requests();
+        }));
+    }
+
+    void decide(const Result<bool>& acts_as_root) {
+        for (AdministrativeRequest& each : std::exchange(undecided_, {})) {
+            if (!acts_as_root) {
+                std::string refusal;
+                wire::append_error_reply(refusal, each.head, Code::unavailable, acts_as_root.error().message);
+                to_client(std::move(refusal));
+            } else if (*acts_as_root) {
+                if (!root_pipe_) root_pipe_ = gateway_.node.relay_as_root(call_.host(), all_.wake_);
+                if (root_pipe_) to_node(*root_pipe_, std::move(each.as_root));
+            } else {
+                to_node(*pipe_, std::move(each.as_caller));
+            }
+        }
+    }
+
+    Call& call_;
+    Gateway& gateway_;
+    NativeStreams& all_;
+    std::shared_ptr<FramePipe> pipe_;               // from the first message on, when the caller is known
+    std::shared_ptr<FramePipe> root_pipe_;          // for administration while authentication is off
+    std::vector<AdministrativeRequest> undecided_;  // These wait to learn whether it is off.
+};
+
+std::unique_ptr<Handler> open_native(Call& call) {
+    return std::make_unique<NativeStream>(call);
+}
+
+bool NativeStreams::has_room() const {
+    return unread_bytes_ < unread_native_bytes_max;
+}
+
+void NativeStreams::poll_for(PollSet& polled) const {
+    if (!streams_.empty()) polled.add(wake_->fd());
+}
+
+Instant NativeStreams::deadline(const std::function<Instant()>& now) const {
+    return has_room() ? never : now() + full_pipes_pause;
+}
+
+void NativeStreams::turn(const PollSet& polled) {
+    const bool is_woken = polled.is_ready(wake_->fd()), was_full = !has_room();
+    if (!is_woken && !was_full) return;
+    if (is_woken) wake_->clear();
+    unread_bytes_ = 0;
+    for (NativeStream* stream : streams_)
+        unread_bytes_ += stream->pass_replies();
+    // The streams take turns.
+    for (std::size_t left = was_full ? streams_.size() : 0; left > 0 && has_room(); --left) {
+        streams_.splice(streams_.end(), streams_, streams_.begin());
+        streams_.back()->read_on();
+    }
+}
+
+}  // namespace kvbus::etcd

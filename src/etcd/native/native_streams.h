@@ -1,0 +1,39 @@
+// The calls of Native/Connect, which carry kvbus's own protocol over etcd's port. Each has its own pipe to
+// the node, so a client's session keeps its guarantees when it moves to another member. Owned by the loop
+// thread.
+//
+// Always: every turn empties the pipes, so a client that does not read holds none of the node's memory.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <list>
+#include <memory>
+
+#include "base/polling/poll_set.h"
+#include "base/wake.h"
+
+namespace kvbus::etcd {
+
+// The node visits every pipe in each turn.
+constexpr std::size_t native_streams_max = 512;
+
+class NativeStream;
+
+class NativeStreams {
+  public:
+    void poll_for(PollSet& polled) const;
+    [[nodiscard]] Instant deadline(const std::function<Instant()>& now) const;
+    void turn(const PollSet& polled);
+
+  private:
+    friend class NativeStream;
+
+    [[nodiscard]] bool has_room() const;
+
+    std::list<NativeStream*> streams_;
+    std::shared_ptr<Wake> wake_ = std::make_shared<Wake>();
+    std::size_t unread_bytes_ = 0;  // at least those of the requests that wait for the node
+};
+
+}  // namespace kvbus::etcd

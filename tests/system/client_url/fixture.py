@@ -1,0 +1,42 @@
+"""Members with TLS and client certificates, as kubeadm sets them up, and kvctl at their client URLs."""
+import json
+
+from etcd_api.fixture import urls_at
+from etcd_member.fixture import MemberCase
+from harness.certificates import Issuer
+from harness.conditions import HOST
+
+USERS = ("user add root:secret", "user grant-role root root", "role add app", "role grant-permission app --prefix readwrite app/",
+         "user add alice:pw", "user grant-role alice app", "auth enable")
+
+
+def certificate(name):
+    return f"--cacert ca.crt --cert {name}.crt --key {name}.key"
+
+
+class ClientUrlCase(Issuer, MemberCase):
+    def setUp(self):
+        super().setUp()
+        self.issue_authority("ca")
+        for name in ("server", "root", "alice"):
+            self.issue_host(name)
+
+    def url(self, name="m1"):
+        return f"https://{HOST}:{self.port_of(name)}"
+
+    def flags_of(self, name):
+        return [*super().flags_of(name), f"--listen-client-urls={urls_at(self.port_of(name), 'https')}", f"--advertise-client-urls={self.url(name)}",
+                "--cert-file=server.crt", "--key-file=server.key", "--trusted-ca-file=ca.crt", "--client-cert-auth"]
+
+    def kvctl(self, command, user="root", member="m1"):
+        """Returns the command line."""
+        return f"kvctl --endpoints {self.url(member)} {certificate(user)} {command}"
+
+    def add_users(self):
+        for command in USERS:
+            self.sh(self.kvctl(command))
+
+    def findings(self, start=None):
+        """The findings of doctor, each as "KIND: TEXT"."""
+        found = self.attempt((start or self.kvctl("")) + " doctor -w json").stdout
+        return "\n".join(f"{each['kind']}: {each['finding']}" for each in json.loads(found or "[]"))

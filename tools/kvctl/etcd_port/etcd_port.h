@@ -1,0 +1,43 @@
+// Reaches members at their client URLs of etcd's API, where a gRPC stream carries the native protocol. Any
+// thread.
+#pragma once
+
+#include <cstdint>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "client/links/hosting.h"
+#include "grpc/connection.h"
+
+namespace kvbus::kvctl {
+
+class EtcdPort {
+  public:
+    explicit EtcdPort(grpc::TlsFiles files) : files_(std::move(files)) {}
+
+    [[nodiscard]] const grpc::TlsFiles& files() const { return files_; }
+    // The first connection with TLS reads the files, which may be pipes. Errors: invalid_argument, and those
+    // of grpc::Transport.
+    [[nodiscard]] Result<grpc::Connection> connect(const std::string& url, Duration timeout);
+    // Returns a token, or an empty one while authentication is off.
+    [[nodiscard]] Result<std::string> log_in(const std::vector<std::string>& urls, const std::string& user,
+                                             const std::string& password, Duration timeout);
+
+  private:
+    const grpc::TlsFiles files_;
+    std::once_flag is_read_;
+    std::optional<Result<grpc::TlsContext>> tls_;
+};
+
+// Each pipe has a thread, which ends when the pipe is closed.
+[[nodiscard]] client::PipeDialer dialer_of(std::shared_ptr<EtcdPort> port, std::string token,
+                                           Duration timeout);
+
+// Whether HOST:PORT accepts a connection, or is silent.
+[[nodiscard]] bool may_listen(const std::string& address, Duration timeout);
+// Asks HOST:PORT what it speaks, and returns "tcp://", "http://" or "https://". None: it does not answer.
+[[nodiscard]] std::optional<std::string> scheme_at(const std::string& address, Duration timeout);
+
+}  // namespace kvbus::kvctl
