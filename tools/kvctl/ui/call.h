@@ -7,9 +7,11 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "kvctl/command.h"
 #include "kvctl/json_object.h"
+#include "kvctl/key_range.h"
 
 namespace kvbus::kvctl {
 
@@ -51,6 +53,10 @@ using UiReply = Result<JsonObject>;
 // history_calls.cc
 [[nodiscard]] UiReply ui_time(const UiCall& call);
 [[nodiscard]] UiReply ui_history(const UiCall& call);
+// Of a folder, the parts that the user may read. If there are none, the whole, so that the node says why.
+[[nodiscard]] Result<std::vector<KeyRange>> parts_of(const UiCall& call);
+
+// revert_calls.cc
 [[nodiscard]] UiReply ui_plan(const UiCall& call);
 [[nodiscard]] UiReply ui_revert(const UiCall& call);
 

@@ -1,10 +1,9 @@
-// The changes of the chosen key or folder, the newest first, and reverting them.
-import { call, readRecord } from "./api.js";
-import { shown } from "./bytes.js";
-import { diffElement } from "./diff.js";
-import { action, ask, byId, counted, element, linkTo, notify, timeText } from "./dom.js";
+// The changes of the chosen key or folder, the newest first.
+import { call } from "./api.js";
+import { action, byId, element, linkTo, timeText } from "./dom.js";
+import { eventsElements } from "./events.js";
+import { revertLinks } from "./revert.js";
 import { page, state } from "./state.js";
-import { mayLeaveValue } from "./value.js";
 
 const list = byId("changes");
 const REVISIONS_MAX = 60;
@@ -12,27 +11,10 @@ let loads = 0, next = 0, covered = 0, isPaged = false;  // the list has all chan
 
 const range = () => ({ key: state.chosen.name, prefix: state.chosen.isFolder });
 
-// The values are read when it is opened.
-function eventElement({ key, kind }, from, to, isOpen) {
-  const details = element("details", {}, element("summary", {}, element("span", { className: `kind ${kind}` }, kind), shown(atob(key).slice(0, 300))));
-  details.addEventListener("toggle", action(async () => {
-    const [before, after] = await Promise.all([from, to].map(revision => readRecord(atob(key), revision)));
-    details.append(diffElement(before?.value ?? null, after?.value ?? null));
-  }), { once: true });
-  details.open = isOpen;
-  return details;
-}
-
-function eventsElements({ events, count = 0 }, from, to, isOpen) {
-  return [...events.map(event => eventElement(event, from, to, isOpen)),
-    count > events.length && element("p", { className: "quiet" }, `and ${counted(count - events.length, "more key")}`)];
-}
-
 function revisionElement(changes, isOpen) {
-  const { revision, time } = changes, revert = linkTo("Revert to before", () => revertTo(revision - 1));
-  revert.classList.add("writes");
+  const { revision, time } = changes;
   const item = element("li", {}, element("div", { className: "row" }, element("b", {}, `Revision ${revision}`),
-    element("span", { className: "quiet space" }, time && timeText(time)), linkTo("View", () => page.travel(revision)), revert),
+    element("span", { className: "quiet space" }, time && timeText(time)), linkTo("View", () => page.travel(revision)), ...revertLinks(changes)),
   ...eventsElements(changes, revision - 1, revision, isOpen));
   item.dataset.revision = revision;
   return item;
@@ -70,26 +52,3 @@ export async function loadHistory({ isUpdate, isEarlier }) {
     : reply.oldest > 1 ? `Changes up to revision ${reply.oldest} are compacted.` : list.childElementCount ? "" : "There are no changes.";
 }
 byId("earlier").onclick = action(() => loadHistory({ isEarlier: true }));
-
-export async function revertTo(revision) {
-  const asked = { ...range(), revision, withoutLeases: false }, name = shown(asked.key) || "all keys";
-  if (!await mayLeaveValue()) return;
-  for (;;) {
-    const plan = await call("plan", asked), { base, count = 0, skipped, droppedTtls, needsParts } = plan;
-    if (!count && !skipped) return notify(`Nothing to revert: the values equal those at revision ${revision}.`);
-    const confirmation = `Revert ${counted(count, "key")}${needsParts ? " in parts" : ""}`;
-    const choice = await ask(`Revert ${name} to revision ${revision}?`, [
-      element("p", { className: needsParts ? "wrong" : "" }, needsParts
-        ? "This is too much for one transaction. Others will see the keys partly reverted until it has ended."
-        : "These changes are written as one new revision, unless one of the keys is changed first."),
-      skipped && element("p", { className: "wrong" }, `Left out: ${counted(skipped, "key")} whose lease has ended. Without a lease, such a key would never expire.`),
-      droppedTtls && element("p", { className: "wrong" }, `The TTL of ${counted(droppedTtls, "key")} is removed. The history does not tell whether there was one before.`),
-      element("div", {}, ...eventsElements(plan, base, revision, count <= 3))], ...[skipped && "Include them", count && confirmation].filter(Boolean));
-    if (!choice) return;
-    asked.withoutLeases ||= choice !== confirmation;
-    if (choice !== confirmation) continue;
-    const done = await call("revert", { ...asked, base, count, inParts: Boolean(needsParts) });
-    notify(`Reverted ${counted(count, "key")} at revision ${done.revision}.`);
-    return page.travel(0);
-  }
-}

@@ -3,7 +3,8 @@
 import { call } from "./api.js";
 import { bytesOf, shown, textOf } from "./bytes.js";
 import { action, ask, byId, element, press, timeText } from "./dom.js";
-import { clearHistory, loadHistory, revertTo } from "./history.js";
+import { clearHistory, loadHistory } from "./history.js";
+import { revertTo } from "./revert.js";
 import { page, state } from "./state.js";
 import { clearTable, loadTable } from "./tables.js";
 import { draw, refreshTree, reveal } from "./tree.js";

@@ -1,0 +1,21 @@
+// A list of changed keys, each of which opens to the difference of its values at two revisions.
+import { readRecord } from "./api.js";
+import { shown } from "./bytes.js";
+import { diffElement } from "./diff.js";
+import { action, counted, element } from "./dom.js";
+
+// The values are read when it is opened.
+function eventElement({ key, kind }, from, to, isOpen) {
+  const details = element("details", {}, element("summary", {}, element("span", { className: `kind ${kind}` }, kind), shown(atob(key).slice(0, 300))));
+  details.addEventListener("toggle", action(async () => {
+    const [before, after] = await Promise.all([from, to].map(revision => readRecord(atob(key), revision)));
+    details.append(diffElement(before?.value ?? null, after?.value ?? null));
+  }), { once: true });
+  details.open = isOpen;
+  return details;
+}
+
+export function eventsElements({ events, count = 0 }, from, to, isOpen) {
+  return [...events.map(event => eventElement(event, from, to, isOpen)),
+    count > events.length && element("p", { className: "quiet" }, `and ${counted(count - events.length, "more key")}`)];
+}
