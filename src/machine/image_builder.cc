@@ -227,6 +227,7 @@ Result<Machine> ImageBuilder::finish_foreign() {
     state.to.history_bounds.change(header.history);
     state.to.history_bounds.restore(header.marks);
     state.to.sessions.sort();
+    state.to.image_revision = header.revision;
     state.machine.raise_level(header.level);
     state.to.requested_compaction.value =
         header.compacted.value - std::min(header.compacted.value, header.automatically_compacted);

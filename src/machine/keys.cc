@@ -167,6 +167,13 @@ void Keys::add_to_hash(std::string_view name, std::uint64_t hash) {
     if (!restoring_) zones_.zone_of(key).live.hash += hash;
 }
 
+bool Keys::has_added_hash(std::string_view name, Revision at) const {
+    const Probe probe{name, hash_bytes(name)};
+    const Key* key = find(probe);
+    const Value* value = key == nullptr || at < compacted() ? nullptr : value_at(*key, at);
+    return value != nullptr && value->hash != hash_of(probe.hash, value->view(), *value);
+}
+
 void Keys::update_lease_tallies(const Key& key, const Value& value, const Value* replaced) {
     if (value.lease) by_lease_[value.lease] += Tally::of(key, value);
     if (replaced == nullptr || !replaced->lease) return;

@@ -80,6 +80,8 @@ class Keys {
 
     // Adds to content_hash() until the key's record is replaced or removed. The record has no lease.
     void add_to_hash(std::string_view key, std::uint64_t hash);
+    // Whether add_to_hash() was called for the record that the key had at that revision.
+    [[nodiscard]] bool has_added_hash(std::string_view key, Revision at) const;
 
     // Keys are built from an image between these two, by restore(), and by put() and remove() of single keys.
     // The ordered index comes last, since keys in their order go in several times faster; until then nothing

@@ -13,6 +13,7 @@
 #include "machine/machine_state.h"
 #include "machine/migration/migration.h"
 #include "machine/mix.h"
+#include "machine/past_ttl.h"
 #include "machine/permissions.h"
 #include "machine/range_scan.h"
 #include "machine/tokens/enable_mark.h"
@@ -370,16 +371,23 @@ void Machine::retain_events_from(EventPosition position) {
     state_->update_retention();
 }
 
+// A deadline is part of its record's hash, which the history keeps. An image has the deadlines of live keys
+// only, so nothing is known of the records that had ended before it.
 std::chrono::milliseconds Machine::time_to_live(std::string_view key, Revision at) const {
     using std::chrono::milliseconds;
     const Contents& contents = state_->contents;
-    if (const auto record = contents.deadlines.contains(key) ? contents.keys.find(key) : std::nullopt) {
-        if (at && record->mod_revision > at) return milliseconds{-1};  // the deadline is a later value's
-        return std::max(std::chrono::ceil<milliseconds>(contents.deadlines.of(key) - contents.time),
-                        milliseconds{1});
+    const bool is_past = at && at != contents.revision;
+    if (!is_past && !contents.deadlines.contains(key)) return {};
+    const auto record = contents.keys.find(key);
+    const bool has_deadline = record && contents.deadlines.contains(key);
+    if (is_past && (!record || record->mod_revision > at)) {
+        if (contents.keys.has_added_hash(key, at)) return ttl_ended;
+        const bool is_forgotten = at < std::max(state_->image_revision, compacted());
+        return has_deadline || (!record && is_forgotten) ? ttl_unknown : milliseconds{};
     }
-    const bool is_gone = at && at != contents.revision && range({.key = key, .count_only = true}).count == 0;
-    return milliseconds{is_gone ? -1 : 0};
+    if (!has_deadline) return {};
+    return std::max(std::chrono::ceil<milliseconds>(contents.deadlines.of(key) - contents.time),
+                    milliseconds{1});
 }
 
 std::optional<LeaseStatus> Machine::lease(LeaseId id, bool with_keys) const {

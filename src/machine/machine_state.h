@@ -69,6 +69,7 @@ struct Machine::State {
     EventPosition needed_by_watches = EventPosition::none();
     Revision compacted_on_request;
     Revision compacted_early;
+    Revision image_revision;  // of the image from which this state was built
 };
 
 }  // namespace kvbus::machine

@@ -1,6 +1,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "machine/past_ttl.h"
+#include "unit/machine/recorded_image.h"
 #include "unit/machine/support.h"
 
 namespace kvbus::machine {
@@ -25,6 +27,31 @@ TEST(Deadline, AKeyGoesAtItsDeadlineAndNoSooner) {
     EXPECT_EQ(machine.key_count(), 0U);
     EXPECT_EQ(machine.revision(), Revision{3});
     EXPECT_EQ(machine.next_expiry(), ClusterTime::max());
+}
+
+TEST(Deadline, OfAPastRecordIsKnownUnlessItEndedBeforeTheImage) {
+    Machine machine;
+    machine.apply(put_for(seconds{1}, "expired"));
+    machine.apply(put_for(seconds{1}, "replaced"));
+    machine.apply(put_for(seconds{9}, "later"));
+    machine.apply(put("deleted", ""));
+    const Revision then = machine.revision();
+    machine.apply(put("replaced", ""));
+    machine.apply(remove("deleted"));
+    machine.advance(seconds{1});
+    EXPECT_EQ(machine.time_to_live("expired", then), ttl_ended);
+    EXPECT_EQ(machine.time_to_live("replaced", then), ttl_ended);
+    EXPECT_EQ(machine.time_to_live("later", then), seconds{8});
+    EXPECT_EQ(machine.time_to_live("deleted", then), seconds{0});
+
+    RecordedImage image;
+    const ImageHeader header = machine.begin_image(image);
+    machine.continue_image(SIZE_MAX);
+    Result<Machine> restarted = image.build({}, header);
+    restarted->advance(seconds{9});
+    EXPECT_EQ(restarted->time_to_live("expired", then), ttl_unknown);
+    EXPECT_EQ(restarted->time_to_live("deleted", then), ttl_unknown);
+    EXPECT_EQ(restarted->time_to_live("later", then), ttl_ended);
 }
 
 TEST(Deadline, NothingIsDueAtFirst) {

@@ -2,6 +2,7 @@
 // it.
 #include <gtest/gtest.h>
 
+#include "machine/past_ttl.h"
 #include "machine/range_scan.h"
 #include "unit/machine/recorded_image.h"
 #include "unit/machine/support.h"
@@ -38,7 +39,7 @@ TEST_F(LargeRemoval, OfARangeVisitsOnlyItsEdges) {
     EXPECT_EQ(machine_.apply(remove("k", "l")), ok(keys + 2, keys));
     EXPECT_EQ(machine_.range({"k", "l"}).count, 0U);
     EXPECT_EQ(machine_.apply(remove("k", "l")), ok(keys + 2, 0));
-    EXPECT_EQ(machine_.time_to_live(name(1), Revision{keys}).count(), -1);
+    EXPECT_EQ(machine_.time_to_live(name(1), Revision{keys}), ttl_ended);
     EXPECT_LT(machine_.keys_visited(), part);
     EXPECT_EQ(sweeps_needed(), keys / part);
 }
