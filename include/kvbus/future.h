@@ -58,7 +58,7 @@ class [[nodiscard]] Future {
         if (!state_->result && is_client_thread())
             return Error{Code::invalid_argument,
                          "a future was waited for in a callback, where it would wait for "
-                         "itself; use co_await, or a call with a callback"};
+                         "itself; use a call with a callback, or co_await outside Task::run()"};
         state_->completed.wait(lock, [this] { return state_->result.has_value(); });
         return std::exchange(*state_->result,
                              Error{Code::invalid_argument, "the future's result was taken before"});
@@ -74,6 +74,7 @@ class [[nodiscard]] Future {
     bool await_suspend(std::coroutine_handle<Promise> coroutine) {
         Executor executor = executor_;
         if constexpr (requires { coroutine.promise().task_executor; }) {
+            if (coroutine.promise().is_run_in_callback) return false;  // so that get() refuses to wait
             if (!executor) executor = coroutine.promise().task_executor;
         }
         const auto resume = [coroutine, executor] { executor ? executor(coroutine) : coroutine.resume(); };
@@ -166,8 +167,10 @@ class [[nodiscard]] Task {
         if (coroutine_) coroutine_.destroy();
     }
 
-    // Runs the coroutine to its end on this thread, which must not be a client's.
+    // Runs the coroutine to its end on this thread. A client's callback must not wait, so there each co_await
+    // of an unfinished Future gives invalid_argument, as Future::get() does.
     T run() && {
+        coroutine_.promise().is_run_in_callback = is_client_thread();
         const auto queue = std::make_shared<detail::JobQueue>();
         coroutine_.promise().task_executor = [queue](std::function<void()> job) {
             queue->post(std::move(job));
@@ -180,8 +183,10 @@ class [[nodiscard]] Task {
     [[nodiscard]] bool await_ready() const { return false; }
     template <class Promise>
     std::coroutine_handle<> await_suspend(std::coroutine_handle<Promise> caller) {
-        if constexpr (requires { caller.promise().task_executor; })
+        if constexpr (requires { caller.promise().task_executor; }) {
             coroutine_.promise().task_executor = caller.promise().task_executor;
+            coroutine_.promise().is_run_in_callback = caller.promise().is_run_in_callback;
+        }
         coroutine_.promise().caller = caller;
         return coroutine_;
     }
@@ -202,13 +207,17 @@ struct Task<T>::promise_type : detail::TaskValue<T> {
     Executor task_executor;
     std::coroutine_handle<> caller;
     std::exception_ptr exception;
+    bool is_run_in_callback = false;
 
+    // The caller resumes through the queue of run(). An unoptimised build makes no tail call for a direct
+    // transfer, so a loop of awaits would overflow the stack.
     struct End : std::suspend_always {
         std::coroutine_handle<> await_suspend(Handle coroutine) noexcept {
-            if (const std::coroutine_handle<> caller = coroutine.promise().caller) return caller;
+            const std::coroutine_handle<> caller = coroutine.promise().caller;
+            if (!coroutine.promise().task_executor) return caller;
             const Executor queue =
                 std::move(coroutine.promise().task_executor);  // run() may destroy the promise
-            queue(nullptr);
+            queue(caller ? std::function<void()>(caller) : nullptr);
             return std::noop_coroutine();
         }
     };

@@ -32,6 +32,9 @@ class Transaction;
 // (max-txn-ops). Errors: also compare_failed (others kept interfering until the timeout), and those of
 // Client::get() and txn(). After outcome_unknown the last attempt may or may not have been committed, so it
 // is not repeated.
+//
+// `timeout` only limits the repetitions after conflicts. Each read and commit has ClientOptions::timeout, and
+// the first that fails ends the transaction, so an outage may end it sooner or later than `timeout`.
 Result<Done> transact(Client& client, const std::function<Result<void>(Transaction&)>& attempt,
                       std::chrono::milliseconds timeout = std::chrono::seconds{30});
 

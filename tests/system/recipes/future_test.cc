@@ -44,6 +44,27 @@ Task<> count_for_ever(AsyncClient& async, Client& client) {
     }
 }
 
+Task<Code> code_of_a_read(AsyncClient& async, int depth) {
+    if (depth > 0) co_return co_await code_of_a_read(async, depth - 1);
+    const Result<GetResult> read = co_await async.get("a");
+    co_return read.ok() ? Code::ok : read.error().code;
+}
+
+Task<int> one_at_once() {
+    co_return 1;
+}
+
+Task<int> sum_of_ones(int count) {
+    int sum = 0;
+    while (sum < count)
+        sum += co_await one_at_once();
+    co_return sum;
+}
+
+TEST(TaskTest, ALoopOfAwaitsDoesNotGrowTheStack) {
+    EXPECT_EQ(sum_of_ones(1'000'000).run(), 1'000'000);
+}
+
 class FutureTest : public testing::Test {
   protected:
     Result<TestNode> node_ = TestNode::start({.program = harness::kvd_path()});
@@ -66,6 +87,13 @@ TEST_F(FutureTest, AnotherCoroutineResumesOnTheClientsThreadOrByItsExecutor) {
     job.get_future().get()();
     EXPECT_TRUE(plain.get_future().get());
     EXPECT_FALSE(moved.get_future().get());
+}
+
+TEST_F(FutureTest, ATaskThatIsRunInACallbackGetsAnErrorAndNoDeadlock) {
+    std::promise<Code> code;
+    client_.put_async("a", "1", {},
+                      [&](const Result<PutResult>&) { code.set_value(code_of_a_read(async_, 1).run()); });
+    EXPECT_EQ(code.get_future().get(), Code::invalid_argument);
 }
 
 TEST_F(FutureTest, WaitingInACallbackIsAnErrorAndNoDeadlock) {
