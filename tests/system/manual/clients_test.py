@@ -5,7 +5,7 @@ import subprocess
 
 from etcd_api.fixture import EtcdCase
 from harness.certificates import Issuer
-from harness.cluster import BUILD
+from harness.cluster import BUILD, PATIENCE
 from manual.pages import SOURCE, sections_of
 
 OUTPUT = "watched hello\nlocked\n"
@@ -41,6 +41,17 @@ class Examples(Issuer, EtcdCase):
             ("cert", "server.crt"), ("key", "server.key"), ("trusted-ca", "ca.crt"))))
         self.env["TLS"] = str(self.dir)
         self.run_each()
+
+    def test_python_and_curl_wait_for_a_held_lock_and_print_no_error(self):
+        self.serve()
+        self.env["ENDPOINT"] = f"localhost:{self.ports['n1']}"
+        self.sh("for key in /locks/printer printer/holder; do kvctl put $key other --ttl 15s; done")  # longer than their leases
+        for section in ("python", "curl"):
+            self.save(section, COMMANDS[section].split()[-1])
+            self.background(section, COMMANDS[section])
+        for section in ("python", "curl"):
+            self.assertEqual((self.nodes[section].wait(15 + PATIENCE), self.log(section)), (0, OUTPUT))
+            self.assertEqual(self.sh("kvctl get /locks/printer"), "")
 
     def test_zeromq_with_a_key_file_a_dead_node_and_a_held_lock(self):
         self.start_all(self.configure(3, keys=True))
