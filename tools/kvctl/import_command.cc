@@ -145,20 +145,28 @@ class Importer {
     bool warned_of_base64_ = false;
 };
 
+std::string progress_text(std::uint64_t imported, bool may_be_more) {
+    if (imported == 0 && !may_be_more) return "; nothing was imported";
+    if (imported == 0) return "; it is safe to repeat the import";
+    return std::string("; keys imported so far: ") + (may_be_more ? "at least " : "") +
+           std::to_string(imported) + ". It is safe to repeat the import";
+}
+
 Finish import_lines(const Globals& globals, std::istream& in, const ImportFlags& flags) {
     Importer importer(connect(globals), flags.no_ttl);
     JsonRecords lines(in);
     Progress progress("keys imported", 0);
     for (std::uint64_t imported = 0;; progress.at(imported)) {
-        const std::string so_far = "; before it " + std::to_string(imported) +
-                                   " keys were imported, which it does no harm to repeat";
         const auto chunk = read_chunk(lines, flags.limit);
-        if (!chunk.ok()) return fail({chunk.error().code, chunk.error().message + so_far});
+        if (!chunk.ok())
+            return fail({chunk.error().code, chunk.error().message + progress_text(imported, false)});
         if (const auto done = importer.put_all(chunk->keys); !done.ok())
-            return fail({done.error().code, "up to " + lines.place() + done.error().message + so_far});
+            return fail({done.error().code,
+                         "up to " + lines.place() + done.error().message + progress_text(imported, true)});
         imported += chunk->keys.size();
         if (!chunk->last) continue;
         importer.warn_of_losses();
+        if (imported == 0) write_warning("the input has no keys, so nothing was imported");
         return {exit_ok, make_printer(globals.print)->imported(imported), {}};
     }
 }

@@ -65,8 +65,10 @@ Json::const_iterator find_field(const Json& object, const std::string& name) {
 Result<std::string> bytes_of(const Json& object, const std::string& name) {
     const auto encoded = find_field(object, name);
     const auto text = find_field(object, name + "_text");
-    if ((encoded == object.end()) == (text == object.end()))
-        return wrong("it has not just one of \"" + name + "\" (in base64) and \"" + name + "_text\"");
+    if (encoded == object.end() && text == object.end())
+        return wrong("it has no \"" + name + "\" (base64) or \"" + name + "_text\"");
+    if (encoded != object.end() && text != object.end())
+        return wrong("it has both \"" + name + "\" and \"" + name + "_text\"; leave one out");
     const Json& field = encoded == object.end() ? *text : *encoded;
     if (!field.is_string()) return wrong("its " + name + " is no JSON string");
     if (encoded == object.end()) return field.get<std::string>();

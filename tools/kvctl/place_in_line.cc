@@ -58,6 +58,11 @@ struct Candidate {
             return Error{Code::lease_not_found,
                          "the session expired during the wait for " + name +
                              "; try again, with a longer --ttl if outages last this long"};
+        if (!place.ok() && place.error().code == Code::place_lost)
+            return Error{
+                Code::place_lost,
+                "the session expired during the wait for " + name +
+                    ", or its key was deleted; try again, with a longer --ttl if there was an outage"};
         if (place.ok() || !flags.timeout) return place;
         const Code code = place.error().code;
         if (code != Code::timeout && code != Code::not_first && code != Code::outcome_unknown) return place;

@@ -104,6 +104,19 @@ class Data(KvctlCase):
         self.says("kvctl import f", 3, "--keys-only")
         self.assertEqual(self.sh("kvctl get a c"), b"a\n1\nb\n2\n")
 
+    def test_import_says_how_far_it_came(self):
+        self.says("kvctl import /dev/null", 0, "the input has no keys")
+        self.says("kvctl import", 3, 'line 1: it has no "value" (base64) or "value_text"; nothing was imported', b'{"key_text":"a"}')
+        self.says("kvctl import --limit 1", 3, "keys imported so far: 1.", b'{"key_text":"a","value":""}{}')
+
+    def test_a_waiter_whose_key_is_deleted_says_so(self):
+        self.sh("kvctl put job/holder v")
+        waiter = self.start("kvctl lock job true")
+        self.cluster.eventually("kvctl ls job/ | grep -v holder")
+        self.sh("kvctl del --prefix job/")
+        self.assertIn(b'the wait for "job", or its key was deleted', waiter.stderr.read())
+        self.assertEqual(waiter.wait(), 4)
+
     def test_a_past_value_gets_no_later_time_to_live(self):
         revision = int(self.sh("kvctl put k good -w json | jq .header.revision"))
         self.says(f"kvctl put k brief --ttl 1h; kvctl export k --rev {revision} > f", 0, "put again")

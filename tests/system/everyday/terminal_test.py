@@ -68,6 +68,11 @@ class Outputs(TerminalCase):
             self.assertRegex(output, r'(?s)\| "short"   .*xx… .*東….*-w wide')
             self.assertIn(b"x" * 300, self.sh(line))
 
+    def test_similar_names_look_different(self):
+        self.sh(r"for key in trail 'trail ' '\xff' $'\xff'; do kvctl put odd/" + '"$key" v; done')
+        self.assertRegex(self.output_of("kvctl ls odd/"), r'"odd/\\\\xff"\s+odd/trail\s+"odd/trail "\s+odd/\\xff')
+        self.assertIn(b"\nodd/trail \n", self.sh("kvctl ls odd/"))
+
     def test_help_is_wrapped(self):
         self.assert_fits(self.output_of("kvctl --help; kvctl help get"))
         narrow = self.output_of("stty cols 60; kvctl help watch")

@@ -118,8 +118,12 @@ Result<void> write_line(const std::string& line) {
     return write_out(line + "\n") ? Result<void>{} : Error{Code::io, cannot_write};
 }
 
+// At a terminal, quotes tell apart names that would look the same. Scripts get the names without them.
 std::string shown_name(const Globals& globals, std::string_view name) {
-    return globals.print.hex ? hex_bytes(name) : printable(name);
+    if (globals.print.hex) return hex_bytes(name);
+    const bool is_ambiguous = name.starts_with('"') || name.starts_with(' ') || name.ends_with(' ') ||
+                              name.find("\\x") != std::string_view::npos;
+    return is_ambiguous && terminal_columns() > 0 ? go_quoted(name) : printable(name);
 }
 
 std::string entry_json(const Globals& globals, const FolderEntry& entry) {
