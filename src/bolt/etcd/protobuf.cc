@@ -3,12 +3,6 @@
 namespace kvbus::bolt {
 namespace {
 
-struct Field {
-    std::uint64_t id;
-    std::uint64_t number;
-    std::string_view bytes;
-};
-
 std::optional<std::uint64_t> take_varint(std::string_view& rest) {
     std::uint64_t number = 0;
     for (int shift = 0; shift < 64 && !rest.empty(); shift += 7) {
@@ -20,15 +14,15 @@ std::optional<std::uint64_t> take_varint(std::string_view& rest) {
     return std::nullopt;
 }
 
-std::optional<Field> take_field(std::string_view& rest) {
+}  // namespace
+
+std::optional<ProtobufField> take_field(std::string_view& rest) {
     const auto tag = take_varint(rest), number = take_varint(rest);
     if (!tag || !number || (*tag % 8 != 0 && (*tag % 8 != 2 || *number > rest.size()))) return std::nullopt;
     const std::string_view bytes = rest.substr(0, *tag % 8 == 2 ? *number : 0);
     rest.remove_prefix(bytes.size());
-    return Field{*tag / 8, *number, bytes};
+    return ProtobufField{*tag / 8, *tag % 8 == 2, *number, bytes};
 }
-
-}  // namespace
 
 Error damaged_record() {
     return {Code::damaged, "a record of the snapshot makes no sense; save it again"};
@@ -37,7 +31,7 @@ Error damaged_record() {
 Result<ProtobufFields> fields_in(std::string_view message) {
     ProtobufFields fields;
     while (!message.empty()) {
-        const std::optional<Field> field = take_field(message);
+        const std::optional<ProtobufField> field = take_field(message);
         if (!field) return damaged_record();
         if (field->id >= fields.numbers.size()) continue;
         fields.numbers[field->id] = field->number;
@@ -48,7 +42,7 @@ Result<ProtobufFields> fields_in(std::string_view message) {
 
 std::vector<std::string_view> repeated_in(std::string_view message, std::uint64_t field) {
     std::vector<std::string_view> values;
-    while (const std::optional<Field> next = take_field(message))
+    while (const std::optional<ProtobufField> next = take_field(message))
         if (next->id == field) values.push_back(next->bytes);
     return values;
 }

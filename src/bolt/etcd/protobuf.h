@@ -1,5 +1,5 @@
-// Reads protobuf messages that have only numbers and bytes, as the items of etcd's snapshots do. With it
-// kvctl needs no libprotobuf. Pure; the bytes are not trusted.
+// Reads protobuf messages that have only numbers and bytes, as etcd's snapshots and Kubernetes' objects do.
+// With it kvctl needs no libprotobuf. Pure; the bytes are not trusted.
 #pragma once
 
 #include <array>
@@ -13,6 +13,15 @@
 namespace kvbus::bolt {
 
 [[nodiscard]] Error damaged_record();
+
+struct ProtobufField {
+    std::uint64_t id;
+    bool has_bytes;  // otherwise it is a varint
+    std::uint64_t number;
+    std::string_view bytes;
+};
+// Removes the first field from `rest`. Returns none if it is cut off, or has another wire type.
+[[nodiscard]] std::optional<ProtobufField> take_field(std::string_view& rest);
 
 // The last value of each of the first fields, by field number.
 struct ProtobufFields {
