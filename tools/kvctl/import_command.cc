@@ -166,7 +166,9 @@ Finish import_lines(const Globals& globals, std::istream& in, const ImportFlags&
         imported += chunk->keys.size();
         if (!chunk->last) continue;
         importer.warn_of_losses();
-        if (imported == 0) write_warning("the input has no keys, so nothing was imported");
+        // In a script, this may be the export of an empty range.
+        if (imported == 0 && terminal_columns() > 0)
+            write_warning("the input has no keys, so nothing was imported");
         return {exit_ok, make_printer(globals.print)->imported(imported), {}};
     }
 }

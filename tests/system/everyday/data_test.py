@@ -105,7 +105,6 @@ class Data(KvctlCase):
         self.assertEqual(self.sh("kvctl get a c"), b"a\n1\nb\n2\n")
 
     def test_import_says_how_far_it_came(self):
-        self.says("kvctl import /dev/null", 0, "the input has no keys")
         self.says("kvctl import", 3, 'line 1: it has no "value" (base64) or "value_text"; nothing was imported', b'{"key_text":"a"}')
         self.says("kvctl import --limit 1", 3, "keys imported so far: 1.", b'{"key_text":"a","value":""}{}')
 

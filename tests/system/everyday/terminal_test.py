@@ -73,6 +73,9 @@ class Outputs(TerminalCase):
         self.assertRegex(self.output_of("kvctl ls odd/"), r'"odd/\\\\xff"\s+odd/trail\s+"odd/trail "\s+odd/\\xff')
         self.assertIn(b"\nodd/trail \n", self.sh("kvctl ls odd/"))
 
+    def test_an_empty_import_warns(self):
+        self.assertIn("the input has no keys", self.output_of("kvctl import /dev/null"))
+
     def test_help_is_wrapped(self):
         self.assert_fits(self.output_of("kvctl --help; kvctl help get"))
         narrow = self.output_of("stty cols 60; kvctl help watch")
