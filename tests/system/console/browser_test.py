@@ -120,6 +120,22 @@ class Actions:
         self.confirm("Revert 1 key")
         self.assertEqual(self.value("app/config.json"), CONFIG % b"green")
 
+    def test_undo_shows_conflicts_and_spares_a_lock(self):
+        lease = self.sh("kvctl lease grant 600").split()[1]
+        self.sh("kvctl txn", f"\ndel app/db/host\nput app/db/port bad\nput app/lock held --lease {lease}\n\n\n".encode())
+        self.sh("kvctl put app/db/port later")
+        self.choose("app/")
+        self.click("Undo only this", "#changes li:nth-child(2) button")
+        for text in ("s ago)", "1 key with later changes", "1 key with a live lease"):
+            self.shows("#dialog", text)
+        self.screenshots("undo")
+        self.confirm("Revert 1 key")
+        self.assertEqual([self.value(f"app/{key}") for key in ("db/host", "db/port", "lock")], [b"db1", b"later", b"held"])
+        self.click("Undo only this", "#changes li:nth-child(3) button")
+        self.click("Include live keys")
+        self.confirm("Revert 1 key")
+        self.assertIsNone(self.value("app/lock"))
+
     def test_leases_locks_and_members(self):
         for name in ("holder", "waiter"):
             self.background(name, f"kvctl elect app/leader {name}")

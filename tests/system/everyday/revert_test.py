@@ -5,6 +5,7 @@ import json
 import os
 import pty
 import random
+import shlex
 import subprocess
 import time
 
@@ -29,7 +30,7 @@ class RevertCase(KvctlCase):
         """Returns, once revert has asked, a function that answers it."""
         keyboard, terminal = pty.openpty()
         self.addCleanup(os.close, keyboard)
-        process = self.enterContext(subprocess.Popen(["kvctl", "revert", *arguments.split()], stdin=terminal, stdout=subprocess.PIPE,
+        process = self.enterContext(subprocess.Popen(["kvctl", "revert", *shlex.split(arguments)], stdin=terminal, stdout=subprocess.PIPE,
                                                      stderr=subprocess.PIPE, bufsize=0, env=self.env))
         self.addCleanup(process.kill)
         os.close(terminal)
@@ -55,7 +56,7 @@ class Revert(RevertCase):
                 self.sh("kvctl repl", "\n".join(steps).encode())
                 prefix, last, before = draw.choice(["", "p", "p/", "p/q/"]), self.revision(), self.values()
                 target = draw.randint(first, last)
-                said = self.cluster.sh(f"kvctl revert --prefix '{prefix}' --rev {target} --yes")
+                said = self.cluster.sh(f"kvctl revert --prefix '{prefix}' --rev {target} --yes --include-live --without-leases")
                 others = {key: value for key, value in before.items() if not key.startswith(prefix.encode())}
                 self.assertEqual(self.values(), others | self.values(prefix, target), f"seed {seed}")
                 self.assertEqual(self.revision(), last + ("Nothing to revert" not in said), f"seed {seed}")
@@ -114,7 +115,7 @@ class Revert(RevertCase):
         self.sh("for key in a b c; do kvctl put $key old; done; kvctl put timed old --ttl 10m")
         command = f"kvctl revert --prefix '' --rev {self.revision()} --yes"
         self.sh(f"kvctl put a mistake --ttl 10m; kvctl put b old --ttl 10m; kvctl put c old --lease {lease}")
-        self.says(command, 0, "the TTL of 2 keys is removed")
+        self.says(f"{command} --include-live", 0, "the TTL of 2 keys is removed")
         keys = map(json.loads, self.sh("kvctl export '' --text").splitlines())
         self.assertEqual([(key["key_text"], key["value_text"], "ttl_ms" in key or "lease" in key) for key in keys],
                          [("a", "old", False), ("b", "old", False), ("c", "old", False), ("timed", "old", True)])
@@ -134,7 +135,94 @@ class Revert(RevertCase):
         self.says("head -c 999 backup.kvb > cut.kvb; kvctl revert q --from cut.kvb --yes", 3, "cut.kvb")
 
 
+class Sparing(RevertCase):
+    def test_locks_stay_as_their_owners_left_them(self):
+        lease = self.sh("kvctl lease grant 600").split()[1].decode()
+        self.sh(f"kvctl put conf good; kvctl put unlocked v --lease {lease}")
+        arguments = f"--prefix '' --rev {self.revision()}"
+        self.sh(f"kvctl put conf bad; kvctl del unlocked; kvctl put held v --lease {lease}")
+        answer = self.ask(arguments)
+        self.sh(f"kvctl put held renewed --lease {lease}")
+        status, errors = answer("y")
+        self.assertEqual((status, self.values()), (0, {b"conf": b"good", b"held": b"renewed"}))
+        self.assertRegex(errors, r'(?s)--include-live.*! - "held".*unlock.*! \+ "unlocked"')
+        self.sh(f"kvctl revert {arguments} --yes --include-live")
+        self.assertEqual(self.values(), {b"conf": b"good", b"unlocked": b"v"})
+
+    def test_an_expired_key_stays_away(self):
+        self.sh("kvctl put conf good")
+        target = int(self.sh("kvctl put session v --ttl 1ms -w json | jq .header.revision"))
+        self.cluster.eventually("test -z $(kvctl ls | grep session)")
+        self.says(f"kvctl del conf; kvctl revert --prefix '' --rev {target} --yes", 0, "1 key whose lease or TTL has ended")
+        self.says(f"kvctl revert session --rev {target} --yes", 6, "--without-leases")
+        self.assertEqual(self.values(), {b"conf": b"good"})
+        self.sh(f"kvctl revert session --rev {target} --yes --without-leases")
+        self.assertEqual(self.value("session"), b"v")
+
+    def test_an_included_key_keeps_its_ttl(self):
+        self.sh("kvctl put session old --ttl 1h; kvctl put session new --ttl 1h")
+        self.sh(f"kvctl revert session --only {self.revision()} --yes --include-live")
+        self.assertRegex(self.sh("kvctl export session --text"), b'"old".*"ttl_ms"')
+
+    def test_one_revision_is_undone_unless_it_conflicts(self):
+        self.sh("for key in p/a p/b q; do kvctl put $key old; done")
+        self.sh("kvctl txn", b"\ndel p/a\nput p/b bad\nput p/c bad\nput q bad\n\n\n")
+        mistake = self.revision()
+        self.sh("kvctl put p/b later; kvctl put p/d later")
+        self.says(f"kvctl revert --prefix p/ --only {mistake} --yes", 6, '! ~ "p/b" "later" "old"')
+        self.assertEqual(self.revision(), mistake + 2)
+        self.says(f"kvctl revert --prefix p/ --only {mistake} --yes --skip-conflicts", 0, "1 key with later changes")
+        self.assertEqual(self.values(), {b"p/a": b"old", b"p/b": b"later", b"p/d": b"later", b"q": b"bad"})
+        self.sh(f"kvctl revert --prefix '' --only {mistake}..{mistake + 1} --yes")
+        self.assertEqual(self.values(), {b"p/a": b"old", b"p/b": b"old", b"p/d": b"later", b"q": b"old"})
+        self.says(f"kvctl revert q --only {mistake + 99}", 4, "does not exist yet")
+        for wrong in ("1", "5..4", "5 --rev 4"):
+            self.says(f"kvctl revert q --only {wrong}", 128, "--only")
+
+    def test_a_large_undo_is_atomic_and_ignores_other_keys(self):
+        self.fill(4096, "old")
+        self.sh("kvctl del --prefix p/")
+        arguments = f"--prefix p/ --only {self.revision()}"
+        answer = self.ask(arguments)
+        self.sh("kvctl put p/04000 theirs")
+        self.assertEqual((answer("y")[0], len(self.values())), (6, 1))
+        answer = self.ask(f"{arguments} --skip-conflicts")
+        self.sh("kvctl put p/other theirs")
+        self.assertEqual((answer("y")[0], len(self.values()), self.value("p/04000")), (0, 4097, b"theirs"))
+
+    def test_a_namespace_that_is_terminating_or_was_created_again(self):
+        command, terminating = "kvctl revert --prefix /r/ --namespace a --yes", json.dumps({"metadata": {"deletionTimestamp": "now"}})
+        self.sh("for key in namespaces/a pods/a/x secrets/a/y; do kvctl put /r/$key {}; done; kvctl snapshot save --overwrite early.kvb")
+        self.says(command, 4, "before a deletion")
+        before, deletion = self.values(), f"kvctl put /r/namespaces/a '{terminating}'; kvctl del /r/p /r/t"
+        for source in ("", "--from early.kvb"):
+            self.says(f"{deletion}; {command} {source}", 6, "still terminating")
+            self.sh(f"{command} {source} --include-live")
+            self.assertEqual(self.values(), before)
+        self.sh(f"{deletion}; kvctl del /r/namespaces/a; for key in namespaces/a pods/a/x pods/a/z; do kvctl put /r/$key new; done")
+        recreated = self.values()
+        self.says(command, 6, "2 keys with later changes")
+        self.cluster.sh(f"{command} --skip-conflicts")
+        self.assertEqual(self.values(), before | recreated)
+
+
+class Preview(RevertCase):
+    def test_it_shows_the_part_that_differs_and_the_age(self):
+        for ttl in (3131, 7979):
+            self.sh("kvctl put config", json.dumps({"start": "x" * 200, "ttl": ttl, "end": "x" * 200}).encode())
+        self.sh("kvctl snapshot save --overwrite now.kvb")
+        said = self.sh(f"kvctl revert config --rev {self.revision() - 1} --yes 2>&1").decode()
+        self.assertRegex(said, r"ttl: 7979 -> 3131\n.*written at \d{4}-.*s ago")
+        self.says("kvctl revert config --from now.kvb --dry-run", 0, "in the backup of 20")
+        self.says("kvctl revert config --at 0s --dry-run", 0, "the state at 20")
+
+
 class Times(RevertCase):
+    def test_a_time_of_day_that_has_not_come_or_is_ambiguous_is_refused(self):
+        evening = f"TZ=LOC{datetime.datetime.now(datetime.UTC).hour - 18}"
+        self.says(f"{evening} kvctl revert key --at 21:00 --yes", 3, "in the future")
+        self.says(f"{evening} kvctl revert key --at 5:57 --yes", 128, "05:57 or 17:57")
+
     def test_a_time_stands_for_a_revision(self):
         begun = datetime.datetime.now(datetime.UTC)
         self.sh("kvctl put key old")

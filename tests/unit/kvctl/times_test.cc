@@ -1,5 +1,9 @@
 #include "kvctl/undo/times.h"
 
+#include <cstdlib>
+#include <ctime>
+
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 namespace kvbus::kvctl {
@@ -21,11 +25,11 @@ TEST(RevisionTimes, TakeTheEarliestReportAndTheEarlierRevision) {
     EXPECT_EQ(times.revision_at(100s), Revision{9});
 }
 
-TEST(Moments, AreNeverInTheFutureUnlessTheyHaveADate) {
+TEST(Moments, AreOfTodayUnlessTheyHaveADateOrAnAge) {
     const Moment now = parse_moment("2026-03-10T12:00:00", {}).value();
     EXPECT_EQ(parse_moment("1h30m", now), now - 90min);
     EXPECT_EQ(parse_moment("11:15", now), now - 45min);
-    EXPECT_EQ(parse_moment("12:00:01", now), now - 24h + 1s);
+    EXPECT_EQ(parse_moment("12:00:01", now), now + 1s);
     EXPECT_EQ(parse_moment("1970-01-01T00:00:02Z", now), 2s);
     EXPECT_EQ(parse_moment("2d", now), now - 48h);
     EXPECT_EQ(parse_moment("1d12h", now), now - 36h);
@@ -33,6 +37,41 @@ TEST(Moments, AreNeverInTheFutureUnlessTheyHaveADate) {
     for (const char* text :
          {"", "10", "-5m", "25:00", "yesterday", "d", "1dd", "1d2", "99999999999d", "2026-02-30"})
         EXPECT_EQ(parse_moment(text, now), std::nullopt) << text;
+}
+
+// NOLINTBEGIN(concurrency-mt-unsafe): these tests have one thread.
+class MomentsInNewYork : public testing::Test {
+  protected:
+    MomentsInNewYork() {
+        if (const char* zone = std::getenv("TZ")) former_zone_ = zone;
+        setenv("TZ", "EST5EDT,M3.2.0,M11.1.0", 1);
+        tzset();
+    }
+    ~MomentsInNewYork() override {
+        former_zone_ ? setenv("TZ", former_zone_->c_str(), 1) : unsetenv("TZ");
+        tzset();
+    }
+
+    std::optional<std::string> former_zone_;
+    Moment now_ = parse_moment("2026-11-01T22:00-05:00", {}).value();  // the clocks went back that morning
+};
+// NOLINTEND(concurrency-mt-unsafe)
+
+TEST_F(MomentsInNewYork, TakeTheDateOfTheirZone) {
+    EXPECT_EQ(parse_moment("21:00", now_), now_ - 1h);
+    EXPECT_EQ(parse_moment("02:00Z", now_), now_ - 1h);
+    EXPECT_EQ(parse_moment("11:00 +09:00", now_), now_ - 1h);
+    EXPECT_EQ(moment_text(now_ - 90s, now_), "2026-11-01 21:58:30 -0500 (1m30s ago)");
+}
+
+TEST_F(MomentsInNewYork, MustNameOneInstant) {
+    EXPECT_THAT(ambiguity_of("5:57:17", now_).value(), testing::HasSubstr("05:57:17 or 17:57:17"));
+    EXPECT_THAT(ambiguity_of("01:30", now_).value(), testing::HasSubstr("twice"));
+    EXPECT_THAT(ambiguity_of("2026-03-08 02:30", now_).value(), testing::HasSubstr("does not occur"));
+    EXPECT_EQ(ambiguity_of("5:57", now_ - 12h), std::nullopt);
+    for (const char* text :
+         {"05:57", "01:30-04:00", "01:30Z", "00:59", "02:00", "10m", "2026-03-08", "x:", ""})
+        EXPECT_EQ(ambiguity_of(text, now_), std::nullopt) << text;
 }
 
 }  // namespace

@@ -1,9 +1,12 @@
 // The calls of the revert dialog: listing the changes, and writing them.
 #include <algorithm>
+#include <span>
 
-#include "kvctl/range_pages.h"
+#include "base/clock.h"
 #include "kvctl/ui/call.h"
+#include "kvctl/undo/apply.h"
 #include "kvctl/undo/revert.h"
+#include "kvctl/undo/times.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -16,15 +19,35 @@ Result<RevertPlan> plan_of(const UiCall& call) {
     if (parts->size() > 1)
         return Error{Code::permission_denied,
                      "you may read only parts of this folder; revert them one by one"};
-    const KeyRange& range = parts->front();
     if (!call.revision()) return Error{Code::invalid_argument, "revision: is missing"};
-    client::Pager past = pager_of(range, call.revision(), true);
     Result<RevertPlan> plan = plan_revert(
-        call.client, range, [&] { return past.next(call.client); },
-        {.restores_without_leases = call.number("withoutLeases") != 0, .base = call.revision("base")});
+        call.client, past_of_cluster(call.client),
+        {.range = parts->front(),
+         .target = call.revision(),
+         .last_undone = call.revision("lastUndone"),
+         .kubernetes_namespace = call.bytes("namespace"),
+         .included = {.live = call.number("includeLive") != 0, .expired = call.number("withoutLeases") != 0},
+         .base = call.revision("base")});
     if (plan || plan.error().code != Code::compacted) return plan;
     return Error{Code::compacted,
                  plan.error().message + ". 'kvctl revert --from FILE' takes the old values from a backup"};
+}
+
+JsonObject listing_of(std::span<const Change> changes) {
+    const auto event_json = [](const Change& change) {
+        const char* kind = !change.after ? "deleted" : change.before ? "changed" : "created";
+        return JsonObject().add_bytes("key", key_of(change), false).add("kind", std::string(kind)).text();
+    };
+    return JsonObject()
+        .add("count", changes.size())
+        .add_raw("events",
+                 json_array(changes.first(std::min(changes.size(), listed_changes_max)), event_json));
+}
+
+// Returns the argument that includes such keys.
+std::string inclusion_of(Omission reason) {
+    if (reason == Omission::conflict) return "";
+    return reason == Omission::expired ? "withoutLeases" : "includeLive";
 }
 
 }  // namespace
@@ -32,23 +55,21 @@ Result<RevertPlan> plan_of(const UiCall& call) {
 UiReply ui_plan(const UiCall& call) {
     const Result<RevertPlan> plan = plan_of(call);
     if (!plan) return plan.error();
-    const auto change_json = [](const Change& change) {
-        const char* kind = !change.after ? "deleted" : change.before ? "changed" : "created";
-        return JsonObject()
-            .add_bytes("key", (change.before ? change.before : change.after)->key, false)
-            .add("kind", std::string(kind))
+    const std::optional<Moment> time = time_of_revision(call.globals, call.client, plan->target);
+    const auto omitted_json = [](const auto& group) {
+        const auto& [reason, changes] = group;
+        return listing_of(changes)
+            .add("text", omission_text(reason, changes.size()))
+            .add("inclusion", inclusion_of(reason))
             .text();
     };
-    return JsonObject()
+    return listing_of(plan->changes)
         .add("base", plan->base.value)
-        .add("count", plan->changes.size())
-        .add("skipped", plan->skipped.size())
-        .add("droppedTtls", std::ranges::count_if(plan->changes, drops_ttl))
-        .add("needsParts", count_for_one_transaction(plan->changes) < plan->changes.size() ? 1 : 0)
-        .add_raw(
-            "events",
-            json_array(std::span(plan->changes).first(std::min(plan->changes.size(), listed_changes_max)),
-                       change_json));
+        .add("target", plan->target.value)
+        .add("time", time ? moment_text(*time, time_of_day()) : "")
+        .add("needsParts", fits_one_transaction(*plan) ? 0 : 1)
+        .add_raw("omitted", json_array(plan->omitted, omitted_json))
+        .add_raw("warnings", json_array(ttl_warnings(*plan), json_string));
 }
 
 // The plan is made again at the revision at which the page has shown it.
@@ -59,7 +80,7 @@ UiReply ui_revert(const UiCall& call) {
     if (plan->changes.size() != call.number("count"))
         return Error{Code::compare_failed,
                      "a key was written, or a lease has ended, since the changes were listed"};
-    if (count_for_one_transaction(plan->changes) < plan->changes.size() && call.number("inParts") == 0)
+    if (!fits_one_transaction(*plan) && call.number("inParts") == 0)
         return Error{Code::too_large, "these changes are too much for one transaction"};
     std::size_t done = 0;
     const Result<Revision> revision =

@@ -2,37 +2,35 @@
 #include <algorithm>
 #include <array>
 #include <cstdio>
-#include <memory>
 
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "kvctl/add_command.h"
-#include "kvctl/backup/backup_files.h"
 #include "kvctl/browse/prefix_hint.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
-#include "kvctl/input.h"
 #include "kvctl/interruption.h"
 #include "kvctl/output.h"
 #include "kvctl/parse_text.h"
 #include "kvctl/progress.h"
-#include "kvctl/range_pages.h"
 #include "kvctl/text/rows.h"
-#include "kvctl/text_forms.h"
+#include "kvctl/undo/apply.h"
+#include "kvctl/undo/preview.h"
 #include "kvctl/undo/revert.h"
 #include "kvctl/undo/times.h"
 
 namespace kvbus::kvctl {
 namespace {
 
-constexpr std::size_t previewed_changes_max = 50, previewed_value_bytes_max = 100;
-
 struct RevertFlags {
     KeyArguments keys;
     Revision revision;
     std::optional<Moment> at;
-    std::optional<std::string> backup;
-    bool is_confirmed = false, is_dry_run = false, is_in_parts = false, is_without_leases = false;
+    std::optional<RevisionPair> only;
+    std::optional<std::string> backup, kubernetes_namespace;
+    Inclusions included;
+    bool is_confirmed = false, is_dry_run = false, is_in_parts = false, skips_conflicts = false;
 };
 
 void add_revert_flags(CLI::App& app, RevertFlags& flags) {
@@ -44,102 +42,89 @@ void add_revert_flags(CLI::App& app, RevertFlags& flags) {
                 "Go back to this time, instead of --rev: 10m (ago), 14:05, or a date and time");
     add_optional(app, "--from", flags.backup,
                  "Take the old values from this backup file, which is read into memory");
+    add_parsed(app, "--only", flags.only, parse_revision_pair,
+               {"N[..M]", "is no revision such as 42, or range such as 42..45",
+                "Undo only these revisions, and keep later changes"});
+    add_optional(app, "--namespace", flags.kubernetes_namespace,
+                 "Restore this deleted Kubernetes namespace, with --prefix /registry/");
     add_switch(app, "-y,--yes", flags.is_confirmed, "Do not ask");
-    add_switch(app, "--dry-run", flags.is_dry_run,
-               "List all changes with their whole values, and write nothing");
+    add_switch(app, "--dry-run", flags.is_dry_run, "List all changes, and write nothing");
     add_switch(app, "--in-parts", flags.is_in_parts,
                "Allow several transactions, for more than one can take");
-    add_switch(app, "--without-leases", flags.is_without_leases,
-               "Also restore keys whose lease has ended; they will not expire");
+    add_switch(app, "--skip-conflicts", flags.skips_conflicts,
+               "With --only or --namespace: go on without the keys that were changed later");
+    add_switch(app, "--include-live", flags.included.live,
+               "Also revert keys of live leases and TTLs; this can give a lock to two holders");
+    add_switch(app, "--without-leases", flags.included.expired,
+               "Also restore keys whose lease or TTL has ended; they will not expire");
 }
 
-std::string keys_text(std::size_t count) {
-    return std::to_string(count) + (count == 1 ? " key" : " keys");
+std::optional<std::string> misuse_of(const RevertFlags& flags) {
+    const bool names_state = flags.revision || flags.at || flags.backup || flags.kubernetes_namespace;
+    if (!names_state && !flags.only)
+        return "say which state to go back to, with --rev (1 or more), --at or --from, or what to undo, with "
+               "--only";
+    if (names_state && flags.only) return "--only cannot be used with --rev, --at, --from or --namespace";
+    if (flags.at && flags.backup) return "a backup has no times; use --rev with --from, or --from alone";
+    if (flags.only && flags.only->before == Revision{1}) return "--only: the first change has revision 2";
+    if (flags.only && flags.only->after && flags.only->after < flags.only->before)
+        return "--only: the second revision is before the first";
+    if (!flags.kubernetes_namespace) return std::nullopt;
+    if (flags.kubernetes_namespace->empty()) return "--namespace: the name is empty";
+    if (!flags.keys.prefix || !flags.keys.key.ends_with('/'))
+        return "--namespace needs kube-apiserver's prefix with a final slash, usually --prefix /registry/";
+    return std::nullopt;
 }
 
-struct BackupReader {
-    const machine::Machine& store;
-
-    [[nodiscard]] Result<GetResult> get(const std::string& key, const GetOptions& options) const {
-        const machine::RangeResult found = store.range({.key = key,
-                                                        .range_end = options.range_end,
-                                                        .limit = options.limit,
-                                                        .revision = options.revision});
-        if (found.code != Code::ok) return Error{found.code, "--from: the backup's keys cannot be read"};
-        GetResult page{.more = found.more};
-        for (const machine::Record& record : found.records)
-            page.kvs.emplace_back(machine::owned(record)).ttl =
-                store.time_to_live(record.key, options.revision);
-        return page;
-    }
-};
-
-Result<PageSource> pages_of_backup(Client& client, const std::string& path, const KeyRange& range,
-                                   Revision revision) {
-    auto in = open_input(path);
-    if (!in) return Error{Code::invalid_argument, "--from: " + in.error().message};
-    Result<LoadedBackup> loaded = load_backup(*in);
-    if (!loaded) return Error{Code::invalid_argument, "--from: " + path + ": " + loaded.error().message};
-    if (const auto list = client.members(); list && list->header.cluster != loaded->head.cluster)
-        write_warning(path + " is a backup of another cluster, or of this one before it was restored");
-    const auto store = std::make_shared<machine::Machine>(std::move(loaded->machine));
-    if (revision && (revision < store->compacted() || revision > store->revision()))
-        return Error{Code::invalid_argument,
-                     "--rev: the backup has revisions " +
-                         std::to_string(std::max<std::uint64_t>(store->compacted().value, 1)) + " to " +
-                         std::to_string(store->revision().value)};
-    return PageSource(
-        [store, pager = pager_of(range, revision)]() mutable { return pager.next(BackupReader{*store}); });
+Result<Past> open_past(Client& client, const RevertFlags& flags) {
+    if (!flags.backup) return past_of_cluster(client);
+    Result<Past> past = past_of_backup(*flags.backup);
+    if (!past) return Error{Code::invalid_argument, "--from: " + past.error().message};
+    const Past::Backup& backup = *past->backup;
+    if (const auto list = client.members(); list && list->header.cluster != backup.cluster)
+        write_warning(*flags.backup +
+                      " is a backup of another cluster, or of this one before it was restored");
+    if (flags.revision && (flags.revision < backup.oldest || flags.revision > backup.newest))
+        return Error{Code::invalid_argument, "--rev: the backup has revisions " +
+                                                 std::to_string(backup.oldest.value) + " to " +
+                                                 std::to_string(backup.newest.value)};
+    return past;
 }
 
-Result<RevertPlan> make_plan(const Globals& globals, const RevertFlags& flags, const KeyRange& range,
-                             Revision revision) {
-    Client& client = connect(globals);
-    client::Pager past = pager_of(range, revision, true);
-    const Result<PageSource> wanted = flags.backup ? pages_of_backup(client, *flags.backup, range, revision)
-                                                   : PageSource([&] { return past.next(client); });
-    if (!wanted) return wanted.error();
+Result<RevertPlan> make_plan(Client& client, const RevertFlags& flags, const Past& past, Revision revision) {
     Progress progress("", 0);
     const auto report = [&](std::uint64_t count, std::uint64_t total) {
         progress.set_stage("keys compared", total);
         progress.at(count);
     };
-    Result<RevertPlan> plan = plan_revert(
-        client, range, *wanted, {.restores_without_leases = flags.is_without_leases, .progress = report});
+    Result<RevertPlan> plan =
+        plan_revert(client, past,
+                    {.range = *key_range(flags.keys),
+                     .target = flags.only ? Revision{flags.only->before.value - 1} : revision,
+                     .last_undone = flags.only ? std::max(flags.only->before, flags.only->after) : Revision{},
+                     .kubernetes_namespace = flags.kubernetes_namespace.value_or(""),
+                     .included = flags.included,
+                     .progress = report});
     if (plan || plan.error().code != Code::compacted || flags.backup) return plan;
-    return Error{Code::compacted,
-                 plan.error().message + ". Take the old values from a backup, with --from FILE"};
+    return Error{Code::compacted, plan.error().message +
+                                      ". Take the old values from a backup, with --from FILE" +
+                                      (flags.only ? " instead of --only" : "")};
 }
 
-std::string preview_line(Change change, bool hex) {
-    for (std::optional<KeyValue>* side : {&change.before, &change.after})
-        if (*side && (*side)->value.size() > previewed_value_bytes_max)
-            (*side)->value = (*side)->value.substr(0, previewed_value_bytes_max) + "... (" +
-                             size_text((*side)->value.size()) + ")";
-    return change_line(change, hex);
+// `at` is the time by which the user has named that revision.
+std::string target_text(const Globals& globals, const Past& past, Revision target, std::optional<Moment> at) {
+    const std::string revision = "revision " + std::to_string(target.value);
+    if (past.backup) return revision + " in the backup of " + moment_text(past.backup->taken, time_of_day());
+    if (at) return revision + ", the state at " + moment_text(*at, time_of_day());
+    const std::optional<Moment> written = time_of_revision(globals, connect(globals), target);
+    return revision +
+           (written ? ", written at " + moment_text(*written, time_of_day()) : ", whose time is unknown");
 }
 
-bool show_plan(const Globals& globals, const RevertPlan& plan, bool is_whole) {
-    const bool is_json = is_for_programs(globals.print.format);
-    const std::size_t shown =
-        is_whole || is_json ? plan.changes.size() : std::min(plan.changes.size(), previewed_changes_max);
-    for (const Change& change : std::span(plan.changes).first(shown)) {
-        if (!write_out(is_json    ? change_json(change, globals.print.text)
-                       : is_whole ? change_line(change, globals.print.hex)
-                                  : preview_line(change, globals.print.hex)))
-            return false;
-    }
-    if (!plan.skipped.empty())
-        write_warning("left out: " + keys_text(plan.skipped.size()) + " whose lease has ended, such as " +
-                      go_quoted(plan.skipped.front().after->key) +
-                      "; --without-leases restores such keys for good");
-    if (const auto first = std::ranges::find_if(plan.changes, drops_ttl); first != plan.changes.end())
-        write_warning("the TTL of " + keys_text(std::ranges::count_if(plan.changes, drops_ttl)) +
-                      " is removed, such as that of " + go_quoted(first->after->key) +
-                      "; the history does not tell whether there was one before");
-    return shown == plan.changes.size() ||
-           write_out("... and " + std::to_string(plan.changes.size() - shown) +
-                     " more; --dry-run lists all\n");
+// The whole values of a namespace would include its Secrets.
+PreviewDetail detail_of(const RevertFlags& flags) {
+    if (!flags.is_dry_run) return PreviewDetail::first_keys;
+    return flags.kubernetes_namespace ? PreviewDetail::all_keys : PreviewDetail::whole_values;
 }
 
 bool confirms(const std::string& question) {
@@ -174,29 +159,12 @@ Finish write_plan(const Globals& globals, const RevertPlan& plan, const std::str
                                             ". Run the command again" + again + " to see what is left"});
 }
 
-Finish revert(const Globals& globals, const RevertFlags& flags) {
-    if (flags.keys.names_nothing())
-        return fail(exit_input, "KEY is empty; with --prefix that means all keys");
-    if (!flags.revision && !flags.at && !flags.backup)
-        return fail(exit_arguments, "say which state to go back to, with --rev (1 or more), --at or --from");
-    if (flags.at && flags.backup)
-        return fail(exit_arguments, "a backup has no times; use --rev with --from, or --from alone");
-    const auto range = key_range(flags.keys);
-    if (!range) return fail(exit_arguments, range.error().message);
-    const Result<Revision> revision = revision_meant(globals, flags.revision, flags.at);
-    if (!revision) return fail(revision.error());
-    const Result<RevertPlan> plan = make_plan(globals, flags, *range, *revision);
-    if (!plan) return fail(plan.error());
-    if (!show_plan(globals, *plan, flags.is_dry_run)) return fail(exit_error, cannot_write);
-    if (plan->changes.empty() && !flags.keys.prefix) warn_if_folder(connect(globals), flags.keys.key);
-    if (plan->changes.empty())
-        return {exit_ok, is_for_programs(globals.print.format) ? "" : "Nothing to revert\n", {}};
-    const bool needs_parts =
-        count_for_one_transaction(plan->changes) < plan->changes.size() && !flags.is_in_parts;
+Finish confirm_and_write(const Globals& globals, const RevertFlags& flags, const RevertPlan& plan) {
+    const bool needs_parts = !fits_one_transaction(plan) && !flags.is_in_parts;
     if (flags.is_dry_run && needs_parts) write_warning("so many changes need --in-parts");
     if (flags.is_dry_run) return {};
 
-    const std::string count = std::to_string(plan->changes.size()), number = std::to_string(revision->value);
+    const std::string count = std::to_string(plan.changes.size()), number = std::to_string(plan.target.value);
     if (needs_parts)
         return fail(exit_input,
                     "these " + count +
@@ -206,10 +174,36 @@ Finish revert(const Globals& globals, const RevertFlags& flags) {
         return fail(exit_arguments,
                     "there is no terminal to ask at; nothing was written. Confirm with --yes");
     const std::string& cluster = globals.context.empty() ? globals.endpoints.front() : globals.context;
-    if (!flags.is_confirmed && !confirms("Revert " + keys_text(plan->changes.size()) + " in " + cluster +
+    if (!flags.is_confirmed && !confirms("Revert " + keys_text(plan.changes.size()) + " in " + cluster +
                                          " to " + (flags.backup ? "the backup" : "revision " + number) + "?"))
         return fail(exit_error, "not confirmed; nothing was written");
-    return write_plan(globals, *plan, flags.at ? ", with --rev " + number + " instead of --at," : "");
+    return write_plan(globals, plan, flags.at ? ", with --rev " + number + " instead of --at," : "");
+}
+
+Finish revert(const Globals& globals, const RevertFlags& flags) {
+    if (flags.keys.names_nothing())
+        return fail(exit_input, "KEY is empty; with --prefix that means all keys");
+    if (const auto misuse = misuse_of(flags)) return fail(exit_arguments, *misuse);
+    const Result<Revision> revision = revision_meant(globals, flags.revision, flags.at);
+    if (!revision) return fail(revision.error());
+    const Result<Past> past = open_past(connect(globals), flags);
+    if (!past) return fail(past.error());
+    const Result<RevertPlan> plan = make_plan(connect(globals), flags, *past, *revision);
+    if (!plan) return fail(plan.error());
+    if (!show_plan(globals.print, *plan, detail_of(flags))) return fail(exit_error, cannot_write);
+    const std::string target =
+        target_text(globals, *past, plan->target, plan->target == *revision ? flags.at : std::nullopt);
+    std::fputs(("The old values are those of " + target + ".\n").c_str(), stderr);
+
+    if (plan->omitted.contains(Omission::conflict) && !flags.skips_conflicts)
+        return fail(exit_condition,
+                    "some keys have later changes; nothing was written. --skip-conflicts "
+                    "keeps those, and reverts the others");
+    if (!plan->changes.empty()) return confirm_and_write(globals, flags, *plan);
+    if (!flags.keys.prefix && !plan->omitted.empty())
+        return fail(exit_condition, "the key is left out; nothing was written");
+    if (!flags.keys.prefix) warn_if_folder(connect(globals), flags.keys.key);
+    return {exit_ok, is_for_programs(globals.print.format) ? "" : "Nothing to revert\n", {}};
 }
 
 }  // namespace
@@ -217,14 +211,14 @@ Finish revert(const Globals& globals, const RevertFlags& flags) {
 void add_revert_command(CLI::App& app, Command& chosen) {
     add_command(app, chosen,
                 {"revert", "Undoes changes of a key or a prefix, by writing an earlier state again",
-                 "It shows the changes as diff does, asks, and writes them as one new revision. If one of "
-                 "the keys was "
-                 "written meanwhile, it writes nothing, and the exit status is 6. Keys that were created "
-                 "later are deleted. "
-                 "A key gets its former lease; if that has ended, the key is not reverted. A deleted key "
-                 "that had a TTL comes back without one.\n\n"
+                 "It shows the changes and the time of the old values, asks, and writes them as one new "
+                 "revision. If one of the keys was written meanwhile, it writes nothing, and the exit "
+                 "status is 6. Going back to a state deletes the keys that were created later. Held locks, "
+                 "other keys of live leases, and keys that have expired or were unlocked are left out.\n\n"
                  "Examples: kvctl revert planet/mars --rev 7\n"
                  "          kvctl revert --prefix planet/ --at 10m\n"
+                 "          kvctl revert --prefix planet/ --only 42\n"
+                 "          kvctl revert --prefix /registry/ --namespace shop\n"
                  "          kvctl revert --prefix planet/ --from yesterday.kvb --yes"},
                 add_revert_flags, revert);
 }

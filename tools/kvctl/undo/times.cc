@@ -1,29 +1,18 @@
 #include "kvctl/undo/times.h"
 
 #include <algorithm>
-#include <array>
-#include <ctime>
 #include <utility>
+
+#include <CLI/Error.hpp>
 
 #include "base/clock.h"
 #include "client/extensions.h"
 #include "kvctl/each_endpoint.h"
 #include "kvctl/flags.h"
-#include "kvctl/go_duration.h"
-#include "kvctl/parse_text.h"
-#include "kvctl/text/time_of_day.h"
 #include "kvctl/text_forms.h"
 
 namespace kvbus::kvctl {
 namespace {
-
-std::optional<Moment> on_day_of(Moment day, std::string_view time) {
-    const std::time_t seconds = std::chrono::floor<std::chrono::seconds>(day).count();
-    std::tm local{};
-    std::array<char, 32> date{};
-    std::strftime(date.data(), date.size(), "%Y-%m-%dT", localtime_r(&seconds, &local));
-    return parse_time_of_day(date.data() + std::string(time));
-}
 
 Result<RevisionTimes> ask_members_once(const Globals& globals, Client& client) {
     const Result<MemberList> list = client.members();
@@ -91,12 +80,9 @@ Result<RevisionTimes> ask_for_times(const Globals& globals, Client& client) {
     }
 }
 
-std::optional<Moment> parse_moment(std::string_view text, Moment now) {
-    if (const auto ago = parse_duration(text)) return now - std::chrono::ceil<Moment>(*ago);
-    if (const auto dated = parse_time_of_day(text)) return dated;
-    if (const auto midnight = parse_time_of_day(std::string(text) + "T00:00")) return midnight;
-    const auto today = on_day_of(now, text);
-    return today && *today > now ? on_day_of(now - std::chrono::days{1}, text) : today;
+std::optional<Moment> time_of_revision(const Globals& globals, Client& client, Revision revision) {
+    const Result<RevisionTimes> times = ask_members_once(globals, client);
+    return times ? times->time_of(revision) : std::nullopt;
 }
 
 void add_at_flag(CLI::App& app, std::optional<Moment>& target, const char* help) {
@@ -104,7 +90,10 @@ void add_at_flag(CLI::App& app, std::optional<Moment>& target, const char* help)
         app, "--at",
         {"TIME", "is no time such as 90s, 10m or 2d (ago), 14:05, 2026-12-26 or 2026-12-26T14:05:00Z", help},
         [&target](std::string_view text) {
-            return (target = parse_moment(text, time_of_day())).has_value();
+            const Moment now = time_of_day();
+            if (const auto why = ambiguity_of(text, now))
+                throw CLI::ValidationError("--at", go_quoted(text) + " " + *why);
+            return (target = parse_moment(text, now)).has_value();
         });
 }
 
@@ -112,7 +101,9 @@ Result<Revision> revision_meant(const Globals& globals, Revision revision, std::
     if (!at) return revision;
     if (revision) return Error{Code::invalid_argument, "--at and --rev cannot be used together; choose one"};
     if (*at > time_of_day())
-        return Error{Code::invalid_argument, "--at: " + utc_text(*at) + " is in the future"};
+        return Error{Code::invalid_argument,
+                     "--at: " + utc_text(*at) +
+                         " is in the future. For an earlier day, give the date; for UTC, add Z"};
     const Result<RevisionTimes> times = ask_for_times(globals, connect(globals));
     if (!times) return times.error();
     if (const auto found = times->revision_at(*at)) return *found;

@@ -1,18 +1,14 @@
-// The approximate times of revisions, from the timelines of all members. Pure, but for ask_for_times().
+// The approximate times of revisions, from the timelines of all members. RevisionTimes is pure.
 #pragma once
 
-#include <chrono>
 #include <optional>
-#include <string>
-#include <string_view>
 #include <vector>
 
 #include "kvctl/command.h"
+#include "kvctl/undo/moments.h"
 #include "wire/timeline.h"
 
 namespace kvbus::kvctl {
-
-using Moment = std::chrono::milliseconds;  // since 1970, by this machine's clock
 
 class RevisionTimes {
   public:
@@ -35,8 +31,9 @@ class RevisionTimes {
 // Errors: only if no member answers.
 [[nodiscard]] Result<RevisionTimes> ask_for_times(const Globals& globals, Client& client);
 
-// A duration before now (10m, 2d), the last such time of day (14:05), or a date with or without its time.
-[[nodiscard]] std::optional<Moment> parse_moment(std::string_view text, Moment now);
+// Asks once, since the time is only shown. None: no member that answers knows it.
+[[nodiscard]] std::optional<Moment> time_of_revision(const Globals& globals, Client& client,
+                                                     Revision revision);
 
 // The flag --at, which stands for --rev.
 void add_at_flag(CLI::App& app, std::optional<Moment>& target, const char* help);
