@@ -21,7 +21,7 @@ TEST(RevertPlan, LeavesOutEphemeralKeysUnlessTheyAreIncluded) {
         {{leased, none}, live},          {{leased, leased}, live},   {{leased, plain}, live},
         {{timed, none}, live},           {{timed, timed_out}, live}, {{none, leased}, released},
         {{recreated, leased}, released}, {{none, ended}, expired},   {{none, timed_out}, expired},
-        {{plain, expired}, expired}};
+        {{plain, timed_out}, expired}};
     for (int row = 0; const auto& each : cases) {
         SCOPED_TRACE(row++);
         const auto omission_with = [&](Inclusions included) {
