@@ -237,6 +237,11 @@ kvbus_python_test(etcd_member_compaction system-deployments -m unittest etcd_mem
 add_custom_target(tests_system-deployments)
 add_dependencies(tests_system-deployments product)
 
+kvbus_python_test(console_kubernetes system-kubernetes -m unittest console.kubernetes_test FIXTURES etcd)
+set_tests_properties(console_kubernetes PROPERTIES RESOURCE_LOCK kubernetes TIMEOUT 1800)
+add_custom_target(tests_system-kubernetes)
+add_dependencies(tests_system-kubernetes product)
+
 # The tests that the table of etcd's requests names are there, and the table of limits is true.
 add_test(NAME etcd_table
          COMMAND ${debian_python} ${PROJECT_SOURCE_DIR}/tests/etcd_table.py ${PROJECT_SOURCE_DIR}/tests/ETCD.md)

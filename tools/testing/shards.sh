@@ -23,6 +23,7 @@ shard previous full 'system-previous' 'rolling upgrades from releases 0.12.5 and
 shard conditions full 'system-conditions' 'the central system tests with distant members, slow disks, IPv6, little memory and more'
 shard differential full 'system-differential' 'the same random requests to kvetcd and to etcd 3.5'
 shard deployments full 'system-deployments' 'public configurations, scripts and recovery guides, on kvbus-etcd and on etcd 3.5'
+shard kubernetes full 'system-kubernetes' 'restoring a deleted namespace under a real control plane'
 shard manual full 'system-manual' 'the commands of the manual, on emulated hosts'
 shard memory full 'system-memory' 'log, disk and memory stay level under overwrites'
 shard upstream full '' "a part of etcd's own tests"
@@ -63,6 +64,7 @@ shard_upgrade() { release_tests upgrade "${packages_of_older_release[@]}" "${pac
 shard_previous() { release_tests previous git "${packages_of_system_tests[@]}"; }
 shard_differential() { release_tests differential "${packages_of_system_tests[@]}"; }
 shard_deployments() { release_tests deployments python3-yaml "${packages_of_system_tests[@]}"; }
+shard_kubernetes() { release_tests kubernetes python3-yaml chromium chromium-driver python3-selenium "${packages_of_system_tests[@]}"; }
 shard_manual() { release_tests manual git systemd "${packages_to_bundle[@]}" "${packages_of_system_tests[@]}"; }
 shard_embedded() { release_tests embedded git; }
 shard_memory() { release_tests memory; }

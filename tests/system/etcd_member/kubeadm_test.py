@@ -19,7 +19,7 @@ PROBES = ("startupProbe", "livenessProbe", "readinessProbe")
 
 
 @unittest.skipUnless(os.geteuid() == 0 and can_make_namespaces(), "emulated hosts need root and network namespaces")
-class Kubeadm(Issuer, EtcdCase):
+class KubeadmCase(Issuer, EtcdCase):
     def setUp(self):
         super().setUp()
         self.needs_etcd()
@@ -75,13 +75,33 @@ class Kubeadm(Issuer, EtcdCase):
         self.start_pod(host, wait=False)
         self.eventually(self.ctl(1, f"member promote {added['member']['ID']:x}"))
 
-    def test_three_members_serve_kubernetes_and_no_stranger(self):
+    def start_members(self):
         self.containers = {host: self.prepare(host) for host in HOSTS}
         print(" ".join(self.containers[1]["command"]))
         self.start_pod(1)
         self.join(2)
         self.join(3)
         wait_for(lambda: all(self.passes(host, probe) for host in HOSTS for probe in PROBES), self.logs)
+
+    def start_apiserver(self, host=None):
+        """On that host, or else beside the test. Returns a curl command that lacks only the path."""
+        address, program = f"10.0.0.{host or 254}", self.on(host, str(self.apiserver)) if host else self.apiserver
+        self.issue_host("api", hosts=f"IP:{address}")
+        (self.dir / "tokens").write_text("token,admin,1,system:masters\n")
+        self.background("apiserver", f"{program} --etcd-servers {','.join(f'https://10.0.0.{each}:2379' for each in HOSTS)} "
+                        "--etcd-cafile cp1/pki/etcd/ca.crt --etcd-certfile cp1/pki/apiserver-etcd-client.crt "
+                        f"--etcd-keyfile cp1/pki/apiserver-etcd-client.key --bind-address {address} --advertise-address {address} "
+                        "--tls-cert-file api.crt --tls-private-key-file api.key --token-auth-file tokens --service-account-key-file api.crt "
+                        "--service-account-signing-key-file api.key --service-account-issuer https://issuer.invalid "
+                        "--service-cluster-ip-range 10.96.0.0/24")
+        api = f"curl -fs --cacert ca.crt -H 'Authorization: Bearer token' -H 'Content-Type: application/json' https://{address}:6443"
+        self.eventually(f"{api}/readyz && {api}/api/v1/namespaces/default")
+        return api
+
+
+class Kubeadm(KubeadmCase):
+    def test_three_members_serve_kubernetes_and_no_stranger(self):
+        self.start_members()
         members = json.loads(self.sh(self.ctl(3, "member list -w json")))["members"]
         self.assertEqual([(member["name"], member["peerURLs"], member["clientURLs"], member.get("isLearner")) for member in members],
                          [(f"cp{host}", [f"https://10.0.0.{host}:2380"], [f"https://10.0.0.{host}:2379"], None) for host in HOSTS])
@@ -105,17 +125,8 @@ class Kubeadm(Issuer, EtcdCase):
             self.assertIn("Not Found", self.sh(self.on(host, "curl -s 127.0.0.1:2381/v3/kv/range -d '{\"key\":\"YQ==\"}'")))
 
     def serve_an_apiserver(self):
-        self.issue_host("api", hosts="IP:10.0.0.254")
-        (self.dir / "tokens").write_text("token,admin,1,system:masters\n")
-        self.background("apiserver", f"{self.apiserver} --etcd-servers {','.join(f'https://10.0.0.{host}:2379' for host in HOSTS)} "
-                        "--etcd-cafile cp1/pki/etcd/ca.crt --etcd-certfile cp1/pki/apiserver-etcd-client.crt "
-                        "--etcd-keyfile cp1/pki/apiserver-etcd-client.key --bind-address 10.0.0.254 --advertise-address 10.0.0.254 "
-                        "--tls-cert-file api.crt --tls-private-key-file api.key --token-auth-file tokens --service-account-key-file api.crt "
-                        "--service-account-signing-key-file api.key --service-account-issuer https://issuer.invalid "
-                        "--service-cluster-ip-range 10.96.0.0/24")
-        api = "curl -fs --cacert ca.crt -H 'Authorization: Bearer token' -H 'Content-Type: application/json' https://10.0.0.254:6443"
+        api = self.start_apiserver()
         maps = f"{api}/api/v1/namespaces/default/configmaps"
-        self.eventually(f"{api}/readyz && {api}/api/v1/namespaces/default")
         for host in HOSTS:
             self.kill(f"cp{host}")
             self.eventually(f"""{maps} -d '{{"metadata":{{"name":"without-{host}"}}}}' || {maps}/without-{host}""")
