@@ -48,7 +48,19 @@ def bolt():
     return [b"".join(page.ljust(512, b"\0") for page in (bytes(16) + meta + struct.pack("<Q", checksum), leaf(buckets), branch, leaf(changes)))]
 
 
+def values():
+    """The fuzzer compares the halves of its input. The fields are those of unit/kvctl/value_checks.h."""
+    def field(number, data):
+        return bytes([number << 3 | 2, len(data)]) + data
+    entry = field(1, b"k") + field(2, b"v\nw")
+    body = field(1, field(1, b"n") + field(12, entry)) + field(2, entry) + field(3, b"\x10\1") + field(5, b"\x08\1") + field(8, field(1, b"[1]"))
+    objects = [b"k8s\0" + field(1, field(1, b"v1") + field(2, kind)) + field(2, body) for kind in (b"Toy", b"Secret", b"Other")]
+    others = [b'{"apiVersion":"v1","kind":"A","b":[{"name":"c","d":1.5},{"name":"e"}]}', b"k8s:enc:kms:v2:k:\xff", b"a\nb\nc\n",
+              b"package a; message B { map<string, B> c = 1; }", field(1, field(4, field(1, b"M") + field(2, field(1, b"f") + b"\x18\1\x28\x09")))]
+    return [*objects, *(2 * value for value in objects + others)]
+
+
 directory = Path(sys.argv[2])
 directory.mkdir(parents=True, exist_ok=True)
-for number, seed in enumerate({"wire": wire, "json": json, "http": http, "bolt": bolt}[sys.argv[1]]()):
+for number, seed in enumerate({"wire": wire, "json": json, "http": http, "bolt": bolt, "values": values}[sys.argv[1]]()):
     (directory / f"seed{number}").write_bytes(seed)

@@ -13,7 +13,11 @@ namespace {
 
 client::WatchPlace place_at(const HistoryRange& range, Revision first) {
     return {range.keys.key,
-            {.range_end = range.keys.range_end, .revision = first, .keys_only = range.keys_only}};
+            {.range_end = range.keys.range_end,
+             .revision = first,
+             .prev_kv = range.with_previous,
+             .keys_only = range.keys_only,
+             .no_put = range.deletions_only}};
 }
 
 // The keys as of a revision, in the order in which they were put.

@@ -16,6 +16,8 @@ struct HistoryRange {
     Revision last;                       // none: the one of now
     std::chrono::milliseconds patience;  // for each part
     bool keys_only = false;
+    bool with_previous = false;
+    bool deletions_only = false;  // needs `first`
 };
 
 // Changes in the order of their revisions, a part at a time, until it returns false.

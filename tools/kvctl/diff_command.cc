@@ -7,6 +7,7 @@
 #include "kvctl/range_pages.h"
 #include "kvctl/revision_diff.h"
 #include "kvctl/undo/times.h"
+#include "kvctl/values/value_printer.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -16,6 +17,7 @@ struct DiffFlags {
     std::optional<std::string> second;
     RevisionPair revisions;
     std::optional<Moment> at;
+    values::ValueFlags decoding;
 };
 
 void add_flags(CLI::App& app, DiffFlags& flags) {
@@ -26,6 +28,16 @@ void add_flags(CLI::App& app, DiffFlags& flags) {
                 "From revision A to B; to now, if there is no B"});
     add_at_flag(app, flags.at,
                 "From this time to now, instead of --rev: 10m (ago), 14:05, or a date and time");
+    values::add_value_flags(app, flags.decoding);
+}
+
+std::string change_text(const Change& change, const PrintOptions& print, values::ValuePrinter& decoded) {
+    const KeyValue* before = change.before ? &*change.before : nullptr;
+    const KeyValue* after = change.after ? &*change.after : nullptr;
+    if (decoded.should_decode(before) || decoded.should_decode(after))
+        return change_heading(change, false) + "\n" + decoded.change(before, after);
+    const bool is_json = print.format == Format::json || print.format == Format::jsonl;
+    return is_json ? change_json(change, print.text) : change_line(change, print.hex);
 }
 
 Finish diff(const Globals& globals, const DiffFlags& flags) {
@@ -35,6 +47,8 @@ Finish diff(const Globals& globals, const DiffFlags& flags) {
         return fail(exit_arguments, "diff prints lines or JSON lines; use -w simple, json or jsonl");
     if (!flags.revisions.before && !flags.at)
         return fail(exit_arguments, "--rev is required, or --at; see kvctl diff --help");
+    auto decoded = values::ValuePrinter::make(flags.decoding, globals.print);
+    if (!decoded.ok()) return fail(exit_arguments, decoded.error().message);
     RevisionPair revisions = flags.revisions;
     if (flags.second) {
         const auto after = parse_revision(flags.first);
@@ -66,9 +80,7 @@ Finish diff(const Globals& globals, const DiffFlags& flags) {
         const auto change = changes.next();
         if (!change.ok()) return fail(change.error());
         if (!*change) return {};
-        if (!write_out(json ? change_json(**change, globals.print.text)
-                            : change_line(**change, globals.print.hex)))
-            return fail(exit_error, cannot_write);
+        if (!write_out(change_text(**change, globals.print, *decoded))) return fail(exit_error, cannot_write);
     }
 }
 
@@ -78,7 +90,8 @@ void add_diff_command(CLI::App& app, Command& chosen) {
     add_command(app, chosen,
                 {"diff", "Shows what changed between two revisions",
                  "A line for each key: + KEY VALUE when it was added, - KEY VALUE when it was removed,\n"
-                 "~ KEY BEFORE AFTER when it was written.\n\n"
+                 "~ KEY BEFORE AFTER when it was written. At a terminal, Kubernetes objects are compared by "
+                 "field.\n\n"
                  "Examples: kvctl diff --rev 7 planet/\n"
                  "          kvctl diff --rev 7 12 planet/\n"
                  "          kvctl diff --rev 7..12 \"\" -w json"},

@@ -9,6 +9,7 @@
 #include "kvctl/requests.h"
 #include "kvctl/text_forms.h"
 #include "kvctl/undo/times.h"
+#include "kvctl/values/value_printer.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -19,6 +20,7 @@ struct GetCommandFlags {
     bool serializable = false;
     std::optional<Moment> at = {};
     std::optional<std::string> file = {};
+    values::ValueFlags decoding = {};
 };
 
 // Whether the answer may be behind.
@@ -37,6 +39,7 @@ void add_flags(CLI::App& app, GetCommandFlags& flags) {
     add_parsed(app, "--consistency", flags.serializable, parse_consistency,
                {"l|s", "is neither l (linearizable) nor s (serializable)",
                 "l: linearizable. s: serializable, from one node, possibly stale", false, "l"});
+    values::add_value_flags(app, flags.decoding);
 }
 
 Finish get_into_file(const Globals& globals, const TxnGet& request, const std::string& path) {
@@ -63,6 +66,8 @@ Finish get(const Globals& globals, const GetCommandFlags& flags) {
     if (flags.get.options.keys_only && flags.values_only) {
         return fail(exit_arguments, "--keys-only and --print-value-only leave nothing to print; choose one");
     }
+    if (flags.decoding.any() && (flags.file || flags.get.options.keys_only || flags.get.options.count_only))
+        return fail(exit_arguments, "--decode prints values; leave out --file, --keys-only and --count-only");
     if (flags.get.keys.names_nothing()) return fail(exit_input, std::string(empty_key));
     auto request = get_request(flags.get);
     if (!request.ok()) return fail(exit_arguments, request.error().message);
@@ -76,9 +81,15 @@ Finish get(const Globals& globals, const GetCommandFlags& flags) {
     print.values_only = flags.values_only;
     if (flags.values_only) print.format = Format::simple;
     request->options.with_ttl = print.format != Format::simple;
+    auto decoded = values::ValuePrinter::make(flags.decoding, print, true);
+    if (!decoded.ok()) return fail(exit_arguments, decoded.error().message);
     const auto result = get_whole(connect(globals), request->key, request->options);
     if (!result.ok()) return fail(result.error());
-    return {exit_ok, make_printer(print)->get(*result, request->options.count_only), {}};
+    if (!flags.decoding.any())
+        return {exit_ok, make_printer(print)->get(*result, request->options.count_only), {}};
+    for (const KeyValue& kv : result->kvs)
+        if (!write_out(decoded->record(kv))) return fail(exit_error, cannot_write);
+    return {};
 }
 
 }  // namespace
@@ -88,6 +99,7 @@ void add_get_command(CLI::App& app, Command& chosen) {
                 {"get", "Shows a key or a range of keys with their values",
                  "Examples: kvctl get greeting\n"
                  "          kvctl get picture --file picture.png\n"
+                 "          kvctl get /registry/deployments/shop/web --decode\n"
                  "          kvctl get --prefix planet/ --keys-only\n"
                  "          kvctl get --prefix planet/ --rev 7\n"
                  "          kvctl get --prefix planet/ --sort-by MODIFY --order DESCEND --limit 3\n"

@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -14,6 +15,7 @@
 #include "kvctl/text/rows.h"
 #include "kvctl/text_forms.h"
 #include "kvctl/undo/times.h"
+#include "kvctl/values/value_printer.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -25,6 +27,7 @@ struct HistoryFlags {
     RevisionPair revisions;
     std::optional<Moment> at;
     bool with_times = false;
+    values::ValueFlags decoding;
 };
 
 void add_flags(CLI::App& app, HistoryFlags& flags) {
@@ -38,6 +41,7 @@ void add_flags(CLI::App& app, HistoryFlags& flags) {
     add_at_flag(app, flags.at,
                 "Only changes since this time, instead of --rev: 10m (ago), 14:05, or a date and time");
     add_switch(app, "--times", flags.with_times, "Show when each change was made, approximately and in UTC");
+    values::add_value_flags(app, flags.decoding);
 }
 
 Finish with_times(const Globals& globals, const std::vector<WatchEvent>& changes) {
@@ -58,10 +62,30 @@ Finish with_times(const Globals& globals, const std::vector<WatchEvent>& changes
     return {exit_ok, rows.printed(globals.print), {}};
 }
 
+const KeyValue* previous_of(const WatchEvent& change) {
+    return change.previous ? &*change.previous : nullptr;
+}
+
+Finish by_field(const Globals& globals, const HistoryFlags& flags, const std::vector<WatchEvent>& changes,
+                values::ValuePrinter& decoded) {
+    const Result<RevisionTimes> times =
+        flags.with_times ? ask_for_times(globals, connect(globals)) : RevisionTimes{};
+    if (!times) return fail(times.error());
+    for (const WatchEvent& change : changes) {
+        std::string heading = std::to_string(change.kv.mod_revision.value) + " ";
+        const std::optional<Moment> time = times->time_of(change.kv.mod_revision);
+        if (flags.with_times) heading += time ? utc_text(*time) + " " : "unknown ";
+        heading += std::string(type_of(change)) + " " + go_quoted(change.kv.key) + "\n";
+        if (!write_out(heading + decoded.change(previous_of(change), change.is_put ? &change.kv : nullptr)))
+            return fail(exit_error, cannot_write);
+    }
+    return {};
+}
+
 // The formats whose lines stand alone are written as they come; with a limit nothing is known to be among the
 // last before the end.
 bool as_it_comes(Format format, const HistoryFlags& flags) {
-    return flags.limit == 0 && !flags.with_times &&
+    return flags.limit == 0 && !flags.with_times && !flags.decoding.any() &&
            (format == Format::simple || format == Format::jsonl || format == Format::fields);
 }
 
@@ -72,6 +96,8 @@ Finish history(const Globals& globals, const HistoryFlags& flags) {
     if (!range.ok()) return fail(exit_arguments, range.error().message);
     if (flags.revisions.after && flags.revisions.after < flags.revisions.before)
         return fail(exit_arguments, "--rev: the second revision is before the first");
+    auto decoded = values::ValuePrinter::make(flags.decoding, globals.print);
+    if (!decoded.ok()) return fail(exit_arguments, decoded.error().message);
     auto first = revision_meant(globals, flags.revisions.before, flags.at);
     if (flags.at && first.ok()) {
         const auto held = connect(globals).get(range->key, {.count_only = true, .revision = *first});
@@ -104,12 +130,23 @@ Finish history(const Globals& globals, const HistoryFlags& flags) {
         return written && !interruption.over();
     };
     const auto patience = std::chrono::ceil<std::chrono::milliseconds>(globals.timeout);
-    const auto done = read_history(connect(globals), {*range, *first, flags.revisions.after, patience}, take);
+    const HistoryRange wanted{.keys = *range,
+                              .first = *first,
+                              .last = flags.revisions.after,
+                              .patience = patience,
+                              .with_previous = decoded->may_decode()};
+    const auto done = read_history(connect(globals), wanted, take);
     if (!written) return fail(exit_error, cannot_write);
     if (!done.ok()) return fail(done.error());
     if (interruption.over()) return fail(exit_error, "interrupted");
     if (read == 0 && !flags.prefix) warn_if_folder(connect(globals), flags.key);
     if (as_it_comes(print.format, flags)) return {};
+    const auto is_decoded = [&](const WatchEvent& change) {
+        return decoded->should_decode(&change.kv) || decoded->should_decode(previous_of(change));
+    };
+    if (std::ranges::any_of(kept, is_decoded)) return by_field(globals, flags, kept, *decoded);
+    for (WatchEvent& change : kept)
+        change.previous.reset();  // The table would show a further column.
     if (flags.with_times) return with_times(globals, kept);
     return {exit_ok, printer->history(kept), {}};
 }
@@ -120,7 +157,8 @@ void add_history_command(CLI::App& app, Command& chosen) {
     add_command(app, chosen,
                 {"history", "Shows the MVCC history of a key, oldest first",
                  "The history is bounded by the nodes' --history-bytes and by compaction; the value at the "
-                 "compacted revision comes first. The default format is table.\n\n"
+                 "compacted revision comes first. The default format is table. At a terminal, changes of "
+                 "Kubernetes objects are listed by field.\n\n"
                  "Examples: kvctl history planet/mars\n"
                  "          kvctl history --prefix planet/ --limit 20\n"
                  "          kvctl history --prefix planet/ --at 10m --times\n"

@@ -43,11 +43,15 @@ Result<std::optional<Change>> RevisionDiff::next() {
     }
 }
 
+std::string change_heading(const Change& change, bool hex) {
+    const std::string& key = (change.before ? change.before : change.after)->key;
+    const std::string sign = !change.before ? "+ " : !change.after ? "- " : "~ ";
+    return sign + (hex ? hex_bytes(key) : go_quoted(key));
+}
+
 std::string change_line(const Change& change, bool hex) {
     const auto form = [&](const std::string& bytes) { return hex ? hex_bytes(bytes) : go_quoted(bytes); };
-    const KeyValue& any = change.before ? *change.before : *change.after;
-    std::string line = !change.before ? "+ " : !change.after ? "- " : "~ ";
-    line += form(any.key);
+    std::string line = change_heading(change, hex);
     if (change.before) line += " " + form(change.before->value);
     if (change.after) line += " " + form(change.after->value);
     return line + "\n";

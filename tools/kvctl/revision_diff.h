@@ -49,6 +49,7 @@ class RevisionDiff {
 
 // + "added" "value", - "removed" "value", ~ "changed" "before" "after"
 [[nodiscard]] std::string change_line(const Change& change, bool hex);
+[[nodiscard]] std::string change_heading(const Change& change, bool hex);  // only the sign and the key
 [[nodiscard]] std::string change_json(const Change& change, bool text = false);
 
 // A,B or A..B or A: from revision A to B, or to now.

@@ -30,7 +30,7 @@ shard swarm full '' '100 simulated hours on fresh seeds, which must reach every 
 shard asan full '' 'the tests without whole nodes, under AddressSanitizer and UBSan'
 shard asan_system full '' 'the system tests against a kvd and a kvetcd with AddressSanitizer and UBSan'
 shard tsan full '' 'the tests of code with threads, and whole members, under ThreadSanitizer'
-shard fuzz full '' 'libFuzzer on the wire format, HTTP, JSON and bbolt'
+shard fuzz full '' 'libFuzzer on the wire format, HTTP, JSON, bbolt and stored values'
 
 any_of() { echo "^($(IFS='|' && echo "$*"))\$"; }
 

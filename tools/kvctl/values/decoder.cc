@@ -11,7 +11,7 @@
 namespace kvbus::kvctl::values {
 namespace {
 
-constexpr std::string_view protobuf_magic{"k8s\0", 4}, encryption_magic = "k8s:enc:";
+constexpr std::string_view encryption_magic = "k8s:enc:";
 constexpr std::size_t title_bytes_max = 400;
 
 Result<Schema> find_schema(const std::string& path) {

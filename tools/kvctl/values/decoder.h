@@ -9,6 +9,8 @@
 
 namespace kvbus::kvctl::values {
 
+constexpr std::string_view protobuf_magic{"k8s\0", 4};
+
 enum class Secrets : std::uint8_t { hidden, shown };
 
 struct Decoded {

@@ -8,7 +8,8 @@
 namespace kvbus::kvctl::values {
 namespace {
 
-constexpr std::size_t context_bytes = 30, excerpt_bytes_max = 200, lookahead_lines_max = 100;
+constexpr std::size_t context_bytes = 30, excerpt_bytes_max = 200, place_bytes_max = 500,
+                      lookahead_lines_max = 100;
 
 // Moves back to the start of a UTF-8 character.
 std::size_t character_start(std::string_view text, std::size_t at) {
@@ -52,6 +53,12 @@ std::string differing_stretch(std::string_view text, CommonEnds same) {
            (end < text.size() ? "..." : "");
 }
 
+// Text in another encoding than UTF-8 still has lines.
+bool is_binary(std::string_view bytes) {
+    return bytes.find('\0') != std::string_view::npos ||
+           (bytes.find('\n') == std::string_view::npos && !is_utf8(bytes));
+}
+
 // The last line holds the rest of a text with too many lines.
 std::vector<std::string_view> split_lines(std::string_view text) {
     std::vector<std::string_view> lines;
@@ -73,6 +80,7 @@ std::pair<std::size_t, std::size_t> lines_until_equal(std::span<const std::strin
 }
 
 std::string place_of_child(const std::string& place, const Node& parent, const std::string& label) {
+    if (place.size() > place_bytes_max) return place.ends_with("...") ? place : place + "...";
     const std::string quoted = excerpt(label);
     const bool is_list = parent.type == Node::Type::list;
     if (label.empty() || quoted != '"' + label + '"' ||
@@ -141,7 +149,7 @@ class Comparison {
 
     void texts(const std::string& place, std::string_view before, std::string_view after) {
         const std::string within = place.empty() ? "" : place + ", ";
-        if (!is_utf8(before) || !is_utf8(after))
+        if (is_binary(before) || is_binary(after))
             return stretch(within + "byte " + std::to_string(common_ends(before, after).head), before, after);
         const auto old_lines = split_lines(before), new_lines = split_lines(after);
         if (old_lines.size() == 1 || new_lines.size() == 1) return stretch(place, before, after);

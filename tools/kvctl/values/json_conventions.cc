@@ -27,6 +27,7 @@ bool is_inline(const FieldType& field) {
 }
 
 bool is_omitted(const Node& member) {
+    if (member.type == Node::Type::literal) return member.text == "null";
     // An empty storage class differs from an unset one, which means the default class.
     return member.type == Node::Type::string && member.text.empty() && member.name != "storageClassName";
 }
@@ -42,7 +43,7 @@ std::optional<Node> scalar_form(std::string_view type, std::string_view message)
                    : Node{Node::Type::string, std::string(bytes[3])};
     const bool has_microseconds = type.ends_with(".meta.v1.MicroTime");
     if (!has_microseconds && !type.ends_with(".meta.v1.Time")) return std::nullopt;
-    if (message.empty()) return Node{Node::Type::string};
+    if (message.empty()) return Node{Node::Type::literal, "null"};
     constexpr std::uint64_t year_10000 = 253'402'300'800;
     const std::uint64_t seconds = numbers[1], nanoseconds = numbers[2];
     if (seconds >= year_10000 || nanoseconds >= 1'000'000'000) return std::nullopt;

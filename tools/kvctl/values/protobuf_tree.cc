@@ -106,7 +106,7 @@ class MessageReader {
         if (!field.has_bytes)
             return Node{Node::Type::literal, std::to_string(static_cast<std::int64_t>(field.number))};
         if (std::optional<Node> scalar = scalar_form(type, field.bytes)) return scalar;
-        if (type.ends_with(".runtime.RawExtension"))
+        if (type.ends_with(".runtime.RawExtension") || type.ends_with(".meta.v1.FieldsV1"))
             if (auto json = tree_of_json(bolt::fields_in(field.bytes)->bytes[1], depth, nodes_left_))
                 return json;
         std::optional<Node> object = message(type, field.bytes, depth);
