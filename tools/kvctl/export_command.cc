@@ -2,9 +2,8 @@
 
 #include "kvctl/add_command.h"
 #include "kvctl/exit_status.h"
+#include "kvctl/export_lines.h"
 #include "kvctl/flags.h"
-#include "kvctl/key_lines.h"
-#include "kvctl/lease_lookup.h"
 #include "kvctl/output.h"
 #include "kvctl/parse_text.h"
 #include "kvctl/progress.h"
@@ -25,29 +24,6 @@ void add_flags(CLI::App& app, ExportFlags& flags) {
                {"REV", not_a_number, "As of this revision; 0: now"});
     add_parsed(app, "--limit", flags.limit, parse_decimal,
                {"N", not_a_number, "Read at most N keys at a time; if not given: 1000"});
-}
-
-// The lease of a record decides how long it lives, so its own ttl is cleared. Adds the keys whose lease has
-// ended to `unleased`.
-Result<std::string> lines_of(Client& client, std::vector<KeyValue>& page, bool text,
-                             std::uint64_t& unleased) {
-    std::vector<LeaseId> leases(page.size());
-    std::ranges::transform(page, leases.begin(), &KeyValue::lease);
-    const auto times = granted_times(client, std::move(leases));
-    if (!times.ok()) return times.error();
-    std::string lines;
-    for (KeyValue& entry : page) {
-        std::chrono::milliseconds lease_ttl{};
-        if (entry.lease) {
-            // A lease that has ended since gets the shortest time, so that its keys do not come back for
-            // good.
-            lease_ttl = times->contains(entry.lease) ? times->at(entry.lease) : std::chrono::milliseconds{1};
-            if (!times->contains(entry.lease)) ++unleased;
-            entry.ttl = {};
-        }
-        lines += key_line(entry, text, lease_ttl);
-    }
-    return lines;
 }
 
 Finish export_keys(const Globals& globals, const ExportFlags& flags) {
@@ -71,7 +47,7 @@ Finish export_keys(const Globals& globals, const ExportFlags& flags) {
         auto page = pages.next(client);
         if (!page.ok()) return fail(page.error());
         if (page->empty()) break;
-        const auto lines = lines_of(client, *page, globals.print.text, unleased);
+        const auto lines = export_lines(client, *page, globals.print.text, unleased);
         if (!lines.ok()) return fail(lines.error());
         if (!write_out(*lines)) return fail(exit_error, cannot_write);
         keys += page->size();

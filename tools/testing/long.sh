@@ -60,6 +60,8 @@ long_proofs=(
     '../tools/compare --fleet'
     '../tools/compare --workloads --rounds 3'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest console.browser_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest console.values_test console.navigation_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest console.objects_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest console.scale_test'
     'env -C ../tests/system KVBUS_TEST_SEEDS=200 /usr/bin/python3 -B -m unittest everyday.revert_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest manual.clients_test'

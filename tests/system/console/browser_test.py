@@ -158,6 +158,7 @@ class AsAUser(Actions, PageCase):
         self.enter("typed")
         self.sh("kvctl role grant-permission app read app/ --prefix")
         self.click("Save")
+        self.confirm("Save anyway")
         self.shows("#notice", "alice")
         self.assertEqual(self.field(), "typed")
 

@@ -7,8 +7,8 @@ from console.fixture import ConsoleCase
 from etcd_api.fixture import b64
 from harness.cluster import PATIENCE
 
-WRITES = ("save", "delete", "revert")
-READS = ("state", "list", "sizes", "search", "get", "time", "history", "plan", "leases", "locks", "members")
+WRITES = ("save", "delete", "revert", "planDeletion", "deleteFolder")
+READS = ("state", "list", "sizes", "search", "get", "time", "history", "plan", "leases", "locks", "members", "export", "decode", "diff")
 ARGUMENTS = {"key": b64("secret"), "value": b64("new"), "text": b64("sec"), "modified": 2, "revision": 2, "base": 2, "last": 2}
 
 
@@ -55,6 +55,37 @@ class Server(ConsoleCase):
             self.assertEqual(json.load(self.post(address, name)).get("code"), "permission_denied", name)
         for name in READS:
             self.assertNotIn(b64("secret").encode(), self.post(address, name).read(), name)
+
+    def test_a_keys_history_has_all_its_lives_and_a_folders_can_be_narrowed(self):
+        self.sh("kvctl put other 1; kvctl del secret; kvctl put secret a; kvctl del other; kvctl put secret b")
+        address = self.start_console()
+
+        def changes(**arguments):
+            found, last = [], 7
+            while last:
+                reply = json.load(self.post(address, "history", {"last": last, **arguments}))
+                found += [(each["revision"], each["events"][0]["kind"]) for each in reply["revisions"]]
+                last = reply.get("next")
+            return found
+        self.assertEqual(changes(key=b64("secret")), [(7, "changed"), (5, "created"), (4, "deleted"), (2, "created")])
+        self.assertEqual(changes(prefix=True, deletions=True), [(6, "deleted"), (4, "deleted")])
+        self.assertEqual(changes(prefix=True, text=b64("THE")), [(6, "deleted"), (3, "created")])
+        self.sh("kvctl compaction 6")
+        self.assertEqual(changes(key=b64("secret")), [(7, "changed")])
+
+    def test_a_folder_is_exported_in_pages_and_deleted_only_as_listed(self):
+        self.store({b"app/%d" % number: b"\xff" for number in range(1100)})
+        address, folder, lines, after = self.start_console("--keys alice.key"), {"key": b64("app/")}, "", ""
+        while reply := json.load(self.post(address, "export", {"after": after})):
+            lines, after = lines + reply["lines"], reply["last"]
+        self.assertEqual(lines, self.sh("kvctl export app/ --text"))
+        plan = json.load(self.post(address, "planDeletion", folder))
+        self.assertEqual((plan["count"], plan.get("hasLeases")), (1100, None))
+        self.sh("kvctl put app/late v")
+        for arguments, code in (({"base": plan["base"], **folder}, "compare_failed"), ({"base": plan["base"] + 1}, "invalid_argument"),
+                                ({"base": plan["base"] + 1, **folder}, None)):
+            self.assertEqual(json.load(self.post(address, "deleteFolder", arguments)).get("code"), code)
+            self.assertEqual(len(self.stored()), 1102 if code else 1)
 
     def test_bad_arguments_are_refused(self):
         address = self.start_console()

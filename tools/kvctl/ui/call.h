@@ -12,6 +12,7 @@
 #include "kvctl/command.h"
 #include "kvctl/json_object.h"
 #include "kvctl/key_range.h"
+#include "kvctl/values/decoder.h"
 
 namespace kvbus::kvctl {
 
@@ -19,6 +20,7 @@ struct UiCall {
     const Globals& globals;  // but not its session
     Client& client;
     bool is_read_only;
+    const values::Decoder& decoder;
     std::map<std::string, std::string, std::less<>> texts{};      // decoded
     std::map<std::string, std::uint64_t, std::less<>> numbers{};  // and booleans
 
@@ -47,8 +49,18 @@ using UiReply = Result<JsonObject>;
 [[nodiscard]] UiReply ui_get(const UiCall& call);
 [[nodiscard]] UiReply ui_save(const UiCall& call);
 [[nodiscard]] UiReply ui_delete(const UiCall& call);
+[[nodiscard]] bool contains_ignoring_case(std::string_view key, std::string_view text);
 // The first revision that can be read.
 [[nodiscard]] Result<Revision> oldest_revision(Client& client, const std::string& readable_key);
+
+// folder_calls.cc
+[[nodiscard]] UiReply ui_export(const UiCall& call);
+[[nodiscard]] UiReply ui_plan_deletion(const UiCall& call);
+[[nodiscard]] UiReply ui_delete_folder(const UiCall& call);
+
+// value_calls.cc
+[[nodiscard]] UiReply ui_decode(const UiCall& call);
+[[nodiscard]] UiReply ui_diff(const UiCall& call);
 
 // history_calls.cc
 [[nodiscard]] UiReply ui_time(const UiCall& call);

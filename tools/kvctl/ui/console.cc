@@ -26,6 +26,11 @@ constexpr UiRoute ui_routes[] = {{"/api/state", ui_state},
                                  {"/api/get", ui_get},
                                  {"/api/save", ui_save, true},
                                  {"/api/delete", ui_delete, true},
+                                 {"/api/export", ui_export},
+                                 {"/api/planDeletion", ui_plan_deletion, true},
+                                 {"/api/deleteFolder", ui_delete_folder, true},
+                                 {"/api/decode", ui_decode},
+                                 {"/api/diff", ui_diff},
                                  {"/api/time", ui_time},
                                  {"/api/history", ui_history},
                                  {"/api/plan", ui_plan},
@@ -73,7 +78,7 @@ http::Response Console::answer(const http::Request& request) const {
         return refused_with(401,
                             "Open the whole address that kvctl ui has printed. Each start has a new one.");
     if (route->writes && is_read_only) return refused_with(403, "this console was started with --read-only");
-    UiCall call{globals, client, is_read_only};
+    UiCall call{globals, client, is_read_only, decoder};
     if (!read_arguments(std::string_view(request.body).substr(token.size() + 1), call))
         return refused_with(400, "the arguments are one JSON object of whole numbers, booleans and base64");
     const UiReply reply = route->answer(call);

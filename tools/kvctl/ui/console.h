@@ -6,6 +6,7 @@
 
 #include "http/server.h"
 #include "kvctl/command.h"
+#include "kvctl/values/decoder.h"
 
 namespace kvbus::kvctl {
 
@@ -14,6 +15,7 @@ struct Console {
     Client& client;
     std::string token;
     bool is_read_only = false;
+    values::Decoder decoder;
 
     [[nodiscard]] http::Response answer(const http::Request& request) const;
 };

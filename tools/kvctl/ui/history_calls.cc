@@ -28,11 +28,13 @@ KeyRange range_of(const UiCall& call) {
 
 using NewestFirst = std::map<Revision, ChangesOfRevision, std::greater<>>;
 
-Result<NewestFirst> last_changes(Client& client, const std::vector<KeyRange>& parts, Revision first,
+Result<NewestFirst> last_changes(const UiCall& call, const std::vector<KeyRange>& parts, Revision first,
                                  Revision last, std::size_t count_max) {
     NewestFirst changes;
+    const std::string text = call.bytes("text");
     const auto take = [&](std::vector<WatchEvent>& events) {
         for (WatchEvent& event : events) {
+            if (!contains_ignoring_case(event.kv.key, text)) continue;
             const Revision revision = event.kv.mod_revision;
             ChangesOfRevision& each =
                 changes.try_emplace(revision, ChangesOfRevision{revision}).first->second;
@@ -41,12 +43,40 @@ Result<NewestFirst> last_changes(Client& client, const std::vector<KeyRange>& pa
         }
         return true;
     };
-    for (const KeyRange& part : parts)
-        if (const Result<void> read =
-                read_history(client, {part, first, last, std::chrono::seconds{15}, true}, take);
-            !read)
-            return read.error();
+    for (const KeyRange& part : parts) {
+        const HistoryRange range{.keys = part,
+                                 .first = first,
+                                 .last = last,
+                                 .patience = std::chrono::seconds{15},
+                                 .keys_only = true,
+                                 .deletions_only = call.number("deletions") != 0};
+        if (const Result<void> read = read_history(call.client, range, take); !read) return read.error();
+    }
     return changes;
+}
+
+// All changes of the range after `next`, the newest first.
+struct RecentChanges {
+    Revision next;
+    std::vector<ChangesOfRevision> revisions{};
+};
+
+// A record names the revision that wrote it, so the changes of a key since its creation need no scan.
+Result<RecentChanges> follow_records(const UiCall& call, Revision since) {
+    RecentChanges recent{call.revision("last")};
+    const Instant deadline = monotonic_now() + history_time_max;
+    while (recent.next > since && recent.revisions.size() < listed_revisions_max &&
+           monotonic_now() < deadline) {
+        const Result<GetResult> read =
+            call.client.get(call.bytes("key"), {.keys_only = true, .revision = recent.next});
+        if (!read && read.error().code != Code::compacted) return read.error();
+        if (!read || read->kvs.empty()) break;
+        const KeyValue& kv = read->kvs.front();
+        if (kv.mod_revision > since)
+            recent.revisions.push_back({kv.mod_revision, 1, {{.is_put = true, .kv = kv}}});
+        recent.next.value = kv.mod_revision.value - 1;
+    }
+    return recent;
 }
 
 }  // namespace
@@ -65,20 +95,23 @@ UiReply ui_time(const UiCall& call) {
     return JsonObject().add("time", times ? times->time_of(call.revision()).value_or(Moment{}) : Moment{});
 }
 
-// A watch only goes forward, so this reads windows backwards from `last`, down to `since`.
+// A watch only goes forward, so this reads windows backwards from `last`, down to `since`. The changes of a
+// folder can be narrowed to `deletions`, and to keys that contain `text`.
 UiReply ui_history(const UiCall& call) {
     const Result<std::vector<KeyRange>> parts = parts_of(call);
     const Result<Revision> oldest = parts ? oldest_revision(call.client, parts->front().key) : parts.error();
     if (!oldest) return oldest.error();
     const Instant deadline = monotonic_now() + history_time_max;
-    std::vector<ChangesOfRevision> changes;
     const Revision since = std::max(*oldest, call.revision("since"));
-    Revision last = call.revision("last");
+    Result<RecentChanges> recent =
+        call.number("prefix") == 0 ? follow_records(call, since) : RecentChanges{call.revision("last")};
+    if (!recent) return recent.error();
+    auto& [last, changes] = *recent;
     for (std::uint64_t window = 1000;
          last > since && changes.size() < listed_revisions_max && monotonic_now() < deadline;
          window = std::min(4 * window, window_revisions_max)) {
         const Revision first{last.value - std::min(window, last.value - since.value) + 1};
-        auto found = last_changes(call.client, *parts, first, last, listed_revisions_max - changes.size());
+        auto found = last_changes(call, *parts, first, last, listed_revisions_max - changes.size());
         if (!found && found.error().code == Code::compacted) break;
         if (!found) return found.error();
         for (auto& [revision, each] : *found)

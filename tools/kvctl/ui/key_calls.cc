@@ -39,14 +39,22 @@ UiReply compare_and_write(const UiCall& call, TxnOperation write) {
         .add_raw("record", present.empty() ? "null" : record_json(present.front()));
 }
 
+// Returns 0 if the key does not expire, is of a past revision, or has a lease that the user may not see.
+std::chrono::milliseconds time_left(const UiCall& call, const std::vector<KeyValue>& found) {
+    if (found.empty() || call.revision()) return {};
+    if (!found.front().lease) return found.front().ttl;
+    const Result<LeaseStatus> lease = call.client.lease_status(found.front().lease);
+    return lease ? lease->left : std::chrono::milliseconds{};
+}
+
+}  // namespace
+
 bool contains_ignoring_case(std::string_view key, std::string_view text) {
     const auto is_same = [](unsigned char one, unsigned char other) {
         return std::tolower(one) == std::tolower(other);
     };
     return std::search(key.begin(), key.end(), text.begin(), text.end(), is_same) != key.end();
 }
-
-}  // namespace
 
 Result<Revision> oldest_revision(Client& client, const std::string& readable_key) {
     const Result<GetResult> first = client.get(readable_key, {.count_only = true, .revision = Revision{1}});
@@ -145,14 +153,17 @@ UiReply ui_search(const UiCall& call) {
 UiReply ui_get(const UiCall& call) {
     const std::string key = call.bytes("key");
     if (call.revision("known")) {
-        const Result<GetResult> head = call.client.get(key, {.keys_only = true, .revision = call.revision()});
+        const Result<GetResult> head =
+            call.client.get(key, {.keys_only = true, .revision = call.revision(), .with_ttl = true});
         if (!head) return head.error();
         if (!head->kvs.empty() && head->kvs.front().mod_revision == call.revision("known"))
-            return JsonObject().add_raw("unchanged", "true");
+            return JsonObject().add_raw("unchanged", "true").add("left", time_left(call, head->kvs));
     }
     const Result<GetResult> read = call.client.get(key, {.revision = call.revision(), .with_ttl = true});
     if (!read) return read.error();
-    return JsonObject().add_raw("record", read->kvs.empty() ? "null" : record_json(read->kvs.front()));
+    return JsonObject()
+        .add_raw("record", read->kvs.empty() ? "null" : record_json(read->kvs.front()))
+        .add("left", time_left(call, read->kvs));
 }
 
 UiReply ui_save(const UiCall& call) {

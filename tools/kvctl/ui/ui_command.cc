@@ -14,6 +14,7 @@
 #include "kvctl/parse_text.h"
 #include "kvctl/ui/console.h"
 #include "kvctl/ui/http_server.h"
+#include "kvctl/values/value_printer.h"
 #include "wire/limits.h"
 
 namespace kvbus::kvctl {
@@ -27,6 +28,7 @@ static_assert(ui_body_bytes_max >= wire::limits::request_bytes_max / 2 * 3, "a v
 struct UiFlags {
     std::uint16_t port = 0;
     bool is_read_only = false;
+    std::string schemas;
 };
 
 std::optional<std::uint16_t> parse_port(std::string_view text) {
@@ -38,6 +40,7 @@ void add_ui_flags(CLI::App& app, UiFlags& flags) {
     add_parsed(app, "--port", flags.port, parse_port,
                {"N", "is no port from 0 to 65535", "The port on 127.0.0.1; 0: any free one", false, "0"});
     add_switch(app, "--read-only", flags.is_read_only, "Refuse all changes");
+    values::add_schemas_flag(app, flags.schemas);
 }
 
 std::uint16_t port_of(const http::Listener& listener) {
@@ -48,11 +51,14 @@ std::uint16_t port_of(const http::Listener& listener) {
 }
 
 Finish serve_console(const Globals& globals, const UiFlags& flags) {
+    const Result<values::Decoder> decoder = values::decoder_for(flags.schemas);
+    if (!decoder) return fail(exit_arguments, decoder.error().message);
     Client& client = connect_for_long(globals);
     if (const Result<MemberList> reached = client.members(); !reached) return fail(reached.error());
     const Result<http::Listener> listener = http::Listener::open({"127.0.0.1", flags.port}, "--port");
     if (!listener) return fail(listener.error());
-    const Console console{globals, client, to_hex(secret_random(ui_token_bytes)), flags.is_read_only};
+    const Console console{globals, client, to_hex(secret_random(ui_token_bytes)), flags.is_read_only,
+                          *decoder};
     const Interruption interruption;
     // A browser sends the part behind # to no server, so the token gets into no log.
     if (!write_out("http://127.0.0.1:" + std::to_string(port_of(*listener)) + "/#" + console.token + "\n"))

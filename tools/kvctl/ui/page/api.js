@@ -1,12 +1,5 @@
 // Calls to kvctl. Strings in the arguments are bytes (bytes.js), and go out in base64.
-
-// Another page of this browser cannot read the storage of this tab, as it could get a cookie for 127.0.0.1.
-function takeToken() {
-  if (location.hash) sessionStorage.setItem("token", location.hash.slice(1));
-  history.replaceState(null, "", location.pathname);
-}
-takeToken();
-addEventListener("hashchange", takeToken);
+import { token } from "./address.js";
 
 export class CallError extends Error {
   constructor(message, code) {
@@ -19,7 +12,7 @@ export async function call(name, given = {}) {
   const body = JSON.stringify(given, (_, value) => typeof value === "string" ? btoa(value) : value);
   let response, text;
   try {
-    response = await fetch(`api/${name}`, { method: "POST", referrerPolicy: "same-origin", body: `${sessionStorage.getItem("token")}\n${body}` });
+    response = await fetch(`api/${name}`, { method: "POST", referrerPolicy: "same-origin", body: `${token()}\n${body}` });
     text = await response.text();
   } catch {
     throw new CallError("kvctl ui does not answer. Start it again, and open its new address.", "connection");

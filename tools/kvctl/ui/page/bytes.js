@@ -25,9 +25,31 @@ export function visible(text) {
   return text.replace(/[\p{Cc}\p{Zl}\p{Zp}\p{Bidi_Control}\u200b\ufeff]/gu, character => escaped(bytesOf(character)));
 }
 
-export function shown(bytes) {
-  const text = textOf(bytes);
-  return text === null ? bytes.replace(/[^ -~]/g, escaped) : visible(text);
+// Each match is one UTF-8 character, or bytes that are none.
+const NOT_ASCII = /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}|[\x80-\xff]/g;
+
+// A backslash is escaped too where it would look like an escape.
+function withEscapes(bytes) {
+  const plain = bytes.replace(/\\(?=x[0-9a-f]{2})/g, escaped);
+  return textOf(plain) ?? plain.replace(NOT_ASCII, part => (part.length > 1 && textOf(part)) || escaped(part));
+}
+
+// For keys, in which unusual spaces and spaces at the ends would pass unseen.
+export const shown = bytes => visible(withEscapes(bytes)).replace(/^ | $|[^\P{Zs} ]/gu, space => escaped(bytesOf(space)));
+
+export const visibleLines = text => text.replace(/[^\t\n]+/g, visible);
+export const shownLines = bytes => visibleLines(withEscapes(bytes));
+
+// Says why a text field would not keep these bytes, or returns "". A field turns all line ends into \n.
+export function obstacleToEditing(bytes) {
+  const line = index => `line ${bytes.slice(0, index).split("\n").length}`;
+  if (textOf(bytes) === null)
+    for (const { 0: part, index } of bytes.matchAll(NOT_ASCII))
+      if (textOf(part) === null) return `${escaped(part)} at byte ${index}, in ${line(index)}, is not UTF-8`;
+  const control = /[^\t\r\n -~\x80-\xff]|\xc2[\x80-\x9f]|\r(?!\n)/.exec(bytes);
+  if (control) return `${escaped(control[0])} at byte ${control.index}, in ${line(control.index)}, is a control character`;
+  const crlf = bytes.indexOf("\r\n"), lf = bytes.search(/(?<!\r)\n/);
+  return crlf >= 0 && lf >= 0 ? `${line(crlf)} ends with CR LF, but ${line(lf)} with LF` : "";
 }
 
 export function hexOf(bytes) {

@@ -1,13 +1,13 @@
-// The difference between two values, line by line.
-import { hexOf, indentedJson, textOf, visible } from "./bytes.js";
+// The difference between two values: line by line for text, and otherwise as kvctl finds it.
+import { bytesOf, indentedJson, shownLines, textOf, visibleLines } from "./bytes.js";
+import { decode, decodedElement, fieldDiffElement, mayBeKubernetes } from "./decoded.js";
 import { counted, element } from "./dom.js";
 
 const CONTEXT = 2, LINES_MAX = 400, LINE_LENGTH_MAX = 1000, CELLS_MAX = 1e6;
 
 // Null stands for a missing key. Values that differ only in white space stay as they are.
 function linesOf(values) {
-  let texts = values.map(value => textOf(value ?? ""));
-  if (texts.includes(null)) texts = values.map(value => hexOf(value ?? ""));
+  let texts = values.map(value => textOf(value ?? "") ?? shownLines(value));
   const indented = texts.map(text => text.includes("\n") ? text : indentedJson(text) ?? text);
   if (indented[0] !== indented[1]) texts = indented;
   return texts.map((text, side) => values[side] === null ? [] : text.split("\n"));
@@ -30,12 +30,11 @@ function editsOf(before, after) {
 }
 
 function lineElement([sign, line]) {
-  const text = line.slice(0, LINE_LENGTH_MAX).split("\t").map(visible).join("\t") + (line.length > LINE_LENGTH_MAX ? "…" : "");
+  const text = visibleLines(line.slice(0, LINE_LENGTH_MAX)) + (line.length > LINE_LENGTH_MAX ? "…" : "");
   return element({ "-": "del", "+": "ins", " ": "span" }[sign], {}, `${sign} ${text}`);
 }
 
-export function diffElement(beforeValue, afterValue) {
-  if (beforeValue === afterValue) return element("p", { className: "quiet" }, "The value is the same.");
+function lineDiffElement(beforeValue, afterValue) {
   const [before, after] = linesOf([beforeValue, afterValue]), shorter = Math.min(before.length, after.length);
   let head = 0, tail = 0;
   while (head < shorter && before[head] === after[head]) ++head;
@@ -57,8 +56,23 @@ export function diffElement(beforeValue, afterValue) {
   return diff;
 }
 
+// `draw` gets the value, or the text of a Kubernetes object in its place.
+function readableElement(value, draw) {
+  return !mayBeKubernetes(value) ? draw(value) : decodedElement(async secrets => {
+    const decoded = await decode(value, secrets);
+    return { ...decoded, content: draw(decoded ? bytesOf(decoded.text.trimEnd()) : value) };
+  });
+}
+
+export function diffElement(before, after) {
+  if (before === after) return element("p", { className: "quiet" }, "The value is the same.");
+  if (before === null) return readableElement(after, value => lineDiffElement(null, value));
+  if (after === null) return readableElement(before, value => lineDiffElement(value, null));
+  const isText = value => !mayBeKubernetes(value) && textOf(value) !== null;
+  return isText(before) && isText(after) ? lineDiffElement(before, after) : fieldDiffElement(before, after);
+}
+
 export function versionElement(title, value) {
-  const text = value === null ? "(no such key)" : (textOf(value) ?? hexOf(value.slice(0, 1000))).slice(0, 4000);
   return element("div", {}, element("p", { className: "quiet" }, title),
-    element("pre", { className: "version", tabIndex: 0 }, text.split("\n").map(visible).join("\n")));
+    readableElement(value ?? "(no such key)", bytes => element("pre", { className: "version", tabIndex: 0 }, shownLines(bytes.slice(0, 4000)))));
 }

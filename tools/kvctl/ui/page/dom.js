@@ -17,15 +17,24 @@ export function timeText(time) {
   return date.toDateString() === new Date().toDateString() ? date.toLocaleTimeString() : date.toLocaleString();
 }
 
+export function durationText(milliseconds = 0) {
+  const seconds = Math.round(milliseconds / 1000), two = number => String(Math.floor(number) % 60).padStart(2, "0");
+  return seconds < 60 ? `${seconds} s` : `${Math.floor(seconds / 3600)}:${two(seconds / 60)}:${two(seconds)}`;
+}
+
 export function press(group, field, chosen) {
   for (const button of group.children) button.ariaPressed = button.dataset[field] === chosen;
+}
+
+export function clearNotice() {
+  byId("notice").hidden = true;
 }
 
 let noticeTimer;
 export function notify(text, isWrong = false) {
   Object.assign(byId("notice"), { textContent: text, className: isWrong ? "wrong" : "", hidden: false });
   clearTimeout(noticeTimer);
-  noticeTimer = setTimeout(() => { byId("notice").hidden = true; }, isWrong ? 10000 : 3000);
+  noticeTimer = setTimeout(clearNotice, isWrong ? 10000 : 3000);
 }
 
 // Wraps what the user starts: the page is busy meanwhile, and a failure is shown.
@@ -44,6 +53,14 @@ export function action(work) {
 }
 
 export const linkTo = (text, work) => element("button", { className: "link", onclick: action(work) }, text);
+
+// Cancels an open question, which must not be answered for another key than the one that it names.
+export async function dismissDialog() {
+  const dialog = byId("dialog");
+  if (!dialog.open) return;
+  dialog.close("");
+  await new Promise(resolve => dialog.addEventListener("close", resolve, { once: true }));
+}
 
 // Resolves to the chosen label, or to "" for Cancel. Cancel has the focus, unless the body has a text field.
 export function ask(title, body, ...labels) {

@@ -1,4 +1,5 @@
 // A list of changed keys, each of which opens to the difference of its values at two revisions.
+import { addressOf } from "./address.js";
 import { readRecord } from "./api.js";
 import { shown } from "./bytes.js";
 import { diffElement } from "./diff.js";
@@ -10,6 +11,9 @@ function eventElement({ key, kind }, from, to, isOpen) {
   details.addEventListener("toggle", action(async () => {
     const [before, after] = await Promise.all([from, to].map(revision => readRecord(atob(key), revision)));
     details.append(diffElement(before?.value ?? null, after?.value ?? null));
+    const place = { chosen: { name: atob(key), isFolder: false } }, link = (text, fields) => element("a", { href: addressOf({ ...place, ...fields }) }, text);
+    details.append(element("p", { className: "row quiet key-links" }, link("History of this key", { pane: "history" }),
+      before && link("Value before", { at: from }), after && link("Value after", { at: to })));
   }), { once: true });
   details.open = isOpen;
   return details;

@@ -1,17 +1,19 @@
 // Joins the parts, and keeps what is visible up to date. The page asks once a second instead of watching, so its
 // work does not depend on the rate of changes.
+import { addressOf, placeInAddress, remember, takeToken } from "./address.js";
 import { call } from "./api.js";
 import { bytesOf, shown, textOf } from "./bytes.js";
-import { action, ask, byId, element, press, timeText } from "./dom.js";
+import { action, ask, byId, clearNotice, dismissDialog, element, press, timeText } from "./dom.js";
+import { deleteFolder, exportFolder } from "./folder.js";
 import { clearHistory, loadHistory } from "./history.js";
 import { revertTo } from "./revert.js";
 import { page, state } from "./state.js";
 import { clearTable, loadTable } from "./tables.js";
-import { draw, refreshTree, reveal } from "./tree.js";
-import { clearValue, loadValue, mayLeaveValue } from "./value.js";
+import { draw, refreshTree, reveal, scrollToChosen } from "./tree.js";
+import { clearValue, expires, loadValue, mayLeaveValue } from "./value.js";
 
 const slider = byId("slider");
-let view = "keys", pane = "history", shownRevision = 0;
+let shownRevision = 0;
 
 async function loadState() {
   const { cluster, user, readOnly, oldest, revision } = await call("state");
@@ -26,11 +28,11 @@ async function loadState() {
 }
 
 function layOut() {
-  const { name, isFolder } = state.chosen, shownPane = isFolder ? "history" : pane;
-  press(byId("views"), "view", view);
+  const { name, isFolder } = state.chosen, shownPane = isFolder ? "history" : state.pane;
+  press(byId("views"), "view", state.view);
   press(byId("panes"), "pane", shownPane);
-  byId("keys").hidden = view !== "keys";
-  byId("table").hidden = view === "keys";
+  byId("keys").hidden = state.view !== "keys";
+  byId("table").hidden = state.view === "keys";
   byId("name").textContent = shown(name) || "All keys";
   byId("panes").firstChild.hidden = isFolder;
   byId("value").hidden = shownPane !== "value";
@@ -38,7 +40,10 @@ function layOut() {
   Object.assign(byId("revert"), { hidden: !state.at, textContent: `Revert to revision ${state.at}` });
   byId("now").disabled = !state.at;
   byId("new").disabled = state.at > 0;
+  byId("filter").hidden = byId("export").hidden = !isFolder;
+  byId("delete-folder").hidden = !isFolder || !name || state.at > 0;
   document.body.classList.toggle("past", state.at > 0);
+  remember(state);
 }
 
 function loadDetail(isUpdate) {
@@ -46,10 +51,11 @@ function loadDetail(isUpdate) {
 }
 
 async function showView(next) {
-  if (view !== next) clearTable();
-  view = next;
+  clearNotice();
+  if (state.view !== next) clearTable();
+  state.view = next;
   layOut();
-  await (view === "keys" ? page.refresh() : loadTable(view));
+  await (state.view === "keys" ? page.refresh() : loadTable(state.view));
 }
 
 page.refresh = async () => {
@@ -60,12 +66,13 @@ page.refresh = async () => {
 
 page.choose = async (name, isFolder, { staysInTree } = {}) => {
   if (!await mayLeaveValue()) return;
+  clearNotice();
   state.chosen = { name, isFolder };
-  if (!isFolder) pane = "value";
+  if (!isFolder) state.pane = "value";
   byId("keys").classList.toggle("shows-detail", !staysInTree);
   clearValue();
   clearHistory();
-  if (view !== "keys") {
+  if (state.view !== "keys") {
     reveal(name);
     return showView("keys");
   }
@@ -75,15 +82,36 @@ page.choose = async (name, isFolder, { staysInTree } = {}) => {
   await loadDetail(false);
 };
 
+async function showMoment() {
+  const { at } = state, label = `The past, at revision ${at}`;
+  if (!at) return;
+  byId("moment").textContent = label;
+  const { time } = await call("time", { revision: at });
+  if (time && at === state.at) byId("moment").textContent = `${label} of ${timeText(time)}`;
+}
+
 page.travel = async revision => {
   if (await mayLeaveValue()) state.at = revision;
-  const { at } = state, label = `The past, at revision ${at}`;
   clearHistory();
   layOut();
-  if (at) byId("moment").textContent = label;
-  const [{ time }] = await Promise.all([at ? call("time", { revision: at }) : {}, page.refresh()]);
-  if (time && at === state.at) byId("moment").textContent = `${label} of ${timeText(time)}`;
+  await Promise.all([showMoment(), page.refresh()]);
 };
+
+// This runs at the start, for a link, and for the browser's Back and Forward.
+async function followAddress() {
+  const place = placeInAddress();
+  const keepsValue = ["name", "isFolder"].every(field => place.chosen[field] === state.chosen[field]) && place.at === state.at;
+  await dismissDialog();
+  if (!keepsValue && !await mayLeaveValue()) return remember(state);
+  Object.assign(state, place, keepsValue && { chosen: state.chosen });
+  if (!keepsValue) clearValue();
+  clearHistory();
+  clearTable();
+  reveal(state.chosen.name);
+  byId("keys").classList.toggle("shows-detail", addressOf({ ...state, view: "keys" }) !== "#");
+  await Promise.all([showView(state.view), showMoment()]);
+  scrollToChosen();
+}
 
 // A view that is slow to load gets at most a fifth of the time.
 async function keepUpToDate() {
@@ -99,11 +127,13 @@ async function keepUpToDate() {
 
 // The members matter most while there is no leader to tell the revision.
 async function update() {
-  if (view !== "keys") return loadTable(view);
+  if (state.view !== "keys") return loadTable(state.view);
   await loadState();
   if (state.at && state.at < state.oldest) throw new Error(`Revision ${state.at} has been compacted meanwhile.`);
   const { revision } = state;
-  if (state.at || revision === shownRevision) return;
+  if (state.at > revision) throw new Error(`Revision ${state.at} does not exist in this cluster yet.`);
+  if (state.at) return;
+  if (revision === shownRevision) return expires() && loadValue({ isUpdate: true });
   await Promise.all([refreshTree(false), loadDetail(true)]);
   shownRevision = revision;
 }
@@ -111,9 +141,9 @@ async function update() {
 for (const button of byId("views").children) button.onclick = action(() => showView(button.dataset.view));
 for (const button of byId("panes").children) {
   button.onclick = action(async () => {
-    pane = button.dataset.pane;
+    state.pane = button.dataset.pane;
     layOut();
-    if (pane === "history") await loadHistory({});
+    if (state.pane === "history") await loadHistory({});
   });
 }
 byId("back").onclick = () => {
@@ -129,6 +159,8 @@ byId("new").onclick = action(async () => {
   byId("editor").focus();
 });
 byId("revert").onclick = action(() => revertTo(state.at));
+byId("export").onclick = action(exportFolder);
+byId("delete-folder").onclick = action(deleteFolder);
 byId("now").onclick = action(() => page.travel(0));
 slider.oninput = () => { byId("moment").textContent = `The past, at revision ${slider.valueAsNumber}`; };
 slider.onchange = action(() => page.travel(slider.value === slider.max ? 0 : slider.valueAsNumber));
@@ -137,9 +169,14 @@ byId("theme").onclick = () => {
   dataset.theme = (dataset.theme ? dataset.theme === "dark" : matchMedia("(prefers-color-scheme: dark)").matches) ? "light" : "dark";
 };
 addEventListener("keydown", event => {
-  if (event.key !== "/" || event.target.matches("input, textarea") || view !== "keys") return;
+  if (event.key !== "/" || event.target.matches("input, textarea") || state.view !== "keys") return;
   event.preventDefault();
   byId("search").focus();
 });
 
-action(() => showView("keys"))().then(keepUpToDate);
+addEventListener("popstate", action(() => {
+  if (takeToken()) remember(state, { replaces: true });
+  return followAddress();
+}));
+takeToken();
+action(followAddress)().then(keepUpToDate);

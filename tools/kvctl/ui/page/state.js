@@ -5,7 +5,10 @@ export const state = {
   revision: 1,  // the latest one
   at: 0,        // the past revision that is shown; 0: now
   readOnly: false,
+  view: "keys",
   chosen: { name: "", isFolder: true },
+  pane: "value",  // of a key; a folder has only its history
+  filter: { text: "", deletions: false },  // of a folder's history
 };
 
 export const page = {

@@ -1,7 +1,7 @@
 // The views of leases, locks and members.
 import { call } from "./api.js";
 import { shown, sizeText } from "./bytes.js";
-import { action, byId, counted, element, grouped, linkTo } from "./dom.js";
+import { action, byId, counted, durationText, element, grouped, linkTo } from "./dom.js";
 import { page } from "./state.js";
 
 let loads = 0, skip = 0, drawn = "";
@@ -20,11 +20,6 @@ const quiet = text => element("span", { className: "quiet" }, text);
 const keyLink = (key, text = shown(atob(key).slice(0, 300))) => linkTo(text, () => page.choose(atob(key), false));
 const listOf = (items, total) => element("ul", {}, ...[...items, total > items.length && quiet(`and ${grouped(total - items.length)} more`)]
   .filter(Boolean).map(item => element("li", {}, item)));
-
-function durationText(milliseconds = 0) {
-  const seconds = Math.round(milliseconds / 1000), two = number => String(Math.floor(number) % 60).padStart(2, "0");
-  return seconds < 60 ? `${seconds} s` : `${Math.floor(seconds / 3600)}:${two(seconds / 60)}:${two(seconds)}`;
-}
 
 function paged(view, noun, { total = 0, pageSize }, content) {
   const turn = (label, to) => element("button", { disabled: to < 0 || to >= total, onclick: action(() => loadTable(view, to)) }, label);

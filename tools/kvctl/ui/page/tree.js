@@ -1,4 +1,5 @@
 // The tree of keys, and the results of a search in its place. Only one page of each open folder is loaded.
+import { addressOf } from "./address.js";
 import { call } from "./api.js";
 import { bytesOf, shown, sizeText } from "./bytes.js";
 import { action, byId, counted, element } from "./dom.js";
@@ -77,6 +78,8 @@ export function draw() {
   const items = [...drawn.values()];
   if (items.length !== tree.childElementCount || items.some((item, index) => tree.children[index] !== item)) tree.replaceChildren(...items);
   elements = drawn;
+  const filter = { text: bytesOf(byId("search").value), deletions: true };
+  Object.assign(byId("search-deleted"), { hidden: !results, href: addressOf({ chosen: { name: "", isFolder: true }, filter }) });
   tree.setAttribute("aria-activedescendant", drawn.get(activeId)?.id ?? "");
   byId("tree-note").textContent = results?.note ?? (rows.length > 1 ? "" : state.at ? "There were no keys." : "There are no keys yet.");
 }
@@ -146,6 +149,10 @@ byId("search").onkeydown = event => {
 export async function refreshTree(isByUser) {
   if (isByUser) await search();
   if (!results) await Promise.all([...folders.keys()].map(load));
+}
+
+export function scrollToChosen() {
+  tree.querySelector("[aria-selected=true]")?.scrollIntoView({ block: "nearest" });
 }
 
 export function reveal(key) {
