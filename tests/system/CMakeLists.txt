@@ -156,6 +156,7 @@ foreach(part longest_keys edges sharing console)
 endforeach()
 kvbus_python_test(limits_crowds system-memory -m unittest limits.crowds_test)
 kvbus_python_test(console_server system -m unittest console.server_test)
+kvbus_python_test(values_commands system -m unittest values.commands_test)
 kvbus_python_test(security_renewal system -m unittest security.renewal_test.Renewal)
 foreach(part keys strangers)
   kvbus_python_test(security_${part} system -m unittest security.${part}_test)
@@ -234,11 +235,17 @@ foreach(part configurations guides bitnami kubespray statefulset)
   kvbus_python_test(etcd_deployments_${part}_control ${arguments})
   set_property(TEST etcd_deployments_${part}_control APPEND PROPERTY ENVIRONMENT KVBUS_TEST_SERVER=etcd)
 endforeach()
-# The first of the two installs kube-apiserver.
-set_tests_properties(etcd_deployments_guides etcd_deployments_guides_control PROPERTIES RESOURCE_LOCK kubernetes TIMEOUT 1800)
+kvbus_python_test(values_kubernetes system-deployments -m unittest values.kubernetes_test FIXTURES reference)
+# The first of these installs kube-apiserver.
+set_tests_properties(etcd_deployments_guides etcd_deployments_guides_control values_kubernetes PROPERTIES RESOURCE_LOCK kubernetes TIMEOUT 1800)
 kvbus_python_test(etcd_member_compaction system-deployments -m unittest etcd_member.compaction_test FIXTURES etcd)
 add_custom_target(tests_system-deployments)
 add_dependencies(tests_system-deployments product)
+
+kvbus_python_test(console_kubernetes system-kubernetes -m unittest console.kubernetes_test FIXTURES etcd)
+set_tests_properties(console_kubernetes PROPERTIES RESOURCE_LOCK kubernetes TIMEOUT 1800)
+add_custom_target(tests_system-kubernetes)
+add_dependencies(tests_system-kubernetes product)
 
 # The tests that the table of etcd's requests names are there, and the table of limits is true.
 add_test(NAME etcd_table

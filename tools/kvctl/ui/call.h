@@ -7,9 +7,12 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "kvctl/command.h"
 #include "kvctl/json_object.h"
+#include "kvctl/key_range.h"
+#include "kvctl/values/decoder.h"
 
 namespace kvbus::kvctl {
 
@@ -17,6 +20,7 @@ struct UiCall {
     const Globals& globals;  // but not its session
     Client& client;
     bool is_read_only;
+    const values::Decoder& decoder;
     std::map<std::string, std::string, std::less<>> texts{};      // decoded
     std::map<std::string, std::uint64_t, std::less<>> numbers{};  // and booleans
 
@@ -45,12 +49,26 @@ using UiReply = Result<JsonObject>;
 [[nodiscard]] UiReply ui_get(const UiCall& call);
 [[nodiscard]] UiReply ui_save(const UiCall& call);
 [[nodiscard]] UiReply ui_delete(const UiCall& call);
+[[nodiscard]] bool contains_ignoring_case(std::string_view key, std::string_view text);
 // The first revision that can be read.
 [[nodiscard]] Result<Revision> oldest_revision(Client& client, const std::string& readable_key);
+
+// folder_calls.cc
+[[nodiscard]] UiReply ui_export(const UiCall& call);
+[[nodiscard]] UiReply ui_plan_deletion(const UiCall& call);
+[[nodiscard]] UiReply ui_delete_folder(const UiCall& call);
+
+// value_calls.cc
+[[nodiscard]] UiReply ui_decode(const UiCall& call);
+[[nodiscard]] UiReply ui_diff(const UiCall& call);
 
 // history_calls.cc
 [[nodiscard]] UiReply ui_time(const UiCall& call);
 [[nodiscard]] UiReply ui_history(const UiCall& call);
+// Of a folder, the parts that the user may read. If there are none, the whole, so that the node says why.
+[[nodiscard]] Result<std::vector<KeyRange>> parts_of(const UiCall& call);
+
+// revert_calls.cc
 [[nodiscard]] UiReply ui_plan(const UiCall& call);
 [[nodiscard]] UiReply ui_revert(const UiCall& call);
 

@@ -1,0 +1,94 @@
+// The calls of the revert dialog: listing the changes, and writing them.
+#include <algorithm>
+#include <span>
+
+#include "base/clock.h"
+#include "kvctl/ui/call.h"
+#include "kvctl/undo/apply.h"
+#include "kvctl/undo/revert.h"
+#include "kvctl/undo/times.h"
+
+namespace kvbus::kvctl {
+namespace {
+
+constexpr std::size_t listed_changes_max = 100;
+
+Result<RevertPlan> plan_of(const UiCall& call) {
+    const Result<std::vector<KeyRange>> parts = parts_of(call);
+    if (!parts) return parts.error();
+    if (parts->size() > 1)
+        return Error{Code::permission_denied,
+                     "you may read only parts of this folder; revert them one by one"};
+    if (!call.revision()) return Error{Code::invalid_argument, "revision: is missing"};
+    Result<RevertPlan> plan = plan_revert(
+        call.client, past_of_cluster(call.client),
+        {.range = parts->front(),
+         .target = call.revision(),
+         .last_undone = call.revision("lastUndone"),
+         .kubernetes_namespace = call.bytes("namespace"),
+         .included = {.live = call.number("includeLive") != 0, .expired = call.number("withoutLeases") != 0},
+         .base = call.revision("base")});
+    if (plan || plan.error().code != Code::compacted) return plan;
+    return Error{Code::compacted,
+                 plan.error().message + ". 'kvctl revert --from FILE' takes the old values from a backup"};
+}
+
+JsonObject listing_of(std::span<const Change> changes) {
+    const auto event_json = [](const Change& change) {
+        const char* kind = !change.after ? "deleted" : change.before ? "changed" : "created";
+        return JsonObject().add_bytes("key", key_of(change), false).add("kind", std::string(kind)).text();
+    };
+    return JsonObject()
+        .add("count", changes.size())
+        .add_raw("events",
+                 json_array(changes.first(std::min(changes.size(), listed_changes_max)), event_json));
+}
+
+// Returns the argument that includes such keys.
+std::string inclusion_of(Omission reason) {
+    if (reason == Omission::conflict) return "";
+    return reason == Omission::expired ? "withoutLeases" : "includeLive";
+}
+
+}  // namespace
+
+UiReply ui_plan(const UiCall& call) {
+    const Result<RevertPlan> plan = plan_of(call);
+    if (!plan) return plan.error();
+    const std::optional<Moment> time = time_of_revision(call.globals, call.client, plan->target);
+    const auto omitted_json = [](const auto& group) {
+        const auto& [reason, changes] = group;
+        return listing_of(changes)
+            .add("text", omission_text(reason, changes.size()))
+            .add("inclusion", inclusion_of(reason))
+            .text();
+    };
+    return listing_of(plan->changes)
+        .add("base", plan->base.value)
+        .add("target", plan->target.value)
+        .add("time", time ? moment_text(*time, time_of_day()) : "")
+        .add("needsParts", fits_one_transaction(*plan) ? 0 : 1)
+        .add_raw("omitted", json_array(plan->omitted, omitted_json))
+        .add_raw("warnings", json_array(ttl_warnings(*plan), json_string));
+}
+
+// The plan is made again at the revision at which the page has shown it.
+UiReply ui_revert(const UiCall& call) {
+    if (!call.revision("base")) return Error{Code::invalid_argument, "base: is missing"};
+    const Result<RevertPlan> plan = plan_of(call);
+    if (!plan) return plan.error();
+    if (plan->changes.size() != call.number("count"))
+        return Error{Code::compare_failed,
+                     "a key was written, or a lease has ended, since the changes were listed"};
+    if (!fits_one_transaction(*plan) && call.number("inParts") == 0)
+        return Error{Code::too_large, "these changes are too much for one transaction"};
+    std::size_t done = 0;
+    const Result<Revision> revision =
+        apply_revert(call.client, *plan, [&](std::size_t written) { return done = written, true; });
+    if (revision) return JsonObject().add("revision", revision->value);
+    return Error{
+        revision.error().code,
+        revision.error().message + (done > 0 ? "; " + std::to_string(done) + " keys are reverted" : "")};
+}
+
+}  // namespace kvbus::kvctl
