@@ -29,7 +29,7 @@ int main(int argc, char** argv) {
     if (!options) return fail(options.error().message + "; see kvbus-migrate --help", exit_arguments);
     if (!options->text_to_print.empty())
         return std::fputs(options->text_to_print.c_str(), stdout) < 0 ? exit_error : 0;
-    migration::catch_interruptions();
+    catch_interruptions();
     const Result<void> done = migration::migrate(*options);
     return done ? 0 : fail(done.error().message, exit_error);
 }

@@ -42,7 +42,8 @@ bool are_all_among(const std::vector<std::string>& endpoints, const std::vector<
 }
 
 wire::KeyFile key_file_or_none(const std::string& path) {
-    return client::read_key_file(path).value_or(wire::KeyFile{});
+    const Result<wire::KeyFile> file = client::read_key_file(path);
+    return file ? *file : wire::KeyFile{};
 }
 
 // A key file works in one cluster only, at whatever address.

@@ -173,10 +173,14 @@ Finish confirm_and_write(const Globals& globals, const RevertFlags& flags, const
     if (!flags.is_confirmed && isatty(STDIN_FILENO) == 0)
         return fail(exit_arguments,
                     "there is no terminal to ask at; nothing was written. Confirm with --yes");
-    const std::string& cluster = globals.context.empty() ? globals.endpoints.front() : globals.context;
-    if (!flags.is_confirmed && !confirms("Revert " + keys_text(plan.changes.size()) + " in " + cluster +
-                                         " to " + (flags.backup ? "the backup" : "revision " + number) + "?"))
-        return fail(exit_error, "not confirmed; nothing was written");
+    if (!flags.is_confirmed) {
+        const Result<MemberList> reached = connect(globals).members();
+        if (!reached) return fail(reached.error());
+        if (!confirms("Revert " + keys_text(plan.changes.size()) + " in " +
+                      cluster_name(globals, reached->header.cluster) + " to " +
+                      (flags.backup ? "the backup" : "revision " + number) + "?"))
+            return fail(exit_error, "not confirmed; nothing was written");
+    }
     return write_plan(globals, plan, flags.at ? ", with --rev " + number + " instead of --at," : "");
 }
 
