@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/clock.h"
-#include "client/links/etcd_endpoints.h"
+#include "client/extensions.h"
 #include "kvctl/add_command.h"
 #include "kvctl/each_endpoint.h"
 #include "kvctl/exit_status.h"
@@ -47,6 +47,16 @@ std::string error_in(const auto& read) {
     return read.ok() || read.error().code == Code::lease_not_found ? "" : read.error().message;
 }
 
+// Makes a linearizable read that needs no permission for keys.
+std::string error_of_read(const Globals& globals, Client& client) {
+    if (globals.keys.empty() && !globals.etcd_port)
+        return error_in(client.get("health", {.count_only = true}));
+    const Result<LeaseStatus> as_user = client.lease_status(LeaseId{1});
+    if (as_user || as_user.error().code != Code::permission_denied || !globals.etcd_port)
+        return error_in(as_user);
+    return error_in(client::auth(client, {.etcd_method = "Auth/AuthStatus"}));
+}
+
 // Healthy is a node without alarms, for which it would refuse work, through which a linearizable read
 // succeeds: it has a leader, and that a quorum. Asking for the status first finds a node that is not there at
 // once, where the read would wait for it.
@@ -61,9 +71,7 @@ Health check_health(const Globals& globals, const std::string& endpoint) {
         write_warning(status->name +
                       " has a port that is open to the network without keys; see 'kvctl keys --help'");
     const Instant start = monotonic_now();
-    const std::string error = globals.keys.empty() && !client::is_etcd_endpoint(endpoint)
-                                  ? error_in(client.get("health", {.count_only = true}))
-                                  : error_in(client.lease_status(LeaseId{1}));  // any user may
+    const std::string error = error_of_read(globals, client);
     return {endpoint, monotonic_now() - start, error, cluster};
 }
 

@@ -11,6 +11,8 @@ namespace kvbus::etcd {
 namespace {
 
 constexpr std::size_t unread_native_bytes_max = 1 << 20;
+// Refusals and changes of users have small replies, and larger ones are not worth decoding twice.
+constexpr std::size_t inspected_bytes_max = 4 << 10;
 // The node does not say when it has read a request.
 constexpr Duration full_pipes_pause = std::chrono::milliseconds{1};
 
@@ -53,8 +55,10 @@ class NativeStream final : public Handler {
         for (FramePipe* pipe : {pipe_.get(), root_pipe_.get()}) {
             if (pipe == nullptr) continue;
             const bool is_closed = pipe->state() == FramePipe::State::closed;
-            while (std::optional<std::string> frame = pipe->replies.pop())
+            while (std::optional<std::string> frame = pipe->replies.pop()) {
+                if (frame->size() <= inspected_bytes_max) notice_changed_users(*frame);
                 to_client(std::move(*frame));
+            }
             if (is_closed)
                 call_.finish({GrpcCode::unavailable, "kvbus: the member has closed the connection"});
             unread += pipe->requests.bytes();
@@ -94,6 +98,19 @@ class NativeStream final : public Handler {
         all_.unread_bytes_ += frame.size();
         pipe.requests.push(std::move(frame));
         pipe.requests.flush();
+    }
+
+    // When the login of a certificate has ended, the client connects again and gets a new one.
+    void notice_changed_users(std::string_view frame) {
+        for (wire::ReplyReader reader(frame); !reader.done();) {
+            const Result<wire::Reply> reply = reader.next();
+            if (!reply) return;
+            const Error* error = std::get_if<Error>(&reply->body);
+            if (error == nullptr && reply->head.type == wire::RequestType::auth_change)
+                ++gateway_.shared.user_changes;
+            if (error != nullptr && error->code == Code::unauthenticated && call_.has_certificate_token())
+                call_.finish({GrpcCode::unavailable, "kvbus: the user of the certificate has changed"});
+        }
     }
 
     // A client that has lost replies connects again, and repeats its requests.

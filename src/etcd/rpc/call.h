@@ -68,6 +68,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     }
     [[nodiscard]] const std::string& host() const { return host_; }
     [[nodiscard]] bool is_anonymous() const { return caller_ == CallerState::anonymous; }
+    [[nodiscard]] bool has_certificate_token() const { return !certificate_name_.empty() && !token_.empty(); }
     // Whether the call acts under the root key.
     [[nodiscard]] bool is_root() const {
         return caller_ == CallerState::root || caller_ == CallerState::rechecking_root;

@@ -13,7 +13,9 @@ void Call::identify() {
     if (!has_users) return;
     if (method_.need == wire::Need::nothing) return act_as({});
     if (certificate_name_.empty()) return act_as({head_.token.substr(0, wire::token_bytes_max)});
-    if (const auto* identity = gateway_.certificate_users.find(certificate_name_)) return act_as(*identity);
+    // etcd's clients repeat a call whose token has ended. A native client does not, so it gets a new one.
+    const auto* known = gateway_.certificate_users.find(certificate_name_);
+    if (known != nullptr && (known->token.empty() || method_.open != open_native)) return act_as(*known);
     transition(dispatch_, DispatchState::idle, DispatchState::authenticating);
     gateway_.certificate_users.log_in(certificate_name_, [call = shared_from_this()](const auto& identity) {
         if (!identity) return call->fail(identity.error());

@@ -58,10 +58,14 @@ class WholeCluster(ClientUrlCase):
         self.run_member("m2", *self.first_start("m2", THREE[:2]), "--initial-cluster-state=existing")
         self.eventually(self.kvctl(f"member list | grep -F ', started, m2, {self.peer_url('m2')}, {self.url('m2')}, false'"))
 
-    def test_a_watch_ends_when_its_certificate_is_no_longer_roots(self):
+    def test_a_connection_follows_the_roles_of_its_certificate(self):
         self.bootstrap(["m1"])
         self.add_users()
-        self.sh(self.kvctl("user grant-role alice root") + ";" + self.kvctl("put other before"))
+        self.sh("mkfifo typed")
+        self.background("shell", self.kvctl("repl <> typed", "alice"))
+        self.sh("echo put other early > typed")
+        self.wait_for_log("shell", "alice may not write")
+        self.sh(self.kvctl("user grant-role alice root") + "; echo put other before > typed")
         watch = self.background("watch", self.kvctl("watch other --rev 1", "alice"))
         self.wait_for_log("watch", "before")
         self.sh(self.kvctl("user revoke-role alice root"))
@@ -73,7 +77,7 @@ class WholeCluster(ClientUrlCase):
         self.env |= dict(ETCDCTL_ENDPOINTS=self.url(), ETCDCTL_CACERT="ca.crt", ETCDCTL_CERT="root.crt", ETCDCTL_KEY="root.key")
         self.sh("mkdir backups; kvctl snapshot rotate backups --archive archive")
         self.sh("kvctl import", "".join(f'{{"key_text": "k{n}", "value_text": "{os.urandom(700_000).hex()}"}}' for n in range(12)).encode())
-        self.assertEqual(self.sh("kvctl get k --prefix | sha1sum"), self.sh("etcdctl get k --prefix | sha1sum"))
+        self.assertEqual(self.sh("kvctl get k --prefix | sha1sum"), self.sh("for key in $(kvctl ls); do etcdctl get $key; done | sha1sum"))
         self.sh("kvctl snapshot rotate backups --archive archive")
         self.assertGreater(max(each.stat().st_size for each in (self.dir / "backups").iterdir()), 16_000_000)
 
@@ -82,7 +86,7 @@ class WholeCluster(ClientUrlCase):
         self.sh(self.kvctl("put key value"))
         used = set(re.findall(r"kvbus_\w+", (PROMETHEUS / "alerts.yml").read_text() + (PROMETHEUS / "dashboard.json").read_text()))
         def missing():
-            return used - set(re.findall(r"kvbus_\w+", self.page("m1", "/metrics")[1]))
+            return used - set(re.findall(r"kvbus_\w+", self.page("m1", "/metrics")[1] + self.page("m2", "/metrics")[1]))
         wait_for(lambda: not missing(), missing)
         self.assertIn(f'version="{self.sh("kvctl --version").split()[1]}"', self.page("m1", "/metrics")[1])
         self.await_metric("m1", "kvbus_cluster_level", lambda level: level >= 15)

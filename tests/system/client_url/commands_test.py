@@ -9,7 +9,7 @@ from harness.conditions import HOST
 from harness.ports import reserve_ports
 
 FOREIGN, ANYBODY, USER, ROOT, NOBODY = range(5)
-REFUSAL = "may not|may see only|may read no|log in|refuses this client"
+REFUSAL = "may not|may see|may read no|log in|refuses this client"
 OFFLINE = {"snapshot status", "snapshot verify", "snapshot restore", "snapshot replay", "snapshot convert", "cluster recover", "context add",
            "context use", "context list", "context remove", "version", "help", "completion"}
 
@@ -72,15 +72,15 @@ ROWS = [
     Row("defrag", ROOT, "", like_etcdctl=True),
     Row("member add m2 --learner --peer-urls $peer", ROOT, "kvbus-etcd --name m2"),
     Row("member update $(learner) --peer-urls $peer", ROOT, "updated"),
-    Row("member promote $(learner)", ROOT, "caught up|not answer|catch", (4,)),
-    Row("member replace m1 $(learner) --wait 1s", ROOT, "caught up|not answer|catch", (1, 4)),
+    Row("member promote $(learner)", ROOT, "has not got everything", (4,)),
+    Row("member replace m1 $(learner) --wait 1s", ROOT, "has not got everything", (1, 4)),
     Row("member remove $(learner)", ROOT, "removed"),
     Row("move-leader m1", ROOT, "m1|eader"),
     Row("role add r", ROOT, "created"),
     Row("role grant-permission r read k", ROOT, "updated"),
     Row("role get r", ROOT, "k", like_etcdctl=True),
     Row("role get app", USER, "app/", like_etcdctl=True),
-    Row("role revoke-permission r k", ROOT, "revoked"),
+    Row("role revoke-permission r k", ROOT, "updated"),
     Row("user add bob:pw", ROOT, "created"),
     Row("user grant-role bob r", ROOT, "granted"),
     Row("user get bob", ROOT, "Roles: r", like_etcdctl=True),

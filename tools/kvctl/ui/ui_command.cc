@@ -55,6 +55,7 @@ Finish serve_console(const Globals& globals, const UiFlags& flags) {
     if (!decoder) return fail(exit_arguments, decoder.error().message);
     Client& client = connect_for_long(globals);
     if (const Result<MemberList> reached = client.members(); !reached) return fail(reached.error());
+    if (const auto auth = auth_of(globals, client, /*serializable=*/true); !auth) return fail(auth.error());
     const Result<http::Listener> listener = http::Listener::open({"127.0.0.1", flags.port}, "--port");
     if (!listener) return fail(listener.error());
     const Console console{globals, client, to_hex(secret_random(ui_token_bytes)), flags.is_read_only,
