@@ -53,7 +53,7 @@ std::string percent_encoded(std::string_view text) {
 
 // A client can send this much before it learns that memory is scarce, and many clients may do so at once.
 std::int32_t connection_window_of(const Host& host) {
-    constexpr std::size_t simultaneous_bursts = 64, window_min = 128 << 10;
+    constexpr std::size_t simultaneous_bursts = 64, window_min = NGHTTP2_INITIAL_CONNECTION_WINDOW_SIZE;
     if (host.buffers == nullptr) return connection_held_max;
     return static_cast<std::int32_t>(
         std::clamp(host.buffers->requests.capacity() / simultaneous_bursts, window_min, connection_held_max));

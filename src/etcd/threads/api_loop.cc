@@ -20,11 +20,15 @@ using namespace std::chrono_literals;
 constexpr Duration silence_max = 10s;  // of a new connection, its handshake included
 constexpr Duration stop_time_max = 5s;
 constexpr Duration slow_reader_patience = 2s;
+
 // By default the kernel queues 4 MiB for each slow reader, which a cgroup counts and the budget cannot see.
-constexpr int socket_unsent_max = 128 << 10;
+int socket_unsent_max(const Quota& unsent) {
+    constexpr std::size_t slow_readers = 256, least = 16 << 10, most = 128 << 10;
+    return static_cast<int>(std::clamp(unsent.capacity() / slow_readers, least, most));
+}
 
 // The kernel gives up a client that is gone, or takes no byte, after 80 s.
-void tune(int fd) {
+void tune(int fd, const Quota& unsent) {
     const auto set = [fd](int level, int name, int value) {
         setsockopt(fd, level, name, &value, sizeof value);
     };
@@ -33,7 +37,7 @@ void tune(int fd) {
     set(IPPROTO_TCP, TCP_KEEPIDLE, 60);
     set(IPPROTO_TCP, TCP_KEEPINTVL, 5);
     set(IPPROTO_TCP, TCP_USER_TIMEOUT, 80'000);
-    set(IPPROTO_TCP, TCP_NOTSENT_LOWAT, socket_unsent_max);
+    set(IPPROTO_TCP, TCP_NOTSENT_LOWAT, socket_unsent_max(unsent));
 }
 
 }  // namespace
@@ -43,7 +47,7 @@ ApiLoop::ApiLoop(SharedState& shared, const NodeLink& link, std::function<void(c
 
 void ApiLoop::add(int fd, const TlsContext& tls, PortKind port) {
     ++connection_count_;
-    tune(fd);
+    tune(fd, gateway_.shared.unsent_bytes);
     gateway_.tasks.post([this, fd, tls, port] { adopt(fd, tls, port); });
 }
 
