@@ -63,13 +63,18 @@ class MessageReader {
             node->name = json_name(declared.name);
             if (is_inline(declared) && node->type == Node::Type::object)
                 std::ranges::move(node->children, std::back_inserter(object.children));
-            else if (!is_omitted(*node))
+            else if (!is_omitted(*node) || is_map_entry(type))
                 object.children.push_back(std::move(*node));
         }
         return object;
     }
 
   private:
+    [[nodiscard]] bool is_map_entry(std::string_view type) const {
+        const auto known = schema_.find(type);
+        return known != schema_.end() && known->second.is_map_entry;
+    }
+
     // The type is empty if it has to be guessed.
     [[nodiscard]] FieldType declaration_of(std::string_view type,
                                            const std::vector<ProtobufField>& fields) const {
@@ -92,8 +97,7 @@ class MessageReader {
             if (!item) return std::nullopt;
             list.children.push_back(std::move(*item));
         }
-        const auto known = schema_.find(declared.type);
-        if (known != schema_.end() && known->second.is_map_entry) return map_of(std::move(list.children));
+        if (is_map_entry(declared.type)) return map_of(std::move(list.children));
         return list;
     }
 
