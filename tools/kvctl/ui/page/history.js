@@ -79,7 +79,8 @@ export async function loadHistory({ isUpdate }) {
     list.replaceChildren(...items);
     next = reply.next ?? 0;
   }
-  scanEarlier(isFiltered() ? MATCHES_WANTED : 1);
+  // A scan is work for the node, so merely opening a folder starts none.
+  scanEarlier(isFiltered() ? MATCHES_WANTED : state.chosen.isFolder ? 0 : 1);
 }
 
 byId("earlier").onclick = action(() => {
