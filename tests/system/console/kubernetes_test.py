@@ -115,7 +115,7 @@ class DeletedNamespace(KubeadmCase, PageCase):
             return {name: each | {"status": None} for name, each in without_owned(self.objects("shop")).items()}
 
         before, revert = lasting_parts(), manuals_command("kvctl revert")
-        self.sh("etcdctl snapshot save earlier.db; kvctl snapshot convert earlier.db earlier.kvb")
+        self.sh("etcdctl --endpoints $KVCTL_ENDPOINTS snapshot save earlier.db; kvctl snapshot convert earlier.db earlier.kvb")
         self.sh("kubectl delete namespace shop")
         self.sh(manuals_command("kvctl snapshot"))
         self.sh("kvctl compact $(kvctl get none -w json | jq .header.revision)")
