@@ -145,9 +145,9 @@ void add_global_flags(CLI::App& app, GlobalFlags& flags) {
 
 std::vector<std::string> misspelt_variables() {
     constexpr std::string_view prefix = "KVCTL_";
-    constexpr std::array<std::string_view, 12> names{
-        "ENDPOINTS",       "CONTEXT",   "KEYS", "USER", "PASSWORD",  "DIAL_TIMEOUT",
-        "COMMAND_TIMEOUT", "WRITE_OUT", "TEXT", "HEX",  "WATCH_KEY", "WATCH_RANGE_END"};
+    constexpr std::array<std::string_view, 13> names{
+        "ENDPOINTS", "CONTEXT", "KEYS", "USER",    "PASSWORD",  "DIAL_TIMEOUT",   "COMMAND_TIMEOUT",
+        "WRITE_OUT", "TEXT",    "HEX",  "SCHEMAS", "WATCH_KEY", "WATCH_RANGE_END"};
     std::vector<std::string> warnings;
     for (char** entry = environ; *entry != nullptr; ++entry) {
         const std::string_view variable = *entry;
