@@ -145,7 +145,14 @@ void Node::State::serve(Instant now, Asker asker, Instant deadline, wire::Reques
             membership.serve(asker);
             if (members.subscribes) membership.subscribe(asker.route);
         },
-        [&](wire::StatusRequest&) { answers.reply(asker, wire::append_status_reply, status(now)); },
+        [&](wire::StatusRequest&) {
+            wire::NodeStatus own = status(now);
+            // etcd's API shows the hash only to root.
+            if (!asker.gateways_client.view().empty() &&
+                !check_rule(asker, wire::access_rule_of("Maintenance/HashKV")))
+                own.state_hash = 0;
+            answers.reply(asker, wire::append_status_reply, own);
+        },
         [&](wire::ConnectionsRequest& connections) { clients.serve(now, asker, connections); },
         [&](wire::SettingsRequest&) {
             answers.reply(asker, wire::append_settings_reply, SettingList{.settings = config.settings});

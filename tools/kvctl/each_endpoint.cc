@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "kvctl/exit_status.h"
+#include "kvctl/output.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -21,7 +22,7 @@ bool lacks_an_endpoint(const MemberList& list) {
 }  // namespace
 
 // A node may serve before the others have told it their endpoints. It asks them twice a second.
-Result<MemberList> members_with_endpoints(const Globals& globals) {
+Result<MemberList> members_as_advertised(const Globals& globals) {
     const Duration patience = globals.dial_chosen ? globals.dial_timeout : std::chrono::seconds{1};
     Client& client = connect(globals);
     Result<MemberList> members = client.members();
@@ -31,6 +32,26 @@ Result<MemberList> members_with_endpoints(const Globals& globals) {
         members = client.members();
     }
     return members;
+}
+
+Result<MemberList> members_with_endpoints(const Globals& globals) {
+    Result<MemberList> list = members_as_advertised(globals);
+    if (!list || !globals.etcd_port) return list;
+    std::vector<std::string> urls;
+    for (const Member& member : list->members)
+        urls.push_back(member.client_url);
+    Client& client = connect(globals);
+    const auto answers =
+        ask_each<Result<EndpointStatus>>(urls, [&](const std::string& url) { return client.status(url); });
+    for (std::size_t index = 0; index < urls.size(); ++index) {
+        Member& member = list->members[index];
+        const Result<EndpointStatus>& answer = answers[index];
+        if (!answer || (answer->header.cluster == list->header.cluster && answer->header.node == member.id))
+            continue;
+        write_warning("another server than " + member.name + " answers at " +
+                      std::exchange(member.client_url, "") + "; correct its advertise-client-urls");
+    }
+    return list;
 }
 
 Result<Targets> targets(const Globals& globals, bool whole_cluster) {

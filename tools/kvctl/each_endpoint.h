@@ -17,6 +17,9 @@ namespace kvbus::kvctl {
 constexpr std::string_view place_unknown = "it has not told the cluster its endpoint; does it run?";
 
 // The member list, after a short wait for endpoints that the answering node does not know yet.
+[[nodiscard]] Result<MemberList> members_as_advertised(const Globals& globals);
+// The same, without the client URLs at which another server answers, as happens with etcd's default,
+// localhost.
 [[nodiscard]] Result<MemberList> members_with_endpoints(const Globals& globals);
 
 struct Targets {

@@ -65,6 +65,7 @@ void apply_etcdctl_variables(const CLI::App& parsed, Globals& globals) {
         timeout = std::min<Duration>(*value, std::chrono::minutes{1});
         return true;
     };
+    if (parsed.count("--hex") == 0) globals.print.hex = environment_variable("ETCDCTL_HEX") == "true";
     apply("--command-timeout", "ETCDCTL_COMMAND_TIMEOUT", globals.timeout);
     if (apply("--dial-timeout", "ETCDCTL_DIAL_TIMEOUT", globals.dial_timeout)) globals.dial_chosen = true;
     const std::optional<Format> format = parse_format(environment_variable("ETCDCTL_WRITE_OUT"));

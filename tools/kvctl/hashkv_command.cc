@@ -4,6 +4,7 @@
 #include <map>
 #include <thread>
 
+#include "client/extensions.h"
 #include "kvctl/command.h"
 #include "kvctl/each_endpoint.h"
 #include "kvctl/endpoint_commands.h"
@@ -40,6 +41,11 @@ std::string difference_of_hashes(const std::vector<wire::NodeStatus>& nodes) {
 }
 
 Finish hashkv(const Globals& globals, bool whole_cluster) {
+    if (globals.is_at_etcd_port()) {
+        const auto allowed =
+            client::auth(connect(globals), {.serializable = true, .etcd_method = "Maintenance/HashKV"});
+        if (!allowed && allowed.error().code == Code::permission_denied) return fail(allowed.error());
+    }
     const Result<Targets> asked = targets(globals, whole_cluster);
     if (!asked.ok()) return fail(asked.error());
     Statuses statuses = ask_for_status(globals, *asked);

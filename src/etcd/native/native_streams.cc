@@ -12,9 +12,13 @@ namespace {
 
 constexpr std::size_t unread_native_bytes_max = 1 << 20;
 // Refusals and changes of users have small replies, and larger ones are not worth decoding twice.
-constexpr std::size_t inspected_bytes_max = 4 << 10;
+constexpr std::size_t inspected_bytes_max = 512 << 10;
 // The node does not say when it has read a request.
 constexpr Duration full_pipes_pause = std::chrono::milliseconds{1};
+
+Status login_outdated() {
+    return {GrpcCode::unavailable, "kvbus: the user of the certificate has to be looked up again"};
+}
 
 }  // namespace
 
@@ -38,6 +42,7 @@ class NativeStream final : public Handler {
             {.caller = options.has_users() ? wire::Bearer{call_.token(), call_.host(), call_.is_anonymous()}
                                            : wire::Bearer{},
              .has_anonymous_discovery = options.has_anonymous_discovery,
+             .is_unconfirmed = call_.is_unconfirmed(),
              .request_bytes_max = options.request_bytes_max,
              .has_quota_for = [this](std::size_t bytes) { return gateway_.has_quota_for(bytes); },
              .header = gateway_.cluster.header()});
@@ -48,6 +53,10 @@ class NativeStream final : public Handler {
     }
 
     [[nodiscard]] bool is_ready() const override { return undecided_.empty() && (!pipe_ || all_.has_room()); }
+
+    void tick(Instant /*now*/) override {
+        if (call_.is_unconfirmed() && gateway_.cluster.has_leader()) call_.finish(login_outdated());
+    }
 
     // Returns the bytes that the node has not read.
     std::size_t pass_replies() {
@@ -100,7 +109,7 @@ class NativeStream final : public Handler {
         pipe.requests.flush();
     }
 
-    // When the login of a certificate has ended, the client connects again and gets a new one.
+    // When its login has ended, the client connects again and gets a new one.
     void notice_changed_users(std::string_view frame) {
         for (wire::ReplyReader reader(frame); !reader.done();) {
             const Result<wire::Reply> reply = reader.next();
@@ -108,8 +117,10 @@ class NativeStream final : public Handler {
             const Error* error = std::get_if<Error>(&reply->body);
             if (error == nullptr && reply->head.type == wire::RequestType::auth_change)
                 ++gateway_.shared.user_changes;
-            if (error != nullptr && error->code == Code::unauthenticated && call_.has_certificate_token())
-                call_.finish({GrpcCode::unavailable, "kvbus: the user of the certificate has changed"});
+            if (error != nullptr && error->code == Code::unauthenticated && !call_.token().empty()) {
+                const Status ended = call_.note_refusal(errors::invalid_token);
+                call_.finish(call_.is_by_certificate() ? login_outdated() : ended);
+            }
         }
     }
 

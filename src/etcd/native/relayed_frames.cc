@@ -31,6 +31,14 @@ bool concerns_key_files(const wire::RequestBody& body) {
            (!auth->change->public_key.empty() || auth->change->kind > AuthChangeKind::disable);
 }
 
+bool reads_own_state(const wire::RequestBody& body) {
+    using enum wire::RequestType;
+    if (const auto* read = std::get_if<wire::RangeRequest>(&body)) return read->serializable;
+    if (const auto* question = std::get_if<wire::AuthRequest>(&body)) return question->serializable;
+    constexpr wire::RequestType local[] = {status, members, timeline, settings, snapshot, snapshot_chunk};
+    return std::ranges::count(local, wire::type_of(body)) > 0;
+}
+
 // Refuses what the gateway's key or root's may do, and no client of etcd's API.
 std::optional<Error> relay_refusal(const wire::RequestBody& body, std::size_t bytes,
                                    const RelayRules& rules) {
@@ -41,6 +49,8 @@ std::optional<Error> relay_refusal(const wire::RequestBody& body, std::size_t by
         return Error{Code::permission_denied,
                      "key files and migrations cannot be managed at a client URL of etcd's API; use the "
                      "member's native endpoint"};
+    if (rules.is_unconfirmed && !reads_own_state(body))
+        return Error{Code::unavailable, "this member has no leader; see 'kvctl doctor'"};
     const auto* command = std::get_if<machine::Command>(&body);
     if (command != nullptr && adds_data(command->operation) && !rules.has_quota_for(bytes))
         return Error{Code::no_space,

@@ -16,6 +16,7 @@ namespace kvbus::etcd {
 struct RelayRules {
     wire::Bearer caller;
     bool has_anonymous_discovery = true;
+    bool is_unconfirmed = false;  // as in Call
     std::size_t request_bytes_max = wire::limits::usual_request_bytes;
     std::function<bool(std::size_t bytes)> has_quota_for = [](std::size_t) { return true; };
     Header header{};  // of refusals

@@ -93,7 +93,8 @@ bool Call::has_lost_leader(Instant now) const {
 }
 
 void Call::tick(Instant now) {
-    if (is_open() && caller_ == CallerState::root) check_root_again();
+    if (is_open() && caller_ == CallerState::root && (!is_unconfirmed_ || gateway_.cluster.has_leader()))
+        check_root_again();
     if (!is_open()) return;
     const bool ends_without_leader = head_.needs_leader && method_.open != nullptr;
     if (!ends_without_leader || !has_lost_leader(now)) return handler_->tick(now);

@@ -68,7 +68,10 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     }
     [[nodiscard]] const std::string& host() const { return host_; }
     [[nodiscard]] bool is_anonymous() const { return caller_ == CallerState::anonymous; }
-    [[nodiscard]] bool has_certificate_token() const { return !certificate_name_.empty() && !token_.empty(); }
+    [[nodiscard]] bool is_by_certificate() const { return !certificate_name_.empty(); }
+    // Whether the caller's user was found without a quorum. The call may then only read this member's own
+    // state.
+    [[nodiscard]] bool is_unconfirmed() const { return is_unconfirmed_; }
     // Whether the call acts under the root key.
     [[nodiscard]] bool is_root() const {
         return caller_ == CallerState::root || caller_ == CallerState::rechecking_root;
@@ -174,6 +177,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void detach() override;
 
     void identify();
+    void identify_without_leader();
     void act_as(const CertificateUsers::Identity& identity);
     void check_root_again();
     [[nodiscard]] bool has_lost_leader(Instant now) const;
@@ -225,6 +229,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     std::unique_ptr<Handler> handler_;
 
     CallerState caller_ = CallerState::anonymous;
+    bool is_unconfirmed_ = false;
     BodyState body_ = BodyState::arriving;
     DispatchState dispatch_ = DispatchState::idle;
     ResponseState response_ = ResponseState::pending;

@@ -13,16 +13,40 @@ void Call::identify() {
     if (!has_users) return;
     if (method_.need == wire::Need::nothing) return act_as({});
     if (certificate_name_.empty()) return act_as({head_.token.substr(0, wire::token_bytes_max)});
-    // etcd's clients repeat a call whose token has ended. A native client does not, so it gets a new one.
+    // etcd's clients repeat a call whose token has ended. A native client gets a new token if it can.
+    const bool has_leader = gateway_.cluster.has_leader();
     const auto* known = gateway_.certificate_users.find(certificate_name_);
-    if (known != nullptr && (known->token.empty() || method_.open != open_native)) return act_as(*known);
+    if (known != nullptr && (known->token.empty() || method_.open != open_native || !has_leader))
+        return act_as(*known);
     transition(dispatch_, DispatchState::idle, DispatchState::authenticating);
+    const bool needs_no_quorum = method_.open == open_native || method_.name() == "Maintenance/Status" ||
+                                 method_.name() == "Maintenance/Snapshot" ||
+                                 method_.name() == "Cluster/MemberList";
+    if (!has_leader && needs_no_quorum && gateway_.root) return identify_without_leader();
     gateway_.certificate_users.log_in(certificate_name_, [call = shared_from_this()](const auto& identity) {
         if (!identity) return call->fail(identity.error());
         transition(call->dispatch_, DispatchState::authenticating, DispatchState::idle);
         call->act_as(*identity);
         call->take_requests();
     });
+}
+
+// A recovery begins with the status and a backup. Other users than root get no token without a quorum.
+void Call::identify_without_leader() {
+    client::auth_async(
+        *gateway_.root, {.serializable = true}, on_result([this](const Result<AuthResult>& auth) {
+            if (!auth) return fail(auth.error());
+            const auto user = std::ranges::find(auth->state.users, certificate_name_, &User::name);
+            const bool is_known = user != auth->state.users.end();
+            const bool names_root = is_known && std::ranges::count(user->roles, root_role) > 0;
+            if (is_known && !names_root && auth->state.is_enabled &&
+                !gateway_.options.has_anonymous_discovery)
+                return finish(errors::no_leader);
+            is_unconfirmed_ = is_known;
+            transition(dispatch_, DispatchState::authenticating, DispatchState::idle);
+            act_as({.is_root = names_root});
+            take_requests();
+        }));
 }
 
 void Call::act_as(const CertificateUsers::Identity& identity) {

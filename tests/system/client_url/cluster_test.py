@@ -52,6 +52,40 @@ class WholeCluster(ClientUrlCase):
         counts = list(map(int, self.log("shell").split()))
         self.assertEqual(counts, list(range(1, len(counts) + 1)))
 
+    def test_roots_certificate_gets_a_diagnosis_and_a_backup_without_a_quorum(self):
+        self.bootstrap(THREE[:2])
+        self.add_users()
+        for user, has_hash in (("root", True), ("alice", False)):
+            self.assertEqual(bool(re.search(r'Hash" : [1-9]', self.sh(self.kvctl("endpoint status -w fields", user)))), has_hash)
+        self.sh(self.kvctl("--user root:secret get key", member="m2"))
+        self.kill("m1")
+        self.await_metric("m2", "etcd_server_has_leader", lambda has_leader: not has_leader)
+        self.await_finding("no-leader", self.kvctl("", "alice", "m2"))
+        save = self.kvctl("--command-timeout 3s snapshot save", member="m2")
+        self.sh(f"{save} a.kvb; {self.kvctl('snapshot save a.db', member='m2').replace('kvctl', 'etcdctl')}")
+        self.says(self.kvctl("snapshot save b.kvb", "alice", "m2"), 4, "may not")
+        writer = self.background("writer", self.kvctl("put app/key value", "alice", "m2"))
+        self.run_member("m1")
+        self.assertEqual(writer.wait(PATIENCE), 0, self.logs())
+
+    def test_a_watch_and_a_lock_outlast_their_token(self):
+        self.run_member("m1", "--auth-token=jwt,ttl=4s")
+        self.add_users()
+        self.background("watch", self.kvctl("--user alice:pw watch app/key --rev 1"))
+        until_it_ends = "sh -c 'while kvctl put app/key early; do sleep 0.2; done'"
+        self.says(self.kvctl(f"--user alice:pw lock app/lock {until_it_ends}"), 0, "the login has ended")
+        self.assertEqual(self.sh(self.kvctl("get --prefix app/lock")), "")
+        for value in ("late", "last"):
+            self.sh(self.kvctl("lock l " + self.kvctl(f"put app/key {value}").replace("kvctl", "etcdctl")))
+            self.wait_for_log("watch", value)
+
+    def test_a_url_that_leads_to_another_cluster_gets_no_command(self):
+        self.bootstrap(["other"])
+        self.bootstrap(THREE[:2], f"--advertise-client-urls={self.url('other')}")
+        self.await_finding("wrong-node")
+        for command in ("defrag --cluster", "config", "client list"):
+            self.says(self.kvctl(command), 2, "another server than m2")
+
     def test_a_member_joins_after_member_add(self):
         self.bootstrap(["m1"])
         self.sh(self.kvctl(f"member add m2 --peer-urls {self.peer_url('m2')}"))

@@ -61,7 +61,7 @@ ROWS = [
     Row("snapshot rotate backups", ROOT, "kvb"),
     Row("endpoint status --cluster", ANYBODY, "127.0.0.1"),
     Row("endpoint health", ANYBODY, "is healthy"),
-    Row("endpoint hashkv", ANYBODY, "127.0.0.1"),
+    Row("endpoint hashkv", ROOT, "127.0.0.1", like_etcdctl=True),
     Row("top --count 1", ANYBODY, "m1"),
     Row("doctor", ANYBODY, "1 of 1 voters", (5,)),
     Row("alarm list", ANYBODY, "", like_etcdctl=True),

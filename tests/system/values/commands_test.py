@@ -39,3 +39,9 @@ class Commands(ConsoleCase):
         self.sh("kvctl del toy; kvctl put plain first; kvctl put plain second")
         self.assertRegex(self.sh("kvctl history toy --limit 1 --decode"), '(?s)^5 DELETE "toy"\n.*colour: blue')
         self.assertEqual(self.at_terminal("kvctl history plain").split(), self.sh("kvctl history plain").split())
+
+    def test_revert_hides_secrets_and_warns_about_a_terminating_object(self):
+        self.assertNotRegex(self.at_terminal("kvctl revert secret --rev 1 --dry-run"), "hunter|aHVudGVy")
+        ending = json.dumps({"apiVersion": "v1", "kind": "Toy", "metadata": {"deletionTimestamp": "2026-01-01T00:00:00Z"}})
+        self.sh(f"kvctl put ending '{ending}'; kvctl del ending")
+        self.says("kvctl revert ending --only 6 --dry-run", 0, "before revision 5")

@@ -67,6 +67,13 @@ TEST(RelayedFrames, AStaleViewOfTheUsersIsNeverRoots) {
               "[anonymous auth][ auth]");
 }
 
+TEST(RelayedFrames, AnUnconfirmedCallerOnlyReadsTheMembersOwnState) {
+    const RelayRules rules{.caller = {}, .is_unconfirmed = true};
+    EXPECT_EQ(refusal_of(put, rules), Code::unavailable);
+    EXPECT_EQ(refusal_of(wire::RangeRequest{{.key = "k"}}, rules), Code::unavailable);
+    EXPECT_EQ(refusal_of(wire::RangeRequest{{.key = "k"}, true}, rules), Code::ok);
+}
+
 TEST(RelayedFrames, TheQuotaStopsOnlyWritesThatAdd) {
     const RelayRules full{.caller = {}, .has_quota_for = [](std::size_t) { return false; }};
     EXPECT_EQ(refusal_of(put, full), Code::no_space);

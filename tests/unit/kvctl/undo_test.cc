@@ -41,7 +41,7 @@ TEST(RevertPlan, LeavesOutEphemeralKeysUnlessTheyAreIncluded) {
 TEST(RevertPlan, WarnsIfARestoredKeyMayHaveExpired) {
     const RevertPlan plan{
         .changes = {{{}, KeyValue{.key = "a"}}, {{}, KeyValue{.key = "b", .ttl = machine::ttl_unknown}}}};
-    EXPECT_THAT(ttl_warnings(plan),
+    EXPECT_THAT(plan_warnings(plan),
                 testing::ElementsAre(testing::HasSubstr("1 key had a TTL, such as \"b\"")));
 }
 

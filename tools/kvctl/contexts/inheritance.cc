@@ -42,11 +42,17 @@ std::map<std::string, std::string> variables_of(const Selection& selection) {
         return variables;
     }
     const grpc::TlsFiles& tls = selection.etcd_port->files();
-    variables.insert({{"ETCDCTL_ENDPOINTS", selection.endpoint_list()},
-                      {"ETCDCTL_CACERT", absolute_path(tls.ca)},
-                      {"ETCDCTL_CERT", absolute_path(tls.certificate)},
-                      {"ETCDCTL_KEY", absolute_path(tls.key)},
-                      {"ETCDCTL_INSECURE_SKIP_TLS_VERIFY", tls.skips_verification ? "true" : ""}});
+    const std::map<std::string, std::string> settings{
+        {"ENDPOINTS", selection.endpoint_list()},
+        {"CACERT", absolute_path(tls.ca)},
+        {"CERT", absolute_path(tls.certificate)},
+        {"KEY", absolute_path(tls.key)},
+        {"INSECURE_SKIP_TLS_VERIFY", tls.skips_verification ? "true" : ""}};
+    // etcdctl refuses a flag beside its variable, so only the variables that are set get new values.
+    for (const auto& [name, value] : settings) {
+        variables["ETCDCTL_" + name] = environment_variable("ETCDCTL_" + name).empty() ? "" : value;
+        variables["KVBUS_CLIENT_" + name] = value;
+    }
     const bool is_same_user = selection.uses_etcdctl_variables &&
                               (environment_variable("ETCDCTL_USER") + ":").starts_with(selection.user + ":");
     if (!is_same_user) variables.insert({{"ETCDCTL_USER", ""}, {"ETCDCTL_PASSWORD", ""}});
@@ -95,6 +101,11 @@ std::string settle_inherited_selection(bool flags_name_cluster) {
         if (!value.before.empty()) setenv(name.c_str(), value.before.c_str(), 1);
     }
     return "";
+}
+
+std::string etcdctl_variable(const std::string& name) {
+    const std::string value = environment_variable("ETCDCTL_" + name);
+    return value.empty() ? environment_variable("KVBUS_CLIENT_" + name) : value;
 }
 
 bool is_selection_inherited() {

@@ -18,5 +18,7 @@ namespace kvbus::kvctl {
 // returns the parent's token, if any.
 [[nodiscard]] std::string settle_inherited_selection(bool flags_name_cluster);
 [[nodiscard]] bool is_selection_inherited();
+// ETCDCTL_NAME, or what the parent has passed in its place.
+[[nodiscard]] std::string etcdctl_variable(const std::string& name);
 
 }  // namespace kvbus::kvctl

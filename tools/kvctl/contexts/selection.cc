@@ -58,7 +58,7 @@ bool leads_to(const Selection& selection, const Context& context) {
 }
 
 Context etcdctl_variables() {
-    const auto value = [](const std::string& name) { return environment_variable("ETCDCTL_" + name); };
+    const auto value = etcdctl_variable;
     const std::string skips = value("INSECURE_SKIP_TLS_VERIFY");
     return {value("ENDPOINTS"),
             "",

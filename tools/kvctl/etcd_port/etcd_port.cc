@@ -56,8 +56,10 @@ Result<std::string> next_field(grpc::Connection& connection, grpc::CallId call, 
 FramePipe::Failure failure_of(const Error& error) {
     const std::string reason = printable(error.message);
     if (error.code == Code::unsupported)
-        return {"it is etcd, a separate kvetcd, or kvbus before 0.22; use etcdctl, or a native endpoint",
-                true};
+        return {
+            "it is etcd or its proxy, a separate kvetcd, or kvbus before 0.22; use etcdctl, or a native "
+            "endpoint",
+            true};
     if (error.code == Code::permission_denied)
         return {reason + "; log in with --user, or use a certificate that names a user", true};
     return {reason, error.code == Code::unauthenticated || error.code == Code::invalid_argument};
@@ -129,12 +131,35 @@ Result<std::string> EtcdPort::log_in(const std::vector<std::string>& urls, const
     for (const std::string& url : urls) {
         Result<std::string> token =
             without_signals([&] { return authenticate_at(*this, url, request, timeout); });
-        if (token) return token;
+        if (token) {
+            const std::lock_guard lock(mutex_);
+            logins_[*token] = {request, *token};
+            return token;
+        }
         const FramePipe::Failure failure = failure_of(token.error());
         if (failure.is_refusal) return Error{token.error().code, url + ": " + failure.reason};
         reasons.append(reasons.empty() ? "" : ", ").append(url).append(" (" + failure.reason + ")");
     }
     return Error{Code::connection, "cannot log in at any of " + reasons};
+}
+
+std::string EtcdPort::current_token(const std::string& first) {
+    const std::lock_guard lock(mutex_);
+    return logins_.contains(first) ? logins_[first].token : first;
+}
+
+Result<void> EtcdPort::renew_token(const std::string& first, const std::string& url, Duration timeout) {
+    std::unique_lock lock(mutex_);
+    if (!logins_.contains(first))
+        return Error{Code::unauthenticated, "the login has ended; log in again with --user"};
+    const std::string request = logins_[first].request;
+    lock.unlock();
+    const Result<std::string> token = authenticate_at(*this, url, request, timeout);
+    lock.lock();
+    if (!token && token.error().code == Code::unauthenticated) logins_.erase(first);
+    if (!token) return token.error();
+    logins_[first] = {request, *token};
+    return {};
 }
 
 // The threads are detached, since a name server that hangs must not delay the exit.
@@ -143,7 +168,12 @@ client::PipeDialer dialer_of(std::shared_ptr<EtcdPort> port, std::string token, 
         auto pipe = std::make_shared<FramePipe>();
         std::thread([=] {
             block_all_signals();
-            pipe->fail(failure_of(run_stream(*port, url, token, timeout, *pipe)));
+            Error end = run_stream(*port, url, port->current_token(token), timeout, *pipe);
+            if (end.message.ends_with("invalid auth token")) {
+                const Result<void> renewed = port->renew_token(token, url, timeout);
+                end = renewed ? Error{Code::connection, "the login had to be renewed"} : renewed.error();
+            }
+            pipe->fail(failure_of(end));
         }).detach();
         return pipe;
     };

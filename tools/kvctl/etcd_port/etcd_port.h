@@ -2,7 +2,7 @@
 // thread.
 #pragma once
 
-#include <cstdint>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <string>
@@ -25,10 +25,23 @@ class EtcdPort {
     [[nodiscard]] Result<std::string> log_in(const std::vector<std::string>& urls, const std::string& user,
                                              const std::string& password, Duration timeout);
 
+    // These take a token of log_in(), which stands for its successors too. A login is renewed until its
+    // password is refused.
+    [[nodiscard]] std::string current_token(const std::string& first);
+    [[nodiscard]] Result<void> renew_token(const std::string& first, const std::string& url,
+                                           Duration timeout);
+
   private:
+    struct Login {
+        std::string request;
+        std::string token;
+    };
+
     const grpc::TlsFiles files_;
     std::once_flag is_read_;
     std::optional<Result<grpc::TlsContext>> tls_;
+    std::mutex mutex_;
+    std::map<std::string, Login> logins_;  // by their first token
 };
 
 // Each pipe has a thread, which ends when the pipe is closed.

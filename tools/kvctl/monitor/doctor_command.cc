@@ -9,7 +9,7 @@ namespace {
 
 Finish doctor(const Globals& globals) {
     Client& client = connect(globals);
-    const auto members = members_with_endpoints(globals);
+    const auto members = members_as_advertised(globals);
     if (!members) return fail(members.error());
     const std::vector<Finding> findings = examine(globals, client, members->members).findings;
     Rows rows({{"", "kind"}, {"", "finding"}, {"", "wayOut"}});

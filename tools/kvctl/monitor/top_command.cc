@@ -38,12 +38,16 @@ Finish top(const Globals& globals, const TopFlags& flags) {
         return fail(exit_arguments,
                     "top is for people; programs use kvctl endpoint status -w json, or /metrics");
 
+    const Instant start = monotonic_now();
     const auto first = connect_for_long(globals).members();
     if (!first) return fail(first.error());
     std::vector<Member> members = first->members;
     ClientOptions options = client_options(globals, globals.endpoints);
     options.stay_on_endpoints = globals.is_at_socket();  // the node that was named may be the one that fails
-    options.timeout = std::chrono::seconds{1};           // and a silent one must not hold up the screen
+    // A silent node must not hold up the screen, but a distant one needs time to connect.
+    const Duration patience =
+        std::max<Duration>(std::chrono::seconds{1}, std::min(2 * (monotonic_now() - start), globals.timeout));
+    options.timeout = std::chrono::ceil<std::chrono::milliseconds>(patience);
     const std::unique_ptr<Client> client = make_client(globals, options);
     const Interruption interruption;
     TopScreen screen;

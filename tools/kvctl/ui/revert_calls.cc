@@ -69,7 +69,7 @@ UiReply ui_plan(const UiCall& call) {
         .add("time", time ? moment_text(*time, time_of_day()) : "")
         .add("needsParts", fits_one_transaction(*plan) ? 0 : 1)
         .add_raw("omitted", json_array(plan->omitted, omitted_json))
-        .add_raw("warnings", json_array(ttl_warnings(*plan), json_string));
+        .add_raw("warnings", json_array(plan_warnings(*plan), json_string));
 }
 
 // The plan is made again at the revision at which the page has shown it.

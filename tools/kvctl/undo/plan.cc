@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "kvctl/text_forms.h"
+#include "kvctl/undo/kubernetes_layout.h"
 #include "machine/past_ttl.h"
 
 namespace kvbus::kvctl {
@@ -38,6 +39,10 @@ std::optional<Omission> omission_of(const Change& change, bool is_expired, Inclu
 bool drops_ttl(const Change& change) {
     const auto& [now, wanted] = change;
     return now && wanted && has_ttl(*now) && !has_ttl(*wanted) && !wanted->lease;
+}
+
+bool restores_terminating(const Change& change) {
+    return change.after && is_terminating(change.after->value);
 }
 
 bool may_have_expired(const Change& change) {
@@ -88,7 +93,7 @@ std::string omission_text(Omission reason, std::size_t count) {
     return keys_text(count) + " whose lease or TTL has ended";
 }
 
-std::vector<std::string> ttl_warnings(const RevertPlan& plan) {
+std::vector<std::string> plan_warnings(const RevertPlan& plan) {
     const std::vector<Change>& changes = plan.changes;
     std::vector<std::string> warnings;
     if (const auto first = std::ranges::find_if(changes, drops_ttl); first != changes.end())
@@ -99,6 +104,11 @@ std::vector<std::string> ttl_warnings(const RevertPlan& plan) {
                            keys_text(std::ranges::count_if(changes, may_have_expired)) +
                            " had a TTL, such as " + go_quoted(key_of(*first)) +
                            "; such keys come back without one");
+    if (const auto first = std::ranges::find_if(changes, restores_terminating); first != changes.end())
+        warnings.push_back(
+            "the deletion of " + go_quoted(key_of(*first)) +
+            " had begun at that revision, so Kubernetes will delete it again; go back to before revision " +
+            std::to_string(first->after->mod_revision.value));
     return warnings;
 }
 

@@ -48,8 +48,9 @@ void spare_ephemeral_keys(RevertPlan& plan, const LeaseTimes& live_leases, Inclu
 
 // For example: 2 keys whose lease or TTL has ended
 [[nodiscard]] std::string omission_text(Omission reason, std::size_t count);
-// Describes the changes that may make a key permanent although nobody has asked for that.
-[[nodiscard]] std::vector<std::string> ttl_warnings(const RevertPlan& plan);
+// Describes the changes that may make a key permanent although nobody has asked for that, or that will not
+// last.
+[[nodiscard]] std::vector<std::string> plan_warnings(const RevertPlan& plan);
 [[nodiscard]] std::string keys_text(std::size_t count);
 
 }  // namespace kvbus::kvctl

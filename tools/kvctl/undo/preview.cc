@@ -72,7 +72,7 @@ bool show_plan(const PrintOptions& print, const RevertPlan& plan, PreviewDetail 
             std::fputs(("! " + preview_of(change, decoder, print.hex)).c_str(), stderr);
         std::fputs(unlisted_text(changes, lists_all).c_str(), stderr);
     }
-    for (const std::string& warning : ttl_warnings(plan))
+    for (const std::string& warning : plan_warnings(plan))
         write_warning(warning);
     return true;
 }

@@ -121,10 +121,11 @@ std::string target_text(const Globals& globals, const Past& past, Revision targe
            (written ? ", written at " + moment_text(*written, time_of_day()) : ", whose time is unknown");
 }
 
-// The whole values of a namespace would include its Secrets.
+// Whole values may include Secrets, so only a pipe gets them, and not for a namespace.
 PreviewDetail detail_of(const RevertFlags& flags) {
     if (!flags.is_dry_run) return PreviewDetail::first_keys;
-    return flags.kubernetes_namespace ? PreviewDetail::all_keys : PreviewDetail::whole_values;
+    return flags.kubernetes_namespace || isatty(STDOUT_FILENO) != 0 ? PreviewDetail::all_keys
+                                                                    : PreviewDetail::whole_values;
 }
 
 bool confirms(const std::string& question) {
