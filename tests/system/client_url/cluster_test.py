@@ -56,7 +56,7 @@ class WholeCluster(ClientUrlCase):
         self.bootstrap(THREE[:2])
         self.add_users()
         for user, has_hash in (("root", True), ("alice", False)):
-            self.assertEqual(bool(re.search(r'Hash" : [1-9]', self.sh(self.kvctl("endpoint status -w fields", user)))), has_hash)
+            self.assertEqual(bool(re.search(r'Hash" : "?0*[1-9a-f]', self.sh(self.kvctl("endpoint status -w fields", user)))), has_hash)
         self.sh(self.kvctl("--user root:secret get key", member="m2"))
         self.kill("m1")
         self.await_metric("m2", "etcd_server_has_leader", lambda has_leader: not has_leader)

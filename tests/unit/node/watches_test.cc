@@ -267,20 +267,21 @@ TEST_F(Watching, WhatDidNotFitAndIsCompactedInTheSameTurnIsNotPassedOver) {
 TEST_F(Watching, ABurstOfLargeValuesEndsOnlyTheWatchesOfTheirKeys) {
     ASSERT_EQ(must_tell({.key = "a"}).next, 2U);
     put("a", "before");
-    for (int i = 0; i < 20; ++i)
+    for (int i = 0; i < 40; ++i)
         put("large", std::string(1 << 20, 'v'));
     put("a", "after");
-    write(machine::Compact{Revision{23}});
-    put("z");
+    write(machine::Compact{Revision{43}});
+    for (int i = 0; i < 40; ++i)
+        put("z");  // Each write releases a part of the compacted history.
     EXPECT_THAT(must_tell({.key = "a", .from = Revision{2}, .resumes = true}).events,
-                ElementsAre("2 put a=before", "23 put a=after"));
+                ElementsAre("2 put a=before", "43 put a=after"));
     const Told all = must_tell({.key = "a", .range_end = "z", .from = Revision{2}, .resumes = true});
     EXPECT_THAT(all.events, ElementsAre("2 put a=before"));
     ASSERT_EQ(all.next, 3U);
     const Told rest = must_tell({.key = "a", .range_end = "z", .from = Revision{3}, .resumes = true});
     ASSERT_TRUE(rest.error);
     EXPECT_EQ(rest.error->code, Code::compacted);
-    const Told last = must_tell({.key = "large", .from = Revision{22}, .resumes = true});
+    const Told last = must_tell({.key = "large", .from = Revision{42}, .resumes = true});
     ASSERT_EQ(last.events.size(), 1U);
     EXPECT_GT(last.events[0].size(), 1U << 20);
 }

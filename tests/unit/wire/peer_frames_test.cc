@@ -211,8 +211,8 @@ TEST(PeerFrames, LimitsOfTheirContent) {
         return !decode_peer_frame(encode_peer_frame(header, body)).ok();
     };
 
-    EXPECT_FALSE(refused(Greeting{std::string(limits::name_bytes_max, 'n'), "u", "v", false}));
-    EXPECT_TRUE(refused(Greeting{std::string(limits::name_bytes_max + 1, 'n'), "u", "v", false}));
+    EXPECT_FALSE(refused(Greeting{std::string(limits::etcd_name_bytes_max, 'n'), "u", "v", false}));
+    EXPECT_TRUE(refused(Greeting{std::string(limits::etcd_name_bytes_max + 1, 'n'), "u", "v", false}));
     EXPECT_TRUE(refused(Greeting{"n", std::string(limits::url_bytes_max + 1, 'u'), "v", false}));
 
     const std::string long_key(limits::key_bytes_max + 1, 'k');
