@@ -18,6 +18,7 @@ import steal
 import tables
 from harness.cluster import BOUNDS_SPEED
 from harness.ports import require_free, reserve_ports
+from member import headline, runner
 
 PROGRAMS = Path(sys.argv.pop(1))
 SHORT = ["--seconds=0.5", "--warmup=0"]
@@ -204,6 +205,14 @@ class CompareTables(unittest.TestCase):
                   for fault, ms in (("kill", 5), ("stop", 350), ("stop", 700), ("stop", 360))]
         self.assertIn("| silent (SIGSTOP) | 3 | 360 ms | 361 ms | 701 ms |", " ".join(tables.failover(trials).split()))
         self.assertIn("2 runs under load: 3.", tables.elections([{"elections": 1}, {"elections": 2}, *trials]))
+
+    def test_the_headline_fails_on_the_wrong_side_of_a_bound(self):
+        cost, speed = headline.Figure("a", "CPU", 0.8, "Cost"), headline.Figure("b", "calls per second", 2, "Speed")
+        self.assertEqual(headline.violations({cost: (79, 100), speed: (201, 100)}), [])
+        self.assertEqual(len(headline.violations({cost: (81, 100), speed: (199, 100)})), 2)
+        chart = ElementTree.fromstring(headline.chart({cost: (50, 100), speed: (400, 100)}, ["ours", "theirs"]))
+        self.assertEqual([bar.get("width") for bar in chart.findall("{*}rect[@x]")], ["100", "200", "200", "50"])
+        self.assertLessEqual({figure.row for figure in headline.FIGURES}, {*runner.ROWS, *runner.SLOW_DISK_ROWS})
 
     def test_a_busy_host_is_named(self):
         before = [100] * 8

@@ -14,7 +14,7 @@ Load = Callable[[Side], Run]
 
 
 def pipeline(side: Side, workload: str, clients: int, flags: Namespace) -> Run:
-    run = side.measure(workload, seconds_of(workload, clients, flags.seconds), f"--clients={clients}")
+    run = side.measure(workload, seconds_of(workload, clients, flags.seconds), clients)
     print(f"{side.programs}: {workload}, {clients} in flight: {run['ops_per_s']:,.0f}/s", file=sys.stderr)
     side.settle()
     return run

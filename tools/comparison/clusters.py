@@ -5,6 +5,7 @@ import ssl
 import subprocess
 import time
 from abc import ABC, abstractmethod
+from base64 import b64encode
 from collections.abc import Collection
 from contextlib import ExitStack
 from pathlib import Path
@@ -17,10 +18,13 @@ NAMES = ["n1", "n2", "n3"]
 NODES = len(NAMES)
 PORTS = 2 * NODES  # of one cluster: first those for clients, then those for peers
 REFERENCE_ETCD = BUILD / "reference-etcd/usr/bin"
+FLEETLOAD = BUILD / "bin/fleetload"
 KEYS = 100_000
 VALUE_BYTES = 256
 IN_FLIGHT = (1, 256, 1000)
 WARM_UP_SECONDS = 0.5
+TXN_OPERATIONS_MAX = 128  # etcd's default
+CALL_TIMEOUT_SECONDS = 10
 PATIENCE_SECONDS = 120  # of a program, beyond its measured time
 
 Run = dict[str, Any]  # one line of `kvbench --json`
@@ -90,8 +94,12 @@ class Side(ABC):
     def leads(self, node: int) -> bool: ...
 
     @abstractmethod
-    def generate(self, workload: str, *flags: str, seconds: float = 0) -> str:
-        """Runs the load generator, and returns its output."""
+    def load(self, keys: int) -> None:
+        """Writes the keys that the load generators use."""
+
+    @abstractmethod
+    def closed_loop(self, workload: str, seconds: float, in_flight: int) -> Run:
+        """Makes calls on one connection to the leader."""
 
     def start_empty(self, cleanup: ExitStack) -> None:
         cleanup.enter_context(self.cluster)
@@ -109,7 +117,7 @@ class Side(ABC):
         """Starts the nodes and writes all keys."""
         self.start_empty(cleanup)
         try:
-            self.generate("load", "--clients=256", f"--keys={KEYS}", f"--value-size={VALUE_BYTES}")
+            self.load(KEYS)
         finally:
             self.require_running()
 
@@ -119,13 +127,11 @@ class Side(ABC):
                 last_lines = "\n".join(self.cluster.log(name).splitlines()[-3:])
                 raise Failure(f"{name} has ended with status {process.returncode}; its log ends:\n{last_lines}")
 
-    def measure(self, workload: str, seconds: float, *flags: str, value_bytes: int = VALUE_BYTES) -> Run:
+    def measure(self, workload: str, seconds: float, in_flight: int) -> Run:
         try:
-            line = self.generate(workload, f"--seconds={seconds}", f"--warmup={WARM_UP_SECONDS}", f"--keys={KEYS}",
-                                 f"--value-size={value_bytes}", *flags, seconds=seconds)
+            return self.closed_loop(workload, seconds, in_flight)
         finally:
             self.require_running()
-        return json.loads(line)
 
     def cpu_ticks(self) -> int:
         stats = (Path(f"/proc/{process.pid}/stat").read_text() for process in self.cluster.nodes.values())
@@ -162,9 +168,15 @@ class Kvbus(Side):
     def generate(self, workload: str, *flags: str, seconds: float = 0) -> str:
         return output_of(self.programs / "kvbench", workload, self.endpoints_flag(), "--json", *flags, seconds=seconds)
 
-    def measure(self, workload: str, seconds: float, *flags: str, value_bytes: int = VALUE_BYTES) -> Run:
+    def load(self, keys: int) -> None:
+        self.generate("load", "--clients=256", f"--keys={keys}", f"--value-size={VALUE_BYTES}")
+
+    def closed_loop(self, workload: str, seconds: float, in_flight: int) -> Run:
+        return self.bench(workload, seconds, f"--clients={in_flight}", f"--value-size={VALUE_BYTES}")
+
+    def bench(self, workload: str, seconds: float, *flags: str) -> Run:
         snapshots, term = self.snapshots_and_term()
-        run = super().measure(workload, seconds, *flags, value_bytes=value_bytes)
+        run = json.loads(self.generate(workload, f"--seconds={seconds}", f"--warmup={WARM_UP_SECONDS}", f"--keys={KEYS}", *flags, seconds=seconds))
         snapshots_after, term_after = self.snapshots_and_term()
         return run | {"snapshot": snapshots_after != snapshots, "elections": term_after - term}
 
@@ -203,11 +215,17 @@ class Etcd(Side):
         self.create_certificate()
         return ["--cert-file=tls.crt", "--key-file=tls.key"]
 
-    def leads(self, node: int) -> bool:
+    def fetch(self, node: int, path: str, body: bytes | None = None) -> bytes:
         context = ssl.create_default_context(cafile=self.cluster.dir / "tls.crt") if self.scheme() == "https" else None
+        with urlopen(self.urls()[node] + path, body, CALL_TIMEOUT_SECONDS, context=context) as reply:
+            return reply.read()
+
+    def call(self, node: int, method: str, **fields: object) -> Run:
+        return json.loads(self.fetch(node, f"/v3/{method}", json.dumps(fields, default=lambda data: b64encode(data).decode()).encode()))
+
+    def leads(self, node: int) -> bool:
         try:
-            with urlopen(self.urls()[node] + "/metrics", timeout=5, context=context) as page:
-                return b"\netcd_server_is_leader 1" in page.read()
+            return b"\netcd_server_is_leader 1" in self.fetch(node, "/metrics")
         except OSError:
             return False
 
@@ -227,9 +245,18 @@ class Etcd(Side):
                 "--initial-cluster=" + ",".join(map("=".join, zip(NAMES, peers))), "--log-level=error",
                 f"--peer-auto-tls={self.is_encrypted}", *self.tls_flags()])
 
-    def generate(self, workload: str, *flags: str, seconds: float = 0) -> str:
-        return output_of(BUILD / "compare/etcdload", f"--workload={workload}", f"--endpoints={','.join(self.clients)}",
-                         f"--pids={self.pids()}", f"--tls={self.has_tls}", *flags, seconds=seconds)
+    def load(self, keys: int) -> None:
+        leader = self.leader()
+        puts = [{"request_put": {"key": b"k%015d" % number, "value": os.urandom(VALUE_BYTES)}} for number in range(keys)]
+        for first in range(0, keys, TXN_OPERATIONS_MAX):
+            self.call(leader, "kv/txn", success=puts[first:first + TXN_OPERATIONS_MAX])
+
+    def closed_loop(self, workload: str, seconds: float, in_flight: int) -> Run:
+        run = json.loads(output_of(FLEETLOAD, "grpc", workload, f"--ports={self.base_port + self.leader()}", f"--calls={in_flight}",
+                                   f"--tls={self.has_tls}", f"--pids={self.pids()}", f"--seconds={seconds}", seconds=seconds))
+        if run["errors"]:
+            raise Failure(f"{run['errors']} calls to {self.name} failed")
+        return {"peer": "etcd", "workload": workload, "c": in_flight} | run
 
 
 class Kvetcd(Etcd):

@@ -6,10 +6,8 @@ from contextlib import ExitStack
 from statistics import median
 
 import tables
-from clusters import NODES, PORTS, REFERENCE_ETCD, Etcd, Failure, Kvbus, Kvetcd, Run, Side, output_of, rows_with
-from harness.cluster import BUILD
+from clusters import FLEETLOAD, NODES, PORTS, REFERENCE_ETCD, Etcd, Failure, Kvbus, Kvetcd, Run, Side, output_of, rows_with
 
-FLEETLOAD = BUILD / "bin/fleetload"
 ROWS = {
     "put, 1 client": "put --connections=1",
     "put, 12 clients": "put --connections=12",

@@ -1,4 +1,4 @@
-"""kvetcd beside etcd under gRPC for Go, with and without TLS: 256 calls in flight on one connection to the leader."""
+"""kvetcd beside etcd, with and without TLS: 256 calls in flight on one connection to the leader."""
 from argparse import Namespace
 from contextlib import ExitStack
 
@@ -18,7 +18,7 @@ def report(flags: Namespace, _: ExitStack) -> str:
             for workload in ("put", "get"):
                 runs = []
                 for side in sides * flags.rounds:
-                    runs.append(side.measure(workload, flags.seconds / 2, "--clients=256"))
+                    runs.append(side.measure(workload, flags.seconds / 2, 256))
                     side.settle()
                 table.append([workload + ", TLS" * has_tls, cell(runs[::2]), cell(runs[1::2])])
     return tables.markdown(table)

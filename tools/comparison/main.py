@@ -72,6 +72,8 @@ def parse_flags() -> argparse.Namespace:
     mode.add_argument("--member", nargs="*", metavar="ROW",
                       help="kvbus-etcd and etcd with the same command line, by thread; all rows, or those with these words")
     mode.add_argument("--slow-disks", nargs="*", metavar="ROW", help="like --member, on disks that are slow or stall; needs root")
+    mode.add_argument("--headline", type=Path, metavar="FILE.svg",
+                      help="the rows of --member and --slow-disks that README shows; draws them, and fails if a ratio is out of bounds")
     for flag, report, text in (("--gateway", gateway.report, "kvetcd beside etcd, with and without TLS"),
                                ("--encryption", encryption.report, "the cost of encryption and RBAC"),
                                ("--kvctl", kvctl_start.report, "kvctl put beside etcdctl put, from start to exit")):
@@ -86,7 +88,9 @@ def parse_flags() -> argparse.Namespace:
     alone.add_argument("--member-flags", type=shlex.split, default=[], metavar="FLAGS",
                        help="of --member and --slow-disks: more flags for the build under test, as in --member-flags='--a=1 --b=2'")
     flags = parser.parse_args()
-    flags.runs_members = flags.member is not None or flags.slow_disks is not None
+    flags.runs_members = flags.member is not None or flags.slow_disks is not None or flags.headline is not None
+    if flags.headline and (flags.baseline or flags.no_etcd):
+        parser.error("--headline compares one build with etcd; to measure another build, use --programs DIR")
     if not flags.runs_members:
         flags.seconds = flags.seconds or 5
         if flags.no_etcd or flags.member_flags:
@@ -100,7 +104,7 @@ def parse_flags() -> argparse.Namespace:
     return flags
 
 
-def tell(text: str) -> None:
+def show_progress(text: str) -> None:
     print(text, file=sys.stderr, flush=True)
 
 
@@ -114,10 +118,10 @@ def run_round(number: int, kvbus: Kvbus, etcd: Etcd, flags: argparse.Namespace) 
     for workload in ("put", "get"):
         for clients in IN_FLIGHT:
             for side in (kvbus, etcd) if number % 2 else (etcd, kvbus):
-                yield side.measure(workload, seconds_of(workload, clients, flags.seconds), f"--clients={clients}")
+                yield side.measure(workload, seconds_of(workload, clients, flags.seconds), clients)
                 side.settle()
     if kvbus.has_watch_and_failover():
-        yield kvbus.measure("watch", flags.seconds / 2, "--watchers=100", "--rate=10000", value_bytes=64)
+        yield kvbus.bench("watch", flags.seconds / 2, "--watchers=100", "--rate=10000", "--value-size=64")
         kvbus.settle()
         for fault, trials in FAILOVERS.items():
             yield from kvbus.failovers(fault, trials, flags.base_port + 2 * PORTS)
@@ -133,7 +137,7 @@ def progress_line(run: Run) -> str:
 def heading(kvbus: Kvbus, etcd: Etcd, directory: Path, rounds: int) -> str:
     filesystem = output_of(Path("df"), "--output=fstype", str(directory)).split()[-1]
     if filesystem == "tmpfs":
-        tell(f"{directory} is in memory, where a sync costs nothing; set TMPDIR to a directory on a disk")
+        show_progress(f"{directory} is in memory, where a sync costs nothing; set TMPDIR to a directory on a disk")
     return (f"kvbus {kvbus.version()} and etcd {etcd.version()}: three nodes and the load on "
             f"{len(os.sched_getaffinity(0))} cores, data on {filesystem}, {KEYS:,} keys,\n{VALUE_BYTES}-byte values, "
             f"one connection to the leader, synced writes, linearizable reads; medians of {rounds}.")
@@ -144,18 +148,18 @@ def compare(flags: argparse.Namespace, cleanup: ExitStack) -> str:
     kvbus = Kvbus(flags.programs, flags.base_port)
     etcd = Etcd(REFERENCE_ETCD, flags.base_port + PORTS)
     if not kvbus.has_watch_and_failover():
-        tell("this kvbench is too old for watch and failover; they are left out")
+        show_progress("this kvbench is too old for watch and failover; they are left out")
 
     setting = heading(kvbus, etcd, Path(tempfile.gettempdir()), flags.rounds)
     for side in (kvbus, etcd):
-        tell(f"starting {side.name}, and writing {KEYS:,} keys")
+        show_progress(f"starting {side.name}, and writing {KEYS:,} keys")
         side.start(cleanup)
         side.settle()
 
     runs = []
     for number in range(1, flags.rounds + 1):
         for run in run_round(number, kvbus, etcd, flags):
-            tell(f"[{number}/{flags.rounds}] {progress_line(run)}")
+            show_progress(f"[{number}/{flags.rounds}] {progress_line(run)}")
             print(json.dumps(run), file=lines, flush=True)
             runs.append(run)
     return f"{setting}\n\n{tables.report(runs)}"
@@ -176,18 +180,18 @@ def measure_scaling(flags: argparse.Namespace, cleanup: ExitStack) -> str:
     failures = []
     for name, loads in scaling.series(flags.keys_max).items():
         for load in loads:
-            tell(f"{name}: {load.label}")
+            show_progress(f"{name}: {load.label}")
             try:
                 point = scaling.measure(load, flags.programs, flags.base_port)
             except Failure as failure:  # a cliff is a result too, and the other points stay
                 if not points:
                     raise
-                tell(f"  {failure}")
+                show_progress(f"  {failure}")
                 failures.append(f"Failed at {load.label} ({name}): {str(failure).splitlines()[-1]}")
                 continue
             points.setdefault(name, []).append(point)
             for run in (point.put, point.get):
-                tell(f"  {progress_line(run)}")
+                show_progress(f"  {progress_line(run)}")
                 print(json.dumps(run), file=lines, flush=True)
     flags.scaling.write_text(scaling_plot.svg(points))
     return "\n\n".join([scaling.table(points), *failures])
@@ -197,7 +201,7 @@ def chosen_report(flags: argparse.Namespace) -> Callable[[argparse.Namespace, Ex
     if flags.scaling:
         return measure_scaling
     if flags.runs_members:
-        return member.runner.report
+        return member.runner.headline_report if flags.headline else member.runner.report
     if flags.baseline:
         return baseline.report
     if flags.workloads is not None:
@@ -218,8 +222,10 @@ def main() -> None:
         report = chosen_report(flags)
         if report not in (measure_scaling, encryption.report, baseline.report) and not flags.no_etcd:
             prepare("etcd")
-        if flags.runs_members:
-            prepare("member" if flags.slow_disks is None else "disks")
+        if flags.member is not None:
+            prepare("member")
+        elif flags.runs_members:
+            prepare("disks")
         require_free(range(flags.base_port, flags.base_port + ALL_PORTS))
         ticks = steal.cpu_ticks()
         with ExitStack() as cleanup:

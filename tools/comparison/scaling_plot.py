@@ -22,6 +22,11 @@ def text(x: float, y: float, words: str, colour: str = "#444", anchor: str = "mi
     return f'<text x="{x:.0f}" y="{y:.0f}" fill="{colour}" text-anchor="{anchor}" font-size="{size}">{words}</text>'
 
 
+def document(width: int, height: int, parts: list[str]) -> str:
+    return "\n".join([f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {width} {height}" font-family="sans-serif">',
+                      f'<rect width="{width}" height="{height}" fill="white"/>', *parts, "</svg>\n"])
+
+
 def power_of(figure: float) -> float:
     return math.log10(max(figure, 1))
 
@@ -47,9 +52,7 @@ def panel(left: int, top: int, points: list[Point], lines: list[Line], low: floa
 
 
 def svg(series: dict[str, list[Point]]) -> str:
-    width, height = LEFT + len(series) * (WIDTH + GAP_X), len(ROWS) * (HEIGHT + GAP_Y) + 8
-    parts = [f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {width} {height}" font-family="sans-serif">',
-             f'<rect width="{width}" height="{height}" fill="white"/>']
+    parts = []
     for row, (title, lines) in enumerate(ROWS.items()):
         top = TOP + row * (HEIGHT + GAP_Y)
         legend = "".join(f'<tspan dx="14" fill="{colour}">&#9679; {name}</tspan>' for name, colour, _ in lines if name)
@@ -59,4 +62,4 @@ def svg(series: dict[str, list[Point]]) -> str:
             left = LEFT + column * (WIDTH + GAP_X)
             parts += panel(left, top, points, lines, min(powers) - 0.5, max(powers) + 0.5)  # room for the labels
             parts.append(text(left + WIDTH / 2, top + HEIGHT + 32, name, "#111", size=12))
-    return "\n".join([*parts, "</svg>\n"])
+    return document(LEFT + len(series) * (WIDTH + GAP_X), len(ROWS) * (HEIGHT + GAP_Y) + 8, parts)

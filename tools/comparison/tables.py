@@ -9,6 +9,10 @@ def duration(microseconds: float) -> str:
     return f"{value:.{2 if value < 10 else 1 if value < 100 else 0}f} {unit}"
 
 
+def number(value: float | None) -> str:
+    return "" if value is None else f"{value:,.0f}" if value >= 100 else f"{round(value, 3):.3g}"
+
+
 def ratio(ours: float, theirs: float) -> str:
     return f"{ours / theirs:#.3g}".rstrip(".") if theirs > 0 else "-"
 

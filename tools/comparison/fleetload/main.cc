@@ -1,6 +1,7 @@
 // fleetload: one thread plays many clients of kvd, kvetcd or etcd on loopback, and prints one line of JSON.
 #include <algorithm>
 #include <array>
+#include <csignal>
 #include <cstdio>
 #include <random>
 #include <stdexcept>
@@ -8,6 +9,7 @@
 #include <CLI/CLI.hpp>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <openssl/ssl.h>
 #include <sys/epoll.h>
 #include <unistd.h>
 
@@ -25,6 +27,7 @@ struct Plan {
     std::vector<pid_t> pids;
     std::size_t connections = 1, calls = 1, value_bytes = 256, keys = 100'000;
     double seconds = 3, rate = 0;
+    bool has_tls = false;
 };
 
 void add_options(CLI::App& app, Plan& plan) {
@@ -32,6 +35,7 @@ void add_options(CLI::App& app, Plan& plan) {
     app.add_option("workload", plan.workload)->required()->check(CLI::IsMember({"put", "get"}));
     app.add_option("--ports", plan.ports, "Connections are spread over these")->required()->delimiter(',');
     app.add_option("--pids", plan.pids, "The servers, for their CPU time")->delimiter(',');
+    app.add_flag("--tls", plan.has_tls, "Connect by TLS, and accept any certificate");
     app.add_option("--connections", plan.connections)->check(CLI::PositiveNumber);
     app.add_option("--calls", plan.calls, "In flight on each connection");
     app.add_option("--rate", plan.rate, "Calls a second at random times, in place of --calls");
@@ -55,6 +59,8 @@ Duration cpu_time_of(const std::vector<pid_t>& pids) {
 class Fleet {
   public:
     explicit Fleet(const Plan& plan) : plan_(plan), clients_(plan.connections) {
+        constexpr unsigned char http2[] = {2, 'h', '2'};
+        SSL_CTX_set_alpn_protos(tls_.get(), http2, sizeof http2);
         while (plan.workload == "put" && value_.size() < plan.value_bytes)
             value_ += static_cast<char>(random_());
         for (std::size_t i = 0; i < clients_.size(); ++i)
@@ -88,6 +94,7 @@ class Fleet {
   private:
     struct Client {
         int fd = socket(AF_INET, SOCK_STREAM, 0);
+        std::unique_ptr<BIO, decltype(&BIO_free_all)> stream{BIO_new_socket(fd, BIO_CLOSE), BIO_free_all};
         std::unique_ptr<Connection> connection;
     };
 
@@ -101,6 +108,7 @@ class Fleet {
         setsockopt(client.fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof yes);
         if (connect(client.fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
             throw std::runtime_error("cannot connect to port " + std::to_string(port));
+        if (plan_.has_tls) client.stream.reset(BIO_push(BIO_new_ssl(tls_.get(), 1), client.stream.release()));
         client.connection =
             plan_.protocol == "grpc" ? grpc_connection(tally_) : native_connection(tally_, random_());
         do {
@@ -126,17 +134,19 @@ class Fleet {
 
     static void flush(Client& client) {
         const std::string bytes = client.connection->produce();
-        if (!bytes.empty() && send(client.fd, bytes.data(), bytes.size(), MSG_NOSIGNAL) != std::ssize(bytes))
+        if (!bytes.empty() &&
+            BIO_write(client.stream.get(), bytes.data(), static_cast<int>(bytes.size())) != std::ssize(bytes))
             throw std::runtime_error("cannot write to a server");
     }
 
     bool receive(Client& client) {
-        const ssize_t size = read(client.fd, buffer_.data(), buffer_.size());
+        const int size = BIO_read(client.stream.get(), buffer_.data(), static_cast<int>(buffer_.size()));
         if (size <= 0) throw std::runtime_error("a server has closed its connection");
         return client.connection->consume({buffer_.data(), static_cast<std::size_t>(size)});
     }
 
     const Plan& plan_;
+    std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> tls_{SSL_CTX_new(TLS_client_method()), SSL_CTX_free};
     std::mt19937_64 random_{std::random_device{}()};
     std::string value_;
     std::vector<char> buffer_ = std::vector<char>(256 << 10);
@@ -149,9 +159,9 @@ class Fleet {
 void measure(const Plan& plan) {
     Fleet fleet(plan);
     fleet.run(1);
-    const Duration before = cpu_time_of(plan.pids);
+    const Duration before = cpu_time_of(plan.pids), own_before = cpu_time_of({getpid()});
     Tally tally = fleet.run(plan.seconds);
-    const Duration cpu = cpu_time_of(plan.pids) - before;
+    const Duration cpu = cpu_time_of(plan.pids) - before, own_cpu = cpu_time_of({getpid()}) - own_before;
     if (tally.latencies.empty()) throw std::runtime_error("no call succeeded");
     std::ranges::sort(tally.latencies);
     const auto calls = static_cast<double>(tally.latencies.size());
@@ -160,9 +170,9 @@ void measure(const Plan& plan) {
         return us(tally.latencies[static_cast<std::size_t>(calls * share)]);
     };
     std::printf(R"({"ops_per_s":%.0f,"p50_us":%.0f,"p99_us":%.0f,"p999_us":%.0f,)"
-                R"("server_cpu_us_per_op":%.2f,"errors":%llu})"
+                R"("server_cpu_us_per_op":%.2f,"client_cpu_us_per_op":%.2f,"errors":%llu})"
                 "\n",
-                calls / plan.seconds, at(0.5), at(0.99), at(0.999), us(cpu) / calls,
+                calls / plan.seconds, at(0.5), at(0.99), at(0.999), us(cpu) / calls, us(own_cpu) / calls,
                 static_cast<unsigned long long>(tally.errors));
 }
 
@@ -174,6 +184,7 @@ int main(int argc, char** argv) try {
     CLI::App app("Plays many clients of kvd, kvetcd or etcd on loopback.");
     add_options(app, plan);
     CLI11_PARSE(app, argc, argv);
+    std::signal(SIGPIPE, SIG_IGN);
     kvbus::raise_open_files_limit();
     measure(plan);
 } catch (const std::exception& error) {

@@ -2,17 +2,15 @@
 import json
 import re
 import signal
-import ssl
 from collections.abc import Sequence
 from contextlib import ExitStack
 from pathlib import Path
 from urllib.request import urlopen
 
-from clusters import NAMES, NODES, PORTS, Etcd, Run, output_of
+from clusters import CALL_TIMEOUT_SECONDS, NAMES, NODES, PORTS, Etcd, Run, output_of
 from harness.cluster import Cluster, wait_for
 from workloads import meters
 
-CALL_TIMEOUT_SECONDS = 10
 PEER_TLS = ["--peer-cert-file=tls.crt", "--peer-key-file=tls.key", "--peer-trusted-ca-file=tls.crt", "--peer-client-cert-auth"]
 
 
@@ -70,9 +68,7 @@ class Members(Etcd):
         wait_for(lambda: all(map(self.is_healthy, range(NODES))), lambda: f"healthy members{self.cluster.logs()}")
 
     def status(self, node: int) -> Run:
-        context = ssl.create_default_context(cafile=self.cluster.dir / "tls.crt")
-        with urlopen(self.urls()[node] + "/v3/maintenance/status", b"{}", CALL_TIMEOUT_SECONDS, context=context) as reply:
-            return json.load(reply)
+        return self.call(node, "maintenance/status")
 
     def leads(self, node: int) -> bool:
         status = self.status(node)

@@ -8,10 +8,14 @@ from harness.cluster import BUILD, Cluster
 FLUSH_MS, MB_PER_SECOND = 20, 10
 
 
+def require_devices() -> None:
+    if not all(os.access(device, os.W_OK) for device in ("/dev/fuse", "/dev/loop-control")):
+        raise Failure("slow disks need root, /dev/fuse and loop devices; --member runs without them")
+
+
 def mount(cleanup: ExitStack) -> Cluster:
     """Member NAME gets the directory NAME of the result, and the process NAME serves its disk."""
-    if not all(os.access(device, os.W_OK) for device in ("/dev/fuse", "/dev/loop-control")):
-        raise Failure("--slow-disks needs root, /dev/fuse and loop devices")
+    require_devices()
     servers = cleanup.enter_context(Cluster())
     for name in NAMES:
         servers.sh(f"mkdir {name} {name}.fuse")

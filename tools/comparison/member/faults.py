@@ -10,10 +10,10 @@ from http.client import HTTPConnection, HTTPException
 from statistics import median
 from threading import Event, Thread
 
-from clusters import NAMES, NODES, Failure, Run
+from clusters import CALL_TIMEOUT_SECONDS, NAMES, NODES, Failure, Run
 from harness.cluster import wait_for
 from harness.processes import has_ended
-from member.cluster import CALL_TIMEOUT_SECONDS, Members
+from member.cluster import Members
 
 FAILOVERS = "failovers"
 PROBE_PERIOD_SECONDS = 0.02

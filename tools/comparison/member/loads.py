@@ -4,8 +4,8 @@ import time
 from collections import Counter
 from contextlib import ExitStack
 
-from clusters import NODES, VALUE_BYTES, Run, output_of
-from fleet import FLEETLOAD, ports_from_leader
+from clusters import FLEETLOAD, NODES, Run, output_of
+from fleet import ports_from_leader
 from member.cluster import Members
 from workloads import meters
 from workloads.rows import CPU, Row
@@ -66,7 +66,7 @@ def steady(flags: str, connections: int, side: Members, seconds: float) -> Run:
 
 def closed_loop(workload: str, clients: int, side: Members, seconds: float) -> Run:
     if workload == "get":
-        side.generate("load", "--clients=256", f"--keys={KEYS}", f"--value-size={VALUE_BYTES}")
+        side.load(KEYS)
     ports = ports_from_leader(side)
     window = Window(side)
     window.open()

@@ -4,16 +4,17 @@ import shlex
 import sys
 import time
 from argparse import Namespace
-from collections.abc import Callable
+from collections.abc import Callable, Iterable
 from contextlib import ExitStack
 from functools import partial
 from signal import SIGKILL, SIGSTOP
 from statistics import median
 from typing import NamedTuple
 
+import steal
 import tables
-from clusters import NODES, REFERENCE_ETCD, Run, rows_with
-from member import disks
+from clusters import NODES, REFERENCE_ETCD, Failure, Run, rows_with
+from member import disks, headline
 from member.cluster import Members
 from member.faults import FAILOVERS, failover, on_slow_disks
 from member.loads import closed_loop, steady
@@ -54,7 +55,7 @@ TOTALS = ("new terms", "failed calls", FAILOVERS)  # A median would hide what ha
 def measure(side: Members, row: Row, flags: Namespace) -> Run:
     with ExitStack() as cleanup:
         side.has_tls = row.has_tls
-        side.disks = None if flags.slow_disks is None else disks.mount(cleanup)
+        side.disks = disks.mount(cleanup) if row in SLOW_DISK_ROWS.values() else None
         began = time.monotonic()
         side.start_empty(cleanup)
         start_seconds, term = time.monotonic() - began, side.term()
@@ -71,10 +72,6 @@ def summary(runs: list[Run], figure: str) -> float | None:
     return None if not values else sum(values) if figure in TOTALS else median(values)
 
 
-def cell(value: float | None) -> str:
-    return "" if value is None else f"{value:,.0f}" if value >= 100 else f"{round(value, 3):.3g}"
-
-
 def table(title: str, runs: dict[str, list[Run]]) -> str:
     """Ratios are those of the first program to each other one. The threads come last, sorted by name."""
     rows = [[title, *runs, *(f"ratio to {name}" for name in list(runs)[1:])]]
@@ -82,31 +79,61 @@ def table(title: str, runs: dict[str, list[Run]]) -> str:
     for figure in sorted(figures, key=lambda figure: figure if figure.startswith("thread ") else ""):
         ours, *others = values = [summary(own, figure) for own in runs.values()]
         if any(values) or not figure.startswith("thread "):
-            rows.append([figure + ", in all rounds" * (figure in TOTALS), *map(cell, values),
+            rows.append([figure + ", in all rounds" * (figure in TOTALS), *map(tables.number, values),
                          *("" if ours is None or theirs is None else tables.ratio(ours, theirs) for theirs in others)])
     return tables.markdown(rows)
 
 
-def report(flags: Namespace, cleanup: ExitStack) -> str:
-    """Prints each table when it is complete, so that a failure in a later row does not lose it."""
-    lines = cleanup.enter_context(flags.json.open("w"))
-    words, rows = (flags.member, ROWS) if flags.slow_disks is None else (flags.slow_disks, SLOW_DISK_ROWS)
+def sides_of(flags: Namespace) -> list[Members]:
     sides = [Members("kvbus-etcd", flags.programs / "kvbus-etcd", flags.base_port, flags.member_flags)]
     if flags.baseline:
         sides.append(Members("baseline", flags.baseline / "kvbus-etcd", flags.base_port))
     if not flags.no_etcd:
         sides.append(Members("etcd", REFERENCE_ETCD / "etcd", flags.base_port))
-    programs = ", ".join(shlex.join([side.name, side.version(), *side.extra_flags]) for side in sides)
-    for name in rows_with(words, rows):
-        runs: dict[str, list[Run]] = {side.name: [] for side in sides}
+    return sides
+
+
+def programs_of(flags: Namespace) -> list[str]:
+    return [shlex.join([side.name, side.version(), *side.extra_flags]) for side in sides_of(flags)]
+
+
+def run_rows(names: Iterable[str], flags: Namespace, cleanup: ExitStack) -> dict[str, dict[str, list[Run]]]:
+    """Returns the runs by row and program. Prints each table when it is complete, so that a failure in a later row does not lose it."""
+    lines, sides = cleanup.enter_context(flags.json.open("w")), sides_of(flags)
+    results: dict[str, dict[str, list[Run]]] = {name: {side.name: [] for side in sides} for name in names}
+    for name, runs in results.items():
+        row = (ROWS | SLOW_DISK_ROWS)[name]
         for number in range(1, flags.rounds + 1):
             for side in sides if number % 2 else sides[::-1]:
                 began = time.monotonic()
-                run = measure(side, rows[name], flags)
+                run = measure(side, row, flags)
                 runs[side.name].append(run)
                 print(f"[{number}/{flags.rounds}] {side.name:10} {name}: took {time.monotonic() - began:.1f} s", file=sys.stderr)
                 print(json.dumps({"row": name, "peer": side.name} | run), file=lines, flush=True)
-        print(table(f"{name} ({flags.seconds or rows[name].seconds:g} s)", runs), end="\n\n", flush=True)
+        print(table(f"{name} ({flags.seconds or row.seconds:g} s)", runs), end="\n\n", flush=True)
+    return results
+
+
+def report(flags: Namespace, cleanup: ExitStack) -> str:
+    run_rows(rows_with(flags.member, ROWS) if flags.slow_disks is None else rows_with(flags.slow_disks, SLOW_DISK_ROWS), flags, cleanup)
     note = ("CPU, wake-ups and written bytes are sums over the three members." if flags.slow_disks is None else
             f"Each disk takes {disks.FLUSH_MS} ms for a flush, and writes {disks.MB_PER_SECOND} MB a second.")
-    return f"{programs}; medians of {flags.rounds}. {note}"
+    return f"{', '.join(programs_of(flags))}; medians of {flags.rounds}. {note}"
+
+
+def headline_report(flags: Namespace, cleanup: ExitStack) -> str:
+    disks.require_devices()
+    flags.headline.open("a").close()  # A wrong path fails now, and an earlier chart stays until the new one is ready.
+    ticks = steal.cpu_ticks()
+    runs = run_rows((figure.row for figure in headline.FIGURES), flags, cleanup)
+    results = {}
+    for figure in headline.FIGURES:
+        ours, theirs = (summary(own, figure.name) for own in runs[figure.row].values())
+        if ours is None or theirs is None:
+            raise Failure(f"the row '{figure.row}' has no figure '{figure.name}', because no call succeeded")
+        results[figure] = ours, theirs
+    flags.headline.write_text(headline.chart(results, programs_of(flags)))
+    print(headline.table(results, programs_of(flags)), end="\n\n", flush=True)
+    if violations := headline.violations(results):
+        raise Failure("\n".join([*violations, steal.report(ticks, steal.cpu_ticks())]))
+    return f"Medians of {flags.rounds}. All ratios are within their bounds."
