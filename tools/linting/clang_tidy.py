@@ -8,6 +8,7 @@ import functools
 import hashlib
 import json
 import os
+import re
 import shlex
 import subprocess
 import sys
@@ -85,11 +86,20 @@ def findings_in(unit: Unit, wanted: set[str]) -> str:
     return findings
 
 
+def unused_declarations(file: Path) -> list[str]:
+    """clang-tidy looks for these only in the main file of a unit, which is a list of includes here."""
+    text = file.read_text()
+    return [f"{file}: the using-declaration of {name} is unused\n" for name in re.findall(r"(?m)^using [\w:]*::(\w+);", text)
+            if len(re.findall(rf"\b{name}\b", text)) == 1]
+
+
 def main(build: str, *names: str) -> int:
     CACHE.mkdir(parents=True, exist_ok=True)
     files = [Path(name).resolve() for name in names]
     units = units_of(files, Path(build))
-    is_clean = True
+    unused = [finding for file in files if file.suffix == ".cc" for finding in unused_declarations(file)]
+    sys.stdout.writelines(unused)
+    is_clean = not unused
     with ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
         results = pool.map(functools.partial(findings_in, wanted=set(map(str, files))), units)
         for number, (unit, findings) in enumerate(zip(units, results), 1):

@@ -2,7 +2,6 @@
 KVBUS_TEST_MEGABYTES is the size of the range in the class Memory, which prints what it measures."""
 import os
 import random
-import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -12,6 +11,7 @@ from deployment.fixture import DeploymentCase, revision_of
 from etcd_api.fixture import Http2, figure_of, grpc_message, prefix
 from etcd_api.grpc_client import PATHS, TYPES, as_dict
 from harness.cluster import PATIENCE, wait_for
+from harness.writer import Writer
 
 MEGABYTES = int(os.environ.get("KVBUS_TEST_MEGABYTES", 100))
 VALUE_BYTES, MIB = 100_000, 1 << 20
@@ -192,17 +192,9 @@ class Writes(LargeCase):
 
     def test_a_delete_beside_a_writer_returns_what_it_deleted(self):
         self.serve_megabytes(20)
-        done = threading.Event()
-        def write():
-            while not done.is_set():
-                self.etcd.Put(key=b"large/changing")
-        self.etcd.Put(key=b"large/changing")
-        with ThreadPoolExecutor() as pool:
-            pool.submit(write)
-            try:
-                reply = self.ask("DeleteRange", **LARGE, prev_kv=True)
-            finally:
-                done.set()
+        writer = Writer(self, lambda _: self.etcd.Put(key=b"large/changing"))
+        reply = self.ask("DeleteRange", **LARGE, prev_kv=True)
+        writer.finish()
         self.assertTrue(list(reply.prev_kvs) == list(self.ask("Range", **LARGE, revision=reply.header.revision - 1).kvs))
 
 

@@ -9,7 +9,7 @@ class ByRevision(MemberCase):
         began = time.monotonic()
         self.run_member("m1", "--auto-compaction-mode=revision", "--auto-compaction-retention=10")
         revision = max(self.put("key", "value", node="m1") for _ in range(40))
-        time.sleep(began + 285 - time.monotonic())
+        time.sleep(began + 285 - time.monotonic())  # etcd's period of five minutes is under test.
         self.ctl("m1", "get key --rev 2")
         self.await_metric("m1", "etcd_debugging_mvcc_compact_revision", lambda compacted: compacted == revision - 10)
         self.ctl("m1", f"get key --rev {revision - 10}")

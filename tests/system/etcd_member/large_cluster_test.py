@@ -111,7 +111,7 @@ class LargeCluster(MemberCase):
         while READY not in self.log(name)[known:]:
             self.assert_all_run()
             self.assertLess(time.monotonic() - began, DEADLINE, self.logs())
-            time.sleep(0.1)
+            time.sleep(0.1)  # the polling interval
         return time.monotonic() - began
 
     def run_minute(self, minute, samples):
@@ -121,7 +121,7 @@ class LargeCluster(MemberCase):
             self.make_leader(victim if role == "leader" else SPARED)
         led = self.leads(victim)
         down = self.crash(victim)
-        time.sleep(max(WATCHES_RETURN, began + MINUTE - time.monotonic()))
+        time.sleep(max(WATCHES_RETURN, began + MINUTE - time.monotonic()))  # The load runs for a set time.
         state = self.metric(SPARED, "etcd_mvcc_db_total_size_in_use_in_bytes") / 2**20
         tally = self.compact_and_tally()
         seconds = time.monotonic() - began

@@ -30,8 +30,8 @@ class Tokens(ThreeMembers):
         root = self.log_in("--auth-token-ttl=4")
         for _ in range(25):
             root.Range(key=b"key")
-            time.sleep(0.2)
-        time.sleep(4)
+            time.sleep(0.2)  # The token stays in use for longer than its TTL.
+        time.sleep(4)  # Polling would renew the token.
         self.ctl("m1", "--user root:pw put key value")
         self.assertIn("invalid auth token", root.attempt("Range", key=b"key"))
 

@@ -228,7 +228,7 @@ class Times(RevertCase):
         self.sh("kvctl put key old")
         time.sleep(2.2)  # times are exact to a second, and so is the argument
         between = datetime.datetime.now(datetime.UTC)
-        time.sleep(0.1)
+        time.sleep(0.1)  # The mistake must come after that time.
         self.sh("kvctl put key mistake")
         at = f"--at {between:%Y-%m-%dT%H:%M:%SZ}"
         self.assertEqual(self.sh(f"kvctl get key {at} --print-value-only"), b"old\n")

@@ -1,5 +1,6 @@
 """The memory of real kvd processes."""
 import random
+import re
 import time
 import unittest
 
@@ -74,7 +75,12 @@ class Quick(MemoryTest):
     def test_doctor_shows_what_fills_a_node(self):
         self.begin(1, 'memory-limit = "8MiB"')
         self.attempt(self.load_command(4000, 6000))
-        self.assertRegex(self.attempt("kvctl doctor").stdout.decode(), r"short of memory, with a memory-limit .*RSS .*: data .*log cache .*other")
+        report = self.attempt("kvctl doctor").stdout.decode()
+        sizes = re.search(r"short of memory, with a memory-limit .*RSS ([\d.]+) MB: data ([\d.]+) MB.*log cache .*other", report)
+        self.assertTrue(sizes, report)
+        keys = int(self.sh("kvctl get '' --prefix -w json --count-only | jq .count"))
+        self.assertAlmostEqual(float(sizes[2]) * 10**6 / keys, 6000, delta=600)
+        self.assertGreater(float(sizes[1]), float(sizes[2]))
 
 
 class Large(MemoryTest):

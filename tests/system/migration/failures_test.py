@@ -29,7 +29,7 @@ class Failures(MigrationCase):
         self.call("kv/compaction", {"revision": self.churn(dice, 20, 10_000)}, node="m1")
         for attempt in range(12):
             self.background("follower", self.migrate())
-            time.sleep(dice.uniform(0, 0.5))
+            time.sleep(dice.uniform(0, 0.5))  # The kill comes at a random moment.
             self.kill("follower")
             revision = self.churn(dice, size=10_000)
             if attempt % 2:

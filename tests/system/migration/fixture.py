@@ -7,8 +7,6 @@ import os
 import shlex
 import subprocess
 import sys
-import threading
-import time
 import unittest
 from pathlib import Path
 
@@ -16,6 +14,7 @@ from etcd_api.fixture import b64
 from etcd_member.fixture import MemberCase
 from harness.cluster import BUILD, PATIENCE, wait_for
 from harness.ports import reserve_ports
+from harness.writer import Writer
 
 ALL = {"key": b64("\0"), "range_end": b64("\0")}
 FINISHED = "the migration is finished"
@@ -127,39 +126,15 @@ class MigrationCase(MemberCase):
                 return [event for event in events if int(event["kv"]["mod_revision"]) <= last]
 
     def writer_at(self, name):
-        writer = SteadyWriter(self.port_of(name), name)
-        self.addCleanup(writer.stop)
-        writer.goes_on()
-        return writer
+        """Its acknowledgements are pairs of a new key and its revision. Writes may fail, as they do during a cutover."""
+        connection = http.client.HTTPConnection("127.0.0.1", self.port_of(name), timeout=PATIENCE)
+        self.addCleanup(connection.close)
 
-
-class SteadyWriter(threading.Thread):
-    """Puts a new key after the other, and notes the revisions of those that were acknowledged."""
-
-    def __init__(self, port, prefix):
-        super().__init__()
-        self.port, self.prefix, self.acknowledged, self.is_stopped = port, prefix, {}, False
-        self.start()
-
-    def run(self):
-        connection, number = http.client.HTTPConnection("127.0.0.1", self.port, timeout=PATIENCE), 0
-        while not self.is_stopped:
-            key, number = b64(f"{self.prefix}/{number}"), number + 1
+        def put(number):
+            key = b64(f"{name}/{number}")
             try:
                 connection.request("POST", "/v3/kv/put", json.dumps({"key": key, "value": key}))
-                self.acknowledged[key] = json.load(connection.getresponse())["header"]["revision"]
+                return key, json.load(connection.getresponse())["header"]["revision"]
             except (OSError, KeyError, ValueError, http.client.HTTPException):
                 connection.close()
-            time.sleep(0.005)
-        connection.close()
-
-    def goes_on(self):
-        count = len(self.acknowledged)
-        wait_for(lambda: len(self.acknowledged) > count + 5, lambda: "acknowledged writes")
-
-    def stop(self):
-        self.is_stopped = True
-        self.join()
-
-    def lost_in(self, kvs):
-        return self.acknowledged.items() - {(kv["key"], kv["mod_revision"]) for kv in kvs}
+        return Writer(self, put, pause=0.005)

@@ -52,7 +52,7 @@ class Kubernetes(Issuer, MigrationCase):
                 step(post)
             except (OSError, KeyError, ValueError, http.client.HTTPException):
                 connection.close()
-            time.sleep(0.05)
+            time.sleep(0.05)  # the rate of the load
         connection.close()
 
     def count(self, post):
@@ -112,7 +112,7 @@ class Kubernetes(Issuer, MigrationCase):
             if response.status == 201:
                 self.acknowledged[reply["metadata"]["name"]] = reply["metadata"]["resourceVersion"]
                 self.times.append(time.monotonic())
-            time.sleep(0.02)
+            time.sleep(0.02)  # the rate of the load
 
     def watch_maps(self, response):
         for event in map(json.loads, response):

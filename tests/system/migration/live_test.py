@@ -43,9 +43,7 @@ class Live(MigrationCase):
         self.cut_over()
         self.await_exit("follower", 0, "taken over")
         for writer in writers:
-            writer.goes_on()
-            writer.stop()
-            self.assertEqual(writer.lost_in(self.contents()[1]), set())
+            self.assertEqual(set(writer.finish()) - {(kv["key"], kv["mod_revision"]) for kv in self.contents()[1]}, set())
         self.assertTrue((self.contents(compacted)[1], self.history(compacted + 1, last), self.leases()) == expected)
         self.assertEqual(self.refusal("kv/range", ALL | {"revision": compacted - 1}, node="m1")[1], 11)
         self.assertIn("finished before", self.sh(self.migrate("--cutover 2>&1")))

@@ -32,7 +32,7 @@ class Patroni(Databases, MigrationCase):
         print(self.cut_over("--user root:secret", signal="TERM"))
         for _ in range(2 * TTL):  # a lease that nobody renewed would end meanwhile
             self.assertEqual(self.sql(leader, "insert into marks values (1)").returncode, 0)
-            time.sleep(1)
+            time.sleep(1)  # the rate of the load
         self.assertEqual((self.roles(), [self.identity_of(name) for name in (leader, standby)]), ((leader, standby), before))
         self.assertNotIn("demot", self.log(leader)[logged:].lower())
         self.ctl_fails("m1", "--user patroni:pw get other", "permission denied")

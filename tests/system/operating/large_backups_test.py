@@ -32,7 +32,7 @@ class LargeBackups(EtcdCase):
         while process.poll() is None:
             self.assertLess(time.monotonic() - begun, PATIENCE * (2 + MEGABYTES / 200), command)
             peak = max(peak, anonymous_bytes(self.nodes[measured or "tool"]))
-            time.sleep(0.005)
+            time.sleep(0.005)  # the sampling interval
         self.assertEqual(process.returncode, 0, self.logs())
         print(f"{peak / MIB:6.0f} MiB {time.monotonic() - begun:5.1f} s  {command}", f"(in {measured})" if measured else "", flush=True)
         with self.subTest(command):

@@ -3,13 +3,13 @@ import re
 import shutil
 import subprocess
 import tempfile
-import threading
 import time
 import unittest
 from pathlib import Path
 from unittest import mock
 
 from harness.cluster import BUILD, wait_for
+from harness.writer import Writer, kvctl_shell
 from manual.pages import procedures
 from operating.fixture import SLOW_DISK
 from operating.machine import Machine
@@ -36,31 +36,6 @@ def repack_as_older(package, directory):
     (tree / "DEBIAN/md5sums").unlink()
     subprocess.run(["dpkg-deb", "-Znone", "--build", tree, directory / f"older-{package.name}"], check=True, stdout=subprocess.DEVNULL)
     return directory / f"older-{package.name}"
-
-
-class Increments:
-    """One client that counts a key up, one write after the other."""
-
-    def __init__(self, machine):
-        self.count, self.longest, self.is_stopping = 0, 0.0, False
-        self.process = subprocess.Popen(machine.command(f"exec ./kvctl {ENDPOINTS} --command-timeout 30s repl"), text=True, bufsize=1,
-                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
-        self.thread = threading.Thread(target=self.run, daemon=True)
-        self.thread.start()
-        wait_for(lambda: self.count > 100, lambda: "writes")
-
-    def run(self):
-        while not self.is_stopping:
-            begun = time.monotonic()
-            self.process.stdin.write("incr count\n")
-            self.answer = self.process.stdout.readline().strip()
-            self.longest = max(self.longest, time.monotonic() - begun if self.count > 0 else 0)
-            self.count += 1
-
-    def stop(self):
-        self.is_stopping = True
-        self.thread.join()
-        self.process.communicate()
 
 
 @mock.patch("harness.cluster.PATIENCE", 90)
@@ -119,7 +94,9 @@ class UnderSystemd(unittest.TestCase):
         self.assertEqual(machine.sh(f"./kvctl {ENDPOINTS} endpoint status -w fields | grep -c '\"Level\" : 1'"), "3")
         pids = [self.property(f"kvd@{name}", "MainPID") for name in NODES]
         machine.sh(f"systemd-run -u load /root/kvbench put {ENDPOINTS} --rate 2000 --keys 1000 --seconds 900")
-        increments = Increments(machine)
+        run = kvctl_shell(self, machine.command(f"exec ./kvctl {ENDPOINTS} --command-timeout 30s repl"))
+        run("incr count", "1")
+        increments = Writer(self, lambda number: run("incr count", str(number + 2)))
         machine.sh("apt-get install -y --no-install-recommends ./kvbus-*.deb ./libkvbus0*.deb")
         self.assertEqual([self.property(f"kvd@{name}", "MainPID") for name in NODES], pids)
         for name in NODES:
@@ -128,10 +105,9 @@ class UnderSystemd(unittest.TestCase):
         wait_for(lambda: '"Level" : 1' not in machine.sh(f"kvctl {ENDPOINTS} endpoint status -w fields"), machine.journal)
         machine.sh(f"systemctl restart kvd@{self.leader()}")
         self.await_health()
-        increments.stop()
+        count = len(increments.finish())
         machine.sh("systemctl is-active load; systemctl stop load; journalctl -g 'is to stop, and hands over'")
-        print(f"upgrade: {increments.count} increments, the longest took {increments.longest * 1000:.0f} ms")
-        self.assertEqual(increments.answer, str(increments.count))
+        print(f"upgrade: {count} increments, the longest took {increments.longest * 1000:.0f} ms")
         self.assertLess(increments.longest, 1)
         machine.sh("apt-get install -y --no-install-recommends ./libkvbus-dev*.deb; ! systemctl is-active kvetcd")
 

@@ -1,11 +1,9 @@
 """A test case that is a cluster, a user for it, and a client that writes all the time."""
 import shlex
-import subprocess
-import threading
-import time
 import unittest
 
-from harness.cluster import BOUNDS_SPEED, BUILD, KVCTL, Cluster, read_line, wait_for
+from harness.cluster import BOUNDS_SPEED, BUILD, KVCTL, Cluster
+from harness.writer import Writer, kvctl_shell
 
 OLDER = BUILD / "older/build/bin"
 
@@ -19,51 +17,15 @@ class SecureCase(Cluster, unittest.TestCase):
                 "kvctl user grant-role alice app")
 
     def writer(self, name, flags="", kvctl=KVCTL):
-        writer = Writer(self, f"app/{name}/", [kvctl, *shlex.split(flags), "--command-timeout=30s", "repl"])
-        self.addCleanup(writer.stop)
-        writer.goes_on()
+        run = kvctl_shell(self, [kvctl, *shlex.split(flags), "--command-timeout=30s", "repl"], cwd=self.dir, env=self.env)
+        writer = Writer(self, lambda number: run(f"put app/{name}/{number} value", "OK"))
+        writer.prefix = f"app/{name}/"
         return writer
 
     def check(self, writer, pause_max):
-        """Ends it. Each write was acknowledged, is there once, and took no longer than that."""
-        writer.goes_on()
-        writer.stop()
-        self.assertIsNone(writer.failure)
+        """Stops the writer. Each write was acknowledged, is there once, and took at most `pause_max` seconds."""
+        count = len(writer.finish())
         lines = self.sh(f"kvctl get {writer.prefix} --prefix -w json --text | jq -r '.kvs[] | \"\\(.key_text) \\(.version)\"'")
-        self.assertEqual(sorted(lines.splitlines()), sorted(f"{writer.prefix}{number} 1" for number in range(writer.acknowledged)))
-        print(f"{self.id().rpartition('.')[2]}, {writer.prefix}: {writer.acknowledged} writes, none lost, "
-              f"the longest took {writer.longest * 1000:.0f} ms")
+        self.assertEqual(sorted(lines.splitlines()), sorted(f"{writer.prefix}{number} 1" for number in range(count)))
+        print(f"{self.id().rpartition('.')[2]}, {writer.prefix}: {count} writes, none lost, the longest took {writer.longest * 1000:.0f} ms")
         self.assertLess(writer.longest, pause_max if BOUNDS_SPEED else 10)
-
-
-class Writer:
-    """One process, and so one C++ client, that puts one key after the other."""
-
-    def __init__(self, case, prefix, command):
-        self.case, self.prefix = case, prefix
-        self.acknowledged, self.longest, self.failure, self.stopping = 0, 0.0, None, False
-        self.process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-                                        bufsize=0, cwd=case.dir, env=case.env)
-        self.thread = threading.Thread(target=self.run)
-        self.thread.start()
-
-    def run(self):
-        while not self.stopping and self.failure is None:
-            begun = time.monotonic()
-            self.process.stdin.write(f"put {self.prefix}{self.acknowledged} value\n".encode())
-            answer = read_line(self.process.stdout)
-            self.longest = max(self.longest, time.monotonic() - begun)
-            if answer == b"OK\n":
-                self.acknowledged += 1
-            else:
-                self.failure = answer
-
-    def goes_on(self):
-        before = self.acknowledged
-        wait_for(lambda: self.acknowledged > before + 10 or self.failure, self.case.logs)
-
-    def stop(self):
-        self.stopping = True
-        self.thread.join()
-        if self.process.returncode is None:
-            self.process.communicate()

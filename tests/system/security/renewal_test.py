@@ -33,7 +33,7 @@ class Renewal(SecureCase):
         for name in NAMES:
             self.restart(name, f"all/{name}/kvd.key")
             self.sh("kvctl get k")
-            after.goes_on()
+            after.await_progress()
         self.settled()
         self.says("kvctl --keys alice-2.key --dial-timeout 300ms get app/k", 2, "server-key outdated")
         self.check(steady, 1)
@@ -110,7 +110,7 @@ class TakingUpKeys(SecureCase):
             configure(name, lines[name])
             self.restart(name, wait=name != "n1")  # the first is alone with its keys
         new = self.writer("new")
-        old.goes_on()
+        old.await_progress()
         self.assertIn("last request 0 s ago from 127.0.0.1", self.sh("kvctl keys list"))
         self.assertEqual(self.sh(f"kvctl {plain} member list").count(f":{ports['n2']},"), 1)
         self.says(f"kvctl {plain} user list", 4, "not for the port without keys")
