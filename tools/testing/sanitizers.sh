@@ -44,6 +44,17 @@ shard_tsan() {
 # A test may not notice that a node has died, so reports go to files.
 no_sanitizer_reports() { ! cat "$work"/sanitizer.* 2>/dev/null; }
 
+# The build has neither optimization nor UBSan, so that it fits into the time of .ci/run.
+shard_asan_member() {
+    local launcher=("${no_aslr[@]}" env "KVBUS_TEST_KVD=$root/build-asan-quick/bin/kvd" KVBUS_TEST_SANITIZED=1
+        "ASAN_OPTIONS=$ASAN_OPTIONS:log_path=$work/sanitizer")
+    install_packages "${packages_of_system_tests[@]}"
+    build_with_tests asan-quick kvbus-etcd
+    build_with_tests release product
+    run_ctest build -R "$(any_of 'etcd_member_(peer_tls|threads)')"
+    run_command no_sanitizer_reports
+}
+
 # The test drivers are those of the release build.
 shard_asan_system() {
     local left_out=(

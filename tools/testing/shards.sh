@@ -16,6 +16,7 @@ shard core default 'unit scenario oracle linearizability storage bus admin etcd 
 shard system ci 'system examples cost tooling' 'the other quick system tests'
 shard simulator ci 'sim lab' 'the simulator on fixed seeds, and the sandbox'
 shard upgrade ci 'system-upgrade' 'a rolling upgrade from the oldest release'
+shard asan_member ci '' 'whole members of kvbus-etcd under AddressSanitizer'
 shard lint ci '' 'formatting, linters, type checks, and that every test has a tier'
 shard packaging full 'install system-packaging' 'Debian packages, tarball, image, manual pages, the installed client and its ABI'
 shard embedded full 'install-embedded' 'the client by FetchContent and add_subdirectory'
