@@ -61,14 +61,10 @@ if(KVBUS_SANITIZE STREQUAL "thread")
   target_link_options(kvbus_options INTERFACE -Wl,--version-script=${CMAKE_BINARY_DIR}/own_templates.map)
 endif()
 
-# Most of the time of a build goes into headers. Where files are compiled together they share it, so all presets but
-# debug do that. That a file includes what it needs is found by debug: tools/check compiles with it what was changed.
-set(small_batch 8)
-set(CMAKE_UNITY_BUILD_BATCH_SIZE ${small_batch})
-if(KVBUS_SANITIZE)
-  # Each batch instruments the same templates anew. A target whose files share local names keeps the small batch.
-  set(CMAKE_UNITY_BUILD_BATCH_SIZE 32)
-endif()
+# Half of the compiler's time goes into headers and their templates. Files that are compiled together share that work, so all
+# presets but debug use unity builds. tools/check compiles changed files with debug, which finds missing includes.
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 32)
+set(small_batch 8)  # for targets whose files share local names
 if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # gcc 12 takes a .cc that is included for a header.
   target_compile_options(kvbus_options INTERFACE -Wno-subobject-linkage)

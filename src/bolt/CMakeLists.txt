@@ -1,4 +1,3 @@
 kvbus_library(bolt
   SOURCES mapped_file.cc reader.cc writer.cc etcd/passwords.cc etcd/placeholder.cc etcd/protobuf.cc etcd/records.cc etcd/snapshot.cc etcd/users.cc
   DEPENDS kvbus_wire)
-set_target_properties(kvbus_bolt PROPERTIES UNITY_BUILD_BATCH_SIZE 16)

@@ -7,4 +7,3 @@ kvbus_library(bus
           bridge/bridged_link.cc bridge/bridged_port.cc bridge/join_relay.cc bridge/zmtp.cc bridge/zmtp_connection.cc
   DEPENDS kvbus_base kvbus_wire kvbus_zmq
   PRIVATE_DEPENDS fmt::fmt ${SODIUM_LIBRARY})
-set_target_properties(kvbus_bus PROPERTIES UNITY_BUILD_BATCH_SIZE 13)

@@ -49,7 +49,6 @@ kvbus_library(etcd
   DEPENDS kvbus_etcd_http kvbus_etcd_messages kvbus_etcd_tls kvbus_bolt kvbus_client_extensions kvbus_config kvbus_process
           kvbus_etcd_native kvbus_listener kvbus_net
   PRIVATE_DEPENDS fmt::fmt OpenSSL::SSL PkgConfig::CRYPT)
-set_target_properties(kvbus_etcd PROPERTIES UNITY_BUILD_BATCH_SIZE 15)
 set_source_files_properties(command_line.cc PROPERTIES COMPILE_OPTIONS "${quick_to_compile}")
 
 add_executable(kvetcd main.cc command_line.cc)

@@ -8,7 +8,6 @@ kvbus_library(launcher
           peers/handshake.cc peers/peer_network.cc peers/peer_plan.cc peers/peer_stream.cc peers/peer_tls.cc peers/reverse_names.cc
   DEPENDS kvbus_kvd
   PRIVATE_DEPENDS PkgConfig::YAML nlohmann_json::nlohmann_json resolv)
-set_target_properties(kvbus_launcher PROPERTIES UNITY_BUILD_BATCH_SIZE 16)
 target_compile_options(kvbus_launcher PRIVATE ${quick_to_compile})
 
 add_executable(kvbus-etcd main.cc)

@@ -9,7 +9,6 @@ kvbus_library(migration
           snapshot/copy.cc snapshot/download.cc source.cc
   DEPENDS kvbus_bolt kvbus_client_extensions kvbus_config kvbus_etcd_messages kvbus_grpc kvbus_net
   PRIVATE_DEPENDS CLI11::CLI11 fmt::fmt OpenSSL::SSL)
-set_target_properties(kvbus_migration PROPERTIES UNITY_BUILD_BATCH_SIZE 24)
 target_compile_options(kvbus_migration PRIVATE ${quick_to_compile})
 
 add_executable(kvbus-migrate main.cc)

@@ -30,7 +30,6 @@ add_library(story STATIC
   story/node_view.cc story/recorder.cc story/script.cc story/small_plans.cc story/story.cc story/tell.cc ${sites})
 target_link_libraries(story PUBLIC sim kvbus_recording PRIVATE fmt::fmt)
 target_compile_options(story PRIVATE ${quick_to_compile})
-set_target_properties(story PROPERTIES UNITY_BUILD_BATCH_SIZE 16)
 
 add_executable(kvsim main.cc)
 target_link_libraries(kvsim PRIVATE story)

@@ -18,7 +18,6 @@ target_compile_options(kvbus_kvctl PUBLIC -iquote${PROJECT_SOURCE_DIR}/tools)
 set_source_files_properties(text/json_records.cc key_lines.cc text/text_input.cc
   PROPERTIES COMPILE_OPTIONS $<$<CONFIG:Release>:-O2>)
 target_compile_options(kvbus_kvctl PRIVATE ${quick_to_compile})
-set_target_properties(kvbus_kvctl PROPERTIES UNITY_BUILD_BATCH_SIZE 24)  # CLI11 alone takes seconds
 
 add_executable(kvctl main.cc)
 if(KVBUS_STATIC_KVCTL)
