@@ -9,12 +9,12 @@ namespace kvbus::bolt {
 class MappedFile {
   public:
     explicit MappedFile(const std::string& path);
-    explicit MappedFile(int fd);  // which stays the caller's
+    explicit MappedFile(int fd);  // The caller keeps ownership of `fd`.
     MappedFile(const MappedFile&) = delete;
     MappedFile& operator=(const MappedFile&) = delete;
     ~MappedFile();
 
-    // Empty if the file cannot be mapped, such as a pipe.
+    // Returns "" if the file cannot be mapped, as with a pipe.
     [[nodiscard]] std::string_view bytes() const { return bytes_; }
 
   private:

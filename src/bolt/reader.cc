@@ -10,7 +10,7 @@
 namespace kvbus::bolt {
 namespace {
 
-// 0 beyond the end.
+// Returns 0 beyond the end of `bytes`.
 std::uint64_t little_endian(std::string_view bytes, std::size_t offset, std::size_t size) {
     if (offset + size > bytes.size()) return 0;
     std::uint64_t number = 0;
@@ -64,7 +64,7 @@ Result<void> Reader::for_each_in(std::string_view bucket, const Visit& visit) co
 }
 
 Result<void> Reader::walk(std::string_view top, const Visit& visit) const {
-    std::size_t elements_left = bytes_.size() / element_bytes;  // pages may lead in a circle
+    std::size_t elements_left = bytes_.size() / element_bytes;  // Damaged pages may form a cycle.
     for (std::vector<std::string_view> pages{top}; !pages.empty();) {
         const std::string_view page = pages.back();
         pages.pop_back();
@@ -83,10 +83,9 @@ Result<void> Reader::walk(std::string_view top, const Visit& visit) const {
             const std::size_t at = little_endian(element, 4, 4), key_bytes = little_endian(element, 8, 4),
                               value_bytes = little_endian(element, 12, 4);
             if (at + key_bytes + value_bytes > element.size()) return damaged_page();
-            if (Result<void> visited =
-                    visit(element.substr(at, key_bytes), element.substr(at + key_bytes, value_bytes));
-                !visited)
-                return visited;
+            Result<void> visited =
+                visit(element.substr(at, key_bytes), element.substr(at + key_bytes, value_bytes));
+            if (!visited) return visited;
         }
     }
     return {};

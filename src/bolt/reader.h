@@ -1,4 +1,4 @@
-// Reads the buckets of a bbolt file. Pure; the bytes may be anybody's.
+// Reads the buckets of a bbolt file. Pure; the bytes are not trusted.
 #pragma once
 
 #include <cstddef>
@@ -10,12 +10,12 @@
 
 namespace kvbus::bolt {
 
-// Views into the bytes, which outlive it. Errors: damaged.
+// The bytes must outlive this view. Errors: damaged.
 class Reader {
   public:
     [[nodiscard]] static Result<Reader> open(std::string_view bytes);
 
-    // In the order of the keys, until `visit` fails. A bucket that is not there is empty.
+    // Visits in key order until `visit` fails. A missing bucket counts as empty.
     using Visit = std::function<Result<void>(std::string_view key, std::string_view value)>;
     [[nodiscard]] Result<void> for_each_in(std::string_view bucket, const Visit& visit) const;
 
@@ -23,7 +23,7 @@ class Reader {
     Reader(std::string_view bytes, std::size_t page_bytes, std::uint64_t root)
         : bytes_(bytes), page_bytes_(page_bytes), root_(root) {}
 
-    [[nodiscard]] std::string_view from_page(std::uint64_t id) const;  // to the end of the file
+    [[nodiscard]] std::string_view from_page(std::uint64_t id) const;  // The view ends with the file.
     [[nodiscard]] Result<void> walk(std::string_view top, const Visit& visit) const;
 
     std::string_view bytes_;

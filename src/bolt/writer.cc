@@ -53,8 +53,7 @@ std::uint64_t Writer::lay_out(std::size_t bucket) {
     return nodes_.back().page;
 }
 
-// bbolt wants two children in each branch, so a node takes two elements at least, and the last is not left
-// alone.
+// bbolt requires two children in each branch, so no split leaves a node with a single element.
 void Writer::lay_out_level(bool is_leaf, std::size_t bucket, std::size_t first, std::size_t end) {
     do {
         Node node{is_leaf, bucket, first, 0, pages_, {}};
@@ -72,9 +71,9 @@ void Writer::lay_out_level(bool is_leaf, std::size_t bucket, std::size_t first, 
     } while (first < end);
 }
 
-Item Writer::item_at(const Node& node, std::size_t place) const {
-    return node.is_leaf ? buckets_[node.bucket].item(node.first + place)
-                        : Item{nodes_[node.first + place].first_key, {}};
+Item Writer::item_at(const Node& node, std::size_t index) const {
+    return node.is_leaf ? buckets_[node.bucket].item(node.first + index)
+                        : Item{nodes_[node.first + index].first_key, {}};
 }
 
 std::uint64_t Writer::bytes_left() const {
@@ -106,13 +105,16 @@ void Writer::append_first_pages(std::string& out) const {
 
 void Writer::append(std::string& out, const Node& node) const {
     std::string elements, items;
-    for (std::size_t place = 0; place < node.count; ++place) {
-        const Item item = item_at(node, place);
+    for (std::size_t index = 0; index < node.count; ++index) {
+        const Item item = item_at(node, index);
         if (node.is_leaf) append_number(elements, node.bucket + 1 == buckets_.size() ? bucket_flag : 0, 4);
-        append_number(elements, (node.count - place) * element_bytes + items.size(), 4);
+        append_number(elements, (node.count - index) * element_bytes + items.size(), 4);
         append_number(elements, item.key.size(), 4);
-        node.is_leaf ? append_number(elements, item.value.size(), 4)
-                     : append_number(elements, nodes_[node.first + place].page, 8);
+        if (node.is_leaf) {
+            append_number(elements, item.value.size(), 4);
+        } else {
+            append_number(elements, nodes_[node.first + index].page, 8);
+        }
         items.append(item.key).append(item.value);
     }
     append_page(out, node.page, node.is_leaf ? leaf_page : branch_page, node.count, elements + items);

@@ -14,7 +14,7 @@ struct Item {
     std::string value;
 };
 
-// Its items are asked for twice, so that none is kept. They are numbered in the order of their keys.
+// The writer fetches each item twice instead of keeping it. Items are numbered in key order.
 struct Bucket {
     std::string name;
     std::size_t count = 0;
@@ -23,10 +23,10 @@ struct Bucket {
 
 class Writer {
   public:
-    explicit Writer(std::vector<Bucket> buckets);  // in the order of their names
+    explicit Writer(std::vector<Bucket> buckets);  // The buckets must be sorted by name.
 
     [[nodiscard]] std::uint64_t bytes_left() const;
-    // Whole pages: at least so many bytes, or all that are left.
+    // Returns whole pages with at least `bytes` bytes, or all that remain.
     [[nodiscard]] std::string next(std::size_t bytes);
 
   private:
@@ -34,20 +34,20 @@ class Writer {
     struct Node {
         bool is_leaf;
         std::size_t bucket;
-        std::size_t first;  // of the bucket's items, or of the nodes
+        std::size_t first;  // It indexes the bucket's items in a leaf, and `nodes_` in a branch.
         std::size_t count;
         std::uint64_t page;
         std::string first_key;
     };
 
-    [[nodiscard]] std::uint64_t lay_out(std::size_t bucket);  // returns its root page
+    [[nodiscard]] std::uint64_t lay_out(std::size_t bucket);  // Returns the bucket's root page.
     void lay_out_level(bool is_leaf, std::size_t bucket, std::size_t first, std::size_t end);
-    [[nodiscard]] Item item_at(const Node& node, std::size_t place) const;
+    [[nodiscard]] Item item_at(const Node& node, std::size_t index) const;
     void append_first_pages(std::string& out) const;
     void append(std::string& out, const Node& node) const;
 
-    std::vector<Bucket> buckets_;  // and behind them the bucket of all buckets
-    std::vector<Node> nodes_;      // in the order of their pages
+    std::vector<Bucket> buckets_;  // The last one is the root bucket.
+    std::vector<Node> nodes_;      // They are in page order.
     std::uint64_t pages_;
     std::size_t nodes_written_ = 0;
 };

@@ -8,7 +8,7 @@ pkg_check_modules(CRYPT REQUIRED IMPORTED_TARGET libcrypt)
 pkg_check_modules(NGHTTP2 REQUIRED IMPORTED_TARGET libnghttp2)
 pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 
-# What reads the bytes of strangers, and can be fuzzed by itself.
+# These parsers read untrusted bytes, and are a separate library so that they can be fuzzed alone.
 kvbus_library(etcd_http
   SOURCES http/framing.cc http/http.cc http/http1.cc http/http2.cc
   PRIVATE_DEPENDS PkgConfig::NGHTTP2)

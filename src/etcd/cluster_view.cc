@@ -52,36 +52,35 @@ bool ClusterView::tick(Instant now) {
     if (now < next_probes_) return false;
     // Clients wait for the end of a cutover, so each tick asks for it.
     next_probes_ = machine::is_in_progress(migration_) ? now : now + probe_interval;
-    if (asks_own_node_ || own_status() == nullptr || !own_status_->header.leader) probe_other_node();
+    if (is_probing_own_node_ || own_status() == nullptr || !own_status_->header.leader) probe_other_node();
     probe_own_node();
     return true;
 }
 
 void ClusterView::probe_own_node() {
-    if (std::exchange(asks_own_node_, true)) return;
+    if (std::exchange(is_probing_own_node_, true)) return;
     ask_status(own_endpoint_, [this](bool has_answered) {
-        asks_own_node_ = false;
+        is_probing_own_node_ = false;
         if (!has_answered) probe_other_node();
     });
 }
 
 void ClusterView::ask_status(const std::string& endpoint, std::function<void(bool has_answered)> done) {
-    client::full_status_async(client_, endpoint,
-                              tasks_.on_loop([this, asked = now_(), done = std::move(done)](
-                                                 const Result<wire::NodeStatus>& status) {
-                                  if (status) {
-                                      round_trip_ = now_() - asked;
-                                      note(*status);
-                                  }
-                                  done(status.ok());
-                              }));
+    auto use = [this, asked = now_(), done = std::move(done)](const Result<wire::NodeStatus>& status) {
+        if (status) {
+            round_trip_ = now_() - asked;
+            note(*status);
+        }
+        done(status.ok());
+    };
+    client::full_status_async(client_, endpoint, tasks_.on_loop(std::move(use)));
 }
 
 // The client library chooses the node: the leader, if it can.
 void ClusterView::probe_other_node() {
-    if (std::exchange(asks_other_node_, true)) return;
+    if (std::exchange(is_probing_other_node_, true)) return;
     client_.members_async(tasks_.on_loop([this](const Result<MemberList>& list) {
-        asks_other_node_ = false;
+        is_probing_other_node_ = false;
         if (!list) return note_outage(list.error());
         note(list->header);
         note_answer();
@@ -98,7 +97,7 @@ void ClusterView::note_answer() {
 
 // Clients' revisions, leases and tokens belong to the former cluster, so their connections must end.
 void ClusterView::note_outage(const Error& error) {
-    if (hears_any_node()) return;
+    if (reaches_any_node()) return;
     outage_ = error.message;
     if (error.code == Code::wrong_cluster || own_node_is_foreign_) {
         fatal_error_ = Error{Code::wrong_cluster,
@@ -112,20 +111,21 @@ void ClusterView::note_outage(const Error& error) {
     }
 }
 
-Duration ClusterView::answer_lasts() const {
-    return 3 * probe_interval + round_trip_;
+Duration ClusterView::status_lifetime() const {
+    constexpr int probes_missed_max = 3;  // One late answer must not count as an outage.
+    return probes_missed_max * probe_interval + round_trip_;
 }
 
 const wire::NodeStatus* ClusterView::own_status() const {
-    return own_status_ && now_() - own_answered_ < answer_lasts() ? &*own_status_ : nullptr;
+    return own_status_ && now_() - own_answered_ < status_lifetime() ? &*own_status_ : nullptr;
 }
 
-bool ClusterView::hears_any_node() const {
-    return now_() - any_answered_ < answer_lasts();
+bool ClusterView::reaches_any_node() const {
+    return now_() - any_answered_ < status_lifetime();
 }
 
 bool ClusterView::has_leader() const {
-    return !is_cut_off_ && time_without_leader(now_()) < answer_lasts();
+    return !is_cut_off_ && time_without_leader(now_()) < status_lifetime();
 }
 
 }  // namespace kvbus::etcd

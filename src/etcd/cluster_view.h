@@ -1,6 +1,5 @@
-// What kvetcd knows of the cluster without asking: from the answers that pass, and from the status of its
-// own node twice a second. Other nodes are asked only while that node is silent or has no leader. Owned by
-// the loop thread.
+// The cached state of the cluster, from the headers of replies and from polling the local node's status.
+// Other nodes are polled only while the local one is silent or has no leader. Owned by the loop thread.
 #pragma once
 
 #include <functional>
@@ -26,34 +25,34 @@ class ClusterView {
     void note(const Header& header);
     void note(const wire::NodeStatus& status);
     void note(LeaderState state);
-    bool tick(Instant now);  // true: it has asked its own node
+    bool tick(Instant now);  // Returns whether it has polled the local node.
 
-    // The node is the one beside this kvetcd, which clients take it for; any other until that has answered.
+    // The header names the local node once that has answered, and any other node before.
     [[nodiscard]] const Header& header() const { return header_; }
     [[nodiscard]] const std::string& own_endpoint() const { return own_endpoint_; }
 
-    [[nodiscard]] const wire::NodeStatus* own_status() const;  // null: that node has not answered lately
-    [[nodiscard]] bool hears_any_node() const;
+    [[nodiscard]] const wire::NodeStatus* own_status() const;  // Returns null without a recent answer.
+    [[nodiscard]] bool reaches_any_node() const;
     [[nodiscard]] bool has_leader() const;
-    // Why no node answers; empty while one does.
+    // Returns why no node answers, or "" while one does.
     [[nodiscard]] const std::string& outage() const { return outage_; }
-    // Only a new start can help: the nodes are of another cluster now, or refuse this kvetcd's key.
+    // This error needs a restart: the nodes belong to another cluster now, or refuse the gateway's key.
     [[nodiscard]] const std::optional<Error>& fatal_error() const { return fatal_error_; }
     [[nodiscard]] Duration time_without_leader(Instant now) const { return now - leader_seen_; }
     // Only a node in the same process reports these two. The first is negative outside of an election.
     [[nodiscard]] Duration time_in_election(Instant now) const { return now - leader_lost_; }
     [[nodiscard]] bool is_cut_off() const { return is_cut_off_; }
-    // The furthest that any node has reported.
+    // These two return the most advanced state that any node has reported.
     [[nodiscard]] machine::MigrationPhase migration() const { return migration_; }
-    [[nodiscard]] bool has_data() const { return has_data_; }                 // by the same reports
-    [[nodiscard]] std::uint64_t state_bytes() const { return state_bytes_; }  // in a node's memory
+    [[nodiscard]] bool has_data() const { return has_data_; }
+    [[nodiscard]] std::uint64_t state_bytes() const { return state_bytes_; }
 
   private:
     void probe_own_node();
     void probe_other_node();
     void ask_status(const std::string& endpoint, std::function<void(bool has_answered)> done);
     void note_answer();
-    [[nodiscard]] Duration answer_lasts() const;
+    [[nodiscard]] Duration status_lifetime() const;
     void note_outage(const Error& error);
 
     Client& client_;
@@ -71,9 +70,9 @@ class ClusterView {
     Instant leader_lost_ = never;
     bool is_cut_off_ = false;
     Instant next_probes_{};
-    Duration round_trip_{};  // of the last status request that was answered
-    bool asks_own_node_ = false;
-    bool asks_other_node_ = false;
+    Duration round_trip_{};  // The last successful status request took this long.
+    bool is_probing_own_node_ = false;
+    bool is_probing_other_node_ = false;
     bool own_node_is_foreign_ = false;
     std::string outage_;
     LogGate outage_gate_{std::chrono::seconds{30}};

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 #include <cstdlib>
+#include <map>
 
 #include <CLI/CLI.hpp>
 
@@ -34,23 +35,30 @@ void declare_flags(CLI::App& app) {
         "Example: kvetcd --config /etc/kvbus/kvd.toml\n         kvd dev --etcd     (three nodes with a "
         "kvetcd each)");
     app.allow_extras()->set_help_flag();
+    // Each group begins at one setting of the table.
+    const std::map<std::string_view, std::string> groups{{"listen-client-urls", "Port options"},
+                                                         {"cert-file", "TLS options"},
+                                                         {"anonymous-discovery", "API options"},
+                                                         {"kvbus-endpoints", "Cluster connection options"}};
     for (const Setting& setting : setting_table()) {
+        if (groups.contains(setting.name)) app.option_defaults()->group(groups.at(setting.name));
         const std::string name = (setting.name == "help" ? "-h,--" : "--") + std::string(setting.name);
         CLI::Option* option = setting.value.empty()
                                   ? app.add_flag(name)
                                   : app.add_option(name)->type_name(std::string(setting.value));
         option->description(std::string(setting.help))->take_all();
+        if (setting.is_flag_only) option->group("Command line options");
     }
 }
 
-// A node that listens on all addresses, or on an interface, is reached where it tells its clients.
+// A node that listens on all addresses, or on an interface, is reached at its advertised URL.
 std::string own_endpoint(const Settings& node) {
     for (const char* key : {"advertise-client", "listen-client"})
         if (std::string url = text_in(node, key); !url.empty()) return url;
     return "tcp://127.0.0.1:4370";
 }
 
-// Of the settings that the file gives, by name.
+// Maps the name of each setting in the file to its position there.
 using Origins = std::map<std::string, std::string>;
 
 // kvetcd does not read etcd's variables. Ignoring one that restricts clients would leave the port open.

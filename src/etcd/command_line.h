@@ -1,4 +1,4 @@
-// The command line of a stand-alone kvetcd, and below it the section [etcd] of kvd's file.
+// Reads the flags of a stand-alone kvetcd, which override the section [etcd] of kvd's file.
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace kvbus::etcd {
 
-// Errors of both: invalid_argument, with the setting and the way out.
+// Both functions fail with invalid_argument, whose message names the setting and the remedy.
 [[nodiscard]] Result<Flags> parse_flags(const std::vector<std::string>& words);
 // Reads the file of --config, and looks for the gateway's key.
 [[nodiscard]] Result<Options> options_from(const Flags& flags);

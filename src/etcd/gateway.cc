@@ -11,7 +11,7 @@
 namespace kvbus::etcd {
 namespace {
 
-// As in etcd: time for the disks, and for an election. A node holds no request for more than a minute.
+// As in etcd, a call has time for the disks and for an election. A node holds a request for at most a minute.
 std::chrono::milliseconds call_timeout(const Options& options) {
     const Duration wanted = std::chrono::seconds{5} + 2 * options.election_timeout;
     return std::chrono::ceil<std::chrono::milliseconds>(std::min<Duration>(wanted, std::chrono::minutes{1}));
@@ -77,14 +77,14 @@ void Gateway::receive(Instant time, const PollSet& polled) {
     native_streams.turn(polled);
 }
 
-// The calls of one turn share a frame.
+// The calls of one loop iteration share a frame.
 void Gateway::send(Instant time) {
     divide_calls();
-    json_calls.admit_waiting([](Call& call) { call.admit_among_json_calls(); });
+    json_calls.admit_waiting([](Call& call) { call.grant_json_slot(); });
     stream_requests.admit_waiting([](Call& call) { call.admit(); });
     for (const RenewalBatch::Send& renew : renewals.take_due(time))
         renew();
-    if (gathering.is_over(time, admission.waiting(), admission.under_way()))
+    if (gathering.should_flush(time, admission.waiting(), admission.in_flight()))
         admission.admit_waiting([](Call& call) { call.admit(); });
     while (!unstarted_streams.empty() && unstarted_streams.front()())
         unstarted_streams.pop_front();
@@ -100,7 +100,7 @@ void Gateway::divide_calls() {
     stream_requests.limit_calls(calls_per_group);
     const std::size_t json_calls_max = options.streams_max.value_or(UINT32_MAX);
     json_calls.limit_calls(json_calls_max -
-                           std::min(json_calls_max, shared.json_calls - json_calls.under_way()));
+                           std::min(json_calls_max, shared.json_calls - json_calls.in_flight()));
 }
 
 bool Gateway::is_migrating() const {
@@ -136,17 +136,17 @@ void Gateway::tick(Instant time) {
         retry();
     for (Call* call : timed_calls)
         call->check_deadline(time);
-    admission.forget_gone();
-    json_calls.forget_gone();
-    std::erase_if(lasting_calls, [](const std::weak_ptr<Call>& call) { return call.expired(); });
-    for (const std::weak_ptr<Call>& lasting : lasting_calls)
-        if (const auto call = lasting.lock()) call->tick(time);
+    admission.remove_expired();
+    json_calls.remove_expired();
+    std::erase_if(long_lived_calls, [](const std::weak_ptr<Call>& call) { return call.expired(); });
+    for (const std::weak_ptr<Call>& long_lived : long_lived_calls)
+        if (const auto call = long_lived.lock()) call->tick(time);
 }
 
-void Gateway::end_lasting_calls() {
+void Gateway::end_long_lived_calls() {
     is_stopping = true;
-    for (const std::weak_ptr<Call>& lasting : lasting_calls)
-        if (const auto call = lasting.lock()) call->stop();
+    for (const std::weak_ptr<Call>& long_lived : long_lived_calls)
+        if (const auto call = long_lived.lock()) call->stop();
 }
 
 }  // namespace kvbus::etcd

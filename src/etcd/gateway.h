@@ -31,8 +31,8 @@ class Call;
 
 constexpr Duration tick_interval = std::chrono::milliseconds{250};
 
-// Each member may use those above it, also while it is destroyed. Connections take their turns between
-// receive() and send().
+// Each field may use those above it, also in its destructor. Connections are served between receive() and
+// send().
 struct Gateway final : client::Driven {
     Gateway(SharedState& state, const NodeLink& link, Clock clock, std::optional<std::uint64_t> seed = {});
 
@@ -40,25 +40,25 @@ struct Gateway final : client::Driven {
     [[nodiscard]] Instant deadline() const override;
     void receive(Instant time, const PollSet& polled) override;
     void send(Instant time) override;
-    void tick(Instant time);  // once in each tick_interval
+    void tick(Instant time);  // Call it once in each tick_interval.
 
     // Whether the cluster follows an etcd, or is empty and meant to.
     [[nodiscard]] bool is_migrating() const;
 
-    // For a write that adds so many bytes. The log says so when there is none.
+    // Returns whether a write of this size fits into quota-backend-bytes, and logs a refusal.
     [[nodiscard]] bool has_quota_for(std::size_t bytes);
 
-    // Those of its own node, and NOSPACE while the last write that was refused for the quota would still be.
+    // Adds NOSPACE to the node's alarms while the last write that exceeded the quota would still exceed it.
     [[nodiscard]] std::vector<Alarm> alarms_with(std::vector<Alarm> of_node) const;
 
-    void divide_calls();       // between the groups of limits/shared_limits.h
-    void end_lasting_calls();  // because the server is shutting down
+    void divide_calls();          // Updates the limits of the groups in limits/shared_limits.h.
+    void end_long_lived_calls();  // Ends streams and waits for locks because the server is shutting down.
 
     SharedState& shared;
     const Options& options = shared.options;
     const Clock now;
     const NodeLink node;
-    BufferShares shares = shared.shares();  // as of the last tick
+    BufferShares shares = shared.shares();  // Each tick updates this copy.
     Feeds feeds;
     NativeStreams native_streams;
     Admission<Call> admission{admitted_calls_max, admitted_bytes_max};
@@ -69,20 +69,20 @@ struct Gateway final : client::Driven {
     Gathering gathering;
     StallTracker stalls;
     LogGate quota_gate{std::chrono::minutes{1}};
-    std::vector<std::weak_ptr<Call>> lasting_calls;
-    std::list<Call*> timed_calls;  // with a deadline
+    std::vector<std::weak_ptr<Call>> long_lived_calls;
+    std::list<Call*> timed_calls;  // These calls have a deadline.
     bool is_stopping = false;
     Tasks tasks;
     const std::unique_ptr<Client> owned_client;
-    Client& client = *owned_client;      // with the gateway's own key, which has no rights
-    const std::unique_ptr<Client> root;  // with Options::root_key, and under kvbus-etcd
+    Client& client = *owned_client;      // It uses the gateway's key, which has no permissions.
+    const std::unique_ptr<Client> root;  // It exists only with Options::root_key, or under kvbus-etcd.
     std::vector<client::Driven*> client_loops;
     ClusterView cluster{client, tasks, options.endpoints.front(), now};
     ReadProbe linearizable_probe{client, tasks, options.has_users(), false};
     ReadProbe serializable_probe{client, tasks, options.has_users(), true};
     CertificateUsers certificate_users{client, root.get(), tasks, shared};
-    RenewalBatch renewals;                       // holds calls
-    std::vector<std::function<void()>> retries;  // run at the next tick; they hold calls too
+    RenewalBatch renewals;                       // Its callbacks own calls.
+    std::vector<std::function<void()>> retries;  // These run at the next tick, and own calls too.
 };
 
 }  // namespace kvbus::etcd

@@ -3,6 +3,7 @@
 #include <cstdio>
 #include <string>
 
+#include <malloc.h>
 #include <systemd/sd-daemon.h>
 #include <unistd.h>
 
@@ -11,7 +12,6 @@
 #include "base/version.h"
 #include "base/write_within.h"
 #include "etcd/command_line.h"
-#include "etcd/replies/heap.h"
 #include "etcd/server.h"
 #include "process/machine_memory.h"
 #include "process/open_files.h"
@@ -19,7 +19,7 @@
 
 namespace {
 
-// As those of kvd.
+// The exit codes are those of kvd.
 constexpr int exit_ok = 0, exit_error = 1, exit_configuration = 3, exit_arguments = 128;
 
 using namespace kvbus;
@@ -42,7 +42,9 @@ std::uint64_t buffer_memory(const Options& options) {
 int run(const Options& options, Certificates certificates) {
     using Phase = Server::Phase;
     const Signals stop{SIGTERM, SIGINT}, reload{SIGHUP};
-    bound_idle_heap();
+    // After one large answer, glibc would raise these thresholds and keep up to 64 MiB for each thread.
+    mallopt(M_MMAP_THRESHOLD, 4 << 20);
+    mallopt(M_TRIM_THRESHOLD, 8 << 20);
     raise_open_files_limit();
     reserve_descriptor_table();
     write_log_aside();
@@ -61,7 +63,7 @@ int run(const Options& options, Certificates certificates) {
         if (before < ready && phase >= ready && phase != Phase::ended) sd_notify(0, "READY=1");
         if (reload.take()) server.reload_certificates();
         if (!stop.take()) continue;
-        if (phase == Phase::starting) _exit(exit_ok);  // without waiting for the call to a node
+        if (phase == Phase::starting) _exit(exit_ok);  // Do not wait for the pending call to a node.
         sd_notify(0, "STOPPING=1");
         server.stop();
     }

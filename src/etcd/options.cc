@@ -13,7 +13,7 @@
 namespace kvbus::etcd {
 namespace {
 
-constexpr std::uint64_t reply_memory_min = 16 << 20;  // holds the largest record, also as JSON
+constexpr std::uint64_t reply_memory_min = 16 << 20;  // The largest record fits, also as JSON.
 constexpr std::uint32_t threads_max = 64;
 // The node's loop is the limit beyond this number, and each thread has its own watches at the node.
 constexpr std::uint32_t default_threads_max = 8;
@@ -25,13 +25,13 @@ std::uint32_t threads_that_fit() {
         std::clamp<std::uint64_t>(open_files_max() / descriptors_per_thread, 1, threads_max));
 }
 
+// A quarter of the cores is left to the node.
 std::uint32_t default_threads() {
     return std::clamp(machine_cores() * 3 / 4, 1U, std::min(default_threads_max, threads_that_fit()));
 }
 
 constexpr Setting settings[] = {
-    {"config", "FILE",
-     "kvd's TOML file; its section [etcd] takes the settings from the next line to root-key", true},
+    {"config", "FILE", "kvd's TOML file, whose section [etcd] takes the flags of all other groups", true},
     {"listen-client-urls", "URL,…", "Where etcd's clients connect (default: http://127.0.0.1:2379)"},
     {"advertise-client-urls", "URL,…",
      "URLs for the member list; set them in the file, so that kvd can publish them"},
@@ -86,7 +86,7 @@ constexpr Setting settings[] = {
     {"help", "", "Print this help", true},
 };
 
-Error wrong(const std::string& message) {
+Error invalid_setting(const std::string& message) {
     return {Code::invalid_argument, message};
 }
 
@@ -95,13 +95,13 @@ std::vector<std::string> items_of(const std::string& list) {
     return {items.begin(), items.end()};
 }
 
-// Whoever names a certificate believes that clients are checked, so none may go unused.
+// An operator who configures a certificate relies on it, so an unused one is an error.
 Result<TlsOptions> tls_from(Flags& flags, bool is_used) {
     for (const char* name : {"tls-min-version", "tls-max-version"})
         if (flags[name] != "TLS1.2" && flags[name] != "TLS1.3")
-            return wrong(name + (": is TLS1.2 or TLS1.3, not " + flags[name]));
+            return invalid_setting(name + (": is TLS1.2 or TLS1.3, not " + flags[name]));
     if (flags["tls-min-version"] > flags["tls-max-version"])
-        return wrong("tls-min-version: is above tls-max-version");
+        return invalid_setting("tls-min-version: is above tls-max-version");
     TlsOptions tls{.cert_file = flags["cert-file"],
                    .key_file = flags["key-file"],
                    .trusted_ca_file = flags["trusted-ca-file"],
@@ -113,27 +113,28 @@ Result<TlsOptions> tls_from(Flags& flags, bool is_used) {
     tls.allows_tls_1_2 = flags["tls-min-version"] == "TLS1.2";
     tls.allows_tls_1_3 = flags["tls-max-version"] == "TLS1.3";
     if (!tls.allows_tls_1_2 && !tls.cipher_suites.empty())
-        return wrong("cipher-suites: applies to TLS 1.2 only, which tls-min-version excludes");
+        return invalid_setting("cipher-suites: applies to TLS 1.2 only, which tls-min-version excludes");
     const bool has_certificate = !tls.cert_file.empty() || flags["auto-tls"] == "true";
     if (tls.cert_file.empty() != tls.key_file.empty())
-        return wrong("cert-file and key-file go together; name both");
+        return invalid_setting("cert-file and key-file go together; name both");
     if (is_used && !has_certificate)
-        return wrong("listen-client-urls: https needs a cert-file and a key-file");
+        return invalid_setting("listen-client-urls: https needs a cert-file and a key-file");
     if (!is_used && (has_certificate || !tls.trusted_ca_file.empty()))
-        return wrong("there are settings for TLS, and no URL of listen-client-urls begins with https://");
+        return invalid_setting(
+            "there are settings for TLS, and no URL of listen-client-urls begins with https://");
     if (!is_used && (!tls.cipher_suites.empty() || !tls.allows_tls_1_2 || !tls.allows_tls_1_3))
         log_warn("cipher-suites and TLS versions have no effect without an https:// URL");
     if ((tls.names_users || !tls.client_crl_file.empty()) && tls.trusted_ca_file.empty())
-        return wrong("client-cert-auth and client-crl-file need a trusted-ca-file");
+        return invalid_setting("client-cert-auth and client-crl-file need a trusted-ca-file");
     if (!tls.allowed_hosts.empty() && tls.trusted_ca_file.empty())
-        return wrong("client-cert-allowed-hostname: needs a trusted-ca-file");
+        return invalid_setting("client-cert-allowed-hostname: needs a trusted-ca-file");
     return tls;
 }
 
 Result<std::uint32_t> count_in(Flags& flags, const std::string& name) {
     const auto count = leading_number<std::uint32_t>(flags[name]);
     if (count && count->first > 0 && count->second.empty()) return count->first;
-    return wrong(name + ": is a number from 1 to 4294967295, not " + flags[name]);
+    return invalid_setting(name + ": is a number from 1 to 4294967295, not " + flags[name]);
 }
 
 Result<void> read_bounds(Flags& flags, Options& options) {
@@ -147,26 +148,28 @@ Result<void> read_bounds(Flags& flags, Options& options) {
     }
     if (const std::string& text = flags["max-request-bytes"]; !text.empty()) {
         const Result<std::size_t> bytes = parse_request_bytes(text);
-        if (!bytes) return wrong("max-request-bytes: is " + bytes.error().message + ", not " + text);
+        if (!bytes)
+            return invalid_setting("max-request-bytes: is " + bytes.error().message + ", not " + text);
         options.request_bytes_max = *bytes;
     }
     if (const std::string& text = flags["quota-backend-bytes"]; !text.empty()) {
         const Result<std::uint64_t> bytes = parse_bytes(text);
-        if (!bytes) return wrong("quota-backend-bytes: " + bytes.error().message);
+        if (!bytes) return invalid_setting("quota-backend-bytes: " + bytes.error().message);
         options.quota_bytes = *bytes;
     }
     const Result<std::uint32_t> threads = count_in(flags, "api-threads");
     if (!threads || *threads > threads_max)
-        return wrong("api-threads: is a number from 1 to 64, not " + flags["api-threads"]);
+        return invalid_setting("api-threads: is a number from 1 to 64, not " + flags["api-threads"]);
     if (*threads > threads_that_fit())
-        return wrong("api-threads: the limit of " + std::to_string(open_files_max()) +
-                     " open files allows at most " + std::to_string(threads_that_fit()) +
-                     "; raise that limit");
+        return invalid_setting("api-threads: the limit of " + std::to_string(open_files_max()) +
+                               " open files allows at most " + std::to_string(threads_that_fit()) +
+                               "; raise that limit");
     options.threads = *threads;
     if (const std::string& text = flags["max-reply-memory"]; !text.empty()) {
         const Result<std::uint64_t> bytes = parse_bytes(text);
-        if (!bytes) return wrong("max-reply-memory: " + bytes.error().message);
-        if (*bytes < reply_memory_min) return wrong("max-reply-memory: is at least 16MiB, not " + text);
+        if (!bytes) return invalid_setting("max-reply-memory: " + bytes.error().message);
+        if (*bytes < reply_memory_min)
+            return invalid_setting("max-reply-memory: is at least 16MiB, not " + text);
         options.reply_memory_max = *bytes;
     }
     return {};
@@ -190,53 +193,6 @@ Result<void> read_member_settings(Flags& flags, Options& options) {
     options.root_endpoints = {sockets.url_of(wire::root_socket)};
     options.gateway_key = options.root_key = "";
     return {};
-}
-
-Result<Options> checked(Flags& flags) {
-    for (const char* name : {"auto-tls", "client-cert-auth", "anonymous-discovery", "enable-grpc-gateway",
-                             "strict-reconfig-check", "peer-tls", "await-migration"})
-        if (flags[name] != "true" && flags[name] != "false")
-            return wrong(name + (": is true or false, not " + flags[name]));
-    auto listen = parse_server_urls("listen-client-urls", flags["listen-client-urls"]);
-    if (!listen) return listen.error();
-    Options options{.listen = std::move(*listen),
-                    .endpoints = items_of(flags["kvbus-endpoints"]),
-                    .gateway_key = flags["gateway-key"],
-                    .root_key = flags["root-key"]};
-    options.has_anonymous_discovery = flags["anonymous-discovery"] == "true";
-    if (flags.contains("advertise-client-urls")) {
-        auto advertised = parse_server_urls("advertise-client-urls", flags["advertise-client-urls"]);
-        if (!advertised) return advertised.error();
-        options.advertised = std::move(*advertised);
-    }
-    if (const Result<void> read = read_member_settings(flags, options); !read) return read.error();
-    auto tls = tls_from(flags, options.has_tls());
-    if (!tls) return tls.error();
-    options.tls = std::move(*tls);
-    for (const std::string& endpoint : options.endpoints)
-        if (!options.is_kvbus_etcd && !wire::tcp_url_of(endpoint))
-            return wrong("kvbus-endpoints: \"" + endpoint + "\" is no URL such as tcp://127.0.0.1:4370");
-    if (!options.tls.trusted_ca_file.empty() && std::ranges::none_of(options.listen, &EtcdUrl::has_tls))
-        return wrong(
-            "trusted-ca-file: checks no client, since no URL of listen-client-urls begins with https://");
-    if (!options.root_key.empty() && options.gateway_key.empty())
-        return wrong("root-key: needs a gateway-key beside it");
-    const Result<Duration> interval = parse_duration(flags["watch-progress-notify-interval"]);
-    if (!interval || *interval <= Duration{})
-        return wrong("watch-progress-notify-interval: is a time such as 5s or 10m");
-    options.progress_interval = *interval;
-    const Result<Duration> election_timeout = parse_duration(flags["election-timeout"]);
-    if (!election_timeout || *election_timeout <= Duration{} || *election_timeout > std::chrono::seconds{100})
-        return wrong("election-timeout: is a time up to 100s, such as 500ms");
-    options.election_timeout = *election_timeout;
-    if (const Result<void> read = read_bounds(flags, options); !read) return read.error();
-    const auto level = parse_log_level(flags["log-level"]);
-    if (!level) return wrong("log-level: is debug, info, warn or error, not " + flags["log-level"]);
-    options.log_level = *level;
-    if (flags["log-format"] != "text" && flags["log-format"] != "json")
-        return wrong("log-format: is text or json, not " + flags["log-format"]);
-    options.log_format = flags["log-format"] == "json" ? LogFormat::json : LogFormat::text;
-    return options;
 }
 
 }  // namespace
@@ -266,7 +222,51 @@ Result<Options> check_options(Flags flags) {
                   {"tls-min-version", "TLS1.2"},
                   {"tls-max-version", "TLS1.3"},
                   {"client-cert-auth", "false"}});
-    return checked(flags);
+    for (const char* name : {"auto-tls", "client-cert-auth", "anonymous-discovery", "enable-grpc-gateway",
+                             "strict-reconfig-check", "peer-tls", "await-migration"})
+        if (flags[name] != "true" && flags[name] != "false")
+            return invalid_setting(name + (": is true or false, not " + flags[name]));
+    auto listen = parse_server_urls("listen-client-urls", flags["listen-client-urls"]);
+    if (!listen) return listen.error();
+    Options options{.listen = std::move(*listen),
+                    .endpoints = items_of(flags["kvbus-endpoints"]),
+                    .gateway_key = flags["gateway-key"],
+                    .root_key = flags["root-key"]};
+    options.has_anonymous_discovery = flags["anonymous-discovery"] == "true";
+    if (flags.contains("advertise-client-urls")) {
+        auto advertised = parse_server_urls("advertise-client-urls", flags["advertise-client-urls"]);
+        if (!advertised) return advertised.error();
+        options.advertised = std::move(*advertised);
+    }
+    if (const Result<void> read = read_member_settings(flags, options); !read) return read.error();
+    auto tls = tls_from(flags, options.has_tls());
+    if (!tls) return tls.error();
+    options.tls = std::move(*tls);
+    for (const std::string& endpoint : options.endpoints)
+        if (!options.is_kvbus_etcd && !wire::tcp_url_of(endpoint))
+            return invalid_setting("kvbus-endpoints: \"" + endpoint +
+                                   "\" is no URL such as tcp://127.0.0.1:4370");
+    if (!options.tls.trusted_ca_file.empty() && std::ranges::none_of(options.listen, &EtcdUrl::has_tls))
+        return invalid_setting(
+            "trusted-ca-file: checks no client, since no URL of listen-client-urls begins with https://");
+    if (!options.root_key.empty() && options.gateway_key.empty())
+        return invalid_setting("root-key: needs a gateway-key beside it");
+    const Result<Duration> interval = parse_duration(flags["watch-progress-notify-interval"]);
+    if (!interval || *interval <= Duration{})
+        return invalid_setting("watch-progress-notify-interval: is a time such as 5s or 10m");
+    options.progress_interval = *interval;
+    const Result<Duration> election_timeout = parse_duration(flags["election-timeout"]);
+    if (!election_timeout || *election_timeout <= Duration{} || *election_timeout > std::chrono::seconds{100})
+        return invalid_setting("election-timeout: is a time up to 100s, such as 500ms");
+    options.election_timeout = *election_timeout;
+    if (const Result<void> read = read_bounds(flags, options); !read) return read.error();
+    const auto level = parse_log_level(flags["log-level"]);
+    if (!level) return invalid_setting("log-level: is debug, info, warn or error, not " + flags["log-level"]);
+    options.log_level = *level;
+    if (flags["log-format"] != "text" && flags["log-format"] != "json")
+        return invalid_setting("log-format: is text or json, not " + flags["log-format"]);
+    options.log_format = flags["log-format"] == "json" ? LogFormat::json : LogFormat::text;
+    return options;
 }
 
 bool Options::has_tls() const {

@@ -1,5 +1,7 @@
 #include "etcd/pages.h"
 
+#include <fmt/format.h>
+
 #include "base/clock.h"
 #include "etcd/monitoring/health.h"
 #include "etcd/monitoring/metrics.h"
@@ -8,31 +10,31 @@
 namespace kvbus::etcd {
 namespace {
 
-Condition condition_of(const Gateway& gateway) {
+HealthState health_state_of(const Gateway& gateway) {
     const ClusterView& cluster = gateway.cluster;
-    Condition condition{.is_cut_off = !cluster.outage().empty(),
-                        .hears_any_node = cluster.hears_any_node(),
-                        .has_leader = cluster.has_leader(),
-                        .is_migrating = gateway.is_migrating(),
-                        .is_ready_as_learner = !gateway.options.is_kvbus_etcd};
+    HealthState state{.is_cut_off = !cluster.outage().empty(),
+                      .reaches_any_node = cluster.reaches_any_node(),
+                      .has_leader = cluster.has_leader(),
+                      .is_migrating = gateway.is_migrating(),
+                      .is_ready_as_learner = !gateway.options.is_kvbus_etcd};
     if (const EndpointStatus* own = cluster.own_status()) {
-        condition.is_learner = own->is_learner;
+        state.is_learner = own->is_learner;
         for (const Alarm& alarm : gateway.alarms_with(own->alarms))
-            condition.alarms.push_back(etcd_name_of(alarm));
+            state.alarms.push_back(etcd_name_of(alarm));
     }
-    return condition;
+    return state;
 }
 
 std::string metrics_of(const Gateway& gateway) {
-    const bool is_apart = !gateway.options.is_in_process;
+    const bool is_stand_alone = !gateway.options.is_in_process;
     return metrics_page(
         {.calls = gateway.shared.meter,
          .node = gateway.cluster.own_status(),
          .has_leader = gateway.cluster.has_leader(),
          .watches = gateway.shared.watches,
          .quota_bytes = gateway.options.quota_bytes,
-         .resident_bytes = is_apart ? resident_bytes() : 0,
-         .cpu_us = is_apart ? static_cast<std::uint64_t>(to_microseconds(process_cpu_time())) : 0});
+         .resident_bytes = is_stand_alone ? resident_bytes() : 0,
+         .cpu_us = is_stand_alone ? static_cast<std::uint64_t>(to_microseconds(process_cpu_time())) : 0});
 }
 
 // A request that waits for a read. Its body is ignored.
@@ -55,31 +57,29 @@ class HealthCheck final : public Receiver {
 
 std::shared_ptr<Receiver> begin_health_check(std::string_view path, std::string_view query, Gateway& gateway,
                                              Responder& responder) {
-    const HealthRead read = read_needed_by(path, query, condition_of(gateway));
+    const HealthRead read = read_needed_by(path, query, health_state_of(gateway));
     if (read == HealthRead::none) return nullptr;
     const auto respond =
         std::make_shared<ReadProbe::OnRead>([path = std::string(path), query = std::string(query), read,
                                              &gateway, &responder](bool has_succeeded) {
-            Condition condition = condition_of(gateway);
-            if (!has_succeeded) condition.failed_read = read;
-            const Page page = *health_page(path, query, condition);
+            HealthState state = health_state_of(gateway);
+            if (!has_succeeded) state.failed_read = read;
+            const Page page = *health_page(path, query, state);
             responder.respond(page.status, page.content, page.body);
         });
-    (read == HealthRead::linearizable ? gateway.linearizable_probe : gateway.serializable_probe)
-        .read(respond);
+    auto& probe = read == HealthRead::linearizable ? gateway.linearizable_probe : gateway.serializable_probe;
+    probe.read(respond);
     return std::make_shared<HealthCheck>(respond);
 }
 
 std::optional<Page> page_at(std::string_view path, std::string_view query, const Gateway& gateway) {
-    if (path == "/version") {
-        const std::string version(etcd_version);
+    if (path == "/version")
         return Page{200, Content::json,
-                    R"({"etcdserver":")" + version + R"(","etcdcluster":")" + version + "\"}"};
-    }
+                    fmt::format(R"({{"etcdserver":"{0}","etcdcluster":"{0}"}})", etcd_version)};
     if (path == "/metrics")
         return Page{200, Content::text,
                     metrics_of(gateway) + (gateway.node.metrics ? gateway.node.metrics() : "")};
-    return health_page(path, query, condition_of(gateway));
+    return health_page(path, query, health_state_of(gateway));
 }
 
 std::string_view etcd_name_of(const Alarm& alarm) {

@@ -1,4 +1,4 @@
-// What is asked for by GET: version, health and metrics. Owned by the loop thread.
+// The pages that are served by GET: version, health and metrics. Owned by the loop thread.
 #pragma once
 
 #include <optional>
@@ -11,14 +11,14 @@
 
 namespace kvbus::etcd {
 
-// Answers a health check once its read has ended. Null: the page needs no read, and page_at() has it.
+// Answers a health check after its read. Returns null if the page needs no read; page_at() then serves it.
 [[nodiscard]] std::shared_ptr<Receiver> begin_health_check(std::string_view path, std::string_view query,
                                                            Gateway& gateway, Responder& responder);
 
 [[nodiscard]] std::optional<Page> page_at(std::string_view path, std::string_view query,
                                           const Gateway& gateway);
 
-// NOSPACE, CORRUPT or SPLIT. etcd lacks the last, and its remedies for the other two would destroy data.
+// Returns NOSPACE, CORRUPT or SPLIT. etcd lacks SPLIT, and its remedies for the others would destroy data.
 [[nodiscard]] std::string_view etcd_name_of(const Alarm& alarm);
 
 }  // namespace kvbus::etcd

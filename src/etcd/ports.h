@@ -20,7 +20,7 @@ namespace kvbus::etcd {
 struct Port {
     EtcdUrl url;
     bool is_monitoring = false;
-    std::optional<http::Listener> listener{};  // none: it is closed
+    std::optional<http::Listener> listener{};  // It is empty while the port is closed.
 };
 
 class Ports {
@@ -40,7 +40,7 @@ class Ports {
     const Options& options_;
     std::list<Port> ports_;
     bool is_migrating_ = false;
-    bool has_migrated_ = false;  // since this process started
+    bool has_migrated_ = false;  // This process has seen a migration.
     bool has_logged_urls_ = false;
     LogGate in_use_gate_{std::chrono::seconds{30}};
 };

@@ -6,13 +6,13 @@
 #include <system_error>
 #include <utility>
 
+#include <malloc.h>
 #include <pthread.h>
 
 #include "base/clock.h"
 #include "client/extensions.h"
 #include "etcd/compaction/revision_compactor.h"
 #include "etcd/ports.h"
-#include "etcd/replies/heap.h"
 #include "etcd/threads/api_loop.h"
 #include "etcd/threads/startup.h"
 #include "net/sockets.h"
@@ -142,7 +142,7 @@ class Acceptor final : public Server {
         shared_.reply_budget.release_idle_spares(now);
         // A node in this process returns free memory itself, and must not end for the sake of its API.
         if (!options_.is_in_process) {
-            if (shared_.reply_budget.has_come_to_rest()) return_free_heap();
+            if (shared_.reply_budget.has_become_idle()) malloc_trim(0);
             for (const LoopReport& report : reports_)
                 if (!report.fatal_error.empty()) return Error{Code::wrong_cluster, report.fatal_error};
         } else if (!reports_.front().fatal_error.empty() && !reports_.front().has_leader &&
@@ -175,21 +175,16 @@ class Acceptor final : public Server {
                  " connections and takes no more; raise the limit on open files");
     }
 
-    // A broken renewal must not hold up a revocation.
     void reload() {
         TlsContext& context = certificates_.context;
         if (!context) return;
-        Result<TlsContext> next = make_tls_context(options_.tls);
-        const bool is_whole = next.ok();
-        if (!is_whole) {
-            log_error("kvetcd keeps its certificates: " + next.error().message);
-            next = make_tls_context(options_.tls, context);
-            if (!next) return;
-        }
-        context = std::move(*next);
+        const auto [next, error] = reload_tls_context(options_.tls, context);
+        if (error) log_error("kvetcd keeps its certificates: " + error->message);
+        if (!next) return;
+        context = next;
         for (ApiLoop& loop : loops_)
             loop.close_revoked(context);
-        if (is_whole) log_info("kvetcd has read its certificates anew, for new connections");
+        if (!error) log_info("kvetcd has read its certificates anew, for new connections");
         if (const Result<void> valid = check_dates(context, options_.tls); !valid)
             log_warn(valid.error().message);
     }
@@ -209,7 +204,7 @@ class Acceptor final : public Server {
 
     // These are shared with the owner's thread.
     std::atomic<bool> is_stopping_ = false;
-    std::atomic<std::uint64_t> memory_ = 0;  // 0: unchanged
+    std::atomic<std::uint64_t> memory_ = 0;  // 0 means unchanged.
     std::mutex phase_mutex_;
     std::atomic<Phase> phase_ = Phase::starting;
     Result<void> result_;

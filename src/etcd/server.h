@@ -15,7 +15,7 @@ namespace kvbus::etcd {
 
 struct Certificates {
     FileWatch files;
-    TlsContext context;  // null unless a URL has https
+    TlsContext context;  // It is null unless a URL has https.
 };
 
 // Checks the key files too. A certificate outside of its dates is only a warning, unless `is_strict`.
@@ -38,15 +38,14 @@ class Server {
                                                                const NodeLink& link, std::uint64_t memory);
     virtual ~Server() = default;
 
-    [[nodiscard]] virtual int fd() const = 0;  // is readable when the phase has changed
+    [[nodiscard]] virtual int fd() const = 0;  // It is readable when the phase has changed.
     [[nodiscard]] virtual Phase take_phase() = 0;
-    // Once it has ended. Errors: invalid_argument (a key), in_use or io (a port), wrong_cluster (only a new
-    // start helps).
+    // Call it in Phase::ended. Errors: invalid_argument (a key), in_use or io (a port), wrong_cluster.
     [[nodiscard]] virtual Result<void> result() const = 0;
 
     virtual void set_memory(std::uint64_t bytes) = 0;
     virtual void note(LeaderState state) = 0;
-    virtual void adopt_from_peer_port(int fd) = 0;  // any thread
+    virtual void adopt_from_peer_port(int fd) = 0;  // Any thread may call it.
     virtual void reload_certificates() = 0;
     virtual void stop() = 0;  // Calls in flight get five seconds to finish.
 };

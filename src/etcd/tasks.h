@@ -48,7 +48,7 @@ class Tasks {
   private:
     std::atomic<std::thread::id> runner_{};
     std::vector<std::function<void()>> own_;
-    Mailbox<std::function<void()>> mailbox_{SIZE_MAX};  // bounded by the calls and watches under way
+    Mailbox<std::function<void()>> mailbox_{SIZE_MAX};  // The calls and watches in flight bound it.
     std::vector<std::function<void()>> taken_;
 };
 

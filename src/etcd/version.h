@@ -5,7 +5,7 @@
 
 namespace kvbus::etcd {
 
-// Three numbers and nothing else. Clients choose their features by it.
+// Clients choose their features by this version, which must be three numbers without a suffix.
 constexpr std::string_view etcd_version = "3.6.0";
 
 }  // namespace kvbus::etcd

@@ -16,15 +16,15 @@
 namespace kvbus::grpc {
 namespace {
 
-constexpr std::size_t prefix_bytes = 5;  // of a message: a flag for compression, and its length
+constexpr std::size_t prefix_bytes = 5;  // A message begins with a compression flag and its length.
 constexpr std::int32_t window_bytes = 16 << 20;
 
 struct OpenCall {
     bool is_stream = false;
     std::string unsent{};
-    std::size_t sent = 0;  // of `unsent`
+    std::size_t sent = 0;  // This is an offset into `unsent`.
     std::string received{};
-    std::size_t taken = 0;  // of `received`
+    std::size_t taken = 0;  // This is an offset into `received`.
     std::string status{};
     std::string status_text{};
     bool is_closed = false;
@@ -43,20 +43,23 @@ struct OpenCall {
     }
 };
 
-// By gRPC's status codes.
+// etcd reports some errors with a general status code, so its own clients also compare these texts.
 Error error_of(const OpenCall& call) {
+    constexpr std::string_view canceled = "1", deadline_exceeded = "4", permission_denied = "7",
+                               unimplemented = "12", unavailable = "14", data_loss = "15",
+                               unauthenticated = "16";
     const auto says = [&](std::string_view text) { return call.status_text.find(text) != std::string::npos; };
     if (call.status.empty()) return {Code::connection, "the call ended without a gRPC status"};
     Code code = Code::internal;
-    if (call.status == "1" || call.status == "4" || call.status == "14" || says("too many requests") ||
-        says("not supported for learner"))
+    if (call.status == canceled || call.status == deadline_exceeded || call.status == unavailable ||
+        says("too many requests") || says("not supported for learner"))
         code = Code::unavailable;
-    if (call.status == "7" || says("permission denied") || says("user name is empty") ||
+    if (call.status == permission_denied || says("permission denied") || says("user name is empty") ||
         says("user not found"))
         code = Code::permission_denied;
-    if (call.status == "12") code = Code::unsupported;
-    if (call.status == "15") code = Code::damaged;
-    if (call.status == "16" || says("authentication failed") || says("invalid auth token") ||
+    if (call.status == unimplemented) code = Code::unsupported;
+    if (call.status == data_loss) code = Code::damaged;
+    if (call.status == unauthenticated || says("authentication failed") || says("invalid auth token") ||
         says("revision of auth store is old"))
         code = Code::unauthenticated;
     if (says("has been compacted")) code = Code::compacted;
@@ -65,7 +68,7 @@ Error error_of(const OpenCall& call) {
 
 nghttp2_nv field_of(std::string_view name, std::string_view value) {
     const auto bytes = [](std::string_view text) {
-        return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));  // nghttp2 copies them
+        return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));  // nghttp2 copies it.
     };
     return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
 }
@@ -162,7 +165,7 @@ struct Connection::State {
         return {};
     }
 
-    // False: nothing has arrived.
+    // Returns false if nothing has arrived.
     Result<bool> receive() {
         std::array<char, 64 << 10> buffer;
         const Result<std::size_t> size = transport.read(buffer);

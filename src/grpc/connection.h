@@ -1,5 +1,5 @@
-// A gRPC client for one server of etcd's API. The socket is
-// read only while the caller waits for a message, so a slow caller slows the sender. One thread.
+// A gRPC client for one server of etcd's API. The socket is read only while the caller waits for a message,
+// so a slow caller slows the sender. One thread.
 #pragma once
 
 #include <cstdint>
@@ -26,22 +26,22 @@ class Connection {
     // `method` is such as "KV/Range". A member without a leader refuses a call that needs one.
     [[nodiscard]] CallId start(std::string_view method, std::string_view request, const std::string& token,
                                bool needs_leader);
-    // A call that sends any number of messages. They leave during next().
+    // Starts a client stream. Its messages are transmitted during next().
     [[nodiscard]] CallId start_stream(std::string_view path, const std::string& token);
     void send(CallId stream, std::string_view message);
     [[nodiscard]] bool has_unsent(CallId stream) const;
-    // The call's next message; none: the call has ended well. A deadline in the past reads what has arrived.
+    // Returns the next message, or nothing after a successful end. A past deadline reads what has arrived.
     // Errors: timeout, after which the call goes on; those of Transport; and by the call's status:
     // unavailable, unauthenticated, permission_denied, compacted, damaged, unsupported or internal.
     [[nodiscard]] Result<std::optional<std::string>> next(CallId call, Instant deadline);
 
-    // For a connection without calls. It answers the server's pings, and does not wait.
+    // Answers the server's pings on a connection without calls. Does not block.
     [[nodiscard]] IdleState poll_idle();
-    // For a caller that waits by itself until next() can go on.
+    // Lets a caller with its own event loop wait until next() can make progress.
     void poll_for(PollSet& polled) const;
     // The kernel ends the connection when the server has been unreachable for about this long.
     void limit_silence(std::chrono::seconds time);
-    void close();  // later calls fail
+    void close();  // Later calls fail.
 
   private:
     struct State;

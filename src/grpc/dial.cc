@@ -13,9 +13,9 @@
 namespace kvbus::grpc {
 namespace {
 
-constexpr Duration wait_max = std::chrono::milliseconds{200};  // a signal may go to another thread
+constexpr Duration wait_max = std::chrono::milliseconds{200};  // A signal may wake only another thread.
 
-// An errno, or 0.
+// Returns an errno, or 0 on success.
 Result<int> connect_until(const Descriptor& socket, const addrinfo& address, Instant deadline) {
     if (!socket || (connect(socket.fd(), address.ai_addr, address.ai_addrlen) != 0 && errno != EINPROGRESS))
         return errno;
@@ -58,7 +58,7 @@ Result<bool> poll_socket(const Descriptor& socket, short events, Instant deadlin
     pollfd ready{socket.fd(), events, 0};
     const Duration left = std::clamp<Duration>(deadline - monotonic_now(), {}, wait_max);
     poll(&ready, 1, static_cast<int>(std::chrono::ceil<std::chrono::milliseconds>(left).count()));
-    if (Result<void> goes_on = check_interruption(); !goes_on) return goes_on.error();
+    if (Result<void> uninterrupted = check_interruption(); !uninterrupted) return uninterrupted.error();
     return ready.revents != 0;
 }
 

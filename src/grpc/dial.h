@@ -1,4 +1,4 @@
-// TCP connection attempts that tell a refusal from silence, and that a signal interrupts. Any thread.
+// TCP connection attempts that distinguish a refusal from a timeout, and that signals interrupt. Any thread.
 #pragma once
 
 #include <string>
@@ -9,11 +9,11 @@
 
 namespace kvbus::grpc {
 
-// For a connection with its TLS handshake, or one small call. Either takes up to four round trips.
+// This limits a connection with its TLS handshake, or one small call. Either takes up to four round trips.
 constexpr Duration answer_timeout = std::chrono::seconds{10};
 
 struct Dialed {
-    Descriptor socket{};  // none: the attempt has failed
+    Descriptor socket{};  // It is invalid if the attempt has failed.
     bool is_refused = false;
     std::string failure{};
 };

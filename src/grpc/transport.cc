@@ -18,7 +18,7 @@ namespace {
 
 constexpr std::array<unsigned char, 3> http2_protocol{2, 'h', '2'};
 
-// Empty if OpenSSL has none.
+// Returns "" if OpenSSL has no error.
 std::string take_tls_reason() {
     const unsigned long error = ERR_get_error();
     ERR_clear_error();
@@ -69,12 +69,12 @@ Result<Transport> Transport::open(const EtcdUrl& url, const TlsContext& tls, Ins
     setsockopt(dialed->socket.fd(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     Transport transport(std::move(dialed->socket));
     const Result<void> ready =
-        url.has_tls ? transport.shake_hands(url.address.host, tls, deadline) : Result<void>{};
+        url.has_tls ? transport.handshake(url.address.host, tls, deadline) : Result<void>{};
     if (!ready) return ready.error();
     return transport;
 }
 
-Result<void> Transport::shake_hands(const std::string& host, const TlsContext& tls, Instant deadline) {
+Result<void> Transport::handshake(const std::string& host, const TlsContext& tls, Instant deadline) {
     chain_.reset(BIO_push(BIO_new_ssl(tls.get(), 1), chain_.release()));
     SSL* ssl = nullptr;
     BIO_get_ssl(chain_.get(), &ssl);

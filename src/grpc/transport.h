@@ -20,10 +20,10 @@ struct ssl_ctx_st;
 namespace kvbus::grpc {
 
 struct TlsFiles {
-    std::string ca;  // empty: the system's
+    std::string ca;  // If it is empty, the system's CAs apply.
     std::string certificate;
     std::string key;
-    bool skips_verification = false;  // of the server's certificate
+    bool skips_verification = false;  // Any server certificate is accepted.
 
     friend bool operator==(const TlsFiles&, const TlsFiles&) = default;
 };
@@ -32,8 +32,8 @@ using TlsContext = std::shared_ptr<ssl_ctx_st>;
 
 enum class IdleState : std::uint8_t {
     open,
-    closed_by_server,  // by TCP's FIN or HTTP/2's GOAWAY
-    broken,            // by a reset, which a firewall may have sent
+    closed_by_server,  // The server has sent TCP's FIN or HTTP/2's GOAWAY.
+    broken,            // The connection was reset, possibly by a firewall.
 };
 
 // Errors: connection; unauthenticated, when either side refuses the other's certificate.
@@ -44,8 +44,7 @@ class Transport {
     // Both return the number of bytes; 0 when the socket is not ready.
     [[nodiscard]] Result<std::size_t> read(std::span<char> buffer);
     [[nodiscard]] Result<std::size_t> write(std::string_view bytes);
-    // Until the socket is ready, the deadline has passed, or a moment. Errors: closed
-    // (process/interruption.h).
+    // Waits for the socket or the deadline, but may return early. Errors: closed (process/interruption.h).
     [[nodiscard]] Result<void> wait(bool to_write, Instant deadline) const;
     [[nodiscard]] IdleState state() const;
     [[nodiscard]] int fd() const { return socket_.fd(); }
@@ -56,7 +55,7 @@ class Transport {
         void operator()(bio_st* chain) const;
     };
     explicit Transport(Descriptor socket);
-    [[nodiscard]] Result<void> shake_hands(const std::string& host, const TlsContext& tls, Instant deadline);
+    [[nodiscard]] Result<void> handshake(const std::string& host, const TlsContext& tls, Instant deadline);
     [[nodiscard]] Result<std::size_t> outcome_of(long count) const;
 
     Descriptor socket_;

@@ -25,7 +25,7 @@ namespace {
 using namespace kvbus;
 using namespace kvbus::launcher;
 
-// As those of etcd.
+// The exit codes are those of etcd.
 constexpr int exit_error = 1, exit_usage = 2;
 
 constexpr const char* introduction =
@@ -116,12 +116,12 @@ int run(const EtcdSettings& flags) {
     const Result<EtcdSettings> settings = complete_settings(flags, environment);
     if (!settings) return fail(settings.error());
     DataDirectory directory(data_dir_of(*settings), settings->text("wal-dir"));
-    const Result<Circumstances> circumstances = [&] {
+    const Result<DirectoryState> directory_state = [&] {
         const ExitOnSignal while_waiting_for_the_lock;
         return directory.inspect();
     }();
-    if (!circumstances) return fail(settings->error("data-dir", circumstances.error().message));
-    const Result<Plan> plan = make_plan(*settings, *circumstances);
+    if (!directory_state) return fail(settings->error("data-dir", directory_state.error().message));
+    const Result<Plan> plan = make_plan(*settings, *directory_state);
     if (!plan) return fail(plan.error());
     if (const Result<void> redirected = redirect_log(*settings); !redirected) return fail(redirected.error());
     begin_log(*settings, *plan);
@@ -133,11 +133,11 @@ int run(const EtcdSettings& flags) {
 int main(int argc, char** argv) {
     open_missing_standard_files();
     kvd::begin_with_huge_pages(argv);
-    // That has started the program again by its real name, and scripts look for the name of the link.
+    // The call above re-executes the program by its real name, but scripts look for the name of the link.
     if (argc > 0) prctl(PR_SET_NAME, std::filesystem::path(argv[0]).filename().c_str());
     for (const int ignored_by_etcd : {SIGPIPE, SIGUSR1, SIGUSR2, SIGALRM})
         std::signal(ignored_by_etcd, SIG_IGN);
-    std::signal(SIGCHLD, SIG_DFL);  // if the parent ignored it, no child's end would be reported
+    std::signal(SIGCHLD, SIG_DFL);  // If the parent ignored it, waitpid() would report no exit status.
     const Result<EtcdSettings> flags = parse_command_line({argv + std::min(argc, 1), argv + argc});
     if (!flags)
         return fail({Code::invalid_argument, flags.error().message + "; see kvbus-etcd --help"}, exit_usage);

@@ -12,9 +12,10 @@
 namespace kvbus::launcher {
 namespace {
 
-constexpr std::string_view usual_client_url = "http://localhost:2379";
-constexpr Duration usual_jwt_lifetime = std::chrono::minutes{5};
+constexpr std::string_view default_client_url = "http://localhost:2379";
+constexpr Duration default_jwt_lifetime = std::chrono::minutes{5};
 constexpr std::int64_t node_quota_min = 2 << 20;
+constexpr std::int64_t etcd_heartbeat_ms = 100, etcd_election_ms = 1000;  // These are etcd's defaults.
 
 using Urls = std::vector<EtcdUrl>;
 
@@ -24,8 +25,8 @@ std::string milliseconds_text(Duration time) {
 
 class Planner {
   public:
-    Planner(const EtcdSettings& settings, const Circumstances& circumstances)
-        : settings_(settings), circumstances_(circumstances) {}
+    Planner(const EtcdSettings& settings, const DirectoryState& directory_state)
+        : settings_(settings), directory_(directory_state) {}
 
     Result<Plan> make() && {
         for (const auto step :
@@ -38,10 +39,13 @@ class Planner {
 
   private:
     void set(std::string_view flag, const std::string& value) { plan_.set(settings_, flag, value); }
+    void warn(std::string_view flag, const std::string& message) {
+        plan_.warnings.push_back(settings_.error(flag, message).message);
+    }
 
     Result<void> add_own_settings() {
         for (const auto& [name, setting] : settings_.by_flag)
-            if (find_flag(name)->group->is_of_kvbus) set(name, setting.value);
+            if (find_flag(name)->group->is_kvbus_only) set(name, setting.value);
         set("serve-etcd", "true");
         return {};
     }
@@ -53,15 +57,12 @@ class Planner {
     // etcd takes almost any number, so one beyond the limits of kvbus is no reason to refuse the start.
     std::int64_t bounded(std::string_view flag, std::int64_t otherwise, std::int64_t low, std::int64_t high) {
         const std::int64_t wanted = number(flag, otherwise), taken = std::clamp(wanted, low, high);
-        if (taken != wanted)
-            plan_.warnings.push_back(
-                settings_.error(flag, "is beyond the limit of kvbus, which uses " + std::to_string(taken))
-                    .message);
+        if (taken != wanted) warn(flag, "is beyond the limit of kvbus, which uses " + std::to_string(taken));
         return taken;
     }
 
     Result<void> add_clients() {
-        Result<Urls> listen = settings_.urls("listen-client-urls", usual_client_url);
+        Result<Urls> listen = settings_.urls("listen-client-urls", default_client_url);
         const Result<Urls> by_http = settings_.urls("listen-client-http-urls"),
                            metrics = settings_.urls("listen-metrics-urls");
         Result<Urls> advertised = settings_.urls("advertise-client-urls");
@@ -101,7 +102,7 @@ class Planner {
         return {};
     }
 
-    Result<void> add_peers() { return plan_peers(settings_, circumstances_, plan_); }
+    Result<void> add_peers() { return plan_peers(settings_, directory_, plan_); }
 
     // Like JWTs, the built-in tokens are valid at every member. They take over the lifetime.
     Result<void> add_tokens() {
@@ -114,7 +115,7 @@ class Planner {
             return {};
         }
         if (options.front() != "jwt") return settings_.error("auth-token", "must begin with simple or jwt");
-        lifetime.total = usual_jwt_lifetime;
+        lifetime.total = default_jwt_lifetime;
         for (const std::string_view option : options) {
             constexpr std::string_view prefix = "ttl=";
             if (!option.starts_with(prefix)) continue;
@@ -133,10 +134,10 @@ class Planner {
     Result<void> add_timing() {
         const bool is_tuned = settings_.has("heartbeat-interval") || settings_.has("election-timeout");
         if (!is_tuned) plan_.member.flags.leader_timeout = kvd::duration_text(kvd::leader_timeout_default);
-        const std::int64_t usual_heartbeat =
-            is_tuned ? 100 : to_milliseconds(raft::Config{}.heartbeat_interval);
-        const std::int64_t heartbeat = bounded("heartbeat-interval", usual_heartbeat, 5, 10'000);
-        const std::int64_t election = bounded("election-timeout", 1000, 50, 100'000);
+        const std::int64_t default_heartbeat =
+            is_tuned ? etcd_heartbeat_ms : to_milliseconds(raft::Config{}.heartbeat_interval);
+        const std::int64_t heartbeat = bounded("heartbeat-interval", default_heartbeat, 5, 10'000);
+        const std::int64_t election = bounded("election-timeout", etcd_election_ms, 50, 100'000);
         if (election < 5 * heartbeat)
             return settings_.error(
                 settings_.has("election-timeout") ? "election-timeout" : "heartbeat-interval",
@@ -196,12 +197,7 @@ class Planner {
         if (mode == "revision") {
             plan_.member.flags.retained_revisions =
                 static_cast<std::uint64_t>(*age / std::chrono::nanoseconds{1});
-            plan_.warnings.push_back(
-                settings_
-                    .error(
-                        flag,
-                        "as in etcd, revision mode keeps one revision for each nanosecond of this duration")
-                    .message);
+            warn(flag, "as in etcd, revision mode keeps one revision for each nanosecond of this duration");
         } else if (*age > Duration{}) {
             set("history-age", std::to_string(std::chrono::ceil<std::chrono::seconds>(*age).count()) + "s");
         }
@@ -225,7 +221,7 @@ class Planner {
     }
 
     const EtcdSettings& settings_;
-    const Circumstances& circumstances_;
+    const DirectoryState& directory_;
     Plan plan_;
     bool has_client_tls_ = false;
     bool has_metrics_tls_ = false;
@@ -241,11 +237,11 @@ void Plan::set(const EtcdSettings& settings, std::string_view flag, const std::s
 }
 
 std::string data_dir_of(const EtcdSettings& settings) {
-    return settings.text("data-dir", settings.text("name", usual_name) + ".etcd");
+    return settings.text("data-dir", settings.text("name", default_name) + ".etcd");
 }
 
-Result<Plan> make_plan(const EtcdSettings& settings, const Circumstances& circumstances) {
-    return Planner(settings, circumstances).make();
+Result<Plan> make_plan(const EtcdSettings& settings, const DirectoryState& directory_state) {
+    return Planner(settings, directory_state).make();
 }
 
 }  // namespace kvbus::launcher

@@ -14,23 +14,23 @@
 
 namespace kvbus::launcher {
 
-constexpr std::string_view usual_name = "default";
+constexpr std::string_view default_name = "default";
 
-// What the data directory contributes.
-struct Circumstances {
-    bool has_started_before = false;       // then the settings for the first start may be stale
-    bool is_restored = false;              // from a backup, and not started yet
-    std::string former_name{};             // empty: unknown
-    std::string former_peer_url{};         // the URLs that the member had; empty: unknown
-    bool is_backup_of_one_member = false;  // false: of several, or unknown
+// The facts about the data directory that affect the plan.
+struct DirectoryState {
+    bool has_started_before = false;       // If so, the settings for the first start may be stale.
+    bool is_restored = false;              // The data is from a backup, and no node has run on it yet.
+    std::string former_name{};             // It is empty if unknown.
+    std::string former_peer_url{};         // It lists the member's former URLs, and is empty if unknown.
+    bool is_backup_of_one_member = false;  // It is false if unknown.
     std::optional<RestoredCluster> restored_cluster{};
 };
 
 struct Plan {
-    kvd::GivenSettings member{{.serve_etcd = "true", .is_kvbus_etcd = true}};  // without the directories
+    kvd::GivenSettings member{{.serve_etcd = "true", .is_kvbus_etcd = true}};  // It has no directories.
     PeerOptions peers;
     std::string name;
-    std::string peer_url;  // etcd's URLs
+    std::string peer_url;  // It lists the URLs in etcd's syntax.
     LogLevel log_level = LogLevel::info;
     std::vector<std::string> warnings;
 
@@ -41,6 +41,6 @@ struct Plan {
 [[nodiscard]] std::string data_dir_of(const EtcdSettings& settings);
 
 // Errors: invalid_argument, with the origin of the setting.
-[[nodiscard]] Result<Plan> make_plan(const EtcdSettings& settings, const Circumstances& circumstances);
+[[nodiscard]] Result<Plan> make_plan(const EtcdSettings& settings, const DirectoryState& directory_state);
 
 }  // namespace kvbus::launcher

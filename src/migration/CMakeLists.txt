@@ -1,6 +1,5 @@
 find_package(CLI11 REQUIRED)
 find_package(fmt REQUIRED)
-find_package(OpenSSL 3 REQUIRED)
 
 kvbus_library(migration
   SOURCES comparison.cc cutover.cc fence.cc follower.cc leases.cc migration.cc options.cc
@@ -8,7 +7,7 @@ kvbus_library(migration
           members/client_urls.cc members/etcd_members.cc members/kvbus_members.cc
           snapshot/copy.cc snapshot/download.cc source.cc
   DEPENDS kvbus_bolt kvbus_client_extensions kvbus_config kvbus_etcd_messages kvbus_grpc kvbus_net
-  PRIVATE_DEPENDS CLI11::CLI11 fmt::fmt OpenSSL::SSL)
+  PRIVATE_DEPENDS CLI11::CLI11 fmt::fmt)
 target_compile_options(kvbus_migration PRIVATE ${quick_to_compile})
 
 add_executable(kvbus-migrate main.cc)

@@ -27,7 +27,7 @@ pb::Range range_at(const Target& target, const std::string& key, const std::stri
     range.set_key(key);
     range.set_range_end(range_end);
     range.set_revision(static_cast<std::int64_t>(target.revision().value));
-    range.set_serializable(true);  // the member has sent that revision
+    range.set_serializable(true);  // This member has already sent that revision.
     return range;
 }
 
@@ -59,7 +59,7 @@ Result<void> compare_some_keys(Source& source, Target& target, std::span<const s
     if (!originals) return originals.error();
     for (std::size_t index = 0; index < keys.size(); ++index) {
         const Result<GetResult> copy = copies[index].get();
-        if (!copy) return of_kvbus(copy.error());
+        if (!copy) return as_kvbus_error(copy.error());
         if (Result<void> same = compare_records((*originals)[index], copy->kvs, target); !same) return same;
     }
     return {};
@@ -67,8 +67,7 @@ Result<void> compare_some_keys(Source& source, Target& target, std::span<const s
 
 }  // namespace
 
-// etcd is asked for the key range of each page of kvbus, since it counts all keys of a range whatever the
-// limit.
+// Each request to etcd covers one page of kvbus, since etcd counts all keys of a range whatever the limit.
 Result<void> compare_all_keys(Source& source, Target& target) {
     const Result<std::uint64_t> total = compare_counts(source, target);
     if (!total) return total.error();
@@ -87,7 +86,7 @@ Result<void> compare_all_keys(Source& source, Target& target) {
     };
     const auto scanned =
         target.client().scan(all_keys, {.range_end = all_keys, .revision = target.revision()}, compare_page);
-    return scanned ? same : of_kvbus(scanned.error());
+    return scanned ? same : as_kvbus_error(scanned.error());
 }
 
 Result<void> compare_keys(Source& source, Target& target, const std::set<std::string>& keys) {
@@ -109,7 +108,7 @@ Result<std::uint64_t> compare_counts(Source& source, Target& target) {
     if (!original) return original.error();
     const auto copy = target.client().get(
         all_keys, {.range_end = all_keys, .count_only = true, .revision = target.revision()});
-    if (!copy) return of_kvbus(copy.error());
+    if (!copy) return as_kvbus_error(copy.error());
     if (copy->count == static_cast<std::uint64_t>(original->count())) return copy->count;
     return differs(fmt::format("the number of keys ({} and {})", original->count(), copy->count), target);
 }

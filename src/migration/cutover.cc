@@ -23,13 +23,12 @@ namespace {
 constexpr Duration last_round_max = std::chrono::seconds{1};
 constexpr int round_trips_per_round = 6;
 constexpr int rounds_max = 30;
-// etcd may have to elect a leader first. That takes up to two election timeouts, of a second or ten round
-// trips.
+// etcd may first need up to two election timeouts, each of a second or ten round trips, to elect a leader.
 constexpr int lift_attempts = 5;
 constexpr Duration lift_pause = std::chrono::seconds{1};
 constexpr int round_trips_per_lift_pause = 6;
 
-// It changes with each change of users or roles. etcd 3.4 does not tell it.
+// The result changes with each change of users or roles. etcd 3.4 does not report it.
 Result<std::uint64_t> auth_revision_of(Source& source) {
     const auto status = source.call<pb::AuthStatusReply>("Auth/AuthStatus", pb::Empty());
     if (status) return status->authrevision() * 2 + (status->enabled() ? 1 : 0);
@@ -77,7 +76,7 @@ class Cutover {
         log_info(fmt::format("writes were blocked for {} ms", to_milliseconds(monotonic_now() - fenced)));
         stop_.await_command();
         done = etcd.check_not_restarted();
-        return conclude(done ? clusters->kvbus_urls.await_kvbus() : done);  // the command may have run long
+        return conclude(done ? clusters->kvbus_urls.await_kvbus() : done);  // The command may have run long.
     }
 
   private:
@@ -99,7 +98,7 @@ class Cutover {
         log_info(fmt::format("comparing all keys at revision {}", target_.revision().value));
         (void)follower_.take_touched();
         done = compare_all_keys(source_, target_);
-        return done ? compare_changes() : done;  // with the leases, which count towards the quota
+        return done ? compare_changes() : done;  // This copies the leases, which count towards the quota.
     }
 
     Result<void> measure_round_trip() {
@@ -188,8 +187,7 @@ class Cutover {
         if (const auto now = auth_revision_of(source); now && *now != auth_revision_)
             log_warn(
                 "etcd's users or roles were changed while it checked no permission for that; review them");
-        // A member that is shutting down still votes, so the lifted fence does not show that a quorum
-        // remains.
+        // A member that is shutting down still votes, so a lifted fence does not prove a remaining quorum.
         if (stop_.has_begun())
             return {Code::internal, cause.message +
                                         ". The cutover is undone, and kvbus stays closed. Enable and start "
@@ -208,7 +206,7 @@ class Cutover {
     LeaseCopier leases_{source_, target_};
     EtcdStop stop_{options_};
     std::uint64_t auth_revision_ = 0;
-    Duration round_trip_ = Duration::max();  // the fastest read of etcd with a write to kvbus
+    Duration round_trip_ = Duration::max();  // It is the fastest read of etcd plus a write to kvbus.
 };
 
 }  // namespace

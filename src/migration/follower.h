@@ -11,7 +11,7 @@
 
 namespace kvbus::migration {
 
-// What the replayed events have named.
+// The keys and leases that occur in the replayed events.
 struct Touched {
     std::set<std::string> keys;
     std::set<LeaseId> leases;
@@ -25,10 +25,10 @@ class Follower {
 
     // Waits for events until the deadline, and replays those that have arrived, up to about one step.
     [[nodiscard]] Result<void> replay_some(Instant deadline);
-    // Until kvbus has all of this revision.
+    // Replays until kvbus has all events of this revision.
     [[nodiscard]] Result<void> catch_up(Revision revision);
 
-    // Since the previous call. Nothing is recorded before the first call.
+    // Returns what was touched since the previous call. Nothing is recorded before the first call.
     [[nodiscard]] Touched take_touched();
     void close() { source_.connection().close(); }
 
@@ -39,7 +39,7 @@ class Follower {
     Source source_;
     Target* target_;
     grpc::CallId stream_;
-    Revision complete_;  // kvbus has all events up to here
+    Revision complete_;  // kvbus has all events up to this revision.
     std::optional<Touched> touched_;
 };
 

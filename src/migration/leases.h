@@ -16,7 +16,7 @@ class LeaseCopier {
 
     // Asks for the TTL of new leases, and of `touched` ones, whose ids may have been granted again.
     [[nodiscard]] Result<void> copy(const std::set<LeaseId>& touched);
-    // Right after copy(), while etcd takes no writes. Returns the number of leases. Errors: also damaged.
+    // Call it after copy(), while etcd is fenced. Returns the number of leases. Errors: also damaged.
     [[nodiscard]] Result<std::size_t> compare();
 
   private:

@@ -9,7 +9,7 @@
 
 namespace {
 
-// As those of kvctl.
+// The exit codes are those of kvctl.
 constexpr int exit_error = 1, exit_arguments = 128;
 
 int fail(const std::string& message, int status) {
@@ -23,7 +23,7 @@ int main(int argc, char** argv) {
     using namespace kvbus;
     open_missing_standard_files();
     std::signal(SIGPIPE, SIG_IGN);
-    std::signal(SIGCHLD, SIG_DFL);  // if the parent ignored it, the status of --stop-etcd would be lost
+    std::signal(SIGCHLD, SIG_DFL);  // If the parent ignored it, the status of --stop-etcd would be lost.
     const Result<migration::Options> options =
         migration::parse_options({argv + std::min(argc, 1), argv + argc});
     if (!options) return fail(options.error().message + "; see kvbus-migrate --help", exit_arguments);

@@ -21,6 +21,7 @@ using machine::MigrationPhase;
 
 constexpr Duration lag_interval = std::chrono::seconds{5};
 constexpr Duration retry_interval = std::chrono::seconds{1};
+constexpr Code run_superseded = Code::name_not_found;  // The released protocol has no code of its own for it.
 
 // Nodes check the same when a run begins. Here it spares the download, and serves the dry run.
 Result<void> check_target(const wire::NodeStatus& status, const Source& source) {
@@ -65,8 +66,8 @@ class Migration {
                 done = pause_for(retry_interval);
                 if (done) continue;
             }
-            if (!done && done.error().code == Code::name_not_found && options_.mode == Mode::follow) {
-                log_info(done.error().message);  // as a cutover does
+            if (!done && done.error().code == run_superseded && options_.mode == Mode::follow) {
+                log_info(done.error().message);  // A cutover normally supersedes the run that follows etcd.
                 return {};
             }
             if (done || done.error().code != Code::closed) return done;
@@ -91,10 +92,10 @@ class Migration {
         const Result<std::vector<FenceId>> fences = fences_of(*source);
         if (!fences) return fences.error();
         if (!fences->empty() && status->migration() == MigrationPhase::none)
-            return Error{Code::in_use,
-                         "the cutover to another kvbus cluster has blocked etcd's writes, so that cluster "
-                         "may have newer "
-                         "data; if it has not, run 'etcdctl alarm disarm' as etcd's user root"};
+            return Error{
+                Code::in_use,
+                "the cutover to another kvbus cluster has blocked etcd's writes, so that cluster "
+                "may have newer data; if it has not, run 'etcdctl alarm disarm' as etcd's user root"};
 
         // A cutover checks again before its fence. The fence of an earlier run is lifted without delay.
         if (options_.mode == Mode::dry_run || (options_.mode == Mode::cutover && fences->empty()))
@@ -171,7 +172,7 @@ class Migration {
         return snapshot;
     }
 
-    // From here on no earlier run can open kvbus, so its fence may go.
+    // After this step no earlier run can open kvbus, so the fences of earlier runs can be lifted.
     Result<void> begin(Source& source) {
         if (Result<void> begun = target_.begin(source.cluster()); !begun) return begun;
         has_begun_ = true;

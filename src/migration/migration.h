@@ -1,5 +1,4 @@
-// The course of a migration. After any transient error it starts again from the state that kvbus has, which
-// is also how a later process resumes.
+// Runs a migration. After a transient error it resumes from the state in kvbus, just as a later process does.
 #pragma once
 
 #include "migration/options.h"

@@ -23,31 +23,33 @@ struct Flags {
     bool is_dry_run = false, cuts_over = false, opens_without_etcd = false, allows_fewer_voters = false;
 };
 
-Error wrong(const std::string& message) {
+Error invalid_flag(const std::string& message) {
     return {Code::invalid_argument, message};
 }
 
 void declare_flags(CLI::App& app, Flags& flags) {
     app.footer(
         "Without --dry-run or --cutover, it copies etcd and follows it until it is interrupted. Run it again "
-        "to "
-        "resume.\n\n"
+        "to resume.\n\n"
         "Example: kvbus-migrate --from http://10.0.0.1:2379 --to /var/lib/kvbus-etcd --dry-run\n"
         "         kvbus-migrate --from http://10.0.0.1:2379 --to /var/lib/kvbus-etcd --cutover");
     app.set_version_flag("--version", "kvbus-migrate " KVBUS_VERSION, "Print the version");
     const auto option = [&](const char* name, const char* type, std::string& value, const char* help) {
         return app.add_option(name, value, help)->type_name(type);
     };
+    app.option_defaults()->group("Source options");
     option("--from", "URL,…", flags.from, "The client URLs of etcd");
     option("--cacert", "FILE", flags.tls.ca, "The CA of etcd's certificates (default: the system's)");
     auto* cert = option("--cert", "FILE", flags.tls.certificate, "A client certificate for etcd");
     cert->needs(option("--key", "FILE", flags.tls.key, "Its private key")->needs(cert));
     auto* user = option("--user", "NAME", flags.user, "A user of etcd with the role root; or NAME:PASSWORD");
     option("--password-file", "FILE", flags.password_file, "Its password, in the first line")->needs(user);
+    app.option_defaults()->group("Target options");
     option("--to", "PLACE", flags.to,
            "The data directory of a kvbus-etcd on this machine, or the endpoints of kvd");
     option("--keys", "FILE", flags.keys,
            "For kvd with authentication: the key file of a user with the role root");
+    app.option_defaults()->group("Migration options");
     auto* dry_run = app.add_flag("--dry-run", flags.is_dry_run,
                                  "Check both clusters and etcd's data, and change nothing");
     auto* cutover = app.add_flag(
@@ -58,6 +60,7 @@ void declare_flags(CLI::App& app, Flags& flags) {
     option("--timeout", "TIME", flags.timeout,
            "How long to retry while a cluster fails, and to wait for etcd to stop and kvbus to answer "
            "(default: 2m)");
+    app.option_defaults()->group("Safety override options");
     option("--assume-stopped", "MEMBER,…", flags.assumed_stopped,
            "Names or ids of etcd's members whose silence counts as a stop; one that still runs serves stale "
            "data");
@@ -74,14 +77,11 @@ void declare_flags(CLI::App& app, Flags& flags) {
 // As for etcdctl, a URL without a scheme has TLS if any TLS file is named.
 Result<std::vector<EtcdUrl>> etcd_urls_of(const Flags& flags) {
     const bool has_tls_files = !flags.tls.ca.empty() || !flags.tls.certificate.empty();
+    const std::string_view scheme = has_tls_files ? "https://" : "http://";
     std::string list;
     for (const std::string_view item : list_items(flags.from)) {
         const bool has_scheme = item.find("://") != item.npos;
-        list.append(list.empty() ? "" : ",")
-            .append(has_scheme      ? ""
-                    : has_tls_files ? "https://"
-                                    : "http://")
-            .append(item);
+        list.append(list.empty() ? "" : ",").append(has_scheme ? "" : scheme).append(item);
     }
     return parse_etcd_urls("--from", list);
 }
@@ -89,9 +89,10 @@ Result<std::vector<EtcdUrl>> etcd_urls_of(const Flags& flags) {
 Result<std::string> first_line_of(const std::string& path) {
     std::ifstream file(path, std::ios::binary);
     std::ostringstream bytes;
-    if (!(bytes << file.rdbuf())) return wrong("--password-file: " + path + " is empty or cannot be read");
+    if (!(bytes << file.rdbuf()))
+        return invalid_flag("--password-file: " + path + " is empty or cannot be read");
     const Result<std::string> text = decode_saved_text(bytes.str());
-    if (!text) return wrong("--password-file: " + path + ": " + text.error().message);
+    if (!text) return invalid_flag("--password-file: " + path + ": " + text.error().message);
     return text->substr(0, text->find_first_of("\r\n"));
 }
 
@@ -105,19 +106,19 @@ Result<void> read_user(const Flags& flags, Options& options) {
         options.user.resize(colon);
         options.password = flags.user.substr(colon + 1);
     } else if (!flags.user.empty()) {
-        return wrong("--user: needs --password-file, or the form NAME:PASSWORD");
+        return invalid_flag("--user: needs --password-file, or the form NAME:PASSWORD");
     }
     return {};
 }
 
 Result<ClientOptions> target_of(const Flags& flags) {
     ClientOptions target{.timeout = std::chrono::seconds{30}, .keys = flags.keys};
-    if (flags.to.empty() && flags.keys.empty()) return wrong("--to is required");
+    if (flags.to.empty() && flags.keys.empty()) return invalid_flag("--to is required");
     if (!flags.to.empty() && flags.to.find("://") == std::string::npos) {
         std::error_code error;
         const wire::SocketDirectory sockets{std::filesystem::absolute(flags.to, error) / "kvbus.run"};
         if (!std::filesystem::exists(sockets.path + "/" + std::string(wire::root_socket), error))
-            return wrong(
+            return invalid_flag(
                 "--to: " + flags.to +
                 (error ? " cannot be read; run this command as its owner or as root"
                        : " is neither the data directory of a running kvbus-etcd, nor an endpoint such as "
@@ -150,12 +151,12 @@ Result<Options> options_of(const Flags& flags) {
     if (flags.is_dry_run) options.mode = Mode::dry_run;
     if (flags.opens_without_etcd) options.mode = Mode::open_without_etcd;
     if (options.mode == Mode::follow && !flags.stop_command.empty())
-        return wrong("--stop-etcd needs --cutover");
+        return invalid_flag("--stop-etcd needs --cutover");
     const std::optional<Duration> timeout = parse_go_duration(flags.timeout);
     if (!timeout || *timeout <= Duration{} || *timeout > std::chrono::hours{24 * 365})
-        return wrong("--timeout: is a time such as 30s or 5m, not " + flags.timeout);
+        return invalid_flag("--timeout: is a time such as 30s or 5m, not " + flags.timeout);
     options.timeout = *timeout;
-    if (flags.from.empty()) return wrong("--from is required");
+    if (flags.from.empty()) return invalid_flag("--from is required");
     Result<std::vector<EtcdUrl>> from = etcd_urls_of(flags);
     if (!from) return from.error();
     options.from = std::move(*from);
@@ -186,7 +187,7 @@ Result<Options> parse_options(const std::vector<std::string>& words) {
     } catch (const CLI::CallForVersion& version) {
         return Options{.text_to_print = version.what() + std::string("\n")};
     } catch (const CLI::ParseError& error) {
-        return wrong(error.what());
+        return invalid_flag(error.what());
     }
     return options_of(flags);
 }

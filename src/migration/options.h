@@ -17,7 +17,7 @@ namespace kvbus::migration {
 enum class Mode : std::uint8_t { follow, dry_run, cutover, open_without_etcd };
 
 struct Options {
-    std::string text_to_print{};  // for --help and --version; nothing else is set then
+    std::string text_to_print{};  // --help and --version set only this field.
     Mode mode = Mode::follow;
     std::vector<EtcdUrl> from{};
     grpc::TlsContext tls{};
@@ -26,7 +26,7 @@ struct Options {
     ClientOptions to{};
     std::string stop_command{};
     Duration timeout{};
-    std::set<std::string> assumed_stopped{};  // names or hexadecimal ids of etcd's members
+    std::set<std::string> assumed_stopped{};  // These are names or hexadecimal ids of etcd's members.
     std::vector<EtcdUrl> skipped_urls{};
     bool allows_fewer_voters = false;
 };

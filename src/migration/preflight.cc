@@ -15,12 +15,12 @@ namespace kvbus::migration {
 namespace {
 
 constexpr std::uint64_t quota_percent_warned = 80;
-constexpr std::uint64_t quota_percent_max = 95;  // above it, the alarm MEMORY would not clear
+constexpr std::uint64_t quota_percent_max = 95;  // Above this, the alarm MEMORY would not clear.
 
 struct Survey {
     Revision revision{1};
     std::uint64_t keys = 0;
-    std::uint64_t memory_bytes = 0;  // of the live keys and the leases
+    std::uint64_t memory_bytes = 0;  // It counts the live keys and the leases.
     std::uint64_t events = 0;
     std::size_t longest_value_bytes = 0;
 };
@@ -61,7 +61,7 @@ Result<void> check_quota(std::uint64_t bytes, std::uint64_t quota) {
     return {};
 }
 
-// Later, a user that etcd lacks is one that etcd has deleted.
+// This applies only to the first run. Later, a user that etcd lacks is one that etcd has deleted.
 Result<void> check_no_own_users(const std::vector<AuthChange>& changes) {
     using enum AuthChangeKind;
     for (const AuthChange& change : changes) {

@@ -1,4 +1,4 @@
-// Whether kvbus can take etcd's data and its place. Changes nothing.
+// Checks whether kvbus can take etcd's data and its place. Changes nothing.
 #pragma once
 
 #include "bolt/etcd/snapshot.h"
@@ -8,8 +8,7 @@
 
 namespace kvbus::migration {
 
-// Logs what the snapshot holds. Errors: unsupported, too_large or no_space, with the way out; those of
-// Target.
+// Logs the snapshot's contents. Errors: unsupported, too_large or no_space, with the remedy; those of Target.
 [[nodiscard]] Result<void> check_fit(const bolt::EtcdSnapshot& snapshot, Target& target,
                                      const wire::NodeStatus& status);
 

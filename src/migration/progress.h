@@ -10,7 +10,7 @@ namespace kvbus::migration {
 
 class Progress {
   public:
-    explicit Progress(std::string_view what) : what_(what) {}  // such as "keys compared"; outlives this
+    explicit Progress(std::string_view what) : what_(what) {}  // `what` is a literal: "keys compared".
     void at(std::uint64_t count, std::uint64_t total);
 
   private:

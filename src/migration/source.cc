@@ -84,7 +84,7 @@ Result<void> Source::log_in() {
     if (!replies && replies.error().message.ends_with("authentication is not enabled")) return {};
     if (!replies) return replies.error();
     pb::TokenReply reply;
-    if (!reply.ParseFromString(replies->front())) return not_of_etcd();
+    if (!reply.ParseFromString(replies->front())) return malformed_reply();
     token_ = reply.token();
     return {};
 }
@@ -120,7 +120,7 @@ Result<std::vector<std::string>> Source::try_exchange(std::string_view method,
         const Instant deadline = monotonic_now() + timeout_;
         auto reply = connection_.next(calls[replies.size()], deadline);
         if (!reply) return at_member(server_, url_, reply.error());
-        if (!*reply) return not_of_etcd();
+        if (!*reply) return malformed_reply();
         if (const auto end = connection_.next(calls[replies.size()], deadline); !end)
             return at_member(server_, url_, end.error());
         replies.push_back(std::move(**reply));
@@ -135,11 +135,11 @@ grpc::CallId Source::open_stream(std::string_view method, const google::protobuf
 Result<bool> Source::read(grpc::CallId stream, google::protobuf::MessageLite& message, Instant deadline) {
     const auto bytes = connection_.next(stream, deadline);
     if (!bytes) return at_member(server_, url_, bytes.error());
-    if (*bytes && !message.ParseFromString(**bytes)) return not_of_etcd();
+    if (*bytes && !message.ParseFromString(**bytes)) return malformed_reply();
     return bytes->has_value();
 }
 
-Error Source::not_of_etcd() const {
+Error Source::malformed_reply() const {
     return at_member(server_, url_, {Code::malformed, "its reply is not one of etcd's v3 API"});
 }
 

@@ -17,7 +17,7 @@ namespace kvbus::migration {
 
 namespace pb = etcd::pb;
 
-inline const std::string all_keys(1, '\0');  // as a key and as a range end
+inline const std::string all_keys(1, '\0');  // Use it as both the key and the range end.
 
 [[nodiscard]] machine::Record record_of(const pb::KeyValue& kv);
 
@@ -26,16 +26,15 @@ class Source {
   public:
     // Logs in at the first URL of --from that has a leader. `first` is the position to try first.
     [[nodiscard]] static Result<Source> connect(const Options& options, std::size_t first);
-    // For calls that a member answers by itself. It logs in when it must. Errors name the member as `server`,
-    // a literal.
+    // Connects for calls that need no leader, and logs in on demand. Errors begin with the literal `server`.
     [[nodiscard]] static Result<Source> open(const Options& options, const EtcdUrl& url, Duration timeout,
                                              const char* server = "etcd");
-    // The same, with this connection's token. Any thread.
+    // Works like open(), but reuses this connection's token. Any thread.
     [[nodiscard]] Result<Source> connect_to(const EtcdUrl& url, Duration timeout) const;
 
     [[nodiscard]] const EtcdUrl& url() const { return url_; }
     [[nodiscard]] std::uint64_t cluster() const { return cluster_; }
-    [[nodiscard]] Result<Revision> revision();  // linearizable
+    [[nodiscard]] Result<Revision> revision();  // The read is linearizable.
     [[nodiscard]] Result<pb::StatusReply> status() {
         return call<pb::StatusReply>("Maintenance/Status", pb::Empty());
     }
@@ -56,13 +55,13 @@ class Source {
         if (!messages) return messages.error();
         std::vector<Reply> replies(messages->size());
         for (std::size_t index = 0; index < replies.size(); ++index)
-            if (!replies[index].ParseFromString((*messages)[index])) return not_of_etcd();
+            if (!replies[index].ParseFromString((*messages)[index])) return malformed_reply();
         return replies;
     }
 
     [[nodiscard]] grpc::CallId open_stream(std::string_view method,
                                            const google::protobuf::MessageLite& request);
-    // False: the stream has ended well.
+    // Returns false once the stream has ended successfully.
     [[nodiscard]] Result<bool> read(grpc::CallId stream, google::protobuf::MessageLite& message,
                                     Instant deadline);
 
@@ -75,7 +74,7 @@ class Source {
                                                             const std::vector<std::string>& requests);
     [[nodiscard]] Result<std::vector<std::string>> try_exchange(std::string_view method,
                                                                 std::span<const std::string> requests);
-    [[nodiscard]] Error not_of_etcd() const;
+    [[nodiscard]] Error malformed_reply() const;
 
     const Options* options_;
     const char* server_ = "etcd";

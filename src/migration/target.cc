@@ -16,11 +16,11 @@ namespace {
 using machine::MigrationStepKind, wire::limits::migrated_items_max;
 
 constexpr std::size_t step_bytes_max = 1 << 20;
-constexpr std::size_t record_overhead = 48;  // on the wire, at most
+constexpr std::size_t record_overhead = 48;  // The encoding adds at most this many bytes.
 
 }  // namespace
 
-Error of_kvbus(Error error) {
+Error as_kvbus_error(Error error) {
     error.message = "kvbus: " + error.message;
     return error;
 }
@@ -33,22 +33,22 @@ bool is_transient(const Error& error) {
 
 Result<wire::NodeStatus> Target::status() {
     const Result<GetResult> read = client_.get("-", {.count_only = true});
-    if (!read) return of_kvbus(read.error());
+    if (!read) return as_kvbus_error(read.error());
     const Result<MemberList> list = client_.members();
-    if (!list) return of_kvbus(list.error());
+    if (!list) return as_kvbus_error(list.error());
     const auto node = std::ranges::find(list->members, read->header.node, &Member::id);
     if (node == list->members.end()) return Error{Code::unavailable, "kvbus: its members are changing"};
     const std::string& endpoint = options_.stay_on_endpoints ? options_.endpoints.front() : node->client_url;
     if (endpoint.empty()) return Error{Code::unavailable, "kvbus: a node has not published its endpoint yet"};
     const Result<SettingList> settings = client_.settings(endpoint);
-    if (!settings) return of_kvbus(settings.error());
+    if (!settings) return as_kvbus_error(settings.error());
     const auto limit = std::ranges::find(settings->settings, "max-request-bytes", &NodeSetting::name);
     const Result<std::size_t> bytes =
         parse_request_bytes(limit == settings->settings.end() ? "" : limit->value);
     value_bytes_max_ =
         std::min(bytes ? *bytes : wire::limits::usual_request_bytes, wire::limits::value_bytes_max);
     Result<wire::NodeStatus> status = client::full_status(client_, endpoint);
-    if (!status) return of_kvbus(status.error());
+    if (!status) return as_kvbus_error(status.error());
     return status;
 }
 
@@ -87,7 +87,8 @@ Result<void> Target::replay(std::span<const machine::Record> events) {
 
 Result<void> Target::set_leases(std::span<const machine::MigratedLease> leases) {
     while (!leases.empty()) {
-        const auto part = leases.first(std::min(leases.size(), migrated_items_max / 2));  // below 64 KiB
+        // It fits in 64 KiB.
+        const auto part = leases.first(std::min(leases.size(), migrated_items_max / 2));
         leases = leases.subspan(part.size());
         Result<void> sent =
             send({.kind = MigrationStepKind::set_leases, .leases = {part.begin(), part.end()}});
@@ -110,17 +111,18 @@ Result<void> Target::finish(std::uint64_t source) {
 }
 
 Result<void> Target::send(machine::MigrationStep step) {
-    if (Result<void> goes_on = step.records.empty() ? Result<void>{} : check_interruption(); !goes_on)
-        return goes_on;
+    if (Result<void> uninterrupted = step.records.empty() ? Result<void>{} : check_interruption();
+        !uninterrupted)
+        return uninterrupted;
     step.source = source_;
     step.run = run_;
     const Result<Done> done = client::migrate(client_, std::move(step));
-    if (!done) return of_kvbus(done.error());
+    if (!done) return as_kvbus_error(done.error());
     revision_ = done->revision;
     return {};
 }
 
-// A longer record goes alone.
+// A record that exceeds the limit gets a step of its own.
 std::size_t Target::count_for_one_step(std::span<const machine::Record> records) const {
     std::size_t count = 0, bytes = 0;
     for (const machine::Record& record : records.first(std::min(records.size(), migrated_items_max))) {

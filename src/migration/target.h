@@ -14,9 +14,9 @@
 namespace kvbus::migration {
 
 // Marks an error of the client library as one of kvbus.
-[[nodiscard]] Error of_kvbus(Error error);
+[[nodiscard]] Error as_kvbus_error(Error error);
 
-// Whether the same may succeed later, without a person.
+// Returns whether a retry may succeed without an operator's help.
 [[nodiscard]] bool is_transient(const Error& error);
 
 // Errors are those of the client library and of machine/migration/migration.h.
@@ -25,14 +25,14 @@ class Target {
     explicit Target(const ClientOptions& options) : client_(options), options_(options) {}
 
     [[nodiscard]] Client& client() { return client_; }
-    // Of a node that has all acknowledged writes.
+    // Returns the status of a node that has all acknowledged writes.
     [[nodiscard]] Result<wire::NodeStatus> status();
-    [[nodiscard]] std::size_t value_bytes_max() const { return value_bytes_max_; }  // known after status()
+    [[nodiscard]] std::size_t value_bytes_max() const { return value_bytes_max_; }  // status() sets it.
 
     // Starts a new run, after which the steps of earlier runs are refused.
     [[nodiscard]] Result<void> begin(std::uint64_t source);
     [[nodiscard]] std::uint64_t run() const { return run_; }
-    [[nodiscard]] Revision revision() const { return revision_; }  // after the last step
+    [[nodiscard]] Revision revision() const { return revision_; }  // Each step updates it.
 
     // Each takes as many steps as its argument needs. The events of a revision may be spread over calls.
     [[nodiscard]] Result<void> load(std::span<const machine::Record> records, Revision compacted);
@@ -40,7 +40,7 @@ class Target {
     [[nodiscard]] Result<void> set_leases(std::span<const machine::MigratedLease> leases);
 
     [[nodiscard]] Result<void> verify();
-    // Takes a verification back. Like any step, it fails once another run has taken over.
+    // Revokes a verification. Like any step, it fails once another run has taken over.
     [[nodiscard]] Result<void> keep_following();
     // Without begin(), it finishes what an earlier run has verified.
     [[nodiscard]] Result<void> finish(std::uint64_t source);
@@ -55,8 +55,8 @@ class Target {
     std::uint64_t source_ = 0;
     std::uint64_t run_ = 0;
     Revision revision_;
-    Revision last_event_;            // that this run has replayed
-    std::uint64_t last_events_ = 0;  // of that revision
+    Revision last_event_;            // This run has replayed events up to this revision.
+    std::uint64_t last_events_ = 0;  // It has replayed this many events of that revision.
 };
 
 }  // namespace kvbus::migration

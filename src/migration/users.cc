@@ -96,7 +96,7 @@ Result<std::vector<AuthChange>> changes_between(const AuthState& present, const 
 Result<std::vector<AuthChange>> plan_users(Target& target, const AuthState& wanted) {
     const Result<AuthResult> present = target.client().auth();
     if (present) return changes_between(present->state, wanted);
-    if (present.error().code != Code::unauthenticated) return of_kvbus(present.error());
+    if (present.error().code != Code::unauthenticated) return as_kvbus_error(present.error());
     if (wanted.revision == 0) return std::vector<AuthChange>{};
     return Error{Code::unsupported,
                  "etcd has users or roles, which need kvbus-etcd, or nodes with key files and --keys"};
@@ -108,9 +108,9 @@ Result<void> copy_users(Target& target, const AuthState& wanted) {
     Progress progress("changes of users and roles made");
     for (std::size_t made = 0; made < changes->size(); ++made) {
         progress.at(made, changes->size());
-        if (Result<void> goes_on = check_interruption(); !goes_on) return goes_on;
+        if (Result<void> uninterrupted = check_interruption(); !uninterrupted) return uninterrupted;
         if (const Result<Done> done = target.client().change_auth((*changes)[made]); !done)
-            return of_kvbus(done.error());
+            return as_kvbus_error(done.error());
     }
     return {};
 }

@@ -14,7 +14,7 @@ namespace kvbus::migration {
 [[nodiscard]] Result<std::vector<AuthChange>> changes_between(const AuthState& present,
                                                               const AuthState& wanted);
 
-// The same for the users that kvbus has now. Errors: also those of Target.
+// Calls changes_between() for the users that kvbus has now. Errors: also those of Target.
 [[nodiscard]] Result<std::vector<AuthChange>> plan_users(Target& target, const AuthState& wanted);
 [[nodiscard]] Result<void> copy_users(Target& target, const AuthState& wanted);
 

@@ -32,7 +32,7 @@ class Descriptor {
     int fd_;
 };
 
-// With the reason of errno.
+// The message includes the text of errno.
 [[nodiscard]] inline Error system_failure(const std::string& doing) {
     return {Code::io, "cannot " + doing + ": " + std::generic_category().message(errno)};
 }

@@ -31,7 +31,7 @@ class Epoll {
         return std::span(events_).first(static_cast<std::size_t>(std::max(count, 0)));
     }
 
-    [[nodiscard]] int fd() const { return epoll_.fd(); }  // is readable while ready() has events
+    [[nodiscard]] int fd() const { return epoll_.fd(); }  // It is readable while ready() has events.
 
   private:
     Descriptor epoll_{epoll_create1(EPOLL_CLOEXEC)};

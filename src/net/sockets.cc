@@ -58,7 +58,7 @@ Descriptor accept_from(int listener, int descriptors_kept) {
     getrlimit(RLIMIT_NOFILE, &limit);
     const rlim_t first_kept =
         limit.rlim_cur - descriptors_kept * std::min(limit.rlim_cur, usual_limit) / usual_limit;
-    // The system hands out the lowest number that is free, so that number tells how many are taken.
+    // The kernel allocates the lowest free descriptor, so its number shows how many are in use.
     const int lowest_free = Descriptor(fcntl(listener, F_DUPFD_CLOEXEC, 0)).fd();
     if (lowest_free < 0 || static_cast<rlim_t>(lowest_free) >= first_kept) {
         errno = EMFILE;

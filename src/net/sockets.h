@@ -21,10 +21,10 @@ namespace kvbus {
 
 [[nodiscard]] Result<Descriptor> connect_unix(const std::string& path);
 
-// No delay, and a dead host is noticed as soon as on kvd's own connections.
+// Sets TCP_NODELAY, and detects a dead host as quickly as kvd's own connections do.
 void tune_for_peer(const Descriptor& socket, const LinkTimeouts& timeouts = {});
 
-// Numeric addresses. Empty: there is none.
+// These return numeric addresses, or an empty result if there is none.
 [[nodiscard]] std::string remote_address_of(int socket);
 [[nodiscard]] std::vector<std::string> addresses_of(const std::string& host);
 

@@ -25,10 +25,10 @@ struct Transfer {
 };
 
 // kvd overrides recv() for libzmq (bus/interpose/README.md), so this calls recvfrom().
-[[nodiscard]] inline Transfer read_socket(int fd, std::span<char> room) {
-    Transfer read = Transfer::of(recvfrom(fd, room.data(), room.size(), 0, nullptr, nullptr),
+[[nodiscard]] inline Transfer read_socket(int fd, std::span<char> buffer) {
+    Transfer read = Transfer::of(recvfrom(fd, buffer.data(), buffer.size(), 0, nullptr, nullptr),
                                  Transfer::End::needs_readable);
-    read.may_have_more = read.bytes == room.size();
+    read.may_have_more = read.bytes == buffer.size();
     return read;
 }
 

@@ -17,6 +17,7 @@ class FeedTest : public testing::Test {
         std::weak_ptr<Feed> own;
         std::vector<std::uint64_t> revisions{};
         Code end = Code::ok;
+        bool must_restart = false;
     };
 
     Watching& subscribe(const std::string& credential = "alice", unsigned options = 0) {
@@ -26,6 +27,7 @@ class FeedTest : public testing::Test {
             for (const WatchEvent& event : batch->events)
                 watch.revisions.push_back(event.kv.mod_revision.value);
         }});
+        watch.subscriber->restart = [&watch] { watch.must_restart = true; };
         const auto feed = std::make_shared<Feed>(feeds, Feeds::Key{credential, "k", "", options});
         feed->add(watch.subscriber);
         watch.own = feed;
@@ -69,7 +71,8 @@ TEST_F(FeedTest, ASubscriberThatHasMovedAsksForItselfAfterAnError) {
     deliver(second, 5, 5, 4);
     first.own.lock()->deliver(Error{Code::compacted});
     EXPECT_EQ(first.end, Code::compacted);
-    EXPECT_EQ(second.end, batch_left_out);
+    EXPECT_EQ(second.end, Code::ok);
+    EXPECT_TRUE(second.must_restart);
     EXPECT_TRUE(feeds.open.empty());
 }
 

@@ -5,10 +5,10 @@
 namespace kvbus::etcd {
 namespace {
 
-std::string health_at(std::string_view target, const Condition& condition) {
+std::string health_at(std::string_view target, const HealthState& state) {
     const std::size_t mark = std::min(target.find('?'), target.size());
     const auto page =
-        health_page(target.substr(0, mark), target.substr(std::min(mark + 1, target.size())), condition);
+        health_page(target.substr(0, mark), target.substr(std::min(mark + 1, target.size())), state);
     return page ? std::to_string(page->status) + " " + page->body : "none";
 }
 
@@ -26,7 +26,7 @@ TEST(HealthPages, AMemberWithoutLeaderIsLive) {
 }
 
 TEST(HealthPages, ChecksCanBeExcludedOrAskedAlone) {
-    const Condition troubled{.alarms = {"CORRUPT"}, .has_leader = false};
+    const HealthState troubled{.alarms = {"CORRUPT"}, .has_leader = false};
     EXPECT_EQ(health_at("/readyz?exclude=data_corruption&exclude=linearizable_read&exclude=x", troubled),
               "200 ok\n");
     EXPECT_TRUE(health_at("/readyz?exclude=data_corruption", troubled).starts_with("503"));
@@ -50,13 +50,13 @@ TEST(HealthPages, MakeTheReadsThatTheyName) {
 
 TEST(HealthPages, ARecoveredMemberThatTheOldOnesStillGreetIsReady) {
     EXPECT_EQ(health_at("/readyz", {.alarms = {"SPLIT"}}), "200 ok\n");
-    Condition refusing{.alarms = {"SPLIT"}};
+    HealthState refusing{.alarms = {"SPLIT"}};
     refusing.failed_read = HealthRead::linearizable;
     EXPECT_NE(health_at("/readyz", refusing).find("ALARM SPLIT"), std::string::npos);
 }
 
 TEST(HealthPages, AFullMemberIsReadyButNotHealthy) {
-    const Condition full{.alarms = {"NOSPACE"}};
+    const HealthState full{.alarms = {"NOSPACE"}};
     EXPECT_EQ(health_at("/readyz", full), "200 ok\n");
     EXPECT_EQ(health_at("/health", full), R"(503 {"health":"false","reason":"ALARM NOSPACE"})");
     EXPECT_EQ(health_at("/health?exclude=NOSPACE&serializable=true", full),

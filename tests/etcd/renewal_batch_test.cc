@@ -23,14 +23,14 @@ TEST(RenewalBatch, SendsAtOnceAfterAPauseAndOtherwiseOnceInAnInterval) {
     EXPECT_EQ(batch.take_due(start_of_renewals + RenewalBatch::interval).size(), 2U);
 }
 
-TEST(RenewalRhythm, AClientThatWaitsForEachReplyIsNotDelayed) {
-    RenewalRhythm rhythm;
+TEST(RenewalPattern, AClientThatWaitsForEachReplyIsNotDelayed) {
+    RenewalPattern rhythm;
     for (int i = 0; i < 100; ++i)
         EXPECT_FALSE(rhythm.may_wait(start_of_renewals + i * 1ms, 0));
 }
 
-TEST(RenewalRhythm, PeriodicAndPipelinedKeepAlivesMayWait) {
-    RenewalRhythm rhythm;
+TEST(RenewalPattern, PeriodicAndPipelinedKeepAlivesMayWait) {
+    RenewalPattern rhythm;
     EXPECT_FALSE(rhythm.may_wait(start_of_renewals, 0));
     EXPECT_TRUE(rhythm.may_wait(start_of_renewals + 1s, 0));
     EXPECT_FALSE(rhythm.may_wait(start_of_renewals + 1001ms, 0));

@@ -18,7 +18,7 @@ WatchCursor::Step advance(WatchCursor& cursor, const Revisions& revisions, std::
     return cursor.advance(encode_events(events), Revision{next}, last);
 }
 
-std::vector<Revisions> told(const WatchCursor::Step& step) {
+std::vector<Revisions> sent_revisions(const WatchCursor::Step& step) {
     std::vector<Revisions> replies;
     for (const WatchCursor::Reply& reply : step.replies) {
         pb::WatchReply decoded;
@@ -31,27 +31,27 @@ std::vector<Revisions> told(const WatchCursor::Step& step) {
     return replies;
 }
 
-TEST(WatchCursor, TellsThePastTogetherAndLaterRevisionsEachAlone) {
+TEST(WatchCursor, BatchesHistoryAndSendsLaterRevisionsSingly) {
     WatchCursor cursor({}, Revision{2}, Revision{3});
-    EXPECT_THAT(told(advance(cursor, {2, 3, 4, 4, 5}, 6)),
+    EXPECT_THAT(sent_revisions(advance(cursor, {2, 3, 4, 4, 5}, 6)),
                 ElementsAre(Revisions{2, 3}, Revisions{4, 4}, Revisions{5}));
 }
 
 TEST(WatchCursor, HoldsARevisionBackUntilItIsWhole) {
     WatchCursor cursor({}, Revision{2}, Revision{1});
-    EXPECT_THAT(told(advance(cursor, {2, 3}, 3)), ElementsAre(Revisions{2}));
-    EXPECT_THAT(told(advance(cursor, {3}, 3)), ElementsAre());
-    EXPECT_THAT(told(advance(cursor, {}, 4)), ElementsAre(Revisions{3, 3}));
+    EXPECT_THAT(sent_revisions(advance(cursor, {2, 3}, 3)), ElementsAre(Revisions{2}));
+    EXPECT_THAT(sent_revisions(advance(cursor, {3}, 3)), ElementsAre());
+    EXPECT_THAT(sent_revisions(advance(cursor, {}, 4)), ElementsAre(Revisions{3, 3}));
 }
 
 TEST(WatchCursor, SkipsWhatASharedFeedRepeats) {
     WatchCursor cursor({}, Revision{5}, Revision{1});
-    EXPECT_THAT(told(advance(cursor, {3, 4}, 4)), ElementsAre());
-    EXPECT_THAT(told(advance(cursor, {4, 5}, 6)), ElementsAre(Revisions{5}));
+    EXPECT_THAT(sent_revisions(advance(cursor, {3, 4}, 4)), ElementsAre());
+    EXPECT_THAT(sent_revisions(advance(cursor, {4, 5}, 6)), ElementsAre(Revisions{5}));
 }
 
 // As a stream does it: the watch begins again after a cut, and whenever it likes.
-TEST(WatchCursor, TellsEachEventOnceWhereverItIsCutOrBegunAgain) {
+TEST(WatchCursor, SendsEachEventOnceAcrossCutsAndRestarts) {
     Random random{1};
     for (int round = 0; round < 1000; ++round) {
         Revisions history, seen;
@@ -63,14 +63,14 @@ TEST(WatchCursor, TellsEachEventOnceWhereverItIsCutOrBegunAgain) {
                                                               static_cast<std::ptrdiff_t>(random.below(6)));
             const Revision last{random.below(3) == 0 ? cursor.next().value - 1 + random.below(3) : 0};
             const auto step = advance(cursor, {place, end}, end == history.end() ? 20 : *end, last);
-            for (const Revisions& reply : told(step)) {
+            for (const Revisions& reply : sent_revisions(step)) {
                 ASSERT_TRUE(seen.empty() || seen.back() < reply.front());
                 ASSERT_TRUE(!last || reply.back() <= last.value);
                 seen.insert(seen.end(), reply.begin(), reply.end());
             }
             place = end;
             if (!step.was_cut && random.below(5) != 0) continue;
-            cursor.begin_again();
+            cursor.discard_partial_revision();
             place = std::ranges::lower_bound(history, cursor.next().value);
         }
         ASSERT_EQ(seen, history);

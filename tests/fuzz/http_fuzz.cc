@@ -30,7 +30,7 @@ class MessageEcho final : public Receiver {
     void end_of_body() override {
         KV_CHECK(responder_ != nullptr && !has_ended_);
         has_ended_ = true;
-        responder_->end(messages_.flaw().value_or(Status{}));
+        responder_->end(messages_.error().value_or(Status{}));
     }
     [[nodiscard]] bool wants_more() const override { return true; }
     [[nodiscard]] std::size_t held_bytes() const override { return messages_.held_bytes(); }

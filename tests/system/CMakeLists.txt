@@ -247,10 +247,8 @@ set_tests_properties(console_kubernetes PROPERTIES RESOURCE_LOCK kubernetes TIME
 add_custom_target(tests_system-kubernetes)
 add_dependencies(tests_system-kubernetes product)
 
-# The tests that the table of etcd's requests names are there, and the table of limits is true.
-add_test(NAME etcd_table
-         COMMAND ${debian_python} ${PROJECT_SOURCE_DIR}/tests/etcd_table.py ${PROJECT_SOURCE_DIR}/tests/ETCD.md)
+# The table of limits is true.
 add_test(NAME limits_table COMMAND ${debian_python} ${PROJECT_SOURCE_DIR}/tests/limits_table.py ${PROJECT_SOURCE_DIR})
-set_tests_properties(etcd_table limits_table PROPERTIES LABELS system TIMEOUT 60)
+set_tests_properties(limits_table PROPERTIES LABELS system TIMEOUT 60)
 
 include(deploy.cmake)

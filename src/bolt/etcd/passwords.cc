@@ -37,7 +37,7 @@ std::vector<std::string_view> parts_of(std::string_view text) {
     return parts;
 }
 
-// 0: it is no number.
+// Returns 0 if the text is not a number.
 std::uint32_t number_in(std::string_view text) {
     std::uint32_t number = 0;
     return std::from_chars(text.begin(), text.end(), number).ptr == text.end() ? number : 0;

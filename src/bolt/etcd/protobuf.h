@@ -16,7 +16,7 @@ namespace kvbus::bolt {
 
 struct ProtobufField {
     std::uint64_t id;
-    bool has_bytes;  // otherwise it is a varint
+    bool has_bytes;  // Otherwise the field is a varint.
     std::uint64_t number;
     std::string_view bytes;
 };

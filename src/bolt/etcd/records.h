@@ -10,18 +10,18 @@
 
 namespace kvbus::bolt {
 
-// A key of the bucket "key", or a compacted revision in "meta".
-[[nodiscard]] Result<Revision> decode_revision(std::string_view place);
+// Decodes a key of the bucket "key", or a compacted revision in "meta".
+[[nodiscard]] Result<Revision> decode_revision(std::string_view revision_key);
 
-// An item of the bucket "key", with views into it. Errors: also unsupported (it is too long for kvbus).
-[[nodiscard]] Result<machine::Record> decode_change(std::string_view place, std::string_view message);
+// Returns views into an item of the bucket "key". Errors: also unsupported (it is too long for kvbus).
+[[nodiscard]] Result<machine::Record> decode_change(std::string_view revision_key, std::string_view message);
 
 struct EtcdLease {
     LeaseId id;
     std::chrono::milliseconds ttl{};
     machine::ClusterTime deadline{};
 };
-// A value of the bucket "lease".
+// Decodes a value of the bucket "lease".
 [[nodiscard]] Result<EtcdLease> decode_lease(std::string_view message);
 
 }  // namespace kvbus::bolt

@@ -9,8 +9,8 @@ namespace kvbus::bolt {
 namespace {
 
 Result<std::string_view> checked_pages(std::string_view bytes, const EtcdSnapshot::Progress& progress) {
-    constexpr std::size_t hash_bytes = 32;
-    if (bytes.size() % 512 != hash_bytes) return bytes;
+    constexpr std::size_t hash_bytes = 32, page_bytes_min = 512;
+    if (bytes.size() % page_bytes_min != hash_bytes) return bytes;
     const std::string_view pages = bytes.substr(0, bytes.size() - hash_bytes);
     if (sha256(pages, [&](std::uint64_t done) { progress(done, pages.size()); }) ==
         bytes.substr(pages.size()))
@@ -18,17 +18,16 @@ Result<std::string_view> checked_pages(std::string_view bytes, const EtcdSnapsho
     return Error{Code::damaged, "its SHA-256 is not the one at its end; copy or save it again"};
 }
 
-// A compaction that was only begun has removed a part already.
+// A compaction that was only scheduled may already have removed records.
 Result<void> find_compaction(EtcdSnapshot& snapshot) {
-    return snapshot.file.for_each_in("meta",
-                                     [&](std::string_view name, std::string_view value) -> Result<void> {
-                                         if (name != "scheduledCompactRev" && name != "finishedCompactRev")
-                                             return {};
-                                         const Result<Revision> revision = decode_revision(value);
-                                         if (!revision) return revision.error();
-                                         snapshot.compacted = std::max(snapshot.compacted, *revision);
-                                         return {};
-                                     });
+    const auto visit = [&](std::string_view name, std::string_view value) -> Result<void> {
+        if (name != "scheduledCompactRev" && name != "finishedCompactRev") return {};
+        const Result<Revision> revision = decode_revision(value);
+        if (!revision) return revision.error();
+        snapshot.compacted = std::max(snapshot.compacted, *revision);
+        return {};
+    };
+    return snapshot.file.for_each_in("meta", visit);
 }
 
 Result<void> read_leases(EtcdSnapshot& snapshot) {
@@ -58,11 +57,12 @@ Result<EtcdSnapshot> EtcdSnapshot::open(std::string_view bytes, const Progress& 
 
 Result<void> EtcdSnapshot::for_each_record(const VisitRecord& visit) const {
     std::uint64_t number = 0;
-    return file.for_each_in("key", [&](std::string_view place, std::string_view message) -> Result<void> {
-        const Result<machine::Record> record = decode_change(place, message);
-        if (!record) return record.error();
-        return visit(number++, *record);
-    });
+    return file.for_each_in("key",
+                            [&](std::string_view revision_key, std::string_view message) -> Result<void> {
+                                const Result<machine::Record> record = decode_change(revision_key, message);
+                                if (!record) return record.error();
+                                return visit(number++, *record);
+                            });
 }
 
 }  // namespace kvbus::bolt

@@ -14,19 +14,18 @@
 
 namespace kvbus::bolt {
 
-// Views into the bytes, which outlive it. Errors: damaged; unsupported (a record is too long for kvbus).
+// The bytes must outlive this view. Errors: damaged; unsupported (a record is too long for kvbus).
 struct EtcdSnapshot {
     using Progress = std::function<void(std::uint64_t bytes_hashed, std::uint64_t of)>;
     [[nodiscard]] static Result<EtcdSnapshot> open(std::string_view bytes, const Progress& progress);
 
-    // In the order of the file, until `visit` fails. A record has no key where etcdutl has raised the
-    // revision.
+    // Visits in file order until `visit` fails. A record has no key where etcdutl has raised the revision.
     using VisitRecord = std::function<Result<void>(std::uint64_t number, const machine::Record&)>;
     [[nodiscard]] Result<void> for_each_record(const VisitRecord& visit) const;
 
     Reader file;
-    std::string_view pages;  // all bytes, unless etcdctl has put their SHA-256 behind them
-    Revision compacted{};    // records that this has superseded may still be in the file
+    std::string_view pages;  // These are the bytes without a trailing SHA-256.
+    Revision compacted{};    // Compacted records may still be in the file.
     std::vector<EtcdLease> leases{};
 };
 

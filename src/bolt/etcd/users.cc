@@ -72,7 +72,7 @@ class UsersReader {
         return {};
     }
 
-    // After the roles.
+    // Call it after all roles were added.
     Result<void> add_user(const std::string& name, std::string_view message) {
         if (Result<void> valid = check_name("user", name); !valid) return valid;
         const Result<ProtobufFields> fields = fields_in(message);
@@ -116,7 +116,7 @@ class UsersReader {
     }
 
     AuthState state_;
-    std::set<std::string, std::less<>> role_names_;  // as etcd has them
+    std::set<std::string, std::less<>> role_names_;  // These are etcd's names.
 };
 
 }  // namespace

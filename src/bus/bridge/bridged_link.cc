@@ -58,7 +58,7 @@ void BridgedLink::take_dialed(Instant now) {
 void BridgedLink::receive(Instant now, const PollSet& polled) {
     connection_->receive(now, polled, [](const std::string&) {});
     if (connection_->is_closed()) return dial_later(now);
-    if (sockets_ || !connection_->has_shaken_hands()) return;
+    if (sockets_ || !connection_->is_handshake_done()) return;
     Result<SocketPair> sockets = SocketPair::open(context_);
     if (!sockets) return dial_later(now);
     sockets_ = std::move(*sockets);

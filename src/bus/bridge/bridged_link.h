@@ -47,7 +47,7 @@ class BridgedLink final : public Link {
     std::shared_ptr<Dialed> dialed_ = std::make_shared<Dialed>(1);
     Instant next_dial_ = at_once;
     Duration dial_pause_ = reconnect_pause;
-    // New for each connection, after its handshake, so that no stale frame is sent.
+    // Each connection gets new sockets after its handshake, so that no stale frame is sent.
     std::optional<SocketPair> sockets_;
     std::optional<ZmtpConnection> connection_;
     std::shared_ptr<zmq::Unsent> unsent_ = std::make_shared<zmq::Unsent>();

@@ -39,10 +39,10 @@ void BridgedPort::turn(Instant now, const PollSet& polled, Handler& handler) {
         }
     }
     for (ZmtpConnection& connection : connections_) {
-        const bool had_shaken_hands = connection.has_shaken_hands();
+        const bool was_handshake_done = connection.is_handshake_done();
         connection.send();
         connection.receive(now, polled, [this](std::string frame) { sockets_.send(std::move(frame)); });
-        if (connection.has_shaken_hands() && !had_shaken_hands) ++stats_.peer_handshakes;
+        if (connection.is_handshake_done() && !was_handshake_done) ++stats_.peer_handshakes;
         if (connection.has_protocol_error()) handler.bad_peer_frame();
         while (const auto frame = sockets_.receive()) {
             ++stats_.peer_frames_in;

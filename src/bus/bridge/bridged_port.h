@@ -1,5 +1,4 @@
-// The ROUTER at which a node receives from all peers, bridged to the streams that its Network accepts. Loop
-// thread.
+// The ROUTER that receives from all peers, bridged to the streams that a Network accepts. Loop thread.
 //
 // Always: a turn handles all that it has read, so a peer that sends too much waits in its own socket.
 #pragma once

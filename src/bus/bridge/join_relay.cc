@@ -27,7 +27,7 @@ void relay(std::unique_ptr<Stream> stream, ZmtpRole role, FramePipe& pipe, Durat
         connection.receive(monotonic_now(), polled,
                            [&](std::string frame) { incoming.push(std::move(frame)); });
         incoming.flush();
-        if (is_joiner && connection.has_shaken_hands()) pipe.accept();
+        if (is_joiner && connection.is_handshake_done()) pipe.accept();
         connection.send([&]() -> std::optional<std::string_view> { return sending = outgoing.pop(); });
     }
     pipe.close();

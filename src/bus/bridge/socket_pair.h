@@ -1,5 +1,4 @@
-// A DEALER that is connected to a ROUTER over inproc. The node holds one end, and the bridge the other. Loop
-// thread.
+// A DEALER connected to a ROUTER over inproc. The node holds one end, and the bridge the other. Loop thread.
 //
 // The pair counts its messages, and never reads an empty socket: libzmq would take the reader for asleep, and
 // spend three system calls on waking it.

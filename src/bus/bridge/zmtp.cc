@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/check.h"
 #include "wire/big_endian.h"
 
 namespace kvbus::bus {
@@ -45,6 +46,7 @@ void append_zmtp_header(std::string& out, std::size_t message_bytes) {
 
 bool ZmtpDecoder::consume(std::string_view bytes, const OnMessage& on_message) {
     for (;;) {
+        KV_CHECK(partial_.size() <= field_bytes_);
         const std::string_view piece = bytes.substr(0, field_bytes_ - partial_.size());
         partial_.append(piece);
         bytes.remove_prefix(piece.size());
@@ -67,16 +69,16 @@ bool ZmtpDecoder::end_field(std::string content, const OnMessage& on_message) {
         case Field::flags:
             is_command_ = (first & zmtp_command) != 0;
             expect(Field::size, (first & zmtp_long) != 0 ? sizeof(std::uint64_t) : 1);
-            return (first & ~(zmtp_long | zmtp_command)) == 0 && (is_command_ || has_shaken_hands_);
+            return (first & ~(zmtp_long | zmtp_command)) == 0 && (is_command_ || is_handshake_done_);
         case Field::size:
             expect(Field::body,
                    content.size() == 1 ? first : wire::load_big_endian<std::uint64_t>(content.data()));
             return field_bytes_ <= (is_command_ ? command_bytes_max : message_bytes_max_);
         case Field::body:
             expect(Field::flags, 1);
-            has_shaken_hands_ = has_shaken_hands_ || content.starts_with(ready_command);
+            is_handshake_done_ = is_handshake_done_ || content.starts_with(ready_command);
             if (!is_command_) on_message(std::move(content));
-            return has_shaken_hands_;
+            return is_handshake_done_;
     }
     return false;
 }

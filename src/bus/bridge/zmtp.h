@@ -12,7 +12,7 @@ namespace kvbus::bus {
 
 enum class ZmtpRole : std::uint8_t { dealer, router };
 
-// The greeting and the command READY.
+// Returns the greeting and the command READY.
 [[nodiscard]] std::string zmtp_handshake(ZmtpRole role);
 void append_zmtp_header(std::string& out, std::size_t message_bytes);
 
@@ -25,7 +25,7 @@ class ZmtpDecoder {
 
     // Returns false if the other side has broken the protocol. The decoder is then of no further use.
     [[nodiscard]] bool consume(std::string_view bytes, const OnMessage& on_message);
-    [[nodiscard]] bool has_shaken_hands() const { return has_shaken_hands_; }
+    [[nodiscard]] bool is_handshake_done() const { return is_handshake_done_; }
 
   private:
     enum class Field : std::uint8_t { greeting, flags, size, body };
@@ -39,7 +39,7 @@ class ZmtpDecoder {
     std::size_t field_bytes_ = greeting_bytes;
     std::string partial_;
     bool is_command_ = false;
-    bool has_shaken_hands_ = false;
+    bool is_handshake_done_ = false;
 };
 
 }  // namespace kvbus::bus

@@ -8,7 +8,7 @@ namespace kvbus::bus {
 namespace {
 
 constexpr std::size_t transfer_bytes = 64 << 10;
-constexpr std::size_t bytes_per_call_max = 512 << 10;  // takes about half a millisecond
+constexpr std::size_t bytes_per_call_max = 512 << 10;  // Encrypting this takes about half a millisecond.
 constexpr Duration certificate_check_interval = std::chrono::seconds{1};
 
 }  // namespace
@@ -27,23 +27,23 @@ void ZmtpConnection::poll_for(PollSet& polled) const {
 // An idle connection needs no check of its certificate before it has something to deliver.
 Instant ZmtpConnection::deadline() const {
     if (is_closed() || may_have_input_) return at_once;
-    return has_shaken_hands() ? never : next_check_;
+    return is_handshake_done() ? never : next_check_;
 }
 
 void ZmtpConnection::receive(Instant now, const PollSet& polled, const ZmtpDecoder::OnMessage& on_message) {
     if (is_closed()) return;
-    if (now >= next_check_ && (!has_shaken_hands() || stream_->is_revoked())) return stream_.reset();
+    if (now >= next_check_ && (!is_handshake_done() || stream_->is_revoked())) return stream_.reset();
     may_have_input_ = may_have_input_ || polled.is_ready(stream_->fd());
-    std::array<char, transfer_bytes> room;
+    std::array<char, transfer_bytes> buffer;
     for (std::size_t total = 0; may_have_input_ && total < bytes_per_call_max;) {
-        const Transfer read = stream_->read(room);
+        const Transfer read = stream_->read(buffer);
         may_have_input_ = read.may_have_more;
         total += read.bytes;
-        has_protocol_error_ = !decoder_.consume({room.data(), read.bytes}, on_message);
+        has_protocol_error_ = !decoder_.consume({buffer.data(), read.bytes}, on_message);
         if (has_protocol_error_ || read.end == Transfer::End::closed) return stream_.reset();
     }
     const Instant latest = now + certificate_check_interval;
-    if (has_shaken_hands() && (now >= next_check_ || next_check_ > latest)) next_check_ = latest;
+    if (is_handshake_done() && (now >= next_check_ || next_check_ > latest)) next_check_ = latest;
 }
 
 void ZmtpConnection::send(const NextMessage& next) {
@@ -62,7 +62,7 @@ void ZmtpConnection::send(const NextMessage& next) {
 void ZmtpConnection::fill_output(const NextMessage& next) {
     output_.clear();
     written_ = 0;
-    while (next && has_shaken_hands() && output_.size() < transfer_bytes) {
+    while (next && is_handshake_done() && output_.size() < transfer_bytes) {
         if (rest_.empty()) {
             const std::optional<std::string_view> message = next();
             if (!message) return;

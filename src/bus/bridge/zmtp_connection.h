@@ -30,7 +30,7 @@ class ZmtpConnection {
     void send(const NextMessage& next = {});
 
     [[nodiscard]] bool is_closed() const { return stream_ == nullptr; }
-    [[nodiscard]] bool has_shaken_hands() const { return decoder_.has_shaken_hands(); }
+    [[nodiscard]] bool is_handshake_done() const { return decoder_.is_handshake_done(); }
     [[nodiscard]] bool has_protocol_error() const { return has_protocol_error_; }
 
   private:
@@ -38,12 +38,12 @@ class ZmtpConnection {
 
     std::unique_ptr<Stream> stream_;
     ZmtpDecoder decoder_;
-    Instant next_check_;  // of the handshake, and later of the certificate
+    Instant next_check_;  // It is first the handshake's deadline, and then the next revocation check.
     bool may_have_input_ = true;
     bool has_protocol_error_ = false;
     std::string output_;
-    std::size_t written_ = 0;  // of output_
-    std::string_view rest_;    // of the message that is being copied to output_
+    std::size_t written_ = 0;  // This is an offset into `output_`.
+    std::string_view rest_;    // This part of the current message is not yet in `output_`.
 };
 
 }  // namespace kvbus::bus

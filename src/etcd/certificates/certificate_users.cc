@@ -12,8 +12,8 @@
 namespace kvbus::etcd {
 namespace {
 
-constexpr Duration identity_kept = std::chrono::hours{1};  // a token lasts twelve
-constexpr Duration root_kept = std::chrono::seconds{1};    // no node checks that user's calls
+constexpr Duration identity_ttl = std::chrono::hours{1};         // A token lasts twelve hours.
+constexpr Duration root_identity_ttl = std::chrono::seconds{1};  // No node checks root's calls.
 constexpr std::size_t identities_kept_max = 10'000;
 
 }  // namespace
@@ -28,10 +28,12 @@ void CertificateUsers::log_in(const std::string& name, OnIdentity done) {
     std::vector<OnIdentity>& waiting = waiting_[name];
     waiting.push_back(std::move(done));
     if (waiting.size() > 1) return;
-    auto tell = tasks_.on_loop([this, name, changes = shared_.user_changes.load()](
-                                   const Result<Identity>& identity) { logged_in(name, identity, changes); });
-    if (!shared_.workers.add([this, name, tell]() mutable { tell(ask_for(name)); }))
-        tell(Result<Identity>(Error{Code::overloaded, "too many logins wait"}));
+    auto deliver =
+        tasks_.on_loop([this, name, changes = shared_.user_changes.load()](const Result<Identity>& identity) {
+            logged_in(name, identity, changes);
+        });
+    if (!shared_.workers.add([this, name, deliver]() mutable { deliver(look_up(name)); }))
+        deliver(Result<Identity>(Error{Code::overloaded, "too many logins wait"}));
 }
 
 void CertificateUsers::tick() {
@@ -45,9 +47,8 @@ void CertificateUsers::tick() {
         }));
 }
 
-// Root's view comes first, since the audit log would record a failed login for each certificate without a
-// user.
-Result<CertificateUsers::Identity> CertificateUsers::ask_for(const std::string& name) const {
+// Checks first that the user exists, since the audit log would otherwise record a failed login.
+Result<CertificateUsers::Identity> CertificateUsers::look_up(const std::string& name) const {
     // A backup must work without a quorum. An anonymous caller gains no right from a stale answer.
     const Result<AuthResult> local = client::auth(client_, {.serializable = true});
     if (local && !local->header.leader && !local->state.is_enabled) return Identity{};
@@ -68,7 +69,7 @@ void CertificateUsers::logged_in(const std::string& name, const Result<Identity>
                                  std::uint64_t user_changes) {
     if (known_.size() >= identities_kept_max) known_.clear();
     if (identity)
-        known_[name] = {*identity, monotonic_now() + (identity->is_root ? root_kept : identity_kept),
+        known_[name] = {*identity, monotonic_now() + (identity->is_root ? root_identity_ttl : identity_ttl),
                         user_changes};
     const auto waiting = waiting_.extract(name);
     for (const OnIdentity& done : waiting.mapped())

@@ -1,4 +1,4 @@
-// The users that clients' certificates name. Owned by the loop thread.
+// Caches the users that client certificates name. Owned by the loop thread.
 #pragma once
 
 #include <cstdint>
@@ -17,19 +17,19 @@ namespace kvbus::etcd {
 
 class CertificateUsers {
   public:
-    // Neither: there is no such user.
+    // Both fields are unset if there is no such user.
     struct Identity {
         std::string token;
-        bool is_root = false;  // gets no token by name, and acts under the root key
+        bool is_root = false;  // A root user gets no token, and acts under the root key.
     };
     using OnIdentity = std::function<void(const Result<Identity>&)>;
 
     CertificateUsers(Client& client, Client* root, Tasks& tasks, SharedState& shared)
         : client_(client), root_(root), tasks_(tasks), shared_(shared) {}
 
-    // Nothing: call log_in().
+    // Returns null if the caller has to call log_in().
     [[nodiscard]] const Identity* find(const std::string& name) const;
-    void log_in(const std::string& name, OnIdentity done);  // which is called in a later turn
+    void log_in(const std::string& name, OnIdentity done);  // Calls `done` in a later loop iteration.
 
     void forget(const std::string& name) { known_.erase(name); }
     // Notices users that were added at another member, for the certificates that had none.
@@ -39,21 +39,21 @@ class CertificateUsers {
     struct Known {
         Identity identity;
         Instant until;
-        std::uint64_t user_changes = 0;  // SharedState::user_changes before the login
+        std::uint64_t user_changes = 0;  // This was SharedState::user_changes before the login.
 
         [[nodiscard]] bool is_absent() const { return identity.token.empty() && !identity.is_root; }
     };
 
-    [[nodiscard]] Result<Identity> ask_for(const std::string& name) const;  // on a worker
+    [[nodiscard]] Result<Identity> look_up(const std::string& name) const;  // Runs on a worker.
     void logged_in(const std::string& name, const Result<Identity>& identity, std::uint64_t user_changes);
 
     Client& client_;
-    Client* root_;  // optional
+    Client* root_;  // It may be null.
     Tasks& tasks_;
     SharedState& shared_;
     std::map<std::string, Known> known_;
     std::map<std::string, std::vector<OnIdentity>> waiting_;
-    std::uint64_t auth_revision_ = 0;  // that tick() has seen last
+    std::uint64_t auth_revision_ = 0;
     bool is_checking_ = false;
 };
 

@@ -22,8 +22,8 @@ constexpr std::string_view crl_begin_line = "-----BEGIN X509 CRL-----";
 class ClientVerifier {
   public:
     static ClientVerifier& install(SSL_CTX* context, const TlsOptions& options);
-    [[nodiscard]] static const ClientVerifier* of(
-        const SSL_CTX* context);  // null: clients need no certificate
+    // Returns null if clients need no certificate.
+    [[nodiscard]] static const ClientVerifier* of(const SSL_CTX* context);
 
     [[nodiscard]] bool load_revocation_lists(const std::string& path);
     [[nodiscard]] bool trusts_any(const STACK_OF(X509) * chain) const;
@@ -37,7 +37,7 @@ class ClientVerifier {
     bool take_pem(std::string_view& bytes);
     static int verify(int is_good, X509_STORE_CTX* check);
     [[nodiscard]] bool revokes(const X509* certificate) const;
-    [[nodiscard]] bool is_signed_by_namesake(X509* certificate) const;
+    [[nodiscard]] bool is_signed_by_trusted_ca(X509* certificate) const;
     [[nodiscard]] bool allows(X509* certificate) const;
     [[nodiscard]] bool fits_purpose(X509* certificate) const;
 
@@ -68,14 +68,14 @@ ClientVerifier& ClientVerifier::install(SSL_CTX* context, const TlsOptions& opti
     verifier->options_ = options;
     KV_CHECK(SSL_CTX_set_ex_data(context, verifier_slot(), verifier) == 1);
     X509_STORE* store = SSL_CTX_get_cert_store(context);
-    X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);  // a trusted authority need not be a root
+    X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);  // A trusted CA need not be a root.
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, verify);
     STACK_OF(X509)* trusted = X509_STORE_get1_all_certs(store);
     while (X509* authority = sk_X509_shift(trusted)) {
         verifier->authorities_.emplace_back(authority, X509_free);
         // OpenSSL would otherwise parse the extensions in the first handshakes, on several threads at once.
         X509_check_purpose(authority, -1, 0);
-        SSL_CTX_add_client_CA(context, authority);  // a client with several certificates chooses by these
+        SSL_CTX_add_client_CA(context, authority);  // Clients choose their certificate by this list.
     }
     sk_X509_free(trusted);
     return *verifier;
@@ -94,7 +94,7 @@ bool ClientVerifier::take_der(std::string_view& bytes) {
     return true;
 }
 
-// OpenSSL's reader passes over a block that is indented, which would leave its certificates valid.
+// OpenSSL's reader skips an indented block, which would leave its certificates valid.
 bool ClientVerifier::take_pem(std::string_view& bytes) {
     constexpr std::string_view end_line = "-----END X509 CRL-----";
     const std::size_t end = bytes.find(end_line, crl_begin_line.size());
@@ -131,11 +131,11 @@ bool ClientVerifier::trusts_any(const STACK_OF(X509) * chain) const {
         for (const Certificate& authority : authorities_)
             if (X509_cmp(certificate, authority.get()) == 0) return true;
     }
-    return is_signed_by_namesake(sk_X509_value(chain, 0));
+    return is_signed_by_trusted_ca(sk_X509_value(chain, 0));
 }
 
-// As in etcd, a list is the operator's word: it needs no valid signature or date, and an authority needs no
-// list. A listed serial number counts, unless the list is that of another trusted authority.
+// As in etcd, a list is trusted without a valid signature or date, and a CA needs no list. A listed serial
+// number is revoked, unless another trusted CA has issued the list.
 bool ClientVerifier::revokes(const X509* certificate) const {
     return std::ranges::any_of(lists_, [&](const RevocationList& list) {
         if (X509_CRL_get0_by_serial(list.get(), nullptr, X509_get0_serialNumber(certificate)) != 1)
@@ -155,7 +155,7 @@ bool ClientVerifier::revokes_any(const STACK_OF(X509) * chain) const {
 }
 
 // OpenSSL takes a certificate with its authority's subject, and without a key identifier, for self-signed.
-bool ClientVerifier::is_signed_by_namesake(X509* certificate) const {
+bool ClientVerifier::is_signed_by_trusted_ca(X509* certificate) const {
     return std::ranges::any_of(authorities_, [&](const Certificate& owned) {
         X509* authority = owned.get();
         return has_subject(authority, X509_get_issuer_name(certificate)) && X509_check_ca(authority) != 0 &&
@@ -178,16 +178,16 @@ bool ClientVerifier::allows(X509* certificate) const {
                                [&](const std::string& host) { return names_host(certificate, host); });
 }
 
-// OpenSSL calls this for each flaw that it finds, and for each certificate of the chain.
+// OpenSSL calls this for each error that it finds, and for each certificate of the chain.
 int ClientVerifier::verify(int is_good, X509_STORE_CTX* check) {
     const auto* ssl =
         static_cast<const SSL*>(X509_STORE_CTX_get_ex_data(check, SSL_get_ex_data_X509_STORE_CTX_idx()));
     const ClientVerifier& verifier = *of(SSL_get_SSL_CTX(ssl));
     X509* certificate = X509_STORE_CTX_get_current_cert(check);
-    const int flaw = X509_STORE_CTX_get_error(check);
+    const int error = X509_STORE_CTX_get_error(check);
     const bool is_accepted =
-        is_good == 1 || (flaw == X509_V_ERR_INVALID_PURPOSE && verifier.fits_purpose(certificate)) ||
-        (flaw == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT && verifier.is_signed_by_namesake(certificate));
+        is_good == 1 || (error == X509_V_ERR_INVALID_PURPOSE && verifier.fits_purpose(certificate)) ||
+        (error == X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT && verifier.is_signed_by_trusted_ca(certificate));
     if (!is_accepted) return 0;
     if (!verifier.allows(X509_STORE_CTX_get0_cert(check))) {
         X509_STORE_CTX_set_error(check, X509_V_ERR_APPLICATION_VERIFICATION);

@@ -1,4 +1,4 @@
-// Judges client certificates as etcd does, where OpenSSL's rules differ from those of Go. Any thread.
+// Verifies client certificates as etcd does, where OpenSSL's rules differ from those of Go. Any thread.
 #pragma once
 
 #include <string>
@@ -7,8 +7,8 @@
 
 namespace kvbus::etcd {
 
-// Makes the context, which has loaded its trusted authorities, demand a certificate of the other side. The
-// CRL file has any number of lists in PEM or DER. False: that file is unusable.
+// Makes the context require the other side's certificate. The context must have loaded its CAs. Returns false
+// if the CRL file, which holds any number of lists in PEM or DER, is unusable.
 [[nodiscard]] bool verify_clients(ssl_ctx_st* context, const TlsOptions& options);
 
 // Whether a connection must end now that `context` has replaced the one that accepted it.

@@ -16,9 +16,10 @@ FileWatch::Versions FileWatch::versions() const {
 }
 
 bool FileWatch::has_settled_change(Instant now) {
+    constexpr Duration settle_time = std::chrono::milliseconds{400};  // It spans at least one further poll.
     if (Versions current = versions(); current != seen_) {
         seen_ = std::move(current);
-        settled_at_ = now + std::chrono::milliseconds{400};
+        settled_at_ = now + settle_time;
     }
     if (now < settled_at_) return false;
     settled_at_ = never;

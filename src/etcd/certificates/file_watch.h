@@ -1,6 +1,5 @@
-// Notices when files have changed and then stayed unchanged for a moment, so that a writer has likely
-// finished. It polls, since a mounted secret changes through a symbolic link that inotify would not follow.
-// Loop thread.
+// Detects that files have changed and then settled, so that their writer has likely finished. It polls, since
+// a mounted secret changes through a symbolic link that inotify would not follow. One thread.
 #pragma once
 
 #include <array>
@@ -16,7 +15,7 @@ class FileWatch {
   public:
     explicit FileWatch(std::vector<std::string> paths) : paths_(std::move(paths)) {}
 
-    // True once for each change. Call it a few times a second.
+    // Returns true once for each change. Call it a few times a second.
     [[nodiscard]] bool has_settled_change(Instant now);
 
   private:

@@ -8,9 +8,9 @@ struct x509_st;
 
 namespace kvbus::etcd {
 
-[[nodiscard]] unsigned host_check_flags();                             // for OpenSSL
-[[nodiscard]] std::string common_name_of(const x509_st* certificate);  // the last one; empty if it has none
+[[nodiscard]] unsigned host_check_flags();
+[[nodiscard]] std::string common_name_of(const x509_st* certificate);  // Returns the last one, or "".
 [[nodiscard]] std::vector<std::string> hosts_of(const x509_st* certificate);
-[[nodiscard]] bool names_host(x509_st* certificate, const std::string& host);  // a DNS name or an IP address
+[[nodiscard]] bool names_host(x509_st* certificate, const std::string& host);  // `host` may be an IP address.
 
 }  // namespace kvbus::etcd

@@ -9,7 +9,7 @@ namespace kvbus::etcd {
 
 class ByteQueue {
   public:
-    // With room for `following` bytes, a short suffix does not double the capacity.
+    // Reserves space for `following` more bytes, so that a short suffix does not double the capacity.
     void append(std::string_view bytes, std::size_t following = 0) {
         if (taken_ > size()) {
             bytes_.erase(0, taken_);

@@ -10,7 +10,7 @@ namespace {
 
 using End = Transfer::End;
 
-constexpr std::size_t turn_bytes = 256 << 10;  // in each direction
+constexpr std::size_t turn_bytes = 256 << 10;  // Each direction yields to other connections after this much.
 constexpr std::size_t idle_output_max = 16 << 10;
 constexpr std::string_view http2_start = "PRI ";
 
@@ -26,12 +26,12 @@ Connection::~Connection() {
 }
 
 void Connection::shut_down() {
-    is_unwanted_ = !protocol_;
+    should_close_ = !protocol_;
     if (protocol_) protocol_->shut_down();
 }
 
 std::optional<Connection::Interest> Connection::turn() {
-    const End reading = is_unwanted_ ? End::closed : read_some();
+    const End reading = should_close_ ? End::closed : read_some();
     if (reading == End::closed) return std::nullopt;
     const End writing = protocol_ ? write_some() : End::needs_readable;
     if (writing == End::closed || (output_.empty() && protocol_ && protocol_->is_over())) return std::nullopt;
@@ -41,18 +41,18 @@ std::optional<Connection::Interest> Connection::turn() {
         .is_due = writing == End::none || (may_read_ && wants_input() && reading != End::needs_writable)};
 }
 
-// A client that does not read is not heard either.
+// This is backpressure: a client that does not read its replies cannot send further requests.
 bool Connection::wants_input() const {
     return !protocol_ || (protocol_->wants_input() && output_.empty());
 }
 
 End Connection::read_some() {
-    std::array<char, 64 << 10> room;
+    std::array<char, 64 << 10> buffer;
     for (std::size_t total = 0; may_read_ && wants_input() && total < turn_bytes;) {
-        const Transfer read = tls_ ? tls_->read(room) : read_socket(fd_, room);
+        const Transfer read = tls_ ? tls_->read(buffer) : read_socket(fd_, buffer);
         may_read_ = read.may_have_more || read.end == End::needs_writable;
         if (read.end != End::none) return read.end;
-        consume({room.data(), read.bytes});
+        consume({buffer.data(), read.bytes});
         total += read.bytes;
     }
     return End::none;
@@ -66,7 +66,7 @@ void Connection::consume(std::string_view bytes) {
     protocol_->consume(std::exchange(first_bytes_, {}));
 }
 
-// End::needs_readable: all is sent.
+// Returns End::needs_readable when everything is sent.
 End Connection::write_some() {
     for (std::size_t total = 0; total < turn_bytes;) {
         if (output_.empty()) protocol_->produce(output_, turn_bytes);

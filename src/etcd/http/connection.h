@@ -1,5 +1,4 @@
-// One client's socket, with TLS or without, and the protocol that its first bytes show. Owned by the loop
-// thread.
+// One client's socket, with optional TLS. Its first bytes select the HTTP version. Owned by the loop thread.
 #pragma once
 
 #include <memory>
@@ -14,28 +13,28 @@ namespace kvbus::etcd {
 
 class Connection {
   public:
-    // What it waits for before its next turn.
+    // The events that the connection waits for.
     struct Interest {
         bool readable = false;
         bool writable = false;
-        bool is_due = false;  // it has only given way to the others
+        bool is_due = false;  // It has more work, and has only yielded to other connections.
     };
 
-    // Takes over the socket, which does not block. Without a context there is no TLS.
+    // Takes ownership of the non-blocking socket. A null context means no TLS.
     Connection(int fd, const TlsContext& tls, Host host);
     ~Connection();
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
 
     void note_readable() { may_read_ = true; }
-    // Reads and writes a bounded amount. Nothing: the connection is over.
+    // Reads and writes a bounded amount. Returns nothing once the connection has ended.
     [[nodiscard]] std::optional<Interest> turn();
     void shut_down();
 
     [[nodiscard]] std::size_t unsent_bytes() const {
         return output_.size() + (protocol_ ? protocol_->unsent_bytes() : 0);
     }
-    [[nodiscard]] bool has_spoken() const { return protocol_ != nullptr; }
+    [[nodiscard]] bool has_protocol() const { return protocol_ != nullptr; }
     [[nodiscard]] const TlsStream* tls() const { return tls_.get(); }
 
   private:
@@ -47,12 +46,12 @@ class Connection {
     int fd_;
     Host host_;
     std::unique_ptr<TlsStream> tls_;
-    std::string first_bytes_;  // until they tell the protocol
+    std::string first_bytes_;  // They are buffered until they identify the protocol.
     std::unique_ptr<Protocol> protocol_;
     std::string output_;
     std::size_t written_ = 0;
     bool may_read_ = true;
-    bool is_unwanted_ = false;
+    bool should_close_ = false;
 };
 
 }  // namespace kvbus::etcd

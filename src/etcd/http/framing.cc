@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 
+#include "base/check.h"
 #include "wire/big_endian.h"
 
 namespace kvbus::etcd {
@@ -17,12 +18,13 @@ Status larger_than(std::size_t bytes, std::size_t bytes_max) {
 }  // namespace
 
 void MessageReader::append(std::string_view piece) {
-    if (flaw_) return;
+    if (error_) return;
     bytes_.append(piece);
     if (end_ == 0) find_end();
 }
 
 void MessageReader::pop() {
+    KV_CHECK(end_ > 0, "no message is complete");
     bytes_.drop(end_);
     end_ = 0;
     scan_ = {};
@@ -35,28 +37,32 @@ std::optional<std::string_view> MessageReader::front() const {
 }
 
 void MessageReader::find_end() {
-    is_grpc_ ? find_grpc_end() : find_json_end();
-    if (flaw_) bytes_.drop(bytes_.size());
+    if (is_grpc_) {
+        find_grpc_end();
+    } else {
+        find_json_end();
+    }
+    if (error_) bytes_.drop(bytes_.size());
 }
 
 void MessageReader::find_grpc_end() {
     if (bytes_.size() < grpc_prefix_bytes) return;
     const std::size_t length = wire::load_big_endian<std::uint32_t>(bytes_.view().data() + 1);
     if (bytes_.view().front() != 0) {
-        flaw_ = {GrpcCode::unimplemented, "grpc: messages cannot be compressed here"};
+        error_ = {GrpcCode::unimplemented, "grpc: messages cannot be compressed here"};
     } else if (length > bytes_max_) {
-        flaw_ = larger_than(length, bytes_max_);
+        error_ = larger_than(length, bytes_max_);
     } else if (bytes_.size() >= grpc_prefix_bytes + length) {
         end_ = grpc_prefix_bytes + length;
     }
 }
 
-// Only as much of JSON as tells where an object ends; libprotobuf reads it.
+// Scans only for the end of the object, which libprotobuf then parses.
 void MessageReader::find_json_end() {
     if (scan_.position == 0) bytes_.drop(std::min(bytes_.size(), bytes_.view().find_first_not_of(" \t\r\n")));
     const std::string_view text = bytes_.view().substr(0, bytes_max_);
     if (!text.empty() && text.front() != '{') {
-        flaw_ = {GrpcCode::invalid_argument, R"(the body is no JSON object, such as {"key":"Zm9v"})"};
+        error_ = {GrpcCode::invalid_argument, R"(the body is no JSON object, such as {"key":"Zm9v"})"};
         return;
     }
     while (scan_.position < text.size() && end_ == 0) {
@@ -72,7 +78,7 @@ void MessageReader::find_json_end() {
             end_ = scan_.position;
         }
     }
-    if (end_ == 0 && bytes_.size() > bytes_max_) flaw_ = larger_than(bytes_.size(), bytes_max_);
+    if (end_ == 0 && bytes_.size() > bytes_max_) error_ = larger_than(bytes_.size(), bytes_max_);
 }
 
 }  // namespace kvbus::etcd

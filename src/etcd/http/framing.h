@@ -1,5 +1,4 @@
-// Finds the messages in the body of a request: behind gRPC's length prefixes, or as one JSON object after the
-// other. Pure.
+// Splits a request body into messages: by gRPC's length prefixes, or as consecutive JSON objects. Pure.
 #pragma once
 
 #include <cstddef>
@@ -11,23 +10,22 @@
 
 namespace kvbus::etcd {
 
-constexpr std::size_t grpc_prefix_bytes = 5;  // whether it is compressed, and the length
-constexpr std::size_t message_margin = 512
-                                       << 10;  // by which a message may exceed max-request-bytes, as in etcd
+constexpr std::size_t grpc_prefix_bytes = 5;       // The prefix is a compression flag and the length.
+constexpr std::size_t message_margin = 512 << 10;  // etcd allows this much beyond max-request-bytes.
 
 class MessageReader {
   public:
-    // JSON has its bytes in base64, so it may be half as long again.
+    // JSON encodes bytes in base64, so its limit is 50 % higher.
     MessageReader(bool is_grpc, std::size_t request_bytes_max)
         : is_grpc_(is_grpc), bytes_max_((request_bytes_max + message_margin) * (is_grpc ? 2 : 3) / 2) {}
 
     void append(std::string_view piece);
-    void pop();  // there must be a front
+    void pop();
 
-    // The first message, once it is whole. Valid until the next change.
+    // Returns the first message once it is complete. The view is valid until the next change.
     [[nodiscard]] std::optional<std::string_view> front() const;
-    // Why no further message will come.
-    [[nodiscard]] const std::optional<Status>& flaw() const { return flaw_; }
+    // No further message follows an error.
+    [[nodiscard]] const std::optional<Status>& error() const { return error_; }
     [[nodiscard]] std::size_t held_bytes() const { return bytes_.size(); }
 
   private:
@@ -43,11 +41,11 @@ class MessageReader {
     void find_json_end();
 
     bool is_grpc_;
-    std::size_t bytes_max_;  // of one message
+    std::size_t bytes_max_;
     ByteQueue bytes_;
-    std::size_t end_ = 0;  // of the first message; 0: it is not whole
+    std::size_t end_ = 0;  // The first message ends here. It is 0 while that message is incomplete.
     JsonScan scan_;
-    std::optional<Status> flaw_;
+    std::optional<Status> error_;
 };
 
 }  // namespace kvbus::etcd

@@ -24,7 +24,7 @@ std::optional<std::chrono::nanoseconds> parse_grpc_timeout(std::string_view text
 
 void RequestHead::add_field(std::string_view lower_case_name, std::string_view value) {
     constexpr std::string_view bearer = "Bearer ";
-    constexpr std::size_t kept_max = 1024;  // longer than any path or token, which then stays a wrong one
+    constexpr std::size_t kept_max = 1024;  // No valid path or token is this long.
     const std::string_view name = lower_case_name;
     value = value.substr(0, kept_max);
     if (name == ":method") {

@@ -1,7 +1,7 @@
 // What HTTP/1 and HTTP/2 have in common: a request's head and body come in, and a response goes out. No I/O
 // and no clock. Owned by the loop thread.
 //
-// Always: a Responder only notes what it is told, and never calls its Receiver back from there.
+// Always: a Responder only buffers its output, and never calls its Receiver from within these functions.
 #pragma once
 
 #include <chrono>
@@ -19,12 +19,12 @@
 
 namespace kvbus::etcd {
 
-constexpr std::size_t stream_unsent_max = 1 << 20;  // above it a response is congested
-constexpr std::uint32_t usual_streams_max = 4096;   // Java's client opens one for each watch
+constexpr std::size_t stream_unsent_max = 1 << 20;  // A response with more unsent bytes is congested.
+constexpr std::uint32_t usual_streams_max = 4096;   // Java's client opens a stream for each watch.
 
 struct RequestHead {
     std::string method;
-    std::string target;  // the path, and the query behind it
+    std::string target;  // It includes the query.
     std::string token;
     std::optional<std::chrono::nanoseconds> timeout;
     bool has_bad_timeout = false;
@@ -42,17 +42,17 @@ class Responder {
   public:
     virtual ~Responder() = default;
 
-    // Either a whole response,
+    // Sends a whole response.
     virtual void respond(int status, Content content, std::string_view body) = 0;
-    // or one in pieces. That of gRPC ends with a status, and needs no begin() for that alone.
+    // These three stream a response. A gRPC response that has only a status needs no begin().
     virtual void begin(Content content) = 0;
     virtual void write(std::string_view piece) = 0;
     virtual void end(const Status& status) = 0;
 
-    // If so, the receiver is told when all has been sent.
+    // After it has returned true, Receiver::drained() is called once everything is sent.
     [[nodiscard]] virtual bool is_congested() = 0;
     [[nodiscard]] virtual std::size_t unsent_on_connection() const = 0;
-    virtual void read_on() = 0;  // the receiver wants more of the body again
+    virtual void resume_reading() = 0;
 };
 
 class Receiver {
@@ -61,11 +61,11 @@ class Receiver {
 
     virtual void receive(std::string_view piece) = 0;
     virtual void end_of_body() = 0;
-    // While not, the client is made to wait. What it had sent already still comes.
+    // Returning false applies flow control. Bytes that the client has already sent still arrive.
     [[nodiscard]] virtual bool wants_more() const = 0;
     [[nodiscard]] virtual std::size_t held_bytes() const = 0;
     virtual void drained() = 0;
-    virtual void detach() = 0;  // the response is sent, or the client is gone; the responder is no more
+    virtual void detach() = 0;  // The response is sent or the client has left. The Responder is invalid now.
 };
 
 // The memory that a connection shares with all others.
@@ -79,9 +79,9 @@ struct SharedBuffers {
 struct Host {
     // May respond at once, and then return no receiver.
     std::function<std::shared_ptr<Receiver>(RequestHead, Responder&)> route;
-    std::function<void()> wake;                     // asks for a call of produce()
-    std::uint32_t streams_max = usual_streams_max;  // of HTTP/2
-    SharedBuffers* buffers = nullptr;               // optional
+    std::function<void()> wake;  // It schedules a call of produce().
+    std::uint32_t streams_max = usual_streams_max;
+    SharedBuffers* buffers = nullptr;  // It may be null.
 
     [[nodiscard]] bool is_input_scarce() const { return buffers != nullptr && buffers->requests.is_scarce(); }
     [[nodiscard]] bool is_output_scarce() const { return buffers != nullptr && buffers->unsent.is_scarce(); }
@@ -93,12 +93,12 @@ class Protocol {
     virtual ~Protocol() = default;
 
     virtual void consume(std::string_view bytes) = 0;
-    // Appends what is to be sent, and stops once `out` has about so many bytes.
+    // Appends pending output until `out` has about `bytes` bytes.
     virtual void produce(std::string& out, std::size_t bytes) = 0;
-    virtual void shut_down() = 0;  // requests under way are still answered
+    virtual void shut_down() = 0;  // Requests in flight are still answered.
     [[nodiscard]] virtual std::size_t unsent_bytes() const = 0;
     [[nodiscard]] virtual bool wants_input() const = 0;
-    [[nodiscard]] virtual bool is_over() const = 0;  // close, when all that was produced is sent
+    [[nodiscard]] virtual bool is_over() const = 0;  // If true, the connection closes after its output.
 };
 
 [[nodiscard]] std::unique_ptr<Protocol> make_http1(Host host);

@@ -66,7 +66,7 @@ class Http1 final : public Protocol, Responder {
     struct Request {
         std::string unparsed_head;
         std::size_t head_bytes = 0;
-        std::size_t body_bytes = 0;  // that are parsed, with the chunks' headers
+        std::size_t body_bytes = 0;  // It counts the parsed bytes, including chunk headers.
         bool is_version_1_0 = false;
         bool is_last = false;
         bool is_head_only = false;
@@ -90,10 +90,10 @@ class Http1 final : public Protocol, Responder {
         if (stage_ == Stage::body) return pass_body();
         if (stage_ == Stage::response) return await_response();
         if (stage_ == Stage::request_line && output_.size() >= stream_unsent_max) return false;
-        const std::size_t room = head_bytes_max - request_.head_bytes;
-        const std::size_t end = input_.view().substr(0, room).find('\n');
+        const std::size_t remaining = head_bytes_max - request_.head_bytes;
+        const std::size_t end = input_.view().substr(0, remaining).find('\n');
         if (end == std::string_view::npos) {
-            if (input_.size() >= room) refuse(431, "the head of the request has more than 16 KiB");
+            if (input_.size() >= remaining) refuse(431, "the head of the request has more than 16 KiB");
             return false;
         }
         std::string line(input_.view().substr(0, end));
@@ -104,12 +104,11 @@ class Http1 final : public Protocol, Responder {
         return true;
     }
 
-    // Beast takes only CRLF. RFC 9112 lets a server take LF in the head, as hand-written health checks send
-    // it.
+    // Beast accepts only CRLF. RFC 9112 also permits LF in the head, which hand-written health checks send.
     void take_line(std::string_view line) {
         if (stage_ == Stage::request_line) {
             if (line.empty()) return;
-            parser_.emplace().body_limit(UINT64_MAX);  // the receiver has its own
+            parser_.emplace().body_limit(UINT64_MAX);  // The receiver enforces its own limit.
             parser_->header_limit(2 * head_bytes_max);
         }
         std::string& unparsed = request_.unparsed_head.append(line).append("\r\n");
@@ -154,30 +153,26 @@ class Http1 final : public Protocol, Responder {
 
     bool pass_body() {
         if (parser_->is_done()) {
-            end_body();
+            stage_ = Stage::response;
+            if (request_.receiver) request_.receiver->end_of_body();
             return true;
         }
-        const bool is_heard = request_.receiver && !request_.is_answered;
-        if (input_.empty() || (is_heard && !request_.receiver->wants_more())) return false;
+        const bool has_receiver = request_.receiver && !request_.is_answered;
+        if (input_.empty() || (has_receiver && !request_.receiver->wants_more())) return false;
         if (is_within_empty_chunked_body()) return false;
-        std::array<char, head_bytes_max> piece;  // also bounds a chunk's header, and the trailers
+        std::array<char, head_bytes_max> piece;  // Its size also limits chunk headers and trailers.
         const std::string_view input = input_.view().substr(0, piece.size());
-        auto& room = parser_->get().body() = {piece.data(), piece.size()};
+        auto& body = parser_->get().body() = {piece.data(), piece.size()};
         boost::beast::error_code error;
         const std::size_t parsed = parser_->put(boost::asio::buffer(input.data(), input.size()), error);
         input_.drop(parsed);
         request_.body_bytes += parsed;
-        if (is_heard && room.size < piece.size())
-            request_.receiver->receive({piece.data(), piece.size() - room.size});
+        if (has_receiver && body.size < piece.size())
+            request_.receiver->receive({piece.data(), piece.size() - body.size});
         if (error == beast::error::need_more && input.size() == piece.size())
             refuse(431, "a chunk's header or the trailers have more than 16 KiB");
         if (error && error != beast::error::need_more) refuse(400, error.message());
         return !error;
-    }
-
-    void end_body() {
-        stage_ = Stage::response;
-        if (request_.receiver) request_.receiver->end_of_body();
     }
 
     bool await_response() {
@@ -188,7 +183,7 @@ class Http1 final : public Protocol, Responder {
         return true;
     }
 
-    // Where the next request begins is unknown from here on.
+    // Closes the connection, because the start of the next request is unknown.
     void refuse(int status, const std::string& why) {
         request_.is_last = true;
         release_receiver();
@@ -251,7 +246,7 @@ class Http1 final : public Protocol, Responder {
         return is_drain_awaited_ = true;
     }
     [[nodiscard]] std::size_t unsent_on_connection() const override { return output_.size(); }
-    void read_on() override { host_.wake(); }
+    void resume_reading() override { host_.wake(); }
 
     Host host_;
     ByteQueue input_;

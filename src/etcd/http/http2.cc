@@ -1,4 +1,4 @@
-// HTTP/2, by libnghttp2, whose defaults bound the known ways to misuse it.
+// HTTP/2 through libnghttp2, whose default limits protect against the known attacks.
 #include <algorithm>
 #include <array>
 #include <cstring>
@@ -16,20 +16,23 @@
 namespace kvbus::etcd {
 namespace {
 
-// A stream gets more room as long as its connection holds less:
+// Streams get window updates while their connection buffers less than this.
 constexpr std::size_t connection_held_max = 16 << 20;
-// With the wide window a large value takes one round trip. A connection that holds much gets narrow ones, so
-// that it does not hold a part of every message.
+// The gap between these two thresholds keeps the window size from flapping.
+constexpr std::size_t narrow_from_bytes = connection_held_max / 2;
+constexpr std::size_t widen_below_bytes = connection_held_max / 8;
+// With the wide window a large value takes one round trip. A connection that buffers many bytes gets narrow
+// windows, so that it does not hold a part of every message.
 constexpr std::uint32_t stream_window_wide = 2 << 20;
 constexpr std::uint32_t stream_window_narrow = NGHTTP2_INITIAL_WINDOW_SIZE;
 constexpr std::size_t window_update_min = 32 << 10;
-// Above it each stream with unsent bytes is congested.
+// Above these limits, each stream with unsent bytes is congested.
 constexpr std::size_t connection_unsent_max = 16 << 20;
 constexpr std::size_t scarce_connection_unsent_max = 16 << 10;
 
 nghttp2_nv field(std::string_view name, std::string_view value) {
     const auto bytes = [](std::string_view text) {
-        return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));  // libnghttp2 copies them
+        return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));  // libnghttp2 copies it.
     };
     return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
 }
@@ -64,7 +67,7 @@ struct Multiplex {
     Host host;
     nghttp2_session* session = nullptr;
     std::size_t unsent = 0;
-    std::vector<std::int32_t> drained{};  // streams whose receivers are to be told so
+    std::vector<std::int32_t> drained{};  // These streams are owed a call of Receiver::drained().
 };
 
 class Http2Stream final : public Responder {
@@ -104,7 +107,7 @@ class Http2Stream final : public Responder {
         return is_drain_awaited_ = true;
     }
     [[nodiscard]] std::size_t unsent_on_connection() const override { return shared_.unsent; }
-    void read_on() override { shared_.host.wake(); }
+    void resume_reading() override { shared_.host.wake(); }
 
     [[nodiscard]] std::size_t held_bytes() const { return receiver ? receiver->held_bytes() : 0; }
 
@@ -120,9 +123,9 @@ class Http2Stream final : public Responder {
         const std::array fields{field(":status", number), field("content-type", content_type_of(content))};
         const nghttp2_data_provider body{
             {.ptr = this},
-            [](nghttp2_session*, std::int32_t, std::uint8_t* to, std::size_t room, std::uint32_t* flags,
+            [](nghttp2_session*, std::int32_t, std::uint8_t* to, std::size_t capacity, std::uint32_t* flags,
                nghttp2_data_source* source,
-               void*) { return static_cast<Http2Stream*>(source->ptr)->fill(to, room, *flags); }};
+               void*) { return static_cast<Http2Stream*>(source->ptr)->fill(to, capacity, *flags); }};
         nghttp2_submit_response(shared_.session, id_, fields.data(), fields.size(), &body);
         shared_.host.wake();
     }
@@ -132,10 +135,10 @@ class Http2Stream final : public Responder {
         shared_.host.wake();
     }
 
-    ssize_t fill(std::uint8_t* to, std::size_t room, std::uint32_t& flags) {
+    ssize_t fill(std::uint8_t* to, std::size_t capacity, std::uint32_t& flags) {
         is_deferred_ = output_.empty() && !is_ended_;
         if (is_deferred_) return NGHTTP2_ERR_DEFERRED;
-        const std::size_t size = std::min(room, output_.size());
+        const std::size_t size = std::min(capacity, output_.size());
         std::memcpy(to, output_.view().data(), size);
         output_.drop(size);
         shared_.unsent -= size;
@@ -147,7 +150,7 @@ class Http2Stream final : public Responder {
         return static_cast<ssize_t>(size);
     }
 
-    // Alone it is the whole response, which then passes replies that wait for the window.
+    // Without a head this is a trailers-only response, which overtakes replies that wait for flow control.
     void submit_status() {
         const std::string code = std::to_string(static_cast<int>(status_.code));
         const std::string text = percent_encoded(status_.text);
@@ -155,8 +158,11 @@ class Http2Stream final : public Responder {
                                 field("content-type", content_type_of(Content::grpc)),
                                 field("grpc-status", code), field("grpc-message", text)};
         const auto sent = std::span(fields).first(text.empty() ? 3 : 4).subspan(has_head_ ? 2 : 0);
-        has_head_ ? nghttp2_submit_trailer(shared_.session, id_, sent.data(), sent.size())
-                  : nghttp2_submit_response(shared_.session, id_, sent.data(), sent.size(), nullptr);
+        if (has_head_) {
+            nghttp2_submit_trailer(shared_.session, id_, sent.data(), sent.size());
+        } else {
+            nghttp2_submit_response(shared_.session, id_, sent.data(), sent.size(), nullptr);
+        }
     }
 
     Multiplex& shared_;
@@ -308,7 +314,7 @@ class Http2 final : public Protocol {
         return 0;
     }
 
-    // The stream that holds the most always goes on, so that some message gets whole.
+    // The stream that buffers the most always gets window updates, so that at least one message completes.
     void open_windows() {
         std::size_t held = 0;
         std::pair<std::size_t, std::int32_t> most{};
@@ -317,8 +323,8 @@ class Http2 final : public Protocol {
             most = std::max(most, {stream.held_bytes(), -id});
         }
         const bool is_scarce = shared_.host.is_input_scarce();
-        const bool stays_narrow = is_narrow_ && (held >= connection_held_max / 8 || (upload_ && held > 0));
-        if (is_narrow_ != (is_scarce || stays_narrow || held >= connection_held_max / 2)) change_windows();
+        const bool stays_narrow = is_narrow_ && (held >= widen_below_bytes || (upload_ && held > 0));
+        if (is_narrow_ != (is_scarce || stays_narrow || held >= narrow_from_bytes)) change_windows();
         const Http2Stream* uploading = find(uploading_);
         if (uploading == nullptr || uploading->held_bytes() == 0) upload_.reset();
         std::erase_if(starved_, [&](std::int32_t id) {
@@ -335,7 +341,7 @@ class Http2 final : public Protocol {
         });
     }
 
-    // A stream of small messages needs no turn.
+    // A stream of small messages bypasses the upload queue.
     [[nodiscard]] bool has_upload_turn(std::int32_t id, const Http2Stream& stream) {
         if (stream.held_bytes() < window_update_min) return true;
         if (!upload_) {
@@ -361,10 +367,10 @@ class Http2 final : public Protocol {
 
     Multiplex shared_;
     std::unordered_map<std::int32_t, Http2Stream> streams_;
-    std::vector<std::int32_t> starved_;  // streams that have used half of a narrow window
-    std::size_t unconsumed_ = 0;         // of the connection's window
+    std::vector<std::int32_t> starved_;  // These streams have used half of a narrow window.
+    std::size_t unconsumed_ = 0;         // These bytes are not yet returned to the connection's window.
     std::optional<UploadQueue::Turn> upload_;
-    std::int32_t uploading_ = 0;  // the stream that upload_ is for
+    std::int32_t uploading_ = 0;  // This stream owns `upload_`.
     bool is_narrow_ = false;
     bool is_broken_ = false;
 };

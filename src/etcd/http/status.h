@@ -9,7 +9,7 @@ namespace kvbus::etcd {
 
 enum class GrpcCode : std::uint8_t {
     ok = 0,
-    canceled = 1,  // by the client; never sent
+    canceled = 1,  // It means that the client has canceled, and is never sent.
     unknown = 2,
     invalid_argument = 3,
     deadline_exceeded = 4,

@@ -60,8 +60,8 @@ Result<void> use_self_signed(SSL_CTX* context) {
 
 Result<void> use_certificate(SSL_CTX* context, const TlsOptions& options) {
     if (options.cert_file.empty()) return use_self_signed(context);
-    SSL_CTX_set_default_passwd_cb(context,
-                                  [](char*, int, int, void*) { return 0; });  // else it asks the terminal
+    // Without this callback, OpenSSL would prompt for a password at the terminal.
+    SSL_CTX_set_default_passwd_cb(context, [](char*, int, int, void*) { return 0; });
     if (SSL_CTX_use_certificate_chain_file(context, options.cert_file.c_str()) != 1)
         return unusable("cert-file", options.cert_file, "a certificate in PEM");
     if (SSL_CTX_use_PrivateKey_file(context, options.key_file.c_str(), SSL_FILETYPE_PEM) != 1 ||
@@ -125,7 +125,7 @@ Result<TlsContext> make_tls_context(const TlsOptions& options, const TlsContext&
     KV_CHECK(context != nullptr);
     SSL_CTX_set_min_proto_version(context, options.allows_tls_1_2 ? TLS1_2_VERSION : TLS1_3_VERSION);
     if (!options.allows_tls_1_3) SSL_CTX_set_max_proto_version(context, TLS1_2_VERSION);
-    // A resumed session would pass by a revocation.
+    // A resumed session would bypass a revocation.
     SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_TICKET | SSL_OP_IGNORE_UNEXPECTED_EOF);
     SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
     SSL_CTX_set_num_tickets(context, 0);
@@ -139,6 +139,13 @@ Result<TlsContext> make_tls_context(const TlsOptions& options, const TlsContext&
     if (done) done = choose_ciphers(context, options.cipher_suites);
     if (!done) return done.error();
     return owned;
+}
+
+TlsReload reload_tls_context(const TlsOptions& options, const TlsContext& former) {
+    const Result<TlsContext> whole = make_tls_context(options);
+    if (whole) return {*whole};
+    const Result<TlsContext> partial = former ? make_tls_context(options, former) : whole;
+    return {partial ? *partial : nullptr, whole.error()};
 }
 
 Result<void> check_dates(const TlsContext& context, const TlsOptions& options) {
@@ -168,15 +175,15 @@ TlsStream::TlsStream(const TlsContext& outgoing, int fd, const std::string& serv
 }
 
 TlsStream::~TlsStream() {
-    if (has_shaken_hands_ && !is_broken_) SSL_shutdown(ssl_);
+    if (is_handshake_done_ && !is_broken_) SSL_shutdown(ssl_);
     SSL_free(ssl_);
 }
 
-Transfer TlsStream::read(std::span<char> room) {
+Transfer TlsStream::read(std::span<char> buffer) {
     std::size_t bytes = 0;
     ERR_clear_error();
-    const int succeeded = SSL_read_ex(ssl_, room.data(), room.size(), &bytes);
-    has_shaken_hands_ = has_shaken_hands_ || succeeded == 1;
+    const int succeeded = SSL_read_ex(ssl_, buffer.data(), buffer.size(), &bytes);
+    is_handshake_done_ = is_handshake_done_ || succeeded == 1;
     Transfer read = transfer_of(succeeded, bytes);
     // OpenSSL may hold bytes that the socket no longer signals, and a full record is rarely the last one.
     read.may_have_more = bytes > 0 && (bytes == SSL3_RT_MAX_PLAIN_LENGTH || SSL_has_pending(ssl_) == 1);
@@ -196,7 +203,7 @@ Transfer TlsStream::transfer_of(int succeeded, std::size_t bytes) {
     if (error == SSL_ERROR_WANT_READ) return {0, Transfer::End::needs_readable};
     if (error == SSL_ERROR_WANT_WRITE) return {0, Transfer::End::needs_writable};
     is_broken_ = true;
-    if (error == SSL_ERROR_SSL && !has_shaken_hands_) {
+    if (error == SSL_ERROR_SSL && !is_handshake_done_) {
         const long verdict = SSL_get_verify_result(ssl_);
         handshake_failure_ = verdict == X509_V_OK ? openssl_reason() : X509_verify_cert_error_string(verdict);
         if (verdict == X509_V_ERR_APPLICATION_VERIFICATION)

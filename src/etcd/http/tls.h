@@ -1,10 +1,10 @@
-// TLS for etcd's clients, and for the peers of kvbus-etcd, by OpenSSL. Threads may share a context; a stream
-// belongs to one.
+// TLS for etcd's clients and the peers of kvbus-etcd. Threads may share a context, but not a stream.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -20,19 +20,19 @@ struct ssl_st;
 namespace kvbus::etcd {
 
 struct TlsOptions {
-    std::string cert_file;  // empty: a certificate is made and signed at each start
+    std::string cert_file;  // If it is empty, each start creates a self-signed certificate.
     std::string key_file;
-    std::string trusted_ca_file;  // as with etcd, each client then needs a certificate
+    std::string trusted_ca_file;  // As in etcd, setting it requires a certificate from each client.
     std::string client_crl_file;
-    bool names_users = false;                // by the common name of a client's certificate
-    std::vector<std::string> cipher_suites;  // for TLS 1.2, by their names of IANA; none: OpenSSL's
+    bool names_users = false;                // The common name of a client's certificate is its user.
+    std::vector<std::string> cipher_suites;  // These are IANA names for TLS 1.2. The default is OpenSSL's.
     bool allows_tls_1_2 = true;
     bool allows_tls_1_3 = true;
     // Unless both are empty, the other side's certificate needs one of these common names or hosts.
     std::vector<std::string> allowed_names;
     std::vector<std::string> allowed_hosts;
-    // For connecting. A server is checked against trusted_ca_file, or else the system's CAs; but not at all
-    // by a side that signs its own certificate.
+    // An outgoing connection verifies the server against trusted_ca_file, or else against the system's CAs.
+    // With a self-signed certificate of its own, it does not verify the server.
     bool is_outgoing = false;
     [[nodiscard]] std::vector<std::string> files() const {
         return {cert_file, key_file, trusted_ca_file, client_crl_file};
@@ -41,9 +41,17 @@ struct TlsOptions {
 
 using TlsContext = std::shared_ptr<ssl_ctx_st>;
 
-// Reads the files. Errors: invalid_argument, with the setting and the file.
+// Reads the files, but takes the own certificate from `certificate_of` if that is given.
+// Errors: invalid_argument, with the setting and the file.
 [[nodiscard]] Result<TlsContext> make_tls_context(const TlsOptions& options,
                                                   const TlsContext& certificate_of = {});
+
+struct TlsReload {
+    TlsContext context;  // It is null if nothing could be loaded.
+    std::optional<Error> error{};
+};
+// After a broken renewal, the new context keeps the certificate of `former`, so that revocations still apply.
+[[nodiscard]] TlsReload reload_tls_context(const TlsOptions& options, const TlsContext& former);
 // Whether clients would accept the dates of the server's certificate. Errors: invalid_argument.
 [[nodiscard]] Result<void> check_dates(const TlsContext& context, const TlsOptions& options);
 
@@ -56,11 +64,11 @@ class TlsStream {
     TlsStream(const TlsStream&) = delete;
     TlsStream& operator=(const TlsStream&) = delete;
 
-    [[nodiscard]] Transfer read(std::span<char> room);
-    [[nodiscard]] Transfer write(std::string_view bytes);  // what was not taken must be offered again
+    [[nodiscard]] Transfer read(std::span<char> buffer);
+    [[nodiscard]] Transfer write(std::string_view bytes);  // The caller must retry the unwritten bytes.
 
-    [[nodiscard]] std::string common_name() const;  // of the client's verified certificate; else empty
-    // Of the same certificate: its subject alternative names, which are DNS names and IP addresses.
+    // These return the names in the other side's verified certificate, or nothing without one.
+    [[nodiscard]] std::string common_name() const;
     [[nodiscard]] std::vector<std::string> hosts() const;
     [[nodiscard]] bool is_valid_for(const std::string& host) const;
     [[nodiscard]] bool is_revoked_by(const TlsContext& context) const;
@@ -70,8 +78,8 @@ class TlsStream {
     [[nodiscard]] Transfer transfer_of(int succeeded, std::size_t bytes);
 
     ssl_st* ssl_;
-    bool has_shaken_hands_ =
-        false;  // once something was read: with TLS 1.3 a client learns of its refusal only then
+    // The first successful read sets this, because a TLS 1.3 client learns only then that it was refused.
+    bool is_handshake_done_ = false;
     bool is_broken_ = false;
     std::string handshake_failure_;
 };

@@ -12,9 +12,9 @@
 
 namespace kvbus::etcd {
 
-// Tells the keep-alives of one stream that can wait. A client that sends each one after the reply to the
-// previous one must not be slowed down, or its last leases would expire before their turn.
-class RenewalRhythm {
+// Decides which keep-alives of a stream may be delayed. A client that sends each one after the previous reply
+// must not be slowed down, or its last leases would expire before it renews them.
+class RenewalPattern {
   public:
     [[nodiscard]] bool may_wait(Instant now, std::size_t unanswered) {
         is_pipelined_ = is_pipelined_ || unanswered > 0;
@@ -32,9 +32,9 @@ class RenewalRhythm {
 class RenewalBatch {
   public:
     using Send = std::function<void()>;
-    static constexpr Duration interval = std::chrono::milliseconds{20};  // 1 % of the shortest TTL
+    static constexpr Duration interval = std::chrono::milliseconds{20};  // It is 1 % of the shortest TTL.
 
-    // `is_urgent` ends the wait of all.
+    // An urgent renewal flushes the whole batch.
     void add(Send send, bool is_urgent) {
         waiting_.push_back(std::move(send));
         if (is_urgent) due_ = at_once;

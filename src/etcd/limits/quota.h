@@ -11,10 +11,12 @@ namespace kvbus::etcd {
 
 class Quota {
   public:
-    // What one connection uses. Its calls may outlive it.
+    // Users slow down above a quarter of the capacity, since data in flight cannot be stopped.
+    static constexpr std::size_t scarce_divisor = 4;
+    // An account is the usage of one connection. It is shared because calls may outlive their connection.
     using Account = std::shared_ptr<std::size_t>;
 
-    // What one call uses, until it is destroyed.
+    // A charge is the usage of one call, and its destructor releases the amount.
     class Charge {
       public:
         Charge(Quota& quota, Account account) : quota_(quota), account_(std::move(account)) {}
@@ -48,8 +50,7 @@ class Quota {
     [[nodiscard]] std::size_t used() const { return used_; }
     [[nodiscard]] std::size_t capacity() const { return capacity_; }
     void set_capacity(std::size_t capacity) { capacity_ = capacity; }
-    // Users slow down early, since what is on its way already cannot be stopped.
-    [[nodiscard]] bool is_scarce() const { return used_ > capacity_ / 4; }
+    [[nodiscard]] bool is_scarce() const { return used_ > capacity_ / scarce_divisor; }
     [[nodiscard]] bool is_exhausted() const { return used_ > capacity_; }
 
   private:

@@ -33,7 +33,7 @@ struct BinaryScan {
     google::protobuf::io::CodedInputStream in;
     PartCount count{};
 
-    // Without a type it is a group, which only an unknown field can be.
+    // A null `type` means a group, which only an unknown field can be.
     bool scan_fields(const google::protobuf::Descriptor* type, int depth) {
         if (depth > message_depth_max) return false;
         while (const std::uint32_t tag = in.ReadTag()) {
@@ -55,7 +55,7 @@ struct BinaryScan {
         if (!in.ReadVarint64(&number)) return false;
         if (wire_type != delimited) return wire_type == varint;
         if (std::cmp_greater(number, in.BytesUntilLimit())) return false;
-        if (is_packed) count.elements += number;  // each takes at least one byte
+        if (is_packed) count.elements += number;  // Each element takes at least one byte.
         if (field == nullptr || field->message_type() == nullptr) return in.Skip(static_cast<int>(number));
         const auto outer = in.PushLimit(static_cast<int>(number));
         const bool is_valid = scan_fields(field->message_type(), depth + 1);

@@ -11,14 +11,14 @@
 
 namespace kvbus::etcd {
 
-constexpr std::size_t request_elements_max = 16'384;                   // of all repeated fields together
-constexpr std::size_t request_fields_max = 16 * request_elements_max;  // no operation has more than 16
-constexpr std::size_t json_txn_depth_max = 49;  // libprotobuf parses at most 100 nested objects
-// Two messages for each transaction, and room for one that is too deep, which then gets etcd's error.
+constexpr std::size_t request_elements_max = 16'384;                   // All repeated fields count together.
+constexpr std::size_t request_fields_max = 16 * request_elements_max;  // No operation has over 16 fields.
+constexpr std::size_t json_txn_depth_max = 49;  // libprotobuf parses at most 100 nested objects.
+// Each transaction nests two messages. The margin lets one that is too deep get etcd's error.
 constexpr int message_depth_max = 4 * wire::limits::txn_depth_max;
 static_assert(request_elements_max == wire::limits::txn_parts_max);
 
-// Why a request of the type of `request` must not be decoded, if so.
+// These return an error if the input must not be decoded as the type of `request`.
 [[nodiscard]] std::optional<Status> check_binary_shape(std::string_view bytes, const Message& request);
 [[nodiscard]] std::optional<Status> check_json_shape(std::string_view text, const Message& request);
 

@@ -2,12 +2,13 @@
 
 #include <algorithm>
 
+#include "etcd/limits/quota.h"
+
 namespace kvbus::etcd {
 namespace {
 
 constexpr std::size_t share_bytes_min = 4 << 20;
-// A request in flight is also in the session, the pipe, the node and the log. A watch's key has as many
-// copies.
+// A request in flight, or a watch's key, has copies in the session, the pipe, the node and the log.
 constexpr std::size_t copies_in_flight = 4;
 // A password hash takes 19 MiB, and a page up to 16 MiB in each of three forms.
 constexpr std::size_t bytes_per_worker = 96 << 20;
@@ -18,10 +19,12 @@ constexpr std::size_t bytes_per_worker = 96 << 20;
 // when they have used a quarter of their shares, which leaves room for the smaller shares.
 BufferShares divide_buffers(std::uint64_t available, std::size_t request_bytes_max,
                             std::size_t reply_memory) {
-    const std::size_t least = std::max(share_bytes_min, 4 * request_bytes_max), quarter = available / 4;
+    // The largest request must fit before a share becomes scarce, and the largest record must fit as base64.
+    const std::size_t least = std::max(share_bytes_min, Quota::scarce_divisor * request_bytes_max);
+    const std::size_t json_record_bytes = request_bytes_max * 3 / 2, quarter = available / 4;
     const std::size_t large_replies =
         reply_memory == 0 ? available / 2 : std::min<std::size_t>(reply_memory, available);
-    return {.large_replies = std::max(large_replies, std::max(share_bytes_min, request_bytes_max * 3 / 2)),
+    return {.large_replies = std::max({large_replies, share_bytes_min, json_record_bytes}),
             .unsent = std::max(quarter, least),
             .held = std::clamp(quarter, least, held_by_all_max),
             .admitted = std::clamp(quarter / copies_in_flight, share_bytes_min / 2, admitted_bytes_max),

@@ -1,4 +1,4 @@
-// Keeps calls that last from taking what other calls need. Pure.
+// The limits that keep long-lived calls from starving other calls. Pure.
 //
 // The client library takes 16,384 requests of 64 MiB in all. Three groups divide that: ordinary calls
 // (Gateway::admission), requests on streams, and calls that wait for a lock or a worker. The first two queue
@@ -11,16 +11,16 @@
 namespace kvbus::etcd {
 
 constexpr std::size_t held_by_all_max = 512 << 20;
-constexpr std::size_t all_groups_calls_max = 16'000;  // the rest is for kvetcd's own requests
+constexpr std::size_t all_groups_calls_max = 16'000;  // The rest is for the gateway's own requests.
 constexpr std::size_t waiting_calls_max = 14'000;
 constexpr std::size_t waiting_bytes_max = 16 << 20;
 constexpr std::size_t stream_request_bytes_max = 4 << 20;
 
-// In flight at the client library.
+// These two limit the requests in flight in the client library.
 constexpr std::size_t admitted_calls_max = 8000;
 constexpr std::size_t admitted_bytes_max = 32 << 20;
-constexpr std::size_t watch_key_bytes_max = 48 << 20;  // of all streams; one user's share at a node
-constexpr std::size_t workers_max = 4;                 // in each pool
+constexpr std::size_t watch_key_bytes_max = 48 << 20;  // All streams together get one user's share at a node.
+constexpr std::size_t workers_max = 4;                 // The limit applies to each pool.
 
 // How etcd's API divides the memory that it may take. Each share is for all threads together.
 struct BufferShares {
@@ -30,7 +30,7 @@ struct BufferShares {
     std::size_t admitted = 0;  // requests in flight
     std::size_t waiting = 0;   // requests that wait for a lock or a worker
     std::size_t watch_keys = 0;
-    std::size_t workers = 0;  // the number that may hash passwords, and the number that may read pages
+    std::size_t workers = 0;  // This many workers may hash passwords, and as many may read pages.
 };
 
 // The longest request and its record always fit. `reply_memory` is the setting max-reply-memory, or 0.

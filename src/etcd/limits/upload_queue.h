@@ -11,7 +11,7 @@ namespace kvbus::etcd {
 
 class UploadQueue {
   public:
-    // An upload that takes longer goes on, but no longer holds up the others.
+    // A longer upload continues, but no longer blocks the others.
     static constexpr int ticks_per_turn = 4;
 
     class Turn {
@@ -37,7 +37,7 @@ class UploadQueue {
         std::function<void()> wake_;
         std::list<Turn*>::iterator place_;
         bool has_begun_ = false;
-        int ticks_ = 0;  // since it began
+        int ticks_ = 0;  // It counts from the beginning of the turn.
     };
 
     void tick(std::size_t turns_at_once) {

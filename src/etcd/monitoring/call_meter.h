@@ -12,7 +12,7 @@
 
 namespace kvbus::etcd {
 
-struct MethodFigures {
+struct MethodStats {
     static constexpr std::size_t codes = 17;
 
     [[nodiscard]] Latencies durations() const {
@@ -20,25 +20,25 @@ struct MethodFigures {
     }
 
     std::atomic<std::uint64_t> started = 0;
-    std::array<std::atomic<std::uint64_t>, codes> handled{};  // by GrpcCode
-    // Of a method without streams.
+    std::array<std::atomic<std::uint64_t>, codes> handled{};  // The index is a GrpcCode.
+    // Only unary methods are timed.
     std::array<std::atomic<std::uint64_t>, Latencies::buckets> duration_counts{};
     std::atomic<std::uint64_t> duration_sum_us = 0;
 };
 
 class CallMeter {
   public:
-    void started(const Method& method) { ++figures_[index_of(method)].started; }
+    void started(const Method& method) { ++stats_[index_of(method)].started; }
     void ended(const Method& method, GrpcCode code, Duration time) {
-        MethodFigures& figures = figures_[index_of(method)];
-        ++figures.handled.at(static_cast<std::size_t>(code));
+        MethodStats& stats = stats_[index_of(method)];
+        ++stats.handled.at(static_cast<std::size_t>(code));
         if (method.has_reply_stream) return;
-        ++figures.duration_counts.at(bucket_of_latency(time));
-        figures.duration_sum_us += static_cast<std::uint64_t>(to_microseconds(time));
+        ++stats.duration_counts.at(bucket_of_latency(time));
+        stats.duration_sum_us += static_cast<std::uint64_t>(to_microseconds(time));
     }
-    [[nodiscard]] const MethodFigures& of(const Method& method) const { return figures_[index_of(method)]; }
+    [[nodiscard]] const MethodStats& of(const Method& method) const { return stats_[index_of(method)]; }
 
-    std::atomic<std::uint64_t> received_bytes = 0;  // of messages
+    std::atomic<std::uint64_t> received_bytes = 0;
     std::atomic<std::uint64_t> sent_bytes = 0;
 
   private:
@@ -46,7 +46,7 @@ class CallMeter {
         return static_cast<std::size_t>(&method - all_methods().data());
     }
 
-    std::vector<MethodFigures> figures_{all_methods().size()};
+    std::vector<MethodStats> stats_{all_methods().size()};
 };
 
 }  // namespace kvbus::etcd

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 namespace kvbus::etcd {
 namespace {
 
@@ -12,8 +14,8 @@ constexpr std::string_view read_failed = "RANGE ERROR: the read was not answered
 
 struct Check {
     std::string_view name;
-    std::string_view failure;  // empty: it passes
-    bool is_optional = false;  // only run by its own path
+    std::string_view failure;  // It is empty if the check passes.
+    bool is_optional = false;  // The check runs only under its own path.
 };
 
 bool has_parameter(std::string_view query, std::string_view parameter) {
@@ -24,32 +26,31 @@ bool excludes(std::string_view query, std::string_view name) {
     return has_parameter(query, "exclude=" + std::string(name));
 }
 
-Check local_read(const Condition& condition) {
-    return {"serializable_read", condition.is_cut_off ? "no node answers; see kvetcd's log" : ""};
+Check local_read(const HealthState& state) {
+    return {"serializable_read", state.is_cut_off ? "no node answers; see kvetcd's log" : ""};
 }
 
 // Liveness does not depend on this read: a node that loads a snapshot refuses it, and must not be restarted.
-Check serializable_read(const Condition& condition) {
-    if (condition.failed_read == HealthRead::serializable) return {"serializable_read", read_failed};
-    return local_read(condition);
+Check serializable_read(const HealthState& state) {
+    if (state.failed_read == HealthRead::serializable) return {"serializable_read", read_failed};
+    return local_read(state);
 }
 
-Check linearizable_read(const Condition& condition) {
-    if (!condition.has_leader) return {"linearizable_read", no_leader};
-    return {"linearizable_read", condition.failed_read == HealthRead::linearizable ? read_failed : ""};
+Check linearizable_read(const HealthState& state) {
+    if (!state.has_leader) return {"linearizable_read", no_leader};
+    return {"linearizable_read", state.failed_read == HealthRead::linearizable ? read_failed : ""};
 }
 
-std::vector<Check> readiness_checks(const Condition& condition) {
+std::vector<Check> readiness_checks(const HealthState& state) {
     // A member that was recovered by force-new-cluster has this alarm while the old ones run, yet serves.
-    const bool is_split = std::ranges::count(condition.alarms, "SPLIT") > 0 &&
-                          (!condition.has_leader || condition.failed_read != HealthRead::none);
-    return {{"data_corruption", std::ranges::count(condition.alarms, "CORRUPT") > 0 ? "ALARM CORRUPT" : ""},
-            serializable_read(condition),
-            linearizable_read(condition),
-            {"non_learner", condition.is_learner ? "this member is a learner" : "",
-             condition.is_ready_as_learner},
+    const bool is_split = std::ranges::count(state.alarms, "SPLIT") > 0 &&
+                          (!state.has_leader || state.failed_read != HealthRead::none);
+    return {{"data_corruption", std::ranges::count(state.alarms, "CORRUPT") > 0 ? "ALARM CORRUPT" : ""},
+            serializable_read(state),
+            linearizable_read(state),
+            {"non_learner", state.is_learner ? "this member is a learner" : "", state.is_ready_as_learner},
             {"cluster", is_split ? "ALARM SPLIT; see the log of this member" : "", !is_split},
-            {"migration", condition.is_migrating ? migrating : "", !condition.is_migrating}};
+            {"migration", state.is_migrating ? migrating : "", !state.is_migrating}};
 }
 
 // `subpath` is empty, or names one check: "/non_learner".
@@ -72,33 +73,31 @@ std::optional<Page> page_of(std::vector<Check> checks, std::string_view subpath,
     return Page{200, Content::text, (is_verbose ? lines : "") + "ok\n"};
 }
 
-// In etcd's words; empty when all is well.
-std::string reason_of(const Condition& condition, std::string_view query) {
-    for (const std::string_view alarm : condition.alarms)
+// Returns etcd's wording of the failure, or "" if the member is healthy.
+std::string reason_of(const HealthState& state, std::string_view query) {
+    for (const std::string_view alarm : state.alarms)
         if (!excludes(query, alarm)) return "ALARM " + std::string(alarm);
-    if (condition.is_migrating && !excludes(query, "migration")) return std::string(migrating);
-    if (!has_parameter(query, "serializable=true")) return std::string(linearizable_read(condition).failure);
-    return std::string(condition.has_leader || condition.hears_any_node ? "" : no_leader);
+    if (state.is_migrating && !excludes(query, "migration")) return std::string(migrating);
+    if (!has_parameter(query, "serializable=true")) return std::string(linearizable_read(state).failure);
+    return std::string(state.has_leader || state.reaches_any_node ? "" : no_leader);
 }
 
 }  // namespace
 
-std::optional<Page> health_page(std::string_view path, std::string_view query, const Condition& condition) {
+std::optional<Page> health_page(std::string_view path, std::string_view query, const HealthState& state) {
     constexpr std::string_view livez = "/livez", readyz = "/readyz";
-    if (path.starts_with(livez)) return page_of({local_read(condition)}, path.substr(livez.size()), query);
-    if (path.starts_with(readyz))
-        return page_of(readiness_checks(condition), path.substr(readyz.size()), query);
+    if (path.starts_with(livez)) return page_of({local_read(state)}, path.substr(livez.size()), query);
+    if (path.starts_with(readyz)) return page_of(readiness_checks(state), path.substr(readyz.size()), query);
     if (path != "/health") return std::nullopt;
-    const std::string reason = reason_of(condition, query);
+    const std::string reason = reason_of(state, query);
     return Page{reason.empty() ? 200 : 503, Content::json,
-                std::string(R"({"health":")") + (reason.empty() ? "true" : "false") + R"(","reason":")" +
-                    reason + "\"}"};
+                fmt::format(R"({{"health":"{}","reason":"{}"}})", reason.empty(), reason)};
 }
 
-HealthRead read_needed_by(std::string_view path, std::string_view query, Condition condition) {
+HealthRead read_needed_by(std::string_view path, std::string_view query, HealthState state) {
     const auto passes_without = [&](HealthRead read) {
-        condition.failed_read = read;
-        const std::optional<Page> page = health_page(path, query, condition);
+        state.failed_read = read;
+        const std::optional<Page> page = health_page(path, query, state);
         return page && page->status == 200;
     };
     if (!passes_without(HealthRead::none)) return HealthRead::none;

@@ -14,7 +14,7 @@ namespace {
 
 using http::Exposition;
 
-constexpr std::array<std::string_view, MethodFigures::codes> code_names{
+constexpr std::array<std::string_view, MethodStats::codes> code_names{
     "OK",       "Canceled",       "Unknown",          "InvalidArgument",   "DeadlineExceeded",
     "NotFound", "AlreadyExists",  "PermissionDenied", "ResourceExhausted", "FailedPrecondition",
     "Aborted",  "OutOfRange",     "Unimplemented",    "Internal",          "Unavailable",

@@ -11,11 +11,11 @@ namespace kvbus::etcd {
 
 struct Measurements {
     const CallMeter& calls;
-    const wire::NodeStatus* node = nullptr;  // null while the node does not answer
+    const wire::NodeStatus* node = nullptr;  // It is null while the node does not answer.
     bool has_leader = false;
     std::uint64_t watches = 0;
-    std::uint64_t quota_bytes = 0;  // kvetcd's own; 0: none
-    // Of a stand-alone kvetcd's process.
+    std::uint64_t quota_bytes = 0;  // This is the API's own quota, or 0.
+    // Only a stand-alone kvetcd sets these two.
     std::uint64_t resident_bytes = 0;
     std::uint64_t cpu_us = 0;
 };

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/check.h"
 #include "client/extensions.h"
 
 namespace kvbus::etcd {
@@ -15,6 +16,7 @@ void ReadProbe::read(const std::shared_ptr<OnRead>& done) {
 
 // In a cluster with users, the gateway may read no key. Reading its own user takes the same path.
 void ReadProbe::send() {
+    KV_CHECK(in_flight_.empty());
     in_flight_ = std::exchange(queued_, {});
     const auto done = tasks_.on_loop([this](const auto& result) { finish(result.ok()); });
     if (has_users_) return client::auth_async(client_, {.serializable = is_serializable_}, done);

@@ -11,6 +11,7 @@ namespace kvbus::etcd {
 namespace {
 
 constexpr std::size_t unread_native_bytes_max = 1 << 20;
+constexpr std::size_t host_streams_max = native_streams_max * 3 / 4;  // A quarter is kept for other hosts.
 // Refusals and changes of users have small replies, and larger ones are not worth decoding twice.
 constexpr std::size_t inspected_bytes_max = 512 << 10;
 // The node does not say when it has read a request.
@@ -52,7 +53,9 @@ class NativeStream final : public Handler {
         if (!relayed.administrative.empty()) administer(std::move(relayed.administrative));
     }
 
-    [[nodiscard]] bool is_ready() const override { return undecided_.empty() && (!pipe_ || all_.has_room()); }
+    [[nodiscard]] bool is_ready() const override {
+        return undecided_.empty() && (!pipe_ || all_.has_capacity());
+    }
 
     void tick(Instant /*now*/) override {
         if (call_.is_unconfirmed() && gateway_.cluster.has_leader()) call_.finish(login_outdated());
@@ -75,7 +78,7 @@ class NativeStream final : public Handler {
         return unread;
     }
 
-    void read_on() { call_.take_requests(); }
+    void resume_reading() { call_.take_requests(); }
 
   private:
     // An empty frame tells the client that it is connected.
@@ -84,11 +87,10 @@ class NativeStream final : public Handler {
             call_.is_root() ? gateway_.node.relay_as_root : gateway_.node.relay_as_gateway;
         if (!dial)
             return refuse({GrpcCode::unimplemented, "a separate kvetcd does not carry the native protocol"});
-        // Each thread keeps a quarter of its share for other hosts.
         const auto of_host = std::ranges::count_if(
             all_.streams_, [&](const NativeStream* each) { return each->call_.host() == call_.host(); });
         if (gateway_.shared.native_streams >= native_streams_max ||
-            std::cmp_greater_equal(of_host * gateway_.options.threads, native_streams_max * 3 / 4))
+            std::cmp_greater_equal(of_host * gateway_.options.threads, host_streams_max))
             return refuse(errors::too_many_requests);
         pipe_ = dial(call_.host(), all_.wake_);
         if (!pipe_) return refuse(errors::stopped);
@@ -164,8 +166,8 @@ class NativeStream final : public Handler {
     Call& call_;
     Gateway& gateway_;
     NativeStreams& all_;
-    std::shared_ptr<FramePipe> pipe_;               // from the first message on, when the caller is known
-    std::shared_ptr<FramePipe> root_pipe_;          // for administration while authentication is off
+    std::shared_ptr<FramePipe> pipe_;       // It opens with the first message, when the caller is known.
+    std::shared_ptr<FramePipe> root_pipe_;  // It carries administration while authentication is off.
     std::vector<AdministrativeRequest> undecided_;  // These wait to learn whether it is off.
 };
 
@@ -173,7 +175,7 @@ std::unique_ptr<Handler> open_native(Call& call) {
     return std::make_unique<NativeStream>(call);
 }
 
-bool NativeStreams::has_room() const {
+bool NativeStreams::has_capacity() const {
     return unread_bytes_ < unread_native_bytes_max;
 }
 
@@ -182,20 +184,20 @@ void NativeStreams::poll_for(PollSet& polled) const {
 }
 
 Instant NativeStreams::deadline(const std::function<Instant()>& now) const {
-    return has_room() ? never : now() + full_pipes_pause;
+    return has_capacity() ? never : now() + full_pipes_pause;
 }
 
 void NativeStreams::turn(const PollSet& polled) {
-    const bool is_woken = polled.is_ready(wake_->fd()), was_full = !has_room();
+    const bool is_woken = polled.is_ready(wake_->fd()), was_full = !has_capacity();
     if (!is_woken && !was_full) return;
     if (is_woken) wake_->clear();
     unread_bytes_ = 0;
     for (NativeStream* stream : streams_)
         unread_bytes_ += stream->pass_replies();
     // The streams take turns.
-    for (std::size_t left = was_full ? streams_.size() : 0; left > 0 && has_room(); --left) {
+    for (std::size_t left = was_full ? streams_.size() : 0; left > 0 && has_capacity(); --left) {
         streams_.splice(streams_.end(), streams_, streams_.begin());
-        streams_.back()->read_on();
+        streams_.back()->resume_reading();
     }
 }
 

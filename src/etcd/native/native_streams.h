@@ -1,6 +1,5 @@
-// The calls of Native/Connect, which carry kvbus's own protocol over etcd's port. Each has its own pipe to
-// the node, so a client's session keeps its guarantees when it moves to another member. Owned by the loop
-// thread.
+// The calls of Native/Connect, which carry the native protocol over etcd's port. Each has its own pipe to the
+// node, so a client's session keeps its guarantees across members. Owned by the loop thread.
 //
 // Always: every turn empties the pipes, so a client that does not read holds none of the node's memory.
 #pragma once
@@ -29,11 +28,11 @@ class NativeStreams {
   private:
     friend class NativeStream;
 
-    [[nodiscard]] bool has_room() const;
+    [[nodiscard]] bool has_capacity() const;
 
     std::list<NativeStream*> streams_;
     std::shared_ptr<Wake> wake_ = std::make_shared<Wake>();
-    std::size_t unread_bytes_ = 0;  // at least those of the requests that wait for the node
+    std::size_t unread_bytes_ = 0;  // This is an upper bound on the bytes that the node has not read.
 };
 
 }  // namespace kvbus::etcd

@@ -24,7 +24,7 @@ bool adds_data(const Variant& operation) {
 }
 
 bool concerns_key_files(const wire::RequestBody& body) {
-    if (const auto* question = std::get_if<wire::AuthRequest>(&body)) return question->with_cluster_secret;
+    if (const auto* query = std::get_if<wire::AuthRequest>(&body)) return query->with_cluster_secret;
     const auto* command = std::get_if<machine::Command>(&body);
     const auto* auth = command == nullptr ? nullptr : std::get_if<machine::ChangeAuth>(&command->operation);
     return auth != nullptr &&
@@ -34,12 +34,12 @@ bool concerns_key_files(const wire::RequestBody& body) {
 bool reads_own_state(const wire::RequestBody& body) {
     using enum wire::RequestType;
     if (const auto* read = std::get_if<wire::RangeRequest>(&body)) return read->serializable;
-    if (const auto* question = std::get_if<wire::AuthRequest>(&body)) return question->serializable;
+    if (const auto* query = std::get_if<wire::AuthRequest>(&body)) return query->serializable;
     constexpr wire::RequestType local[] = {status, members, timeline, settings, snapshot, snapshot_chunk};
     return std::ranges::count(local, wire::type_of(body)) > 0;
 }
 
-// Refuses what the gateway's key or root's may do, and no client of etcd's API.
+// Refuses requests that the gateway's key or the root key permits, but etcd's clients must not make.
 std::optional<Error> relay_refusal(const wire::RequestBody& body, std::size_t bytes,
                                    const RelayRules& rules) {
     const wire::RequestType type = wire::type_of(body);
@@ -58,18 +58,17 @@ std::optional<Error> relay_refusal(const wire::RequestBody& body, std::size_t by
     return std::nullopt;
 }
 
-// A serializable question is answered as the caller's, since only a quorum can say that authentication is
-// off.
+// A serializable request runs as the caller, since only a quorum can confirm that authentication is off.
 bool is_administrative(const wire::RequestBody& body) {
-    if (const auto* question = std::get_if<wire::AuthRequest>(&body))
-        return !question->serializable && question->etcd_method.empty();
+    if (const auto* query = std::get_if<wire::AuthRequest>(&body))
+        return !query->serializable && query->etcd_method.empty();
     return wire::type_of(body) == wire::RequestType::auth_change;
 }
 
 bool is_discovery(const wire::RequestBody& body) {
-    const auto* question = std::get_if<wire::AuthRequest>(&body);
-    const wire::AccessRule rule = question != nullptr ? wire::access_rule_of(question->etcd_method)
-                                                      : wire::access_rule_of(wire::type_of(body));
+    const auto* query = std::get_if<wire::AuthRequest>(&body);
+    const wire::AccessRule rule = query != nullptr ? wire::access_rule_of(query->etcd_method)
+                                                   : wire::access_rule_of(wire::type_of(body));
     return rule.need == wire::Need::discovery;
 }
 
@@ -106,7 +105,7 @@ class FrameRewriter {
         const wire::RequestType type = wire::type_of(request);
         if (const auto* addressee = std::get_if<wire::Addressee>(&request.body)) {
             addressee_ = *addressee;
-            room_ = 0;
+            free_slots_ = 0;
         } else if (const auto refusal = relay_refusal(request.body, encoded.size(), rules_)) {
             refuse(request.id, type, *refusal);
         } else if (is_administrative(request.body)) {
@@ -121,12 +120,12 @@ class FrameRewriter {
     }
 
     void pass_on(std::string_view encoded, bool is_anonymous) {
-        if (std::exchange(is_anonymous_, is_anonymous) != is_anonymous || room_ == 0) {
+        if (std::exchange(is_anonymous_, is_anonymous) != is_anonymous || free_slots_ == 0) {
             result_.frames.push_back(preamble({rules_.caller.token, rules_.caller.host, is_anonymous}));
-            room_ = relayed_requests_max;
+            free_slots_ = relayed_requests_max;
         }
         result_.frames.back() += encoded;
-        --room_;
+        --free_slots_;
     }
 
     [[nodiscard]] std::string preamble(const wire::Bearer& bearer) const {
@@ -148,8 +147,8 @@ class FrameRewriter {
     const RelayRules& rules_;
     RelayedFrames result_;
     std::optional<wire::Addressee> addressee_;
-    std::size_t room_ = 0;       // for requests in the last frame
-    bool is_anonymous_ = false;  // the bearer of the last frame
+    std::size_t free_slots_ = 0;  // The last frame can take this many more requests.
+    bool is_anonymous_ = false;   // It describes the bearer of the last frame.
 };
 
 }  // namespace

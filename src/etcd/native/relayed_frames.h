@@ -16,23 +16,23 @@ namespace kvbus::etcd {
 struct RelayRules {
     wire::Bearer caller;
     bool has_anonymous_discovery = true;
-    bool is_unconfirmed = false;  // as in Call
+    bool is_unconfirmed = false;  // See Call::is_unconfirmed().
     std::size_t request_bytes_max = wire::limits::usual_request_bytes;
     std::function<bool(std::size_t bytes)> has_quota_for = [](std::size_t) { return true; };
-    Header header{};  // of refusals
+    Header header{};  // Refusals carry this header.
 };
 
 // A request about users and roles. While authentication is off, etcd lets everybody administer those.
 struct AdministrativeRequest {
     wire::ReplyHead head;
     std::string as_caller;
-    std::string as_root;  // for a connection that has the root key
+    std::string as_root;  // This form is for a connection that has the root key.
 };
 
 struct RelayedFrames {
     std::vector<std::string> frames;
     std::vector<AdministrativeRequest> administrative;
-    std::string refusals;  // a frame of replies for the client
+    std::string refusals;  // This frame goes back to the client.
 };
 
 [[nodiscard]] RelayedFrames relay_frame(std::string_view frame, const RelayRules& rules);

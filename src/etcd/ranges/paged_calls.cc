@@ -27,7 +27,7 @@ struct ReplyList {
             return failure;
         };
         const std::optional<Status> failure = attempt(false);
-        return failure == Status(budget_is_taken) ? attempt(true) : failure;
+        return failure == Status(budget_exhausted) ? attempt(true) : failure;
     }
 };
 
@@ -57,12 +57,12 @@ Status applied_without_reply(Revision revision, const Status& why) {
 }
 
 OrStatus<pb::RangeReply> paged_range(ReplyList& list, const std::string& key, const GetOptions& options,
-                                     Revision told) {
+                                     Revision revision_min) {
     OrStatus<RangeSummary> outcome;
     const auto add = [&](RangeReader& reader) {
         return failure_of(outcome = add_range_records(reader, key, options));
     };
-    if (auto failure = list.fill({.told = told}, add)) return *failure;
+    if (auto failure = list.fill({.revision_min = revision_min}, add)) return *failure;
     const auto& summary = std::get<RangeSummary>(outcome);
     GetResult rest{.header = summary.header, .count = summary.count, .more = summary.more};
     return reply_of(rest);
@@ -106,9 +106,8 @@ OrStatus<pb::TxnReply> paged_txn(ReplyList& list, const Txn& txn) {
 }  // namespace
 
 void range_in_pages(Call& call, const std::string& key, const GetOptions& options) {
-    const auto job = [key, options, told = call.gateway().shared.highest_revision_sent()](ReplyList& list) {
-        return paged_range(list, key, options, told);
-    };
+    const auto job = [key, options, revision_min = call.gateway().shared.highest_revision_sent()](
+                         ReplyList& list) { return paged_range(list, key, options, revision_min); };
     answer_in_pages<pb::RangeReply>(call, pb::RangeReply::kKvsFieldNumber, job);
 }
 

@@ -13,13 +13,13 @@ namespace {
 constexpr std::size_t range_page_bytes = 2 << 20;
 
 // A part of a range whose keys are all read at one revision.
-struct Stretch {
+struct Segment {
     std::string key;
     std::string range_end;
     Revision revision;
 };
 
-std::vector<Stretch> stretches_of(const StoreView& view, const std::string& key, const GetOptions& options) {
+std::vector<Segment> segments_of(const StoreView& view, const std::string& key, const GetOptions& options) {
     if (options.revision) return {{key, options.range_end, options.revision}};
     const machine::KeySpan whole{key, options.range_end};
     std::set<std::string> starts{key};
@@ -29,29 +29,29 @@ std::vector<Stretch> stretches_of(const StoreView& view, const std::string& key,
              {first, span.is_point() ? client::key_after(first) : std::string(span.range_end)})
             if (whole.contains(edge)) starts.insert(edge);
     }
-    std::vector<Stretch> stretches;
+    std::vector<Segment> segments;
     for (const std::string& start : starts) {
-        if (!stretches.empty()) stretches.back().range_end = start;
+        if (!segments.empty()) segments.back().range_end = start;
         const bool is_written =
             std::ranges::any_of(view.written, [&](machine::KeySpan span) { return span.contains(start); });
-        stretches.push_back({start, options.range_end, is_written ? view.after : view.before});
+        segments.push_back({start, options.range_end, is_written ? view.after : view.before});
     }
-    return stretches;
+    return segments;
 }
 
-// One record beyond the limit shows that there are more, whichever stretch has it.
+// One record beyond the limit shows that there are more, whichever segment has it.
 OrStatus<RangeSummary> read_by_key(const RangeReader& reader, const std::string& key, GetOptions options,
                                    const RangeReader::Sink& sink) {
     const bool has_limit = options.limit != 0;
     std::uint64_t left = has_limit ? options.limit : UINT64_MAX;
     RangeSummary summary;
-    for (const Stretch& stretch : stretches_of(reader.view, key, options)) {
-        options.range_end = stretch.range_end;
-        options.revision = stretch.revision;
+    for (const Segment& segment : segments_of(reader.view, key, options)) {
+        options.range_end = segment.range_end;
+        options.revision = segment.revision;
         options.limit = has_limit ? left + 1 : 0;
         client::Pager pager(
-            stretch.key, options,
-            {.keys = first_page_keys, .bytes = range_page_bytes, .revision_min = reader.view.told});
+            segment.key, options,
+            {.keys = first_page_keys, .bytes = range_page_bytes, .revision_min = reader.view.revision_min});
         while (!pager.is_done()) {
             if (reader.caller.is_gone) return errors::timed_out;
             Result<std::vector<KeyValue>> page = pager.next(reader.caller.client);

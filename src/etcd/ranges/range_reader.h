@@ -1,5 +1,4 @@
-// Reads a range of any size from the nodes, and hands its records over in parts. Runs on a worker, and
-// blocks.
+// Reads a range of any size from the nodes, and delivers its records in pages. Runs on a worker, and blocks.
 #pragma once
 
 #include <functional>
@@ -17,22 +16,22 @@ namespace kvbus::etcd {
 
 using client::RangeSummary;
 
-constexpr std::uint64_t first_page_keys = 8;  // few, since their size is not known yet
+constexpr std::uint64_t first_page_keys = 8;  // The first page is small, since record sizes are unknown.
 
 // The store as an operation sees it. A transaction writes no key twice, so in its middle each key is either
 // as before the transaction or as after it.
 struct StoreView {
-    Revision before{};  // none: the present
+    Revision before{};  // 0 means the current revision.
     Revision after{};
-    std::vector<machine::KeySpan> written{};  // by the operations so far
-    Revision told{};                          // the present is not older
+    std::vector<machine::KeySpan> written{};  // Earlier operations have written these keys.
+    Revision revision_min{};                  // A read of the current revision must not be older.
 };
 
 struct RangeReader {
-    using Sink = std::function<std::optional<Status>(std::span<KeyValue>)>;  // may move the records
+    using Sink = std::function<std::optional<Status>(std::span<KeyValue>)>;  // It may move the records.
 
     const Caller& caller;
-    LargeReply& reply;  // is charged for records that wait to be sorted
+    LargeReply& reply;  // It is charged for records that wait to be sorted.
     StoreView view{};
 
     // The summary's count is valid only while nothing is written in the view.

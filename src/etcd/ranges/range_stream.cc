@@ -1,6 +1,5 @@
-// One call of RangeStream. The next page is read when the client has taken the previous one, so the rest of
-// the range waits in the nodes' history. As in etcd, only the last message has the header, `more` and
-// `count`.
+// One call of RangeStream. The next page is read when the client has taken the previous one, so the rest
+// waits in the MVCC history. As in etcd, only the last message has the header, `more` and `count`.
 #include "etcd/ranges/range_stream.h"
 
 #include <algorithm>
@@ -16,7 +15,7 @@
 namespace kvbus::etcd {
 namespace {
 
-constexpr std::size_t stream_page_bytes = 1 << 20;  // also of a message, unless one record is larger
+constexpr std::size_t stream_page_bytes = 1 << 20;  // It also limits a message, unless one record is larger.
 constexpr std::size_t stream_output_bytes = stream_unsent_max + stream_page_bytes;
 constexpr std::size_t stream_claim_bytes = stream_page_bytes + stream_output_bytes;
 constexpr std::size_t connection_range_streams_max = 256;
@@ -36,8 +35,6 @@ class RangeStream final : public Handler {
         if (state_ == State::queued) queue_.erase(queued_);
     }
 
-    void request(Message& /*message*/) override {}
-
     void drained() override {
         stall_.note_progress();
         while (state_ == State::sending && !call_.is_congested()) {
@@ -48,7 +45,7 @@ class RangeStream final : public Handler {
     }
 
     void tick(Instant now) override {
-        if (stall_.has_run_out(now)) call_.finish(errors::timed_out);
+        if (stall_.has_expired(now)) call_.finish(errors::timed_out);
     }
 
     [[nodiscard]] bool delay_stop() override { return state_ == State::sent; }
@@ -58,7 +55,7 @@ class RangeStream final : public Handler {
         queued,   // It waits for memory.
         asking,   // A node reads the next page.
         sending,  // The client takes the page.
-        sent,     // It keeps its memory while the connection has much that is unread.
+        sent,     // It keeps its memory while the connection is congested.
     };
     using Queue = decltype(Gateway::unstarted_streams);
 
@@ -113,7 +110,7 @@ class RangeStream final : public Handler {
     Queue::iterator queued_;
     StallTimer stall_;
     std::vector<KeyValue> page_;
-    std::size_t sent_ = 0;  // records of the page
+    std::size_t sent_ = 0;  // This many records of the page are sent.
     State state_ = State::queued;
 };
 
@@ -124,7 +121,7 @@ std::size_t range_streams_per_connection(std::size_t reply_memory) {
 }
 
 void range_stream(Call& call, pb::Range& request) {
-    if (const auto flaw = flaw_of(request)) return call.finish(*flaw);
+    if (const auto error = validate(request)) return call.finish(*error);
     const GetOptions options = options_of(request);
     if (!machine::is_in_key_order(options) || machine::has_filter(options))
         return call.finish(

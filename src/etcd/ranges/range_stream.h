@@ -5,7 +5,7 @@
 
 namespace kvbus::etcd {
 
-// How many may run at once, so that one connection leaves half of max-reply-memory to the others.
+// Returns a limit with which one connection leaves half of max-reply-memory to the others.
 [[nodiscard]] std::size_t range_streams_per_connection(std::size_t reply_memory);
 
 }  // namespace kvbus::etcd

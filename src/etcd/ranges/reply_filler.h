@@ -9,7 +9,7 @@
 
 namespace kvbus::etcd {
 
-// The same writes, comparisons and counts, with an answer that has no records.
+// Returns a transaction with the same writes, comparisons and counts, whose reply has no records.
 [[nodiscard]] Txn without_records(Txn txn);
 
 // Each appends the elements of a reply's repeated field to `reader.reply`, and leaves the list open.

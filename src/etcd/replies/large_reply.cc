@@ -1,10 +1,12 @@
 #include "etcd/replies/large_reply.h"
 
+#include <array>
 #include <iterator>
 #include <string>
 #include <utility>
 
 #include <google/protobuf/descriptor.h>
+#include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/message.h>
 
 #include "etcd/http/framing.h"
@@ -14,10 +16,9 @@ namespace kvbus::etcd {
 namespace {
 
 std::string varint_of(std::size_t number) {
-    std::string bytes;
-    for (; number >= 0x80; number >>= 7)
-        bytes += static_cast<char>(number | 0x80);
-    return bytes + static_cast<char>(number);
+    std::array<std::uint8_t, 10> bytes{};  // Each byte holds 7 of the 64 bits.
+    return {bytes.data(),
+            google::protobuf::io::CodedOutputStream::WriteVarint64ToArray(number, bytes.data())};
 }
 
 std::string json_name_of(const Message& message, int field) {
@@ -42,7 +43,7 @@ std::optional<Status> LargeReply::refusal_of(std::size_t bytes) const {
 
 std::optional<Status> LargeReply::reserve(std::size_t bytes) {
     if (auto refusal = refusal_of(bytes)) return refusal;
-    if (!claim_.grow(bytes)) return budget_is_taken;
+    if (!claim_.grow(bytes)) return budget_exhausted;
     return std::nullopt;
 }
 

@@ -16,7 +16,7 @@
 
 namespace kvbus::etcd {
 
-// gRPC's limit of 2 GiB, less room for the headers around the records.
+// This is gRPC's limit of 2 GiB, less space for the headers around the records.
 constexpr std::size_t large_reply_bytes_max = 2047 << 20;
 
 class LargeReply {
@@ -33,23 +33,23 @@ class LargeReply {
     [[nodiscard]] Mark mark() const { return {pieces_.size(), size_}; }
     [[nodiscard]] std::size_t size() const { return size_; }
 
-    // Why the reply can never take so many more bytes, if so.
+    // Returns an error if the reply can never grow by `bytes`.
     [[nodiscard]] std::optional<Status> refusal_of(std::size_t bytes) const;
-    // These three fail with budget_is_taken, or because the reply alone is too large.
-    [[nodiscard]] std::optional<Status> reserve(std::size_t bytes);  // that the caller holds beside the reply
+    // These three fail with budget_exhausted, or because the reply alone is too large.
+    [[nodiscard]] std::optional<Status> reserve(std::size_t bytes);  // Charges memory outside of the reply.
     [[nodiscard]] std::optional<Status> add_message(const Message& message);
     // `part` has one repeated field and nothing else. Its elements continue the list that begins at `list`.
     [[nodiscard]] std::optional<Status> add_elements(Mark list, const Message& part);
 
     void begin_element(Mark list);
-    void end_element(Mark element, int field);  // makes the message at `element` one of a repeated field
+    void end_element(Mark element, int field);  // Makes the message at `element` an item of a repeated field.
     // Makes a message of the list, as its `field`, and of the fields of `rest`, which has at least one.
     void end_list(Mark list, const Message& rest, int field);
     // Makes the message at `inner` the only field of a message of the type of `outer`.
     void wrap(Mark inner, const Message& outer, int field);
-    void frame();  // once, when the message is whole
+    void frame();  // Adds gRPC's prefix. Call it once, when the message is complete.
 
-    // The next bytes, valid until the next call. Empty after the last.
+    // Returns the next bytes, which are valid until the next call, or "" at the end.
     [[nodiscard]] std::string_view take(std::size_t bytes_max);
 
   private:
@@ -61,7 +61,7 @@ class LargeReply {
     bool is_grpc_;
     std::list<ReplyPiece> pieces_;
     std::size_t size_ = 0;
-    std::size_t taken_ = 0;  // of the first piece
+    std::size_t taken_ = 0;  // This is an offset into the first piece.
 };
 
 }  // namespace kvbus::etcd

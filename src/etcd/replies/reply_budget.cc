@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
+
 namespace kvbus::etcd {
 
 bool ReplyBudget::Claim::grow(std::size_t bytes) {
@@ -11,6 +13,7 @@ bool ReplyBudget::Claim::grow(std::size_t bytes) {
         return budget_.claimed_ + wanted <= budget_.capacity_;
     };
     if (right_to_wait_) {
+        KV_CHECK(budget_.awaited_ == 0, "two claims wait for memory");
         budget_.awaited_ = bytes;
         budget_.freed_.wait_for(lock, budget_wait_max, [&] { return is_free(bytes); });
         budget_.awaited_ = 0;
@@ -37,7 +40,7 @@ void ReplyBudget::set_capacity(std::size_t capacity) {
     freed_.notify_one();
 }
 
-bool ReplyBudget::has_come_to_rest() {
+bool ReplyBudget::has_become_idle() {
     const std::lock_guard lock(mutex_);
     const bool is_busy = std::exchange(is_busy_, false);
     return std::exchange(was_busy_, is_busy) && !is_busy;

@@ -16,7 +16,7 @@
 namespace kvbus::etcd {
 
 constexpr Duration budget_wait_max = std::chrono::seconds{3};
-constexpr KnownError budget_is_taken{
+constexpr KnownError budget_exhausted{
     GrpcCode::resource_exhausted,
     "kvbus: other large replies fill kvetcd's max-reply-memory; try again, or raise that setting"};
 
@@ -34,7 +34,7 @@ class ReplyBudget {
         Claim(const Claim&) = delete;
         Claim& operator=(const Claim&) = delete;
 
-        // False: the bytes are not free, or another claim waits for them.
+        // Returns false if the bytes are not free, or if another claim waits for them.
         [[nodiscard]] bool grow(std::size_t bytes);
         // Between these two, grow() waits up to budget_wait_max. The first blocks while another claim has
         // that right, so this claim must be empty.
@@ -53,15 +53,15 @@ class ReplyBudget {
         std::unique_lock<std::mutex> right_to_wait_;
     };
 
-    // True once after each period of use: when no claim has changed since the previous call.
-    [[nodiscard]] bool has_come_to_rest();
+    // Returns true once after each period of use, when no claim has changed since the previous call.
+    [[nodiscard]] bool has_become_idle();
     void release_idle_spares(Instant now) { spares_.tick(now); }
 
   private:
     std::atomic<std::size_t> capacity_;
     SpareMappings spares_;
     std::mutex right_to_wait_;
-    std::mutex mutex_;  // guards all below
+    std::mutex mutex_;  // It guards all fields below.
     std::condition_variable freed_;
     std::size_t claimed_ = 0;
     std::size_t awaited_ = 0;

@@ -11,18 +11,17 @@ class ReplySender final : public Handler {
   public:
     ReplySender(Call& call, std::shared_ptr<LargeReply> reply) : call_(call), reply_(std::move(reply)) {}
 
-    void request(Message& /*message*/) override {}
-
     void drained() override {
         stall_.note_progress();
         while (!call_.is_congested()) {
             const std::string_view bytes = reply_->take(call_.output_piece_bytes());
-            bytes.empty() ? call_.finish({}) : call_.send_encoded(bytes);
+            if (bytes.empty()) return call_.finish({});
+            call_.send_encoded(bytes);
         }
     }
 
     void tick(Instant now) override {
-        if (stall_.has_run_out(now)) call_.finish(errors::timed_out);
+        if (stall_.has_expired(now)) call_.finish(errors::timed_out);
     }
 
     [[nodiscard]] bool delay_stop() override { return true; }

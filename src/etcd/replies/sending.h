@@ -11,7 +11,7 @@ namespace kvbus::etcd {
 
 void answer_large(Call& call, std::shared_ptr<LargeReply> whole);
 
-// False: the budget lacks room for the reply, and the call is still open.
+// Returns false, and leaves the call open, if the reply does not fit into the budget.
 template <class Reply>
 [[nodiscard]] bool answer_within_budget(Call& call, Reply&& reply) {
     if (reply.ByteSizeLong() <= call.output_piece_bytes()) {

@@ -23,18 +23,18 @@ class SpareMappings {
     SpareMappings(const SpareMappings&) = delete;
     SpareMappings& operator=(const SpareMappings&) = delete;
 
-    // Empty if the system has no memory. It may hold the bytes of an earlier reply.
+    // The mapping may hold the bytes of an earlier reply. It is empty if the system has no memory.
     [[nodiscard]] Mapping take(std::size_t size);
     void give_back(Mapping mapping);
 
     void shrink_to(std::size_t bytes);
-    void tick(Instant now);  // releases all once none has been given back for `kept_for`
+    void tick(Instant now);  // Releases all mappings once none has been given back for `kept_for`.
 
   private:
     std::mutex mutex_;
     std::vector<Mapping> spares_;
     std::size_t bytes_ = 0;
-    Instant release_at_ = never;  // never: the next tick sets it
+    Instant release_at_ = never;  // While it is `never`, the next tick sets it.
 };
 
 }  // namespace kvbus::etcd

@@ -13,8 +13,8 @@ class StallTimer {
   public:
     void note_progress() { has_progressed_ = true; }
 
-    // To be asked at each tick.
-    [[nodiscard]] bool has_run_out(Instant now) {
+    // Call this at each tick.
+    [[nodiscard]] bool has_expired(Instant now) {
         if (std::exchange(has_progressed_, false)) deadline_ = now + reply_stall_max;
         return now > deadline_;
     }

@@ -9,7 +9,7 @@
 namespace kvbus::etcd {
 namespace {
 
-constexpr std::size_t unread_bytes_max = 128 << 20;  // of one connection
+constexpr std::size_t unread_bytes_max = 128 << 20;  // The limit applies to each connection.
 constexpr std::size_t small_reply_bytes_max = 1 << 20;
 constexpr std::size_t scarce_piece_bytes = 32 << 10;
 
@@ -44,8 +44,8 @@ Call::Call(Gateway& gateway, const Method& method, RequestHead head, const Origi
 }
 
 Call::~Call() {
-    if (deadline_ != never) gateway_.timed_calls.erase(among_timed_);
-    end_wait();  // not before, since the client library may still have the request
+    if (deadline_ != never) gateway_.timed_calls.erase(timed_calls_entry_);
+    end_wait();  // Until now, the client library may still have held the request.
     leave_admission();
 }
 
@@ -58,19 +58,19 @@ void Call::start() {
     if (head_.timeout) {
         deadline_ = started_ + *head_.timeout;
         earliest_deadline_ = gateway_.stalls.note_running(started_) + *head_.timeout;
-        among_timed_ = gateway_.timed_calls.insert(gateway_.timed_calls.end(), this);
+        timed_calls_entry_ = gateway_.timed_calls.insert(gateway_.timed_calls.end(), this);
     }
     if (head_.needs_leader && !gateway_.cluster.has_leader()) return finish(errors::no_leader);
     if (method_.open != nullptr) {
         if (gateway_.is_stopping) return finish(errors::stopped);
-        gateway_.lasting_calls.push_back(weak_from_this());
+        gateway_.long_lived_calls.push_back(weak_from_this());
         handler_ = method_.open(*this);
     }
     if (is_open() && method_.has_reply_stream && head_.is_grpc) begin_response();
     identify();
 }
 
-void Call::send_away(const Status& status) {
+void Call::cancel(const Status& status) {
     if (is_open() && handler_) handler_->abandoned();
     finish(status);
 }
@@ -80,7 +80,7 @@ bool Call::may_be_overdue() const {
 }
 
 void Call::check_deadline(Instant now) {
-    if (now >= deadline_) send_away(errors::past_deadline);
+    if (now >= deadline_) cancel(errors::past_deadline);
 }
 
 // A lease runs out while its keep-alives wait, and ending their stream costs nothing. A watch that ends may
@@ -98,7 +98,7 @@ void Call::tick(Instant now) {
     if (!is_open()) return;
     const bool ends_without_leader = head_.needs_leader && method_.open != nullptr;
     if (!ends_without_leader || !has_lost_leader(now)) return handler_->tick(now);
-    send_away(errors::no_leader);
+    cancel(errors::no_leader);
 }
 
 void Call::stop() {
@@ -106,8 +106,9 @@ void Call::stop() {
 }
 
 Handler& Call::continue_with(std::unique_ptr<Handler> handler) {
-    gateway_.lasting_calls.push_back(weak_from_this());
-    leave_ordinary_calls();  // from here on the client sets the pace, and the reply budget is the limit
+    KV_CHECK(!handler_);
+    gateway_.long_lived_calls.push_back(weak_from_this());
+    leave_ordinary_calls();  // From now on the client sets the pace, and the reply budget is the limit.
     end_wait();
     handler_ = std::move(handler);
     return *handler_;
@@ -133,7 +134,7 @@ void Call::end_of_body() {
 
 void Call::take_requests() {
     advance();
-    if (is_open()) responder_->read_on();
+    if (is_open()) responder_->resume_reading();
 }
 
 void Call::drained() {
@@ -144,20 +145,20 @@ void Call::drained() {
 void Call::advance() {
     while (takes_requests() && reader_.front() && is_ready())
         dispatch(*reader_.front());
-    if (takes_requests() && reader_.flaw()) finish(*reader_.flaw());
+    if (takes_requests() && reader_.error()) finish(*reader_.error());
     if (takes_requests() && body_ == BodyState::complete && !reader_.front()) note_end_of_requests();
     account();
 }
 
 void Call::dispatch(std::string_view bytes) {
     const std::unique_ptr<Message> request(method_.request().New());
-    const std::optional<Status> flaw =
+    const std::optional<Status> error =
         head_.is_grpc ? parse_binary(bytes, *request) : parse_json(bytes, *request);
     const std::size_t size = bytes.size();
     reader_.pop();
     gateway_.shared.meter.received_bytes += size;
     request_bytes_ = size;
-    if (flaw) return finish(*flaw);
+    if (error) return finish(*error);
     if (handler_ && !is_stream() && !begin_wait(request->SpaceUsedLong())) return;
     if (handler_) return handler_->request(*request);
     gateway_.admission.enter(size);
@@ -182,6 +183,7 @@ void Call::account() {
 
 bool Call::has_too_much_unread() const {
     const Quota& all = gateway_.shared.unsent_bytes;
+    // One connection leaves a quarter of the shared memory to the others.
     const std::size_t allowed =
         all.is_exhausted() ? small_reply_bytes_max : std::min(unread_bytes_max, all.capacity() * 3 / 4);
     return is_open() && unsent_on_connection() > allowed;
@@ -258,7 +260,7 @@ void Call::send_status(const Status& status) {
     if (response_ == ResponseState::pending && has_failed)
         return responder_->respond(http_status_of(status.code), Content::json,
                                    method_.has_reply_stream ? json_in_stream_of(status) : json_of(status));
-    if (response_ == ResponseState::pending && !method_.has_reply_stream) return;  // the message was all
+    if (response_ == ResponseState::pending && !method_.has_reply_stream) return;  // respond() was called.
     begin_response();
     if (has_failed) responder_->write(json_in_stream_of(status));
     responder_->end(status);
@@ -275,7 +277,7 @@ void Call::detach() {
     release();
 }
 
-// The handler goes in a later turn, since it may be running now.
+// The handler is destroyed in a later loop iteration, since it may be running now.
 void Call::release() {
     account();
     if (handler_) gateway_.tasks.post([call = shared_from_this()] { call->handler_.reset(); });

@@ -31,14 +31,14 @@ namespace pb {
 class Header;
 }
 
-// Who makes a call, for a method that runs on a worker.
+// The caller's identity, for a method that runs on a worker.
 struct Caller {
     Client& client;
-    Gateway& gateway;  // only its clients, options, and shared state
+    Gateway& gateway;  // A worker may use only its clients, options and shared state.
     bool is_anonymous;
     const std::atomic<bool>& is_gone;
     const std::string& host;
-    const std::vector<std::string>& endpoints;  // of `client`; the first is the node beside this kvetcd
+    const std::vector<std::string>& endpoints;  // The first is the local node.
 };
 
 class Call final : public Receiver, public std::enable_shared_from_this<Call> {
@@ -48,7 +48,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     ~Call() override;
     void start();
     void admit();
-    void admit_among_json_calls();
+    void grant_json_slot();
     void tick(Instant now);
     void check_deadline(Instant now);
     // Whether the deadline may have passed at the client, whose clock ran during a stall of this process.
@@ -58,28 +58,26 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     // --- for the method ---
 
     [[nodiscard]] Gateway& gateway() const { return gateway_; }
-    // Acts as the caller. On a stream it goes on doing so after the caller's token has ended, unlike
-    // token_client().
+    // Both clients act as the caller. On a stream, only client() keeps working after the token has expired.
     [[nodiscard]] Client& client() { return on_stream_ ? *on_stream_ : token_client(); }
     [[nodiscard]] Client& token_client() { return as_caller_ ? *as_caller_ : gateway_.client; }
-    // Of client(). The first is the node beside this kvetcd.
+    // Returns the endpoints of client(). The first is the local node.
     [[nodiscard]] const std::vector<std::string>& endpoints() const {
         return is_root() ? gateway_.options.root_endpoints : gateway_.options.endpoints;
     }
     [[nodiscard]] const std::string& host() const { return host_; }
     [[nodiscard]] bool is_anonymous() const { return caller_ == CallerState::anonymous; }
     [[nodiscard]] bool is_by_certificate() const { return !certificate_name_.empty(); }
-    // Whether the caller's user was found without a quorum. The call may then only read this member's own
-    // state.
+    // If the user was looked up without a quorum, the call may read only this member's own state.
     [[nodiscard]] bool is_unconfirmed() const { return is_unconfirmed_; }
     // Whether the call acts under the root key.
     [[nodiscard]] bool is_root() const {
         return caller_ == CallerState::root || caller_ == CallerState::rechecking_root;
     }
-    [[nodiscard]] const std::string& token() const { return token_; }  // of a stream's user
-    // Of a stream. Streams with the same one have the same permissions.
+    [[nodiscard]] const std::string& token() const { return token_; }  // Only long-lived calls keep it.
+    // Streams with the same credential have the same permissions.
     [[nodiscard]] std::string credential() const { return (is_root() ? "root " : "token ") + token_; }
-    // For what kvetcd answers itself. A node checks the caller against the rule of that name in
+    // Authorizes a request that the gateway answers itself. A node checks the caller against that rule of
     // wire/access/rules.h, and audits a refusal, which ends the call.
     void authorize(std::string_view rule, std::function<void()> then);
     void authorize(std::function<void()> then) { authorize(method_.name(), std::move(then)); }
@@ -89,18 +87,18 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     [[nodiscard]] bool is_congested() const { return !is_open() || responder_->is_congested(); }
     [[nodiscard]] std::size_t unsent_on_connection() const { return responder_->unsent_on_connection(); }
 
-    [[nodiscard]] bool has_too_much_unread() const;  // for a further read, whose answer may be large
-    // How much may be sent at once. A larger reply draws on the budget of large replies.
+    [[nodiscard]] bool has_too_much_unread() const;  // If so, further reads on the connection are refused.
+    // Returns how much may be sent at once. A larger reply draws on the budget of large replies.
     [[nodiscard]] std::size_t output_piece_bytes() const;
 
-    // Fills in the header, but for a revision that is there.
+    // Fills in the header, but keeps a revision that is already set.
     void complete(pb::Header& header) const;
     template <class Reply>
     void send(Reply&& reply) {
         if constexpr (requires { reply.mutable_header(); }) complete(*reply.mutable_header());
         send_message(reply);
     }
-    // The same, with further fields of the reply that are encoded already.
+    // Sends a reply together with further fields that are already encoded.
     template <class Reply>
     void send(Reply&& reply, std::string_view fields) {
         complete(*reply.mutable_header());
@@ -111,19 +109,19 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
         send(reply);
         finish({});
     }
-    void send_encoded(std::string_view bytes);  // a piece of the only reply
+    void send_encoded(std::string_view bytes);  // Sends a piece of a reply.
     void note_reply_size(std::size_t bytes);
-    void note_decoded_size(std::size_t bytes);  // that the request takes beyond its encoded size
-    // A stream has read, and now keeps so much memory. This ends the call if that is more than its share.
+    void note_decoded_size(std::size_t bytes);  // Charges memory beyond the request's encoded size.
+    // Charges the memory that a stream keeps after a read, and ends the call if that exceeds its share.
     void note_kept_size(std::size_t bytes);
-    // For a method with one request whose reply takes time to send. The handler gets no request.
+    // Hands a unary call to a handler that sends its reply over time. The handler gets no request.
     Handler& continue_with(std::unique_ptr<Handler> handler);
     void finish(const Status& status);
     void fail(const Error& error);
-    Status note_refusal(const Status& status);  // of a node; returns it as etcd words it for this caller
-    void take_requests();                       // the handler is ready again
+    Status note_refusal(const Status& status);  // Returns a node's refusal as etcd words it for this caller.
+    void take_requests();                       // A handler calls this when it is ready again.
 
-    // Callbacks for the client library. Each must be called once. `use` gets the Result, on the loop thread.
+    // These make callbacks for the client library, to be called once. `use` runs on the loop thread.
     template <class Use>
     [[nodiscard]] auto on_result(Use use) {
         return gateway_.tasks.on_loop([call = shared_from_this(), use = std::move(use),
@@ -142,8 +140,8 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
         });
     }
 
-    // `job` makes an OrStatus of the Caller. It runs on a worker, and may block. The call ends with a Status;
-    // `use` gets a value, on the loop thread.
+    // Runs `job(Caller)`, which may block, on a worker. If the job returns a Status, the call ends with it.
+    // Otherwise `use` gets the job's value on the loop thread.
     template <class Job, class Use>
     void on_worker(Job job, Use use) {
         on_worker(gateway_.shared.workers, {}, std::move(job), std::move(use));
@@ -182,7 +180,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void check_root_again();
     [[nodiscard]] bool has_lost_leader(Instant now) const;
     [[nodiscard]] bool needs_authorization() const;
-    void send_away(const Status& status);
+    void cancel(const Status& status);
     [[nodiscard]] bool takes_requests() const {
         return is_open() && (method_.has_request_stream || !request_bytes_);
     }
@@ -200,7 +198,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void queue_in(Admission<Call>& admission);
     void leave_admission();
     void leave_ordinary_calls();
-    [[nodiscard]] bool begin_wait(std::size_t bytes);  // false: the call was refused
+    [[nodiscard]] bool begin_wait(std::size_t bytes);  // Returns false if the call was refused.
     void end_wait();
     [[nodiscard]] bool is_stream() const { return handler_ && method_.has_reply_stream; }
     [[nodiscard]] Admission<Call>& next_admission() const;
@@ -219,12 +217,12 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     Responder* responder_;
     MessageReader reader_;
     Quota::Charge held_, kept_, waiting_call_, waiting_bytes_;
-    std::optional<std::size_t> request_bytes_;  // of the latest request; none before the first
+    std::optional<std::size_t> request_bytes_;  // This is the size of the latest request, if any.
     Instant started_{};
     Instant deadline_ = never;
     Instant earliest_deadline_ = never;
-    std::list<Call*>::iterator among_timed_;  // with a deadline
-    std::unique_ptr<Client> as_caller_;       // none: the cluster has no users
+    std::list<Call*>::iterator timed_calls_entry_;  // It is valid only with a deadline.
+    std::unique_ptr<Client> as_caller_;             // It is null in a cluster without users.
     std::unique_ptr<Client> on_stream_;
     std::unique_ptr<Handler> handler_;
 
@@ -233,7 +231,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     BodyState body_ = BodyState::arriving;
     DispatchState dispatch_ = DispatchState::idle;
     ResponseState response_ = ResponseState::pending;
-    std::atomic<bool> is_abandoned_ = false;  // for workers
+    std::atomic<bool> is_abandoned_ = false;  // Workers read this flag.
 
     // The slots that the call holds, in any combination. An abandoned call keeps them until it is destroyed.
     std::optional<std::size_t> admitted_bytes_;

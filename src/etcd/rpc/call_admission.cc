@@ -1,4 +1,4 @@
-// When the requests of a call may run, and what they take of the shared limits.
+// Decides when the requests of a call may run, and charges them to the shared limits.
 #include <algorithm>
 
 #include "etcd/rpc/call.h"
@@ -10,7 +10,7 @@ void Call::admit() {
     take_requests();
 }
 
-void Call::admit_among_json_calls() {
+void Call::grant_json_slot() {
     if (!is_open()) return;
     gateway_.json_calls.enter(0);
     ++gateway_.shared.json_calls;
@@ -21,15 +21,15 @@ void Call::admit_among_json_calls() {
 
 bool Call::is_ready() {
     if (dispatch_ == DispatchState::authenticating || dispatch_ == DispatchState::queued) return false;
-    if (!head_.is_grpc && !holds_json_slot_) {  // with etcd they share one connection, and so its streams
+    if (!head_.is_grpc && !holds_json_slot_) {  // In etcd, all JSON calls share one connection's streams.
         queue_in(gateway_.json_calls);
         return false;
     }
     if (is_stream() && !reads_) return handler_->is_ready() && !is_congested() && admit_stream_request();
     if (dispatch_ == DispatchState::admitted) return true;
     if (reads_ && !holds_read_slot_) {
-        if (reads_->waiting() > 0 || !reads_->has_room()) {
-            if (reads_->waiting() > std::size_t{2} * usual_streams_max) reads_->forget_gone();
+        if (reads_->waiting() > 0 || !reads_->has_capacity()) {
+            if (reads_->waiting() > std::size_t{2} * usual_streams_max) reads_->remove_expired();
             queue_in(*reads_);
             return false;
         }
@@ -58,8 +58,8 @@ void Call::leave_ordinary_calls() {
 
 bool Call::begin_wait(std::size_t bytes) {
     leave_ordinary_calls();
-    waiting_call_.set(handler_ ? 1 : 0);  // workers limit the number of their jobs themselves
-    // Small requests are limited by their number alone, so that large ones cannot crowd out logins and locks.
+    waiting_call_.set(handler_ ? 1 : 0);  // Workers limit the number of their jobs themselves.
+    // Small requests are limited by their number alone, so that large ones cannot starve logins and locks.
     constexpr std::size_t small_request_bytes = 512;
     waiting_bytes_.set(bytes > small_request_bytes ? bytes : 0);
     gateway_.divide_calls();
@@ -90,12 +90,12 @@ bool Call::admit_stream_request() {
         dispatch_ = DispatchState::idle;
         return true;
     }
-    if (requests.waiting() == 0 && requests.has_room()) return true;
+    if (requests.waiting() == 0 && requests.has_capacity()) return true;
     queue_in(requests);
     return false;
 }
 
-// A stream sends a node at most a key and a range end, which it has made of its latest request.
+// A stream sends a node at most a key and a range end, both derived from its latest request.
 std::optional<std::size_t> Call::begin_stream_request() {
     if (!is_stream()) return std::nullopt;
     const std::size_t bytes = 2 * std::min(request_bytes_.value_or(0), wire::limits::key_bytes_max);
@@ -117,7 +117,7 @@ void Call::enter_read_window() {
     holds_read_slot_ = true;
 }
 
-// Those that waited only go on to the gateway's admission here, so no method runs inside of another.
+// Waiting calls only move on to the gateway's admission queue here, so no method runs inside of another.
 void Call::leave_read_window() {
     if (!std::exchange(holds_read_slot_, false)) return;
     reads_->leave(0);

@@ -1,4 +1,4 @@
-// Who makes a call, and whether that caller may make it.
+// Authenticates and authorizes the caller of a Call.
 #include "client/extensions.h"
 #include "etcd/rpc/call.h"
 #include "etcd/services/services.h"
@@ -6,7 +6,7 @@
 
 namespace kvbus::etcd {
 
-// A cluster without keys has no users. For JSON a certificate names none, as with etcd: it may be a proxy's.
+// Without key files there are no users. As in etcd, JSON calls ignore the certificate: it may be a proxy's.
 void Call::identify() {
     const bool has_users = gateway_.options.has_users();
     if (!has_users || !head_.token.empty() || !head_.is_grpc) certificate_name_.clear();
@@ -83,20 +83,20 @@ void Call::authorize(std::string_view rule, std::function<void()> then) {
     client::auth_async(*as_caller_, {.serializable = true, .etcd_method = std::string(rule)}, done);
 }
 
-// The nodes see the root key, so they cannot end this call when its user loses the role. Clients begin anew.
+// The nodes see only the root key, so they cannot end this call when its user loses the role.
 void Call::check_root_again() {
     transition(caller_, CallerState::root, CallerState::rechecking_root);
     const auto take = [call = shared_from_this()](const Result<CertificateUsers::Identity>& identity) {
         transition(call->caller_, CallerState::rechecking_root, CallerState::root);
         if (!call->is_open() || (identity && identity->is_root)) return;
-        call->send_away(
+        call->cancel(
             {GrpcCode::unavailable, "kvbus: the user of the certificate is not known as root any more"});
     };
     if (const auto* known = gateway_.certificate_users.find(certificate_name_)) return take(*known);
     gateway_.certificate_users.log_in(certificate_name_, take);
 }
 
-// The user of a certificate may have come or gone since it was looked for.
+// The user of a certificate may have been added or deleted since it was cached.
 Status Call::note_refusal(const Status& status) {
     const bool lacks_user = status == errors::denied && is_anonymous();
     if (status == errors::invalid_token || lacks_user) gateway_.certificate_users.forget(certificate_name_);

@@ -1,5 +1,4 @@
-// The states of a Call. Its four parts advance independently, since a stream receives and sends at once.
-// Plain data.
+// The four states of a Call advance independently, since a stream receives and sends at once. Plain data.
 #pragma once
 
 #include <cstdint>
@@ -18,7 +17,7 @@ enum class CallerState : std::uint8_t {
     anonymous,        // The caller has no token, or is not identified yet.
     user,             // The nodes check the caller's token.
     root,             // The caller's certificate names a user with the role root.
-    rechecking_root,  // The same, while a node is asked whether that still holds.
+    rechecking_root,  // The caller is root, and a node is being asked whether that still holds.
 };
 
 enum class BodyState : std::uint8_t {
@@ -27,7 +26,7 @@ enum class BodyState : std::uint8_t {
     consumed,  // The end of the body has been processed.
 };
 
-// Of the next request.
+// The state of the call's next request.
 enum class DispatchState : std::uint8_t {
     idle,            // It has not asked for admission yet.
     authenticating,  // It waits until a node has identified or authorized the caller.

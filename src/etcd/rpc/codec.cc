@@ -20,9 +20,9 @@ namespace {
 
 namespace protobuf = google::protobuf;
 
-constexpr int printed_txn_depth_max = 30;  // libprotobuf prints at most 64 nested messages
+constexpr int printed_txn_depth_max = 30;  // libprotobuf prints at most 64 nested messages.
 
-// The text of an error may quote anything, also half a character.
+// An error may quote invalid UTF-8, so everything but printable ASCII becomes a space.
 std::string json_string(std::string_view text) {
     constexpr std::size_t shown_max = 1000;
     std::string quoted = "\"";
@@ -83,8 +83,8 @@ std::optional<Status> parse_binary(std::string_view bytes, Message& message) {
     return errors::malformed;
 }
 
-// libprotobuf can only pass over unknown fields together with unknown values of enumerations, and a misspelt
-// "GREATER" would then mean "EQUAL". So it does that only for a message that has an unknown field.
+// libprotobuf can only ignore unknown fields together with unknown enum values, and a misspelt "GREATER"
+// would then mean "EQUAL". That option is therefore used only for a message that has an unknown field.
 std::optional<Status> parse_json(std::string_view text, Message& message) {
     if (auto refusal = check_json_shape(text, message)) return refusal;
     protobuf::util::JsonParseOptions options;

@@ -15,11 +15,11 @@ namespace kvbus::etcd {
 
 using Message = google::protobuf::Message;
 
-// Fills an empty message, or tells why it cannot.
+// These fill an empty message, or return the error.
 [[nodiscard]] std::optional<Status> parse_binary(std::string_view bytes, Message& message);
 [[nodiscard]] std::optional<Status> parse_json(std::string_view text, Message& message);
 
-// With its prefix, which also counts `more_bytes` of fields that are sent behind it.
+// The frame's length prefix also counts `more_bytes` of fields that the caller sends after it.
 [[nodiscard]] std::string grpc_frame_of(const Message& message, std::size_t more_bytes = 0);
 [[nodiscard]] std::string json_of(const Message& message);
 [[nodiscard]] std::string json_of(const Status& error);

@@ -5,8 +5,8 @@
 namespace kvbus::etcd {
 namespace {
 
-// Go's client repeats no write that has timed out, so that is the error of an unknown outcome. It takes "no
-// leader" as final for a watch, so that is told only to who asked for it.
+// Go's client retries no write that has timed out, so that error stands for an unknown outcome. It treats "no
+// leader" as final for a watch, so only calls that require a leader get that error.
 constexpr std::pair<Code, KnownError> known_errors[] = {
     {Code::too_large, errors::too_large},
     {Code::overloaded, errors::too_many_requests},

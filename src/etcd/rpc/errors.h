@@ -1,4 +1,4 @@
-// etcd's errors. Clients compare their texts, so each stands here and nowhere else. Pure.
+// etcd's errors. Clients compare their texts, so each is defined only here. Pure.
 #pragma once
 
 #include <string>
@@ -92,7 +92,7 @@ constexpr std::string_view duplicate_watch_id = "mvcc: duplicate watch ID provid
 // Where etcd has no such error, the status has the text of kvbus.
 [[nodiscard]] Status status_of(const Error& error);
 
-// As Go prints it, which is how a watch is told that it is refused.
+// Formats the status as Go does, since clients expect that in the cancel_reason of a watch.
 [[nodiscard]] std::string cancel_reason_of(const Status& status);
 
 [[nodiscard]] int http_status_of(GrpcCode code);

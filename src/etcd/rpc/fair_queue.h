@@ -1,9 +1,11 @@
-// A queue in which hosts take turns, and within a host the subjects, such as user names. Pure.
+// A round-robin queue over hosts, and within each host over subjects such as user names. Pure.
 #pragma once
 
 #include <deque>
 #include <map>
 #include <string>
+
+#include "base/check.h"
 
 namespace kvbus::etcd {
 
@@ -17,8 +19,8 @@ class FairQueue {
         ++size_;
     }
 
-    // The queue is not empty.
     [[nodiscard]] Item pop() {
+        KV_CHECK(size_ > 0);
         const auto host = hosts_.next();
         const auto subject = host->second.next();
         Item item = std::move(subject->second.front());

@@ -1,8 +1,8 @@
-// When many clients call at once, their calls wait for each other and go to the cluster together. A round of
-// the nodes costs the same wake-ups and syncs for ten calls as for a hundred. Pure.
+// Adaptive batching: under high concurrency, calls wait briefly and go to the cluster together. A Raft round
+// costs the same wake-ups and syncs for ten calls as for a hundred. Pure.
 //
-// The *crowd* is the most calls that were here at once lately. Calls go when three quarters of a crowd wait,
-// so clients that call again at once never wait for the clock. A small crowd does not wait at all.
+// A batch is flushed when it reaches three quarters of the recent peak concurrency, so closed-loop clients
+// never wait for the timer. Below `concurrency_min`, calls do not wait at all.
 #pragma once
 
 #include <algorithm>
@@ -15,21 +15,22 @@ namespace kvbus::etcd {
 
 class Gathering {
   public:
-    static constexpr std::size_t crowd_min = 16;
+    static constexpr std::size_t concurrency_min = 16;
     static constexpr Duration wait_max = std::chrono::milliseconds{3};
-    static constexpr Duration crowd_lasts = std::chrono::milliseconds{100};  // to twice that
+    static constexpr Duration peak_period = std::chrono::milliseconds{100};  // The last two periods count.
 
-    // Once in each turn. True: the calls that wait are to go.
-    [[nodiscard]] bool is_over(Instant now, std::size_t waiting, std::size_t under_way) {
+    // Call it once in each loop iteration. Returns whether the waiting calls should be sent now.
+    [[nodiscard]] bool should_flush(Instant now, std::size_t waiting, std::size_t in_flight) {
         if (now >= period_end_) {
-            peak_before_ = now < period_end_ + crowd_lasts ? peak_ : 0;
+            peak_before_ = now < period_end_ + peak_period ? peak_ : 0;
             peak_ = 0;
-            period_end_ = now + crowd_lasts;
+            period_end_ = now + peak_period;
         }
-        peak_ = std::max(peak_, waiting + under_way);
-        const std::size_t crowd = std::max(peak_, peak_before_);
+        peak_ = std::max(peak_, waiting + in_flight);
+        const std::size_t concurrency = std::max(peak_, peak_before_);
         deadline_ = std::min(deadline_, now + wait_max);
-        if (waiting > 0 && crowd >= crowd_min && waiting < crowd * 3 / 4 && now < deadline_) return false;
+        if (waiting > 0 && concurrency >= concurrency_min && waiting < concurrency * 3 / 4 && now < deadline_)
+            return false;
         deadline_ = never;
         return true;
     }

@@ -17,7 +17,7 @@ const Message& empty() {
 template <class Reply, class First, class Request>
 std::remove_const_t<Request> request_of(Reply (*)(First, Request&));
 
-// Their methods do not keep the decoded message, and are too frequent to measure it.
+// The methods for these requests do not keep the decoded message, and are too frequent to measure it.
 template <class Request>
 constexpr bool is_key_request = std::is_same_v<Request, pb::Range> || std::is_same_v<Request, pb::Put> ||
                                 std::is_same_v<Request, pb::Delete> || std::is_same_v<Request, pb::Txn>;
@@ -54,15 +54,10 @@ constexpr Method streamed_form_of(std::string_view rule, Method method) {
 enum class Streams : std::uint8_t { none, replies, both };
 
 template <class Request>
-constexpr Method lasting(std::string_view grpc_path, std::string_view json_path,
-                         std::unique_ptr<Handler> (*open)(Call&), Streams streams) {
-    return {grpc_path,
-            json_path,
-            empty<Request>,
-            nullptr,
-            open,
-            streams != Streams::none,
-            streams == Streams::both};
+constexpr Method long_lived(std::string_view grpc_path, std::string_view json_path,
+                            std::unique_ptr<Handler> (*open)(Call&), Streams streams) {
+    const bool has_reply_stream = streams != Streams::none, has_request_stream = streams == Streams::both;
+    return {grpc_path, json_path, empty<Request>, nullptr, open, has_reply_stream, has_request_stream};
 }
 
 constexpr Method methods[] = {
@@ -73,12 +68,12 @@ constexpr Method methods[] = {
     reading(unary<txn>("/etcdserverpb.KV/Txn", "/kv/txn")),
     unary<compact>("/etcdserverpb.KV/Compact", "/kv/compaction"),
 
-    lasting<pb::WatchRequest>("/etcdserverpb.Watch/Watch", "/watch", open_watch, Streams::both),
+    long_lived<pb::WatchRequest>("/etcdserverpb.Watch/Watch", "/watch", open_watch, Streams::both),
 
     unary<grant_lease>("/etcdserverpb.Lease/LeaseGrant", "/lease/grant"),
     unary<revoke_lease>("/etcdserverpb.Lease/LeaseRevoke", "/lease/revoke"),
-    lasting<pb::Lease>("/etcdserverpb.Lease/LeaseKeepAlive", "/lease/keepalive", open_keep_alive,
-                       Streams::both),
+    long_lived<pb::Lease>("/etcdserverpb.Lease/LeaseKeepAlive", "/lease/keepalive", open_keep_alive,
+                          Streams::both),
     unary<lease_time_to_live>("/etcdserverpb.Lease/LeaseTimeToLive", "/lease/timetolive"),
     unary<list_leases>("/etcdserverpb.Lease/LeaseLeases", "/lease/leases"),
 
@@ -93,8 +88,8 @@ constexpr Method methods[] = {
     unary<defragment>("/etcdserverpb.Maintenance/Defragment", "/maintenance/defragment"),
     unary<hash>("/etcdserverpb.Maintenance/Hash", "/maintenance/hash"),
     unary<hash>("/etcdserverpb.Maintenance/HashKV", "/maintenance/hashkv"),
-    lasting<pb::Empty>("/etcdserverpb.Maintenance/Snapshot", "/maintenance/snapshot", open_snapshot,
-                       Streams::replies),
+    long_lived<pb::Empty>("/etcdserverpb.Maintenance/Snapshot", "/maintenance/snapshot", open_snapshot,
+                          Streams::replies),
     unary<move_leader>("/etcdserverpb.Maintenance/MoveLeader", "/maintenance/transfer-leadership"),
 
     unary<authenticate>("/etcdserverpb.Auth/Authenticate", "/auth/authenticate"),
@@ -115,27 +110,27 @@ constexpr Method methods[] = {
     unary<grant_permission>("/etcdserverpb.Auth/RoleGrantPermission", "/auth/role/grant"),
     unary<revoke_permission>("/etcdserverpb.Auth/RoleRevokePermission", "/auth/role/revoke"),
 
-    lasting<pb::Campaign>("/v3lockpb.Lock/Lock", "/lock/lock", open_lock, Streams::none),
+    long_lived<pb::Campaign>("/v3lockpb.Lock/Lock", "/lock/lock", open_lock, Streams::none),
     unary<unlock>("/v3lockpb.Lock/Unlock", "/lock/unlock"),
 
-    lasting<pb::Campaign>("/v3electionpb.Election/Campaign", "/election/campaign", open_campaign,
-                          Streams::none),
+    long_lived<pb::Campaign>("/v3electionpb.Election/Campaign", "/election/campaign", open_campaign,
+                             Streams::none),
     unary<proclaim>("/v3electionpb.Election/Proclaim", "/election/proclaim"),
     unary<election_leader>("/v3electionpb.Election/Leader", "/election/leader"),
-    reading(lasting<pb::Campaign>("/v3electionpb.Election/Observe", "/election/observe", open_observe,
-                                  Streams::replies)),
+    reading(long_lived<pb::Campaign>("/v3electionpb.Election/Observe", "/election/observe", open_observe,
+                                     Streams::replies)),
     unary<resign>("/v3electionpb.Election/Resign", "/election/resign"),
 
-    lasting<pb::NativeFrame>("/kvbus.Native/Connect", "", open_native, Streams::both),
+    long_lived<pb::NativeFrame>("/kvbus.Native/Connect", "", open_native, Streams::both),
 
     unary<check_health>("/grpc.health.v1.Health/Check", ""),
-    lasting<pb::Empty>("/grpc.health.v1.Health/Watch", "", open_health_watch, Streams::replies),
+    long_lived<pb::Empty>("/grpc.health.v1.Health/Watch", "", open_health_watch, Streams::replies),
 };
 
 static_assert(std::ranges::count(methods, wire::Need::denied, &Method::need) == 0,
               "each method needs a row in wire/access/rules.h");
-const Method* find_method(std::string_view path, std::string_view Method::*among) {
-    const Method* found = std::ranges::find(methods, path, among);
+const Method* find_method(std::string_view path, std::string_view Method::*field) {
+    const Method* found = std::ranges::find(methods, path, field);
     return found == std::end(methods) || path.empty() ? nullptr : found;
 }
 
@@ -149,7 +144,7 @@ const Method* find_grpc_method(std::string_view path) {
     return find_method(path, &Method::grpc_path);
 }
 
-// Clients still use the prefixes of older releases, and their place for leases.
+// Clients still use the version prefixes and the lease paths of older etcd releases.
 const Method* find_json_method(std::string_view path) {
     const std::string_view version = path.substr(0, path.find('/', 1));
     if (version != "/v3" && version != "/v3beta" && version != "/v3alpha") return nullptr;

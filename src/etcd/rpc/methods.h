@@ -13,34 +13,34 @@ namespace kvbus::etcd {
 
 class Call;
 
-// Serves one call that may last: a stream, a large reply, or a wait for a lock.
+// Serves one long-lived call: a stream, a large reply, or a wait for a lock.
 class Handler {
   public:
     virtual ~Handler() = default;
 
-    virtual void request(Message& message) = 0;
-    // For the next request. A handler that was not calls Call::take_requests() once it is.
+    virtual void request(Message& /*message*/) {}
+    // After returning false, a handler calls Call::take_requests() once it can take the next request.
     [[nodiscard]] virtual bool is_ready() const { return true; }
     virtual void end_of_requests() {}
-    virtual void drained() {}              // after Call::is_congested() has said so
-    virtual void tick(Instant /*now*/) {}  // four times a second
-    virtual void abandoned() {}            // the client is gone, or is sent away
-    // The server stops. True: the handler has more to send, and ends the call itself.
+    virtual void drained() {}  // The output is sent, after Call::is_congested() was true.
+    virtual void tick(Instant /*now*/) {}
+    virtual void abandoned() {}  // The client has left, or the server cancels the call.
+    // At a shutdown, a handler that has more to send returns true, and ends the call itself.
     [[nodiscard]] virtual bool delay_stop() { return false; }
 };
 
-// Has either `run` or `open`.
+// A method has either `run` or `open`.
 struct Method {
     std::string_view grpc_path;
-    std::string_view json_path;  // behind /v3; empty: there is none
+    std::string_view json_path;  // It follows /v3, and is empty if the method has no JSON form.
     const Message& (*request)();
     void (*run)(Call&, Message&) = nullptr;
     std::unique_ptr<Handler> (*open)(Call&) = nullptr;
     bool has_reply_stream = false;
     bool has_request_stream = false;
-    bool reads = false;  // its reply may be far larger than its request
+    bool reads = false;  // The reply may be far larger than the request.
     wire::Need need = wire::access_rule_of(name()).need;
-    // "KV/Put"
+    // Returns a name such as "KV/Put".
     [[nodiscard]] constexpr std::string_view name() const {
         return grpc_path.substr(grpc_path.rfind('.') + 1);
     }

@@ -13,17 +13,17 @@ class Call;
 
 enum class PortKind : std::uint8_t {
     client,
-    monitoring,  // serves no method
-    peer,        // serves the methods with which scripts change the members
+    monitoring,  // The port serves no method.
+    peer,        // The port serves the methods with which scripts change the members.
 };
 
 struct Origin {
     std::string host;
-    std::string certificate_name{};  // empty unless the client's certificate names its user
+    std::string certificate_name{};  // It is empty unless the client's certificate names its user.
     PortKind port = PortKind::client;
-    std::shared_ptr<ReadWindow<Call>> range_streams;  // of a fixed size
+    std::shared_ptr<ReadWindow<Call>> range_streams;  // This window has a fixed size.
     std::shared_ptr<ReadWindow<Call>> reads = std::make_shared<ReadWindow<Call>>();
-    // Its part of each quota of SharedState.
+    // These are the connection's accounts with the quotas of SharedState.
     Quota::Account held_bytes = std::make_shared<std::size_t>();
     Quota::Account waiting_calls = std::make_shared<std::size_t>();
     Quota::Account waiting_bytes = std::make_shared<std::size_t>();

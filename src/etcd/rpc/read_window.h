@@ -1,5 +1,5 @@
-// Bounds the reads that one connection has under way, by the size of their replies. Nobody knows that size
-// beforehand, and a node sends replies faster than kvetcd can pass them on. Owned by the loop thread.
+// Limits one connection's reads in flight by the size of their replies. That size is unknown beforehand, and
+// a node sends replies faster than the API can forward them. Owned by the loop thread.
 //
 // The window begins small, and widens by one with each reply while replies are small.
 #pragma once

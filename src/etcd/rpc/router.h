@@ -11,7 +11,7 @@
 
 namespace kvbus::etcd {
 
-// As Host::route.
+// Implements Host::route.
 [[nodiscard]] std::shared_ptr<Receiver> route(Gateway& gateway, RequestHead head, const Origin& origin,
                                               Responder& responder);
 

@@ -10,8 +10,7 @@ namespace kvbus::etcd {
 
 class StallTracker {
   public:
-    // To be called at each tick of the server, and for each request. Returns the earliest time at which a
-    // request that is read now may have arrived.
+    // Call it at each tick and request. Returns the earliest time at which a request may have arrived.
     Instant note_running(Instant now) {
         if (last_ != never && now - last_ > stall_min) {
             if (last_ >= backlog_until_) stalled_at_ = last_;
@@ -22,7 +21,7 @@ class StallTracker {
     }
 
   private:
-    static constexpr Duration stall_min = std::chrono::milliseconds{400};  // longer than a tick
+    static constexpr Duration stall_min = std::chrono::milliseconds{400};  // It must exceed tick_interval.
 
     Instant last_ = never;
     Instant stalled_at_{};

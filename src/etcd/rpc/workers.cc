@@ -9,7 +9,7 @@
 namespace kvbus::etcd {
 namespace {
 
-constexpr std::size_t waiting_jobs_max = 1024;  // five seconds of logins, on four cores
+constexpr std::size_t waiting_jobs_max = 1024;  // Four cores hash this many passwords in five seconds.
 
 }  // namespace
 

@@ -1,5 +1,5 @@
-// Threads for what blocks and is rare: passwords, administration, snapshots, and ranges in parts.
-// A thread starts when it is first needed. Any thread.
+// A thread pool for rare blocking work: passwords, administration, snapshots and paged ranges. A thread
+// starts when it is first needed. Any thread.
 #pragma once
 
 #include <condition_variable>
@@ -20,9 +20,9 @@ class Workers {
 
     void limit(std::size_t running_max);
     void stop();                      // Waits for the jobs that run. No other job runs afterwards.
-    void drop_jobs() { jobs_ = {}; }  // once no other thread is left
+    void drop_jobs() { jobs_ = {}; }  // Call it only after all other threads have ended.
 
-    // Senders take turns. False: too many jobs wait, some of them from this host.
+    // Hosts are served round-robin. Returns false if the queue is full and has jobs of this host.
     [[nodiscard]] bool add(std::function<void()> job, const std::string& host = {},
                            const std::string& subject = {});
 

@@ -41,7 +41,7 @@ struct Administration {
     [[nodiscard]] bool has_role(std::string_view name) const {
         return role(name) != nullptr || name == root_role || name == gateway_role;
     }
-    // What somebody does not see may be there all the same.
+    // A caller other than root sees only some users and roles, and must not learn whether others exist.
     [[nodiscard]] Status unless_hidden(const KnownError& absence) const {
         return client::is_of_root(auth) ? absence : errors::denied;
     }
@@ -131,7 +131,7 @@ Result<PasswordHash> hash_in_base64(const std::string& encoded) {
                      std::to_string(wire::bcrypt_cost_max) + "; or send the password"};
 }
 
-// An empty password lets nobody in, so it is none.
+// Nobody can log in with an empty password, so it is stored as no password.
 Result<PasswordHash> hash_of_password(const auto& request) {
     if (!request.hashedpassword().empty()) return hash_in_base64(request.hashedpassword());
     if (request.password().empty()) return PasswordHash{};
@@ -274,7 +274,7 @@ OrStatus<pb::Done> grant_permission(const Caller& caller, const pb::NamedRole& r
     if (!pb::Permission::Type_IsValid(given.permtype())) return errors::invalid_management;
     return administer<pb::Done>(caller, [&](const Administration& users) -> OrStatus<pb::Done> {
         if (request.name() == root_role && client::is_of_root(users.auth))
-            return pb::Done{};  // it has them all
+            return pb::Done{};  // The role root has all permissions.
         if (!users.has_role(request.name())) return users.unless_hidden(errors::role_not_found);
         return users.change({.kind = Kind::grant_permission,
                              .role = request.name(),

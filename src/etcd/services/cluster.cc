@@ -15,18 +15,18 @@ namespace {
 pb::MembersReply members_reply(const MemberList& list, const Options& options) {
     pb::MembersReply reply;
     for (const Member& member : list.members) {
-        pb::Member& told = *reply.add_members();
-        told.set_id(member.id.value);
-        if (!wire::is_announced(member)) told.set_name(member.name);  // else it has not started
-        told.set_islearner(member.learner);
+        pb::Member& entry = *reply.add_members();
+        entry.set_id(member.id.value);
+        if (!wire::is_announced(member)) entry.set_name(member.name);  // An unstarted member has no name.
+        entry.set_islearner(member.learner);
         if (auto peer = wire::PeerAddress::parse(member.peer_url)) {
             if (peer->urls.empty()) peer->urls = {{options.has_peer_tls, peer->primary}};
             for (const EtcdUrl& url : peer->urls)
-                told.add_peerurls(text_of(url));
+                entry.add_peerurls(text_of(url));
         }
         if (member.etcd_urls.empty()) continue;
         for (const std::string_view url : list_items(member.etcd_urls))
-            told.add_clienturls(std::string(url));
+            entry.add_clienturls(std::string(url));
     }
     return reply;
 }
@@ -68,7 +68,7 @@ OrStatus<pb::MembersReply> change_member(const Caller& caller, MemberChange chan
 }
 
 // etcd's rule: the voters that answer must be a majority even with one more voter, unless there is only one.
-bool can_spare_a_vote(const EndpointStatus& own) {
+bool keeps_quorum_with_new_voter(const EndpointStatus& own) {
     std::size_t voters = own.is_learner ? 0 : 1, answering = voters;
     for (const PeerStatus& peer : own.peers) {
         voters += peer.is_learner ? 0 : 1;
@@ -87,15 +87,16 @@ OrStatus<Member> find_member(const Caller& caller, NodeId id) {
 
 }  // namespace
 
-// Clients ask for it before they log in.
+// Clients list the members before they log in.
 void list_members(Call& call, pb::MemberList& request) {
     if (!request.linearizable()) return answer_with_members(call);
     // Any linearizable read brings the node up to date, and this one needs no permission.
-    call.gateway().client.lease_status_async(
-        LeaseId{1}, false, call.on_result([&call](Result<LeaseStatus>& read) {
-            read || read.error().code == Code::lease_not_found ? answer_with_members(call)
-                                                               : call.fail(read.error());
-        }));
+    call.gateway().client.lease_status_async(LeaseId{1}, false,
+                                             call.on_result([&call](Result<LeaseStatus>& read) {
+                                                 if (!read && read.error().code != Code::lease_not_found)
+                                                     return call.fail(read.error());
+                                                 answer_with_members(call);
+                                             }));
 }
 
 OrStatus<pb::MemberAddReply> add_member(const Caller& caller, const pb::MemberAdd& request) {
@@ -109,7 +110,7 @@ OrStatus<pb::MemberAddReply> add_member(const Caller& caller, const pb::MemberAd
     if (caller.gateway.options.is_kvbus_etcd && caller.gateway.options.is_reconfiguration_strict) {
         const Result<EndpointStatus> own = caller.client.status(caller.endpoints.front());
         if (!own) return status_of(own.error());
-        if (!can_spare_a_vote(*own)) return errors::unhealthy;
+        if (!keeps_quorum_with_new_voter(*own)) return errors::unhealthy;
     }
     const NodeId id{random_seed() | 1};
     const auto added = change_member(caller, {.kind = MemberChangeKind::add,

@@ -15,7 +15,7 @@ constexpr std::chrono::seconds campaign_round{30};
 // The longest timeout of a write. A claim can be withdrawn only once its result is known.
 constexpr std::chrono::minutes claim_timeout{1};
 
-// Else the client would come to hold a lock of which it knows nothing. The lease ends what this misses.
+// Keeps a client that has left from acquiring the lock. If this fails, the lease's expiry removes the claim.
 void withdraw(Call& call, const std::shared_ptr<const client::Claim>& claim) {
     if (!claim || !claim->is_made()) return;
     // Thousands of callers may leave at once, which is more than the client library takes.
@@ -35,15 +35,15 @@ class Candidate final : public Handler {
     void request(Message& message) override {
         request_ = std::move(static_cast<pb::Campaign&>(message));
         if (request_.lease() != 0) return begin();
-        call_.client().grant_lease_async(default_lease, {},
-                                         call_.on_result([this](Result<LeaseResult>& granted) {
-                                             if (!granted) return call_.fail(granted.error());
-                                             request_.set_lease(signed_of(granted->lease));
-                                             begin();
-                                         }));
+        auto use = [this](Result<LeaseResult>& granted) {
+            if (!granted) return call_.fail(granted.error());
+            request_.set_lease(signed_of(granted->lease));
+            begin();
+        };
+        call_.client().grant_lease_async(default_lease, {}, call_.on_result(use));
     }
 
-    // Not when the server stops: the client then asks another one, for the same place.
+    // A shutdown does not call this, so the client keeps its place when it retries at another member.
     void abandoned() override { withdraw(call_, claim_); }
 
   private:
@@ -75,7 +75,8 @@ class Candidate final : public Handler {
             const Category category = category_of(result.error().code);
             may_have_claimed_ |= category == Category::outcome_unknown;
             const bool is_outage = category == Category::outcome_unknown || category == Category::unavailable;
-            return may_have_claimed_ && is_outage ? claim_key() : fail(result.error());
+            if (may_have_claimed_ && is_outage) return claim_key();
+            return fail(result.error());
         }
         call_.gateway().cluster.note(result->header);
         if (!claim_->is_made()) return claim_key();
@@ -186,8 +187,8 @@ void proclaim(Call& call, pb::Proclaim& request) {
     const Txn txn = while_leading(leader, {TxnPut{leader.key(), request.value(), {.ignore_lease = true}}});
     call.client().txn_async(txn, call.on_result([&call](Result<TxnResult>& result) {
         if (!result) return call.fail(result.error());
-        result->succeeded ? call.answer(reply_at<pb::Done>(result->revision))
-                          : call.finish(errors::election_not_leader);
+        if (!result->succeeded) return call.finish(errors::election_not_leader);
+        call.answer(reply_at<pb::Done>(result->revision));
     }));
 }
 

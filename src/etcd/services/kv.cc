@@ -12,11 +12,12 @@
 namespace kvbus::etcd {
 namespace {
 
-constexpr Duration leader_patience = std::chrono::milliseconds{500};  // of a serializable read
+// After this time, a serializable read falls back to the local node.
+constexpr Duration first_read_timeout = std::chrono::milliseconds{500};
 
 constexpr auto as_reply = [](auto& result) { return reply_of(result); };
 
-// By the branch that puts more.
+// Returns the size of the puts in the larger branch.
 std::size_t bytes_put_by(const pb::Txn& txn) {
     const auto sum_of = [](const auto& operations) {
         std::size_t bytes = 0;
@@ -39,7 +40,7 @@ std::size_t memory_of_parts(const Txn& txn) {
     return bytes;
 }
 
-// The write is applied, so its reply is sent even if the budget lacks room.
+// The write is applied, so its reply is sent even if it exceeds the budget.
 void answer_write(Call& call, auto reply) {
     if (!answer_within_budget(call, reply)) call.answer(reply);
 }
@@ -54,36 +55,32 @@ void answer_range(Call& call, const std::string& key, const GetOptions& options,
     range_in_pages(call, key, options);
 }
 
-// Asks the node that the client library chooses, which is another one while the node beside this kvetcd has
-// no leader. If this machine is cut off from that other node, the one beside it answers after all. If the
-// answer is older than a revision that a client was told here, `linearizable` is called instead of `use`, so
-// reads at one endpoint never go backwards.
+// Reads from the node that the client library chooses, which is a remote one while the local node has no
+// leader, and falls back to the local node. If the answer is older than a revision that this server has sent,
+// `linearizable` is called instead of `use`, so reads at one endpoint never go backwards.
 template <class Value>
 struct SerializableRead {
     Call& call;
     std::function<void(const client::ReadTarget&, std::function<void(Result<Value>)>)> send;
     std::function<void(Result<Value>&)> use;
     std::function<void()> linearizable;
-    Revision told = call.gateway().shared.highest_revision_sent();
+    Revision revision_min = call.gateway().shared.highest_revision_sent();
     void start() const {
-        ask({.timeout = leader_patience}, [read = *this](Result<Value>& result) {
+        auto use_first = [read = *this](Result<Value>& result) {
             if (read.is_current(result)) return read.use(result);
-            const ClusterView& cluster = read.call.gateway().cluster;
-            read.ask(cluster.own_status() != nullptr
-                         ? client::ReadTarget{.url = read.call.endpoints().front()}
-                         : client::ReadTarget{},
-                     [read](Result<Value>& second) {
-                         read.is_current(second) ? read.use(second) : read.linearizable();
-                     });
-        });
-    }
-
-    void ask(const client::ReadTarget& target, auto then) const {
-        send(target, call.on_result(std::move(then)));
+            client::ReadTarget target{};
+            if (read.call.gateway().cluster.own_status() != nullptr)
+                target.url = read.call.endpoints().front();
+            read.send(target, read.call.on_result([read](Result<Value>& second) {
+                if (read.is_current(second)) return read.use(second);
+                read.linearizable();
+            }));
+        };
+        send({.timeout = first_read_timeout}, call.on_result(std::move(use_first)));
     }
 
     [[nodiscard]] bool is_current(const Result<Value>& result) const {
-        if (result) return result->header.revision >= told;
+        if (result) return result->header.revision >= revision_min;
         const Category category = category_of(result.error().code);
         return category != Category::unavailable && category != Category::outcome_unknown &&
                result.error().code != Code::future_revision;
@@ -114,7 +111,7 @@ void answer_txn(Call& call, const std::shared_ptr<const Txn>& txn, bool writes_n
     if (result && !writes_nothing) return answer_write(call, reply_of(*result));
     if (result && answer_within_budget(call, reply_of(*result))) return;
     if (result || result.error().code == Code::too_large) return txn_in_pages(call, txn);
-    // How many operations are too many is the node's setting, and all that it can still find invalid.
+    // After validate(), the node can find only one thing invalid: more operations than its max-txn-ops.
     call.finish(result.error().code == Code::invalid_argument ? errors::too_many_operations
                                                               : status_of(result.error()));
 }
@@ -138,21 +135,21 @@ void run_serializable(Call& call, const std::shared_ptr<const Txn>& txn) {
 }  // namespace
 
 void range(Call& call, pb::Range& request) {
-    if (const auto flaw = flaw_of(request)) return call.finish(*flaw);
+    if (const auto error = validate(request)) return call.finish(*error);
     const GetOptions options = options_of(request);
-    options.serializable ? read_serializable(call, request.key(), options)
-                         : read_linearizable(call, request.key(), options);
+    if (options.serializable) return read_serializable(call, request.key(), options);
+    read_linearizable(call, request.key(), options);
 }
 
 void put(Call& call, pb::Put& request) {
-    if (const auto flaw = flaw_of(request)) return call.finish(*flaw);
+    if (const auto error = validate(request)) return call.finish(*error);
     if (!call.gateway().has_quota_for(request.key().size() + request.value().size()))
         return call.finish(errors::no_space);
     call.client().put_async(request.key(), request.value(), options_of(request), call.answer_with(as_reply));
 }
 
 void delete_range(Call& call, pb::Delete& request) {
-    if (const auto flaw = flaw_of(request)) return call.finish(*flaw);
+    if (const auto error = validate(request)) return call.finish(*error);
     const RemoveOptions options = options_of(request);
     auto answer = [&call, key = request.key(), options](Result<RemoveResult>& result) {
         if (result) return answer_write(call, reply_of(*result));
@@ -164,7 +161,7 @@ void delete_range(Call& call, pb::Delete& request) {
 }
 
 void txn(Call& call, pb::Txn& request) {
-    if (const auto flaw = flaw_of(request)) return call.finish(*flaw);
+    if (const auto error = validate(request)) return call.finish(*error);
     if (const std::size_t bytes = bytes_put_by(request); bytes > 0 && !call.gateway().has_quota_for(bytes))
         return call.finish(errors::no_space);
     const auto all_operations = [&](const auto& holds) {
@@ -176,7 +173,8 @@ void txn(Call& call, pb::Txn& request) {
         all_operations([](const pb::Operation& each) { return each.request_range().serializable(); });
     const auto native = std::make_shared<const Txn>(txn_of(request));
     call.note_decoded_size(memory_of_parts(*native));
-    is_serializable ? run_serializable(call, native) : run_txn(call, native, writes_nothing);
+    if (is_serializable) return run_serializable(call, native);
+    run_txn(call, native, writes_nothing);
 }
 
 void compact(Call& call, pb::AtRevision& request) {

@@ -12,7 +12,7 @@ namespace kvbus::etcd {
 namespace {
 
 constexpr std::int64_t etcd_ttl_max = 9'000'000'000;  // seconds
-constexpr std::size_t renewals_max = 256;             // under way on one stream
+constexpr std::size_t renewals_max = 256;             // One stream may have this many in flight.
 
 std::int64_t seconds_of(std::chrono::milliseconds duration) {
     return std::chrono::floor<std::chrono::seconds>(duration).count();
@@ -32,7 +32,7 @@ class KeepAliveStream final : public Handler {
 
     void request(Message& message) override {
         const LeaseId lease = lease_id_of(static_cast<pb::Lease&>(message).id());
-        const bool may_wait = rhythm_.may_wait(call_.gateway().now(), renewals_.size());
+        const bool may_wait = pattern_.may_wait(call_.gateway().now(), renewals_.size());
         Renewal& renewal = renewals_.emplace_back(Renewal{lease});
         auto done =
             call_.on_result([this, &renewal](Result<LeaseResult>& result) { renewed(renewal, result); });
@@ -52,7 +52,7 @@ class KeepAliveStream final : public Handler {
   private:
     struct Renewal {
         LeaseId lease;
-        std::optional<std::int64_t> ttl{};  // once it is answered; 0: the lease is gone
+        std::optional<std::int64_t> ttl{};  // The answer sets it; 0 means that the lease is gone.
     };
 
     void renewed(Renewal& renewal, const Result<LeaseResult>& result) {
@@ -65,8 +65,8 @@ class KeepAliveStream final : public Handler {
     }
 
     Call& call_;
-    std::deque<Renewal> renewals_;  // which keeps their addresses
-    RenewalRhythm rhythm_;
+    std::deque<Renewal> renewals_;  // Callbacks rely on the stable addresses of a deque.
+    RenewalPattern pattern_;
     bool has_all_requests_ = false;
 };
 
@@ -92,17 +92,17 @@ void revoke_lease(Call& call, pb::Lease& request) {
 void lease_time_to_live(Call& call, pb::Lease& request) {
     const LeaseId lease = lease_id_of(request.id());
     if (!lease) return call.authorize([&call] { call.answer(lease_reply({}, -1)); });
-    call.client().lease_status_async(lease, request.keys(),
-                                     call.on_result([&call, lease](Result<LeaseStatus>& status) {
-                                         if (!status && status.error().code == Code::lease_not_found)
-                                             return call.answer(lease_reply(lease, -1));
-                                         if (!status) return call.fail(status.error());
-                                         pb::LeaseReply reply = lease_reply(lease, seconds_of(status->left));
-                                         reply.set_grantedttl(seconds_of(status->granted));
-                                         for (std::string& key : status->keys)
-                                             reply.add_keys(std::move(key));
-                                         call.answer(reply);
-                                     }));
+    auto use = [&call, lease](Result<LeaseStatus>& status) {
+        if (!status && status.error().code == Code::lease_not_found)
+            return call.answer(lease_reply(lease, -1));
+        if (!status) return call.fail(status.error());
+        pb::LeaseReply reply = lease_reply(lease, seconds_of(status->left));
+        reply.set_grantedttl(seconds_of(status->granted));
+        for (std::string& key : status->keys)
+            reply.add_keys(std::move(key));
+        call.answer(reply);
+    };
+    call.client().lease_status_async(lease, request.keys(), call.on_result(use));
 }
 
 void list_leases(Call& call, pb::Empty& /*request*/) {

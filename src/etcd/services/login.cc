@@ -21,7 +21,8 @@ void ask_to_log_in(Call& call, const wire::LoginRequest& request, Use use) {
             if (reply) return use(*reply);
             const Code code = reply.error().code;
             const bool is_wrong = code == Code::unauthenticated || category_of(code) == Category::invalid;
-            is_wrong ? call->finish(errors::wrong_password) : call->fail(reply.error());
+            if (is_wrong) return call->finish(errors::wrong_password);
+            call->fail(reply.error());
         });
     client::log_in_async(call.client(), request, done);
 }

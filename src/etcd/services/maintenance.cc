@@ -1,4 +1,4 @@
-// The services Maintenance and Health. They tell of the node beside this kvetcd.
+// The services Maintenance and Health, which report on the local node.
 #include <algorithm>
 #include <map>
 #include <memory>
@@ -49,18 +49,18 @@ void ask_own_node(Call& call, Client& client, Use use) {
                               }));
 }
 
-// Asks all members at once. One that does not answer soon has no alarms to tell.
+// Asks all members at once, and leaves out those that do not answer in time.
 struct AlarmList {
     static void ask(const std::shared_ptr<AlarmList>& list, const std::vector<Member>& members) {
         Gateway& gateway = list->call.gateway();
-        const Duration patience =
+        const Duration timeout =
             std::max<Duration>(std::chrono::milliseconds{500}, gateway.options.election_timeout);
         list->unanswered = members.size();
         for (const Member& member : members) {
             const bool is_own =
                 member.id == gateway.cluster.header().node && gateway.cluster.own_status() != nullptr;
             client::status_async(
-                gateway.client, is_own ? gateway.cluster.own_endpoint() : member.client_url, patience,
+                gateway.client, is_own ? gateway.cluster.own_endpoint() : member.client_url, timeout,
                 list->call.on_result([list, is_own, node = member.id](const Result<EndpointStatus>& status) {
                     if (status && status->header.node == node)
                         list->by_node[node] =
@@ -71,7 +71,7 @@ struct AlarmList {
         if (members.empty()) list->answer();
     }
 
-    // Within a member the other members are out of reach, and tell their alarms to the own node.
+    // An in-process API reaches only the local node, which knows the alarms of its peers.
     void answer_from(const wire::NodeStatus& own) {
         by_node[own.header.node] = own.alarms;
         for (const wire::LinkStatus& link : own.links) {
@@ -85,11 +85,11 @@ struct AlarmList {
         pb::AlarmsReply reply;
         for (const auto& [node, alarms] : by_node) {
             for (const Alarm& raised : alarms) {
-                if (etcd_name_of(raised) == "SPLIT") continue;  // it shows among the errors of the status
+                if (etcd_name_of(raised) == "SPLIT") continue;  // Status lists it among its errors.
                 if (wanted != pb::Alarm::NONE && wanted != type_of(raised)) continue;
-                pb::Alarm& told = *reply.add_alarms();
-                told.set_memberid(node.value);
-                told.set_alarm(type_of(raised));
+                pb::Alarm& entry = *reply.add_alarms();
+                entry.set_memberid(node.value);
+                entry.set_alarm(type_of(raised));
             }
         }
         call.answer(reply);
@@ -107,7 +107,7 @@ pb::HealthReply serving() {
     return reply;
 }
 
-// As with etcd, it serves as long as it answers.
+// As in etcd, the status is always SERVING.
 class HealthWatch final : public Handler {
   public:
     explicit HealthWatch(Call& call) : call_(call) {}
@@ -129,22 +129,21 @@ void node_status(Call& call, pb::Empty& /*request*/) {
 }
 
 void hash(Call& call, pb::AtRevision& request) {
-    ask_own_node(call, call.client(),
-                 [&call, asked = revision_of(request.revision())](const EndpointStatus& status) {
-                     if (asked > status.header.revision) return call.finish(errors::future_revision);
-                     if (asked && asked < status.header.revision)
-                         return call.finish(
-                             {GrpcCode::unimplemented,
-                              "a node has the hash of its present revision only; leave the revision out"});
-                     auto reply = reply_at<pb::HashReply>(status.header.revision);
-                     reply.set_hash(static_cast<std::uint32_t>(status.state_hash ^ status.state_hash >> 32));
-                     reply.set_compact_revision(status.compacted ? signed_of(status.compacted) : -1);
-                     reply.set_hash_revision(signed_of(status.header.revision));
-                     call.answer(reply);
-                 });
+    auto use = [&call, asked = revision_of(request.revision())](const EndpointStatus& status) {
+        if (asked > status.header.revision) return call.finish(errors::future_revision);
+        if (asked && asked < status.header.revision)
+            return call.finish({GrpcCode::unimplemented,
+                                "a node has the hash of its present revision only; leave the revision out"});
+        auto reply = reply_at<pb::HashReply>(status.header.revision);
+        reply.set_hash(static_cast<std::uint32_t>(status.state_hash ^ status.state_hash >> 32));
+        reply.set_compact_revision(status.compacted ? signed_of(status.compacted) : -1);
+        reply.set_hash_revision(signed_of(status.header.revision));
+        call.answer(reply);
+    };
+    ask_own_node(call, call.client(), use);
 }
 
-// A node's alarm goes with its cause, so DEACTIVATE only ends that of this kvetcd's own quota.
+// A node's alarm clears with its cause, so DEACTIVATE clears only the alarm of the API's own quota.
 void alarm(Call& call, pb::AlarmRequest& request) {
     if (request.action() != pb::AlarmRequest::GET)
         return call.authorize("Maintenance/Alarm:change", [&call, action = request.action()] {
@@ -162,7 +161,8 @@ void alarm(Call& call, pb::AlarmRequest& request) {
         return ask_own_node(call, call.gateway().client,
                             [list](const wire::NodeStatus& own) { list->answer_from(own); });
     call.gateway().client.members_async(call.on_result([list](const Result<MemberList>& members) {
-        members ? AlarmList::ask(list, members->members) : list->call.fail(members.error());
+        if (!members) return list->call.fail(members.error());
+        AlarmList::ask(list, members->members);
     }));
 }
 

@@ -1,4 +1,4 @@
-// Observe of the service Election: tells each leader, and each value that it proclaims.
+// Election/Observe, which streams each leader and each value that the leader proclaims.
 #include <algorithm>
 #include <map>
 
@@ -20,8 +20,8 @@ class Observer final : public Handler {
         load();
     }
 
-    // A client that was slow gets the latest.
-    void drained() override { tell(); }
+    // A slow client gets only the latest leader.
+    void drained() override { send_leader(); }
 
   private:
     void load() {
@@ -37,37 +37,38 @@ class Observer final : public Handler {
                     candidates_[kv.key] = kv;
                 revision_ = line->header.revision;
                 next_ = Revision{revision_.value + 1};
-                tell();
-                watch_.start(call_, line_.key, {.range_end = line_.range_end, .revision = next_}, {},
-                             [this](const Result<FeedBatch>& batch) { changed(batch); });
+                send_leader();
+                watch_.start(
+                    call_, line_.key, {.range_end = line_.range_end, .revision = next_}, {},
+                    [this](const Result<FeedBatch>& batch) { changed(batch); }, [this] { load(); });
             }));
     }
 
     void changed(const Result<FeedBatch>& batch) {
-        if (!batch && batch.error().code == batch_left_out) return load();
-        if (!batch) return batch.error().code == Code::compacted ? load() : call_.fail(batch.error());
+        if (!batch && batch.error().code == Code::compacted) return load();
+        if (!batch) return call_.fail(batch.error());
         for (const WatchEvent& event : batch->events) {
-            if (event.kv.mod_revision < next_) continue;  // repeated by a shared feed
-            if (event.kv.mod_revision != revision_) tell();
+            if (event.kv.mod_revision < next_) continue;  // A shared feed has repeated the event.
+            if (event.kv.mod_revision != revision_) send_leader();
             revision_ = event.kv.mod_revision;
             if (event.is_put) candidates_[event.kv.key] = event.kv;
             if (!event.is_put) candidates_.erase(event.kv.key);
         }
         next_ = std::max(next_, batch->next);
-        if (!batch->fragment) tell();
+        if (!batch->fragment) send_leader();
     }
 
-    void tell() {
+    void send_leader() {
         const KeyValue* leader = nullptr;
         std::size_t bytes = 0;
         for (const auto& [key, kv] : candidates_) {
             bytes += key.size() + client::memory_of(kv);
             if (leader == nullptr || kv.create_revision < leader->create_revision) leader = &kv;
         }
-        // The leader is also in `told_`, and may be in a reply that the client has not read.
-        call_.note_kept_size(bytes + 2 * client::memory_of(leader != nullptr ? *leader : told_));
-        if (leader == nullptr || *leader == told_ || call_.is_congested()) return;
-        KeyValue copy = told_ = *leader;
+        // The leader is also in `last_sent_`, and may be in a reply that the client has not read.
+        call_.note_kept_size(bytes + 2 * client::memory_of(leader != nullptr ? *leader : last_sent_));
+        if (leader == nullptr || *leader == last_sent_ || call_.is_congested()) return;
+        KeyValue copy = last_sent_ = *leader;
         auto reply = reply_at<pb::LeaderReply>(revision_);
         *reply.mutable_kv() = message_of(copy);
         call_.send(reply);
@@ -77,8 +78,8 @@ class Observer final : public Handler {
     machine::LineRange line_;
     std::map<std::string, KeyValue> candidates_;
     Revision revision_;
-    Revision next_;  // all events before it are in `candidates_`
-    KeyValue told_;
+    Revision next_;  // `candidates_` reflects all events before this revision.
+    KeyValue last_sent_;
     RelayedWatch watch_;
 };
 

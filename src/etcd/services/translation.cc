@@ -11,11 +11,11 @@
 namespace kvbus::etcd {
 namespace {
 
-std::optional<Status> flaw_of_operation(const pb::Operation& operation) {
-    if (operation.has_request_range()) return flaw_of(operation.request_range());
-    if (operation.has_request_put()) return flaw_of(operation.request_put());
-    if (operation.has_request_delete_range()) return flaw_of(operation.request_delete_range());
-    if (operation.has_request_txn()) return flaw_of(operation.request_txn());
+std::optional<Status> validate_operation(const pb::Operation& operation) {
+    if (operation.has_request_range()) return validate(operation.request_range());
+    if (operation.has_request_put()) return validate(operation.request_put());
+    if (operation.has_request_delete_range()) return validate(operation.request_delete_range());
+    if (operation.has_request_txn()) return validate(operation.request_txn());
     return errors::key_not_found;
 }
 
@@ -110,26 +110,26 @@ LeaseId lease_id_of(std::int64_t number) {
     return LeaseId{static_cast<std::uint64_t>(number)};
 }
 
-std::optional<Status> flaw_of(const pb::Range& request) {
+std::optional<Status> validate(const pb::Range& request) {
     if (request.key().empty()) return errors::no_key;
     if (!pb::Range::Order_IsValid(request.sort_order()) || !pb::Range::Target_IsValid(request.sort_target()))
         return errors::invalid_sort;
     return std::nullopt;
 }
 
-std::optional<Status> flaw_of(const pb::Put& request) {
+std::optional<Status> validate(const pb::Put& request) {
     if (request.key().empty()) return errors::no_key;
     if (request.ignore_value() && !request.value().empty()) return errors::value_provided;
     if (request.ignore_lease() && request.lease() != 0) return errors::lease_provided;
     return std::nullopt;
 }
 
-std::optional<Status> flaw_of(const pb::Delete& request) {
+std::optional<Status> validate(const pb::Delete& request) {
     if (request.key().empty()) return errors::no_key;
     return std::nullopt;
 }
 
-std::optional<Status> flaw_of(const pb::Txn& request) {
+std::optional<Status> validate(const pb::Txn& request) {
     for (const pb::Compare& compare : request.compare()) {
         if (compare.key().empty()) return errors::no_key;
         if (!pb::Compare::Result_IsValid(compare.result()) || !pb::Compare::Target_IsValid(compare.target()))
@@ -137,7 +137,7 @@ std::optional<Status> flaw_of(const pb::Txn& request) {
     }
     for (const auto* branch : {&request.success(), &request.failure()}) {
         for (const pb::Operation& operation : *branch)
-            if (auto flaw = flaw_of_operation(operation)) return flaw;
+            if (auto error = validate_operation(operation)) return error;
     }
     return std::nullopt;
 }

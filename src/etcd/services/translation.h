@@ -21,22 +21,22 @@ template <class Tag>
     return static_cast<std::int64_t>(number.value);
 }
 
-// What etcd refuses whatever its state.
-[[nodiscard]] std::optional<Status> flaw_of(const pb::Range& request);
-[[nodiscard]] std::optional<Status> flaw_of(const pb::Put& request);
-[[nodiscard]] std::optional<Status> flaw_of(const pb::Delete& request);
-[[nodiscard]] std::optional<Status> flaw_of(const pb::Txn& request);
+// These return the error with which etcd refuses the request regardless of its state.
+[[nodiscard]] std::optional<Status> validate(const pb::Range& request);
+[[nodiscard]] std::optional<Status> validate(const pb::Put& request);
+[[nodiscard]] std::optional<Status> validate(const pb::Delete& request);
+[[nodiscard]] std::optional<Status> validate(const pb::Txn& request);
 
-// Of requests without a flaw.
+// These take requests that have passed validate().
 [[nodiscard]] GetOptions options_of(const pb::Range& request);
 [[nodiscard]] PutOptions options_of(const pb::Put& request);
 [[nodiscard]] RemoveOptions options_of(const pb::Delete& request);
 [[nodiscard]] Txn txn_of(pb::Txn& request);
 
-// Of the store, when the transaction began.
+// Returns the store's revision when the transaction began.
 [[nodiscard]] Revision revision_before(const TxnResult& result);
 
-// Their headers have the revision alone.
+// The headers of these replies have only the revision.
 [[nodiscard]] pb::KeyValue message_of(KeyValue& kv);
 [[nodiscard]] pb::Permission message_of(const Permission& permission);
 [[nodiscard]] pb::RangeReply reply_of(GetResult& result);

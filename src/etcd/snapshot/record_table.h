@@ -31,14 +31,14 @@ class RecordTable {
         return {};
     }
 
-    // A failure shows in map().
+    // map() reports a failure.
     void add(const machine::Record& record) {
         static_assert(std::is_trivially_copyable_v<machine::Record>);
         if (std::fwrite(&record, sizeof record, 1, file_) != 1) write_error_ = errno;
         ++count_;
     }
 
-    // To be called once, after the last add().
+    // Call it once, after the last add().
     [[nodiscard]] Result<std::span<machine::Record>> map() {
         if (write_error_ != 0) return error_of(write_error_);
         if (std::fflush(file_) != 0) return error_of(errno);

@@ -27,7 +27,7 @@ namespace {
 
 struct ViewBuffer final : std::streambuf {
     explicit ViewBuffer(std::string_view bytes) {
-        char* first = const_cast<char*>(bytes.data());  // it is only read
+        char* first = const_cast<char*>(bytes.data());  // The buffer is only read.
         setg(first, first, first + bytes.size());
     }
 };
@@ -38,21 +38,21 @@ std::string big_endian(std::uint64_t number) {
     return bytes;
 }
 
-std::string revision_key(Revision revision, std::uint64_t place) {
-    return big_endian(revision.value) + '_' + big_endian(place);
+std::string revision_key(Revision revision, std::uint64_t sub_revision) {
+    return big_endian(revision.value) + '_' + big_endian(sub_revision);
 }
 
 std::int64_t whole_seconds(std::chrono::nanoseconds time) {
     return std::max<std::int64_t>(1, std::chrono::ceil<std::chrono::seconds>(time).count());
 }
 
-// What etcd has a place for.
+// The parts of a backup that etcd's format can hold.
 struct StoreContents {
     machine::ImageHeader header;
     RecordTable table;
-    std::span<machine::Record> records;                          // in the table, by revision
-    std::map<LeaseId, std::int64_t> leases;                      // with their seconds
-    std::map<std::string_view, machine::ClusterTime> deadlines;  // of keys without a lease
+    std::span<machine::Record> records;                          // They lie in `table`, sorted by revision.
+    std::map<LeaseId, std::int64_t> leases;                      // The values are TTLs in seconds.
+    std::map<std::string_view, machine::ClusterTime> deadlines;  // These keys have a TTL but no lease.
     AuthState users;
 
     Result<void> read(std::string_view backup) {
@@ -67,10 +67,8 @@ struct StoreContents {
             if (!chunk) return chunk.error();
             if (!*chunk) return sort_records();
             const std::size_t size = (*chunk)->bytes.size();
-            if (Result<void> taken =
-                    take((*chunk)->name.section, backup.substr(reader.offset() - size, size));
-                !taken)
-                return taken;
+            Result<void> taken = take((*chunk)->name.section, backup.substr(reader.offset() - size, size));
+            if (!taken) return taken;
         }
     }
 
@@ -160,8 +158,8 @@ std::vector<bolt::Bucket> buckets_of(const StoreContents& contents) {
 struct SnapshotFile::State {
     StoreContents contents;
     std::optional<bolt::Writer> writer;
-    std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> hash{EVP_MD_CTX_new(),
-                                                                 EVP_MD_CTX_free};  // until it is told
+    // This is null once next() has returned the hash.
+    std::unique_ptr<EVP_MD_CTX, decltype(&EVP_MD_CTX_free)> hash{EVP_MD_CTX_new(), EVP_MD_CTX_free};
 };
 
 SnapshotFile::SnapshotFile(std::unique_ptr<State> state) : state_(std::move(state)) {}

@@ -16,16 +16,16 @@ namespace kvbus::etcd {
 
 class SnapshotFile {
   public:
-    // The backup outlives it. It creates a file with 64 bytes for each record, which the caller may unlink.
-    // Errors: damaged, unsupported, io.
+    // `backup` must outlive the result. Creates a file with 64 bytes for each record, which the caller may
+    // unlink. Errors: damaged, unsupported, io.
     [[nodiscard]] static Result<SnapshotFile> of(std::string_view backup, const std::string& scratch_path);
     SnapshotFile(SnapshotFile&&) noexcept;
     ~SnapshotFile();
 
     [[nodiscard]] Revision revision() const;
     [[nodiscard]] const AuthState& users() const;
-    [[nodiscard]] std::uint64_t bytes_left() const;  // without the hash
-    // About so many bytes. The hash comes alone, as etcd sends it; after it there is nothing.
+    [[nodiscard]] std::uint64_t bytes_left() const;  // The hash is not counted.
+    // Returns about `bytes` bytes, or "" at the end. As in etcd, the hash is a piece of its own.
     [[nodiscard]] std::string next(std::size_t bytes);
 
   private:

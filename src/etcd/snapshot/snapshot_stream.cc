@@ -8,23 +8,24 @@
 #include <utility>
 
 #include <fcntl.h>
-#include <sys/mman.h>
 #include <unistd.h>
 
 #include <kvbus/backup.h>
 
+#include "bolt/mapped_file.h"
 #include "etcd/pages.h"
+#include "etcd/replies/stall_timer.h"
 #include "etcd/services/services.h"
 #include "etcd/services/translation.h"
 #include "etcd/snapshot/snapshot_file.h"
 #include "etcd/snapshot/user_buckets.h"
+#include "net/descriptor.h"
 
 namespace kvbus::etcd {
 namespace {
 
-constexpr int snapshots_max = 2;  // of the four workers
+constexpr int snapshots_max = 2;  // Half of the workers stay free for other jobs.
 constexpr std::size_t snapshot_piece_bytes = 256 << 10;
-constexpr Duration snapshot_stall_max = std::chrono::minutes{1};
 
 Status no_temporary_file(const std::string& why) {
     return {GrpcCode::internal, "kvetcd cannot keep the snapshot in a temporary file: " + why +
@@ -36,18 +37,15 @@ Status snapshot_failure(const Error& why) {
                                                               : status_of(why);
 }
 
-// Used by one worker at a time. Its files have no names once they are whole.
+// Used by one worker at a time. Its files are unlinked once they are complete.
 class SnapshotSource {
   public:
     explicit SnapshotSource(std::atomic<int>& count) : count_(count) { ++count_; }
-    ~SnapshotSource() {
-        if (!backup_.empty()) munmap(const_cast<char*>(backup_.data()), backup_.size());
-        --count_;
-    }
+    ~SnapshotSource() { --count_; }
     SnapshotSource(const SnapshotSource&) = delete;
     SnapshotSource& operator=(const SnapshotSource&) = delete;
 
-    // Its blob is empty after the last.
+    // The reply's blob is empty at the end.
     OrStatus<pb::SnapshotReply> next(const Caller& caller) {
         if (const auto failure = file_ ? std::nullopt : open(caller)) return *failure;
         auto reply = reply_at<pb::SnapshotReply>(file_->revision());
@@ -76,7 +74,7 @@ class SnapshotSource {
     }
 
     std::optional<Status> convert(const std::string& scratch_path) {
-        Result<SnapshotFile> file = SnapshotFile::of(backup_, scratch_path);
+        Result<SnapshotFile> file = SnapshotFile::of(backup_->bytes(), scratch_path);
         if (!file) return snapshot_failure(file.error());
         if (const std::size_t count = passwords_foreign_to_etcd(file->users()); count > 0)
             log_info("this snapshot has " + std::to_string(count) +
@@ -98,17 +96,14 @@ class SnapshotSource {
                                                              : client::Staleness::as_last_resort;
         const auto saved = client::save_backup(caller.client, path, staleness, options);
         if (!saved) return snapshot_failure(saved.error());
-        const int fd = ::open(path.c_str(), O_RDONLY | O_CLOEXEC);
-        void* bytes = fd < 0 ? MAP_FAILED : mmap(nullptr, saved->bytes, PROT_READ, MAP_PRIVATE, fd, 0);
-        const int failure = errno;
-        if (fd >= 0) close(fd);
-        if (bytes == MAP_FAILED) return no_temporary_file(path + ": " + std::strerror(failure));
-        backup_ = {static_cast<const char*>(bytes), saved->bytes};
+        const Descriptor file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
+        if (!file || backup_.emplace(file.fd()).bytes().empty())
+            return no_temporary_file(path + ": " + std::strerror(errno));
         return std::nullopt;
     }
 
     std::atomic<int>& count_;
-    std::string_view backup_;
+    std::optional<bolt::MappedFile> backup_;
     std::optional<SnapshotFile> file_;
 };
 
@@ -123,30 +118,29 @@ class SnapshotStream final : public Handler {
     }
 
     void drained() override {
-        if (!source_ || is_piece_under_way_ || call_.is_congested()) return;
-        is_piece_under_way_ = true;
+        if (!source_ || is_piece_in_flight_ || call_.is_congested()) return;
+        is_piece_in_flight_ = true;
         call_.on_worker([source = source_](const Caller& caller) { return source->next(caller); },
                         [this](pb::SnapshotReply& piece) {
                             if (piece.blob().empty()) return call_.finish({});
                             call_.send(piece);
-                            has_sent_ = true;
-                            is_piece_under_way_ = false;
+                            stall_.note_progress();
+                            is_piece_in_flight_ = false;
                             drained();
                         });
     }
 
-    // A client that stopped reading gives its place to another.
+    // A client that has stopped reading must not keep one of the few snapshot slots.
     void tick(Instant now) override {
-        if (is_piece_under_way_ || std::exchange(has_sent_, false)) give_up_at_ = now + snapshot_stall_max;
-        if (source_ && now > give_up_at_) call_.finish(errors::timed_out);
+        if (is_piece_in_flight_) stall_.note_progress();
+        if (source_ && stall_.has_expired(now)) call_.finish(errors::timed_out);
     }
 
   private:
     Call& call_;
     std::shared_ptr<SnapshotSource> source_;
-    bool is_piece_under_way_ = false;
-    bool has_sent_ = false;  // since the last tick
-    Instant give_up_at_ = never;
+    bool is_piece_in_flight_ = false;
+    StallTimer stall_;
 };
 
 }  // namespace

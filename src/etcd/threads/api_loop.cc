@@ -17,9 +17,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration silence_max = 10s;  // of a new connection, its handshake included
+constexpr Duration silence_max = 10s;  // A new connection must complete TLS and send within this time.
 constexpr Duration stop_time_max = 5s;
-constexpr Duration slow_reader_patience = 2s;
+constexpr Duration slow_reader_timeout = 2s;
 
 // By default the kernel queues 4 MiB for each slow reader, which a cgroup counts and the budget cannot see.
 int socket_unsent_max(const Quota& unsent) {
@@ -27,7 +27,7 @@ int socket_unsent_max(const Quota& unsent) {
     return static_cast<int>(std::clamp(unsent.capacity() / slow_readers, least, most));
 }
 
-// The kernel gives up a client that is gone, or takes no byte, after 80 s.
+// After 80 s, the kernel closes the connection of a client that is gone or reads nothing.
 void tune(int fd, const Quota& unsent) {
     const auto set = [fd](int level, int name, int value) {
         setsockopt(fd, level, name, &value, sizeof value);
@@ -76,9 +76,9 @@ void ApiLoop::drain() {
         drain_by_ = monotonic_now() + stop_time_max;
         for (auto& [fd, accepted] : accepted_) {
             accepted.connection->shut_down();
-            make_due(fd, accepted);
+            schedule(fd, accepted);
         }
-        gateway_.end_lasting_calls();
+        gateway_.end_long_lived_calls();
     });
 }
 
@@ -97,7 +97,7 @@ void ApiLoop::run() {
         gateway_.receive(now, polled_);
         if (now >= next_tick_) tick(now);
         for (const int fd : std::exchange(due_, {}))
-            give_turn(fd);
+            serve_connection(fd);
         gateway_.send(monotonic_now());
         report();
     }
@@ -115,7 +115,7 @@ void ApiLoop::wait() {
         if (known == accepted_.end()) continue;
         known->second.has_hung_up = (event.events & (EPOLLRDHUP | EPOLLHUP | EPOLLERR)) != 0;
         known->second.connection->note_readable();
-        make_due(fd, known->second);
+        schedule(fd, known->second);
     }
 }
 
@@ -123,12 +123,12 @@ void ApiLoop::tick(Instant now) {
     next_tick_ = now + tick_interval;
     gateway_.tick(now);
     const Options& options = gateway_.options;
-    const std::size_t upload_bytes = gateway_.shares.held / 4 / options.threads;
+    const std::size_t upload_bytes = gateway_.shares.held / Quota::scarce_divisor / options.threads;
     buffers_.uploads.tick(std::max<std::size_t>(1, upload_bytes / options.request_bytes_max));
     const bool is_migrating = gateway_.is_migrating();
     close_if([&](const Accepted& each) {
         if (now >= drain_by_ || (is_migrating && each.port != PortKind::monitoring)) return true;
-        return now - each.since > silence_max && !each.connection->has_spoken();
+        return now - each.since > silence_max && !each.connection->has_protocol();
     });
     close_slow_readers(now);
 }
@@ -152,7 +152,7 @@ void ApiLoop::adopt(int fd, const TlsContext& tls, PortKind port) {
     };
     const auto wake = [this, fd, &accepted] {
         count_unsent(accepted);
-        make_due(fd, accepted);
+        schedule(fd, accepted);
     };
     const Host host{route_request, wake, gateway_.options.streams_max.value_or(usual_streams_max), &buffers_};
     accepted.connection = std::make_unique<Connection>(fd, tls, host);
@@ -172,11 +172,11 @@ const Origin& ApiLoop::origin_of(int fd, Accepted& accepted) const {
     return *accepted.origin;
 }
 
-void ApiLoop::make_due(int fd, Accepted& accepted) {
+void ApiLoop::schedule(int fd, Accepted& accepted) {
     if (!std::exchange(accepted.is_due, true)) due_.push_back(fd);
 }
 
-void ApiLoop::give_turn(int fd) {
+void ApiLoop::serve_connection(int fd) {
     const auto known = accepted_.find(fd);
     if (known == accepted_.end()) return;
     Accepted& accepted = known->second;
@@ -191,7 +191,7 @@ void ApiLoop::give_turn(int fd) {
     const std::uint32_t events =
         EPOLLRDHUP | (interest->readable ? EPOLLIN : 0U) | (interest->writable ? EPOLLOUT : 0U);
     if (std::exchange(accepted.events, events) != events) epoll_.control(EPOLL_CTL_MOD, fd, events);
-    if (interest->is_due) make_due(fd, accepted);
+    if (interest->is_due) schedule(fd, accepted);
 }
 
 // Rounding down keeps small replies from touching the counter that all threads share.
@@ -206,7 +206,7 @@ void ApiLoop::close_slow_readers(Instant now) {
     std::vector<std::pair<std::size_t, int>> slow;
     for (auto& [fd, accepted] : accepted_) {
         if (accepted.unsent.amount() > 0) accepted.unread_since = std::min(accepted.unread_since, now);
-        if (now - accepted.unread_since >= slow_reader_patience)
+        if (now - accepted.unread_since >= slow_reader_timeout)
             slow.emplace_back(accepted.unsent.amount(), fd);
     }
     std::ranges::sort(slow, std::greater{});
@@ -220,8 +220,9 @@ void ApiLoop::close_slow_readers(Instant now) {
     }
 }
 
-void ApiLoop::close_if(const std::function<bool(const Accepted&)>& is_unwanted) {
-    connection_count_ -= std::erase_if(accepted_, [&](const auto& each) { return is_unwanted(each.second); });
+void ApiLoop::close_if(const std::function<bool(const Accepted&)>& should_close) {
+    connection_count_ -=
+        std::erase_if(accepted_, [&](const auto& each) { return should_close(each.second); });
 }
 
 void ApiLoop::warn_of_handshake(const Connection& connection) {

@@ -1,4 +1,4 @@
-// One thread of etcd's API: it gives its connections their turns, and drives their Gateway.
+// One thread of etcd's API, which serves its connections and drives their Gateway.
 //
 // Always: a connection stays on one thread, and so do its calls.
 #pragma once
@@ -23,7 +23,7 @@ struct LoopReport {
     bool is_migrating = false;
     bool has_leader = false;
     bool is_drained = false;
-    std::string fatal_error{};  // ClusterView::fatal_error()
+    std::string fatal_error{};
 
     friend bool operator==(const LoopReport&, const LoopReport&) = default;
 };
@@ -34,7 +34,7 @@ class ApiLoop {
     ApiLoop(SharedState& shared, const NodeLink& link, std::function<void(const LoopReport&)> on_report);
 
     // Another thread calls these. All but the last return before they take effect.
-    void add(int fd, const TlsContext& tls, PortKind port);  // takes over the socket
+    void add(int fd, const TlsContext& tls, PortKind port);  // Takes ownership of the socket.
     void update_view(std::function<void(ClusterView&)> update);
     void begin();
     void close_revoked(const TlsContext& tls);
@@ -50,7 +50,7 @@ class ApiLoop {
 
         Instant since;
         PortKind port = PortKind::client;
-        std::optional<Origin> origin;  // from the first request on
+        std::optional<Origin> origin;  // The first request sets it.
         std::uint32_t events = EPOLLIN | EPOLLRDHUP;
         bool is_due = false;
         bool has_hung_up = false;
@@ -65,11 +65,11 @@ class ApiLoop {
     void report();
     void adopt(int fd, const TlsContext& tls, PortKind port);
     [[nodiscard]] const Origin& origin_of(int fd, Accepted& accepted) const;
-    void make_due(int fd, Accepted& accepted);
-    void give_turn(int fd);
+    void schedule(int fd, Accepted& accepted);
+    void serve_connection(int fd);
     static void count_unsent(Accepted& accepted);
     void close_slow_readers(Instant now);
-    void close_if(const std::function<bool(const Accepted&)>& is_unwanted);
+    void close_if(const std::function<bool(const Accepted&)>& should_close);
     void warn_of_handshake(const Connection& connection);
 
     Gateway gateway_;
@@ -81,7 +81,7 @@ class ApiLoop {
     std::vector<int> due_;
     std::unordered_map<int, Accepted> accepted_;
     std::atomic<std::size_t> connection_count_ = 0;
-    Instant next_tick_ = never;  // never: before begin()
+    Instant next_tick_ = never;  // It is `never` before begin().
     Instant drain_by_ = never;
     bool is_running_ = true;
     LogGate handshake_gate_{std::chrono::seconds{10}};

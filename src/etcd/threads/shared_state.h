@@ -54,13 +54,13 @@ class SharedState {
     std::atomic<std::size_t> watch_key_bytes = 0;
     std::atomic<std::size_t> json_calls = 0;
     std::atomic<std::size_t> native_streams = 0;
-    std::atomic<int> snapshots = 0;               // that are being made or sent
-    std::atomic<std::uint64_t> user_changes = 0;  // that were made through this server
-    // The size of the last write that quota-backend-bytes refused; 0: none, or the alarm was disarmed.
+    std::atomic<int> snapshots = 0;               // These are being created or sent.
+    std::atomic<std::uint64_t> user_changes = 0;  // It counts the changes made through this server.
+    // This is the size of the last write that quota-backend-bytes refused, or 0 while there is no alarm.
     std::atomic<std::size_t> refused_bytes = 0;
     Workers workers;
     Workers password_workers;
-    Workers reply_workers;  // may wait for the reply budget
+    Workers reply_workers;  // These may block on the reply budget.
 
   private:
     std::atomic<std::uint64_t> memory_ = 0;

@@ -12,7 +12,7 @@ Result<Header> greet(Client& client, const std::string& key_file) {
     const Result<MemberList> members = client.members();
     if (!members) return members.error();
     if (key_file.empty()) return members->header;
-    // Without a leader what the node knows must do, or not even serializable reads could be served.
+    // Without a leader the node's local state must suffice, or not even serializable reads could be served.
     const auto auth = client::auth(client, wire::AuthRequest{.serializable = !members->header.leader});
     if (!auth) return auth.error();
     if (!client::is_of_root(*auth)) return auth->header;

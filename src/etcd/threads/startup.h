@@ -13,8 +13,8 @@ struct FirstAnswer {
     std::optional<wire::NodeStatus> status{};
 };
 
-// Returns when a node has answered, and says in the log why none does. Errors: closed, once `is_stopping`;
-// invalid_argument, if a key file is no good, or the gateway's key would make each anonymous client root.
+// Waits until a node answers, and logs why none does. Errors: closed, once `is_stopping`; invalid_argument,
+// if a key file is unusable, or if the gateway's key would make each anonymous client root.
 [[nodiscard]] Result<FirstAnswer> await_cluster(Gateway& gateway, const std::atomic<bool>& is_stopping);
 
 // Warns of client ports that are open to the network without protection. Does not block.

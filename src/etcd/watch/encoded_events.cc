@@ -11,10 +11,10 @@ std::vector<EncodedEvent> encode_events(const std::vector<WatchEvent>& events) {
         const Revision revision = event.kv.mod_revision;
         if (!event.is_put) event.kv = {.key = std::move(event.kv.key), .mod_revision = revision};
         pb::WatchReply reply;
-        pb::Event& told = *reply.add_events();
-        told.set_type(event.is_put ? pb::Event::PUT : pb::Event::DELETE);
-        *told.mutable_kv() = message_of(event.kv);
-        if (event.previous) *told.mutable_prev_kv() = message_of(*event.previous);
+        pb::Event& entry = *reply.add_events();
+        entry.set_type(event.is_put ? pb::Event::PUT : pb::Event::DELETE);
+        *entry.mutable_kv() = message_of(event.kv);
+        if (event.previous) *entry.mutable_prev_kv() = message_of(*event.previous);
         encoded.push_back({revision, reply.SerializeAsString()});
     }
     return encoded;

@@ -1,5 +1,4 @@
-// The events of a batch as they stand in etcd's WatchResponse. All watches that get the batch share them.
-// Pure.
+// The events of a batch, encoded once for the WatchResponses of all watches that get the batch. Pure.
 #pragma once
 
 #include <string>
@@ -11,7 +10,7 @@ namespace kvbus::etcd {
 
 struct EncodedEvent {
     Revision revision;
-    std::string field;  // with its tag and length, so that a reply's events are a concatenation
+    std::string field;  // It includes its tag and length, so that events can be concatenated.
 };
 
 [[nodiscard]] std::vector<EncodedEvent> encode_events(const std::vector<WatchEvent>& events);

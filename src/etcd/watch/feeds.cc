@@ -6,16 +6,16 @@ namespace kvbus::etcd {
 
 void Feed::add(const std::shared_ptr<Subscriber>& subscriber) {
     if (subscribers_.size() == subscribers_.capacity()) {
-        forget_gone();
+        remove_expired();
         subscribers_.reserve(2 * subscribers_.size());
     }
     subscribers_.push_back(subscriber);
     subscriber->feed = shared_from_this();
 }
 
-void Feed::run(Watch upstream, std::function<void(Watch&)> ask_on) {
+void Feed::run(Watch upstream, std::function<void(Watch&)> continue_upstream) {
     upstream_ = std::move(upstream);
-    ask_on_ = std::move(ask_on);
+    continue_upstream_ = std::move(continue_upstream);
 }
 
 // A subscriber may stop or start any watch, but no subscriber moves meanwhile.
@@ -23,20 +23,25 @@ void Feed::deliver(const Result<FeedBatch>& batch) {
     if (!batch) return fail(batch.error());
     for (const std::weak_ptr<Subscriber>& each : subscribers_)
         if (const auto subscriber = each.lock()) subscriber->use(batch);
-    forget_gone();
+    remove_expired();
     next_ = batch->next;
     is_within_revision_ = batch->fragment;
-    const bool goes_on = key_ || open_;
+    const bool is_continuous = key_ || open_;
     if (key_ && !is_within_revision_ && !subscribers_.empty()) share(next_ > batch->header.revision);
-    if (goes_on && ask_on_ && !subscribers_.empty()) std::exchange(ask_on_, {})(upstream_);
+    if (is_continuous && continue_upstream_ && !subscribers_.empty())
+        std::exchange(continue_upstream_, {})(upstream_);
 }
 
 // The error may not apply to a subscriber that has moved here, since its cursor may be further.
 void Feed::fail(const Error& error) {
     close();
     for (const std::weak_ptr<Subscriber>& each : subscribers_) {
-        if (const auto subscriber = each.lock())
-            subscriber->use(subscriber->has_moved ? Error{batch_left_out} : error);
+        const auto subscriber = each.lock();
+        if (subscriber && subscriber->has_moved) {
+            subscriber->restart();
+        } else if (subscriber) {
+            subscriber->use(error);
+        }
     }
 }
 
@@ -55,7 +60,7 @@ void Feed::share(bool has_caught_up) {
     }
 }
 
-void Feed::forget_gone() {
+void Feed::remove_expired() {
     std::erase_if(subscribers_, [](const std::weak_ptr<Subscriber>& each) { return each.expired(); });
 }
 

@@ -2,8 +2,7 @@
 // with a feed of its own, so that a node checks its permission. Once that feed has caught up, its subscribers
 // move to an equal feed of the same credential, if there is one. Owned by the loop thread.
 //
-// Always: a subscriber gets each event from its start on, in order. After a move it may get events again that
-// it has had.
+// Always: a subscriber gets each event from its start on, in order. After a move, events may be repeated.
 #pragma once
 
 #include <cstddef>
@@ -21,10 +20,6 @@
 
 namespace kvbus::etcd {
 
-// The error in place of a batch that a subscriber does not get, though it may be allowed to. The watch must
-// begin again.
-constexpr Code batch_left_out = Code::overflow;
-
 struct FeedBatch : WatchBatch {
     [[nodiscard]] const std::vector<EncodedEvent>& encoded_events() const {
         return encoded ? *encoded : encoded.emplace(encode_events(events));
@@ -36,16 +31,17 @@ class Feed;
 
 struct Subscriber {
     std::function<void(const Result<FeedBatch>&)> use;
+    std::function<void()> restart{};  // It is called when a feed fails to which the subscriber has moved.
     std::shared_ptr<Feed> feed{};
     bool has_moved = false;
 };
 
 struct Feeds {
     using Key = std::tuple<std::string, std::string, std::string, unsigned>;  // credential, range, options
-    std::map<Key, Feed*> open;                                                // to further subscribers
+    std::map<Key, Feed*> open;  // Further subscribers may join these feeds.
 };
 
-// Lives as long as a subscriber has it.
+// The subscribers own their feed.
 class Feed : public std::enable_shared_from_this<Feed> {
   public:
     // Without a key it delivers one batch, and shares nothing.
@@ -55,21 +51,21 @@ class Feed : public std::enable_shared_from_this<Feed> {
     Feed& operator=(const Feed&) = delete;
 
     void add(const std::shared_ptr<Subscriber>& subscriber);
-    // `ask_on` is called after the first batch, if the feed is still needed.
-    void run(Watch upstream, std::function<void(Watch&)> ask_on);
+    // `continue_upstream` is called after the first batch, if the feed is still needed.
+    void run(Watch upstream, std::function<void(Watch&)> continue_upstream);
     void deliver(const Result<FeedBatch>& batch);
 
   private:
     void fail(const Error& error);
     void share(bool has_caught_up);
-    void forget_gone();
+    void remove_expired();
     void close();
 
     Feeds& feeds_;
-    std::optional<Feeds::Key> key_;  // in `feeds_` instead, while the feed is open
+    std::optional<Feeds::Key> key_;  // It moves into `feeds_` when the feed opens.
     std::optional<std::map<Feeds::Key, Feed*>::iterator> open_;
     Watch upstream_;
-    std::function<void(Watch&)> ask_on_;
+    std::function<void(Watch&)> continue_upstream_;
     std::vector<std::weak_ptr<Subscriber>> subscribers_;
     Revision next_;
     bool is_within_revision_ = false;

@@ -31,9 +31,12 @@ unsigned bits_of(const WatchOptions& options) {
 }  // namespace
 
 void RelayedWatch::start(Call& call, const std::string& key, const WatchOptions& options, Start how,
-                         OnBatch use) {
+                         OnBatch use, std::function<void()> restart) {
     subscribe(call, key, options, how, std::move(use),
               Feeds::Key{call.credential(), key, options.range_end, bits_of(options)});
+    subscriber_->restart = [&call, restart = std::move(restart)] {
+        if (call.is_open()) restart();
+    };
 }
 
 void RelayedWatch::ask_once(Call& call, const std::string& key, const WatchOptions& options, OnBatch use) {

@@ -18,15 +18,16 @@ class Call;
 
 class RelayedWatch {
   public:
-    using OnBatch = std::function<void(const Result<FeedBatch>&)>;  // may stop, start or destroy this watch
+    using OnBatch = std::function<void(const Result<FeedBatch>&)>;  // It may stop, start or destroy this.
 
     struct Start {
-        bool checks_token = false;  // with the first request
-        bool resumes = true;        // may read compacted events that the node still holds
+        bool checks_token = false;  // The first request checks the caller's token.
+        bool resumes = true;        // The watch may read compacted events that the node still holds.
     };
 
-    void start(Call& call, const std::string& key, const WatchOptions& options, Start how, OnBatch use);
-    // For the first batch alone. No request stays at a node after it.
+    void start(Call& call, const std::string& key, const WatchOptions& options, Start how, OnBatch use,
+               std::function<void()> restart);
+    // Delivers only the first batch, after which no request remains at a node.
     void ask_once(Call& call, const std::string& key, const WatchOptions& options, OnBatch use);
     void stop() { subscriber_.reset(); }
 

@@ -7,7 +7,7 @@
 namespace kvbus::etcd {
 namespace {
 
-constexpr std::size_t full_reply_bytes = 3 << 19;  // etcd's; most clients take 4 MiB
+constexpr std::size_t full_reply_bytes = 3 << 19;  // This is etcd's limit; most clients accept 4 MiB.
 
 }  // namespace
 
@@ -19,8 +19,8 @@ WatchCursor::WatchCursor(const pb::WatchCreate& request, Revision next, Revision
 
 WatchCursor::Step WatchCursor::advance(std::span<const EncodedEvent> events, Revision batch_next,
                                        Revision last) {
-    const auto first_from = [](auto& among, Revision revision) {
-        return std::ranges::lower_bound(among, revision, {}, &EncodedEvent::revision);
+    const auto first_from = [](auto& sorted, Revision revision) {
+        return std::ranges::lower_bound(sorted, revision, {}, &EncodedEvent::revision);
     };
     events = {first_from(events, next_), events.end()};
     const bool continues_revision = !partial_.empty();
@@ -43,9 +43,10 @@ WatchCursor::Step WatchCursor::advance(std::span<const EncodedEvent> events, Rev
 void WatchCursor::add(std::vector<Reply>& replies, const EncodedEvent& event) const {
     const bool is_full =
         !replies.empty() && replies.back().events.size() + event.field.size() > full_reply_bytes;
-    const bool goes_on = !replies.empty() && replies.back().revision == event.revision;
-    if (replies.empty() || (goes_on ? is_full && may_fragment_ : is_full || event.revision > present_)) {
-        if (goes_on) replies.back().is_fragment = true;
+    const bool is_same_revision = !replies.empty() && replies.back().revision == event.revision;
+    if (replies.empty() ||
+        (is_same_revision ? is_full && may_fragment_ : is_full || event.revision > present_)) {
+        if (is_same_revision) replies.back().is_fragment = true;
         replies.emplace_back();
     }
     replies.back().revision = event.revision;

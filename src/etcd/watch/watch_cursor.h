@@ -1,4 +1,4 @@
-// How far the events of one watch have been sent, and the replies that take it further. Pure.
+// Tracks how far the events of one watch have been sent, and builds its next replies. Pure.
 //
 // Always: each event before next() was given out once, and a revision is given out whole, since clients
 // resume behind the revision of the last event that they have.
@@ -18,14 +18,14 @@ namespace kvbus::etcd {
 
 class WatchCursor {
   public:
-    // `present` is the store's revision when the watch was created. As with etcd, later ones come in a reply
-    // each.
+    // `present` is the store's revision at the watch's creation. As in etcd, each later one has its own
+    // reply.
     WatchCursor(const pb::WatchCreate& request, Revision next, Revision present);
 
     struct Reply {
-        Revision revision;  // of its last event
+        Revision revision;  // This is the revision of the last event.
         bool is_fragment = false;
-        std::string events{};  // encoded
+        std::string events{};  // These are concatenated EncodedEvent fields.
     };
     // The replies for a batch that ends before `batch_next`. Its events before next() are skipped. Those
     // after `last`, unless that is none, are left out; the watch must then begin again from next().
@@ -37,8 +37,8 @@ class WatchCursor {
 
     [[nodiscard]] Revision next() const { return next_; }
     [[nodiscard]] bool is_within_revision() const { return !partial_.empty(); }
-    void skip_to(Revision revision) { next_ = std::max(next_, revision); }  // there is no event before it
-    void begin_again() { partial_.clear(); }
+    void skip_to(Revision revision) { next_ = std::max(next_, revision); }  // No event may be skipped.
+    void discard_partial_revision() { partial_.clear(); }
 
   private:
     void add(std::vector<Reply>& replies, const EncodedEvent& event) const;
@@ -47,7 +47,7 @@ class WatchCursor {
     bool may_fragment_;
     Revision next_;
     Revision present_;
-    std::vector<EncodedEvent> partial_;  // of the revision `next_`
+    std::vector<EncodedEvent> partial_;  // These are the events so far of the revision `next_`.
 };
 
 }  // namespace kvbus::etcd

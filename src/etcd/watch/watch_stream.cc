@@ -1,8 +1,7 @@
 // One call of Watch, with any number of watches. It takes one request at a time, so that `created` and the
 // answer to a progress request keep their order.
 //
-// A watch whose client is slow is stopped, and begun again from its cursor: its events wait in the nodes'
-// history and nowhere else.
+// A slow client's watch is stopped, and later restarted from its cursor. Its events wait in the MVCC history.
 #include <algorithm>
 #include <deque>
 #include <map>
@@ -19,10 +18,12 @@ namespace kvbus::etcd {
 namespace {
 
 using WatchId = std::int64_t;
-constexpr WatchId no_watch = -1;  // of a refusal, and of progress for all
-constexpr int resumed_at_once = 4;
+constexpr WatchId no_watch = -1;  // Refusals and stream-wide progress replies carry this id.
+// Each resumed watch may bring a full batch, so few resume at once, and each batch that fits admits more.
+constexpr int resumed_at_once = 4, resumed_per_batch = 2;
 constexpr Duration last_notices_wait_max = std::chrono::seconds{1};
-constexpr std::size_t unsent_events_max = 16 << 20;  // above it even a batch that has come is left for later
+// Above this, a received batch is dropped and read again.
+constexpr std::size_t unsent_events_max = 16 << 20;
 
 std::size_t key_bytes_of(const pb::WatchCreate& request) {
     return request.key().size() + request.range_end().size();
@@ -70,7 +71,8 @@ class WatchStream final : public Handler {
 
     void tick(Instant now) override {
         resume(resumed_at_once);
-        if (stop_by_ != never && (now >= stop_by_ || !owes_notices())) return call_.finish(errors::stopped);
+        if (stop_by_ != never && (now >= stop_by_ || !has_due_notices()))
+            return call_.finish(errors::stopped);
         if (now < next_notices_) return;
         next_notices_ = now + notice_interval();
         for (auto& [id, watch] : watches_) {
@@ -88,7 +90,7 @@ class WatchStream final : public Handler {
         stop_by_ = call_.gateway().now() + last_notices_wait_max;
         for (auto& [id, watch] : watches_)
             schedule_notice(watch);
-        return owes_notices();
+        return has_due_notices();
     }
 
   private:
@@ -115,13 +117,13 @@ class WatchStream final : public Handler {
         WatchState state = WatchState::starting;
         Notice notice = Notice::next_round;
         pb::WatchCreate request;
-        std::optional<WatchCursor> cursor;  // from `created` on
-        Revision sent_before;               // by this kvetcd, when the watch was requested
+        std::optional<WatchCursor> cursor;  // It exists once `created` is sent.
+        Revision sent_before;               // The server had sent this revision when the watch was requested.
         bool begins_at_compaction = false;
         RelayedWatch relay;
-        RelayedWatch probe;                     // asks how far the store is, while `relay` waits at a node
-        std::size_t batch_bytes = 0;            // of its latest batch
-        std::optional<Quota::Charge> reserved;  // for the first batch after a pause
+        RelayedWatch probe;           // It asks for the store's revision while `relay` waits at a node.
+        std::size_t batch_bytes = 0;  // This is the size of the latest batch.
+        std::optional<Quota::Charge> reserved;  // It reserves memory for the first batch after a pause.
     };
 
     [[nodiscard]] Duration notice_interval() const { return call_.gateway().options.progress_interval; }
@@ -175,11 +177,15 @@ class WatchStream final : public Handler {
         const bool is_new = watch.state == WatchState::starting;
         const RelayedWatch::Start how{.checks_token = is_new,
                                       .resumes = !is_new || watch.begins_at_compaction};
-        watch.relay.start(call_, watch.request.key(), watch_options(watch.request, from), how,
-                          [this, &watch, from](const Result<FeedBatch>& batch) {
-                              if (watch.state != WatchState::starting) return take(watch, from, batch);
-                              take_while_starting(watch, from, batch);
-                          });
+        const auto use = [this, &watch, from](const Result<FeedBatch>& batch) {
+            if (watch.state != WatchState::starting) return take(watch, from, batch);
+            take_while_starting(watch, from, batch);
+        };
+        const auto restart = [this, &watch, from] {
+            if (watch.state != WatchState::starting) return pause(watch, paused_);
+            try_from(watch, from);
+        };
+        watch.relay.start(call_, watch.request.key(), watch_options(watch.request, from), how, use, restart);
     }
 
     void take_while_starting(Entry& watch, Revision from, const Result<FeedBatch>& batch) {
@@ -187,7 +193,6 @@ class WatchStream final : public Handler {
             if (!batch->header.leader && call_.needs_leader()) return call_.finish(errors::no_leader);
             take_first(watch, from, *batch);
         } else {
-            if (batch.error().code == batch_left_out) return try_from(watch, from);
             take_refusal(watch, batch.error());
         }
         call_.take_requests();
@@ -199,7 +204,7 @@ class WatchStream final : public Handler {
         const Revision begun = from                   ? from
                                : batch.events.empty() ? batch.next
                                                       : batch.events.front().kv.mod_revision;
-        if (wanted && begun > wanted) return try_from(watch, wanted);  // it has come meanwhile
+        if (wanted && begun > wanted) return try_from(watch, wanted);  // The revision exists by now.
         // A node that is behind would deliver writes that were acknowledged before the watch began.
         if (!wanted && begun <= watch.sent_before)
             return try_from(watch, Revision{watch.sent_before.value + 1});
@@ -263,20 +268,14 @@ class WatchStream final : public Handler {
 
     // --- events ---
 
-    void begin_again(Entry& watch) {
-        transition(watch.state, WatchState::paused, WatchState::running);
-        try_from(watch, watch.cursor->next());
-    }
-
-    void pause(Entry& watch, std::deque<WatchId>& among) {
+    void pause(Entry& watch, std::deque<WatchId>& queue) {
         transition(watch.state, WatchState::running, WatchState::paused);
         watch.relay.stop();
         watch.reserved.reset();
-        watch.cursor->begin_again();
-        among.push_back(watch.id);
+        watch.cursor->discard_partial_revision();
+        queue.push_back(watch.id);
     }
 
-    // A few at a time, since each may bring a full batch. Each that brings less makes room for two more.
     // While memory is exhausted, a client gets only as much as it has just read.
     void resume(int count, std::size_t read_bytes = 0) {
         Quota& unsent = call_.gateway().shared.unsent_bytes;
@@ -286,13 +285,13 @@ class WatchStream final : public Handler {
             Entry& watch = found->second;
             if (unsent.is_exhausted() && watch.batch_bytes > std::exchange(read_bytes, 0)) return;
             watch.reserved.emplace(unsent, std::make_shared<std::size_t>()).set(watch.batch_bytes);
-            begin_again(watch);
+            transition(watch.state, WatchState::paused, WatchState::running);
+            try_from(watch, watch.cursor->next());
             --count;
         }
     }
 
     void take(Entry& watch, Revision from, const Result<FeedBatch>& batch) {
-        if (!batch && batch.error().code == batch_left_out) return pause(watch, paused_);
         // Probes advance the cursor but not the feed, so only a refusal of the cursor itself is final.
         if (!batch && batch.error().code == Code::compacted && watch.cursor->next() > from) {
             pause(watch, paused_);
@@ -304,13 +303,13 @@ class WatchStream final : public Handler {
         } else {
             end(watch, batch.error());  // This may destroy the watch.
         }
-        resume(2);
+        resume(resumed_per_batch);
         if (!was_behind) return;
-        if (batch && is_behind(watch)) return ask_how_far(watch);
+        if (batch && is_behind(watch)) return probe_progress(watch);
         count_down();
     }
 
-    [[nodiscard]] bool has_room_for(std::size_t bytes, std::size_t reserved) const {
+    [[nodiscard]] bool has_capacity_for(std::size_t bytes, std::size_t reserved) const {
         const Quota& unsent = call_.gateway().shared.unsent_bytes;
         const std::size_t unsent_max = unsent.is_scarce() ? stream_unsent_max : unsent_events_max;
         if (call_.is_congested() && call_.unsent_on_connection() > unsent_max) return false;
@@ -323,7 +322,8 @@ class WatchStream final : public Handler {
         watch.batch_bytes = 0;
         for (const EncodedEvent& event : batch.encoded_events())
             watch.batch_bytes += event.field.size();
-        if (!batch.events.empty() && !has_room_for(watch.batch_bytes, reserved)) return pause(watch, paused_);
+        if (!batch.events.empty() && !has_capacity_for(watch.batch_bytes, reserved))
+            return pause(watch, paused_);
         if (!batch.events.empty()) sent_bytes_ = watch.batch_bytes;
         const Revision first = revision_of(watch.request.start_revision());
         const WatchCursor::Step step =
@@ -334,7 +334,7 @@ class WatchStream final : public Handler {
         for (const WatchCursor::Reply& reply : step.replies)
             send_events(watch.id, reply);
         if (step.replies.empty()) {
-            give_notice(watch);
+            send_notice(watch);
         } else {
             watch.notice = Notice::unneeded;
         }
@@ -355,34 +355,32 @@ class WatchStream final : public Handler {
 
     // --- progress ---
 
-    // Whatever else the probe finds, events or a compaction, the watch itself is answered within seconds.
-    void ask_how_far(Entry& watch) {
+    // If the probe finds events or a compaction, the watch itself receives them within seconds.
+    void probe_progress(Entry& watch) {
         if (watch.state != WatchState::running || watch.probe.runs() || watch.cursor->is_within_revision())
             return;
         WatchOptions options = watch_options(watch.request, watch.cursor->next());
         options.keys_only = true;
-        watch.probe.ask_once(call_, watch.request.key(), options,
-                             [this, &watch, from = options.revision](const Result<FeedBatch>& found) {
-                                 watch.probe.stop();
-                                 const bool was_behind = is_behind(watch),
-                                            is_quiet = found && found->events.empty();
-                                 if (is_quiet) {
-                                     watch.cursor->skip_to(found->next);
-                                     give_notice(watch);
-                                 }
-                                 if (was_behind && !is_behind(watch)) return count_down();
-                                 if (was_behind && (is_quiet || watch.cursor->next() > from))
-                                     ask_how_far(watch);
-                             });
+        auto use = [this, &watch, from = options.revision](const Result<FeedBatch>& found) {
+            watch.probe.stop();
+            const bool was_behind = is_behind(watch), is_quiet = found && found->events.empty();
+            if (is_quiet) {
+                watch.cursor->skip_to(found->next);
+                send_notice(watch);
+            }
+            if (was_behind && !is_behind(watch)) return count_down();
+            if (was_behind && (is_quiet || watch.cursor->next() > from)) probe_progress(watch);
+        };
+        watch.probe.ask_once(call_, watch.request.key(), options, use);
     }
 
     void schedule_notice(Entry& watch) {
         if (!watch.request.progress_notify() || watch.state == WatchState::starting) return;
         watch.notice = Notice::due;
-        ask_how_far(watch);
+        probe_progress(watch);
     }
 
-    void give_notice(Entry& watch) {
+    void send_notice(Entry& watch) {
         const Revision reached{watch.cursor->next().value - 1};
         const bool has_begun = signed_of(reached) + 1 >= watch.request.start_revision();
         if (watch.notice != Notice::due || !has_begun || progress_ || call_.is_congested()) return;
@@ -390,7 +388,7 @@ class WatchStream final : public Handler {
         send(watch.id, reply_at<pb::WatchReply>(reached));
     }
 
-    [[nodiscard]] bool owes_notices() const {
+    [[nodiscard]] bool has_due_notices() const {
         return std::ranges::any_of(watches_,
                                    [](const auto& each) { return each.second.notice == Notice::due; });
     }
@@ -414,11 +412,11 @@ class WatchStream final : public Handler {
     void catch_up_to(Revision revision) {
         transition(state_, State::reading_revision, State::catching_up);
         progress_ = std::max(highest_revision_sent_, revision);
-        behind_ = 1;  // for this function itself
+        behind_ = 1;  // The count_down() below removes this count.
         for (auto& [id, watch] : watches_) {
             if (!is_behind(watch)) continue;
             ++behind_;
-            ask_how_far(watch);
+            probe_progress(watch);
         }
         count_down();
     }
@@ -444,13 +442,13 @@ class WatchStream final : public Handler {
     std::map<WatchId, Entry> watches_;
     std::deque<WatchId> paused_;           // These resume when the client has read.
     std::deque<WatchId> beyond_progress_;  // These resume when the progress request is answered.
-    std::size_t sent_bytes_ = 0;           // of the latest batch, until the client has read it
+    std::size_t sent_bytes_ = 0;  // This is the size of the latest batch, until the client has read it.
     WatchId next_id_ = 0;
     Instant next_notices_;
     Instant stop_by_ = never;
     Revision highest_revision_sent_;
-    Revision progress_;       // the answer to the progress request; none unless `catching_up`
-    std::size_t behind_ = 0;  // watches that have not reached it
+    Revision progress_;       // It will answer the progress request, and is 0 unless `catching_up`.
+    std::size_t behind_ = 0;  // This many watches have not reached `progress_`.
 };
 
 }  // namespace

@@ -28,7 +28,7 @@ namespace fs = std::filesystem;
 using Content = EtcdFiles::Content;
 
 // A member that was killed takes a moment to free its memory.
-constexpr Duration lock_patience = std::chrono::seconds{5};
+constexpr Duration lock_timeout = std::chrono::seconds{5};
 constexpr const char *node_name = "kvbus", *next_name = "kvbus.next", *former_name = "kvbus.former",
                      *identity_name = "kvbus.member", *restored_name = "kvbus.restored",
                      *run_name = "kvbus.run", *link_target = "member/kvbus";
@@ -63,7 +63,7 @@ Result<void> lock_directory(const fs::path& dir, Descriptor& lock, int flags = 0
     if (lock) return {};
     Descriptor opened(open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC | flags));
     if (!opened) return cannot_use(dir);
-    for (const Instant end = monotonic_now() + lock_patience; flock(opened.fd(), LOCK_EX | LOCK_NB) != 0;) {
+    for (const Instant end = monotonic_now() + lock_timeout; flock(opened.fd(), LOCK_EX | LOCK_NB) != 0;) {
         if (errno != EWOULDBLOCK) return system_failure("lock " + dir.native());
         if (monotonic_now() > end)
             return Error{Code::in_use, "another kvbus-etcd uses " + dir.native() +
@@ -74,7 +74,7 @@ Result<void> lock_directory(const fs::path& dir, Descriptor& lock, int flags = 0
     return {};
 }
 
-// The member then keeps neither the memory nor the threads of `work`, which returns an exit status.
+// Runs `work`, which returns an exit status, in a child, so the member keeps none of its memory or threads.
 bool succeeds_in_child(const std::function<int()>& work) {
     const pid_t child = fork();
     if (child == 0) {
@@ -110,7 +110,7 @@ bool has_log(const fs::path& node_dir) {
     return has_files(node_dir) && !storage::is_restored(node_dir);
 }
 
-// Clears the place of a node's data. What a node has run on is kept in `home`.
+// Frees the path `node_dir`. If a node has run on its data, the data is kept in `home`.
 Result<void> set_aside(const fs::path& node_dir, const fs::path& home) {
     remove_tree(home / restored_name);
     if (!has_log(node_dir)) {
@@ -173,12 +173,12 @@ DataDirectory::~DataDirectory() {
     }
 }
 
-Result<Circumstances> DataDirectory::inspect() {
+Result<DirectoryState> DataDirectory::inspect() {
     std::error_code unknown;
     if (!is_present(path_) && (given_path_.starts_with('~') || given_path_.find('$') != given_path_.npos))
         return Error{Code::invalid_argument,
                      "'" + given_path_ + "' has a ~ or $ that no shell has expanded; write the path out"};
-    if (!fs::is_directory(path_, unknown)) return Circumstances{};
+    if (!fs::is_directory(path_, unknown)) return DirectoryState{};
     Result<void> found = lock_directory(path_, lock_);
     if (found) found = check_etcd_files();
     // Older releases lock only this directory.
@@ -187,7 +187,7 @@ Result<Circumstances> DataDirectory::inspect() {
     if (found) remove_links();
     if (found && !awaits_import_) found = find_node_data();
     if (!found) return found.error();
-    return circumstances();
+    return directory_state();
 }
 
 Result<void> DataDirectory::check_etcd_files() {
@@ -289,8 +289,8 @@ bool DataDirectory::has_started_before() const {
     return !awaits_import_ && has_log(node_dir());
 }
 
-Circumstances DataDirectory::circumstances() const {
-    Circumstances found{.has_started_before = has_started_before()};
+DirectoryState DataDirectory::directory_state() const {
+    DirectoryState found{.has_started_before = has_started_before()};
     if (found.has_started_before) {
         std::ifstream file(home_ / identity_name);
         std::getline(file >> std::quoted(found.former_name) >> std::ws, found.former_peer_url);
@@ -313,8 +313,7 @@ Result<wire::SocketDirectory> DataDirectory::claim(bool holds_socket) {
     if (claimed && mkdir(run.c_str(), S_IRWXU) != 0 && errno != EEXIST) return cannot_use(run);
     if (claimed) claimed = lock_directory(run, run_lock_, O_NOFOLLOW);
     if (!claimed) return claimed.error();
-    // Kubernetes' fsGroup opens a volume's directories to the group at each mount. Some filesystems have no
-    // modes.
+    // Kubernetes' fsGroup gives the group access again at each mount. Some filesystems have no modes.
     if (fchmod(run_lock_.fd(), S_IRWXU) != 0 && access(run.c_str(), W_OK) != 0) return cannot_use(run);
     std::error_code ignored;
     for (const fs::directory_entry& stale : fs::directory_iterator(run, ignored))

@@ -2,7 +2,7 @@
 //
 //   member/kvbus/          the node's data
 //   member/kvbus.member    the member's name and peer URLs, for a start with other flags or without them
-//   member/kvbus.restored  the members that etcdutl was told, until the node has started
+//   member/kvbus.restored  the members that were passed to etcdutl, until the node has started
 //   member/kvbus.former/   the node's data before the last restore or --force-new-cluster
 //   member/snap, wal       placeholders, or what etcdutl has restored (etcd_files.h)
 //   kvbus.run/             the Unix socket for kvctl, while the member runs
@@ -30,12 +30,12 @@ namespace kvbus::launcher {
 class DataDirectory {
   public:
     DataDirectory(const std::string& path, const std::string& wal_dir);
-    ~DataDirectory();  // leaves only the member's data, since scripts test whether the directory is empty
+    ~DataDirectory();  // Leaves only the member's data, since scripts test whether the directory is empty.
     DataDirectory(const DataDirectory&) = delete;
     DataDirectory& operator=(const DataDirectory&) = delete;
 
     // Locks the directory if it exists, and finds the node's data. Errors: invalid_argument, in_use, io.
-    [[nodiscard]] Result<Circumstances> inspect();
+    [[nodiscard]] Result<DirectoryState> inspect();
     // Creates the directory, and kvbus.run unless the socket is elsewhere. Errors: in_use, io.
     [[nodiscard]] Result<wire::SocketDirectory> claim(bool holds_socket);
     // Makes node_dir() ready for the node. The process must have one thread. Errors: io, no_space.
@@ -52,13 +52,13 @@ class DataDirectory {
     [[nodiscard]] Result<void> move_into_member(bool leaves_link) const;
     [[nodiscard]] Result<void> import_restore();
     [[nodiscard]] Result<void> force_new_cluster() const;
-    [[nodiscard]] Circumstances circumstances() const;
+    [[nodiscard]] DirectoryState directory_state() const;
     void remove_links() const;
 
     std::string given_path_;
     std::filesystem::path path_;
     std::filesystem::path member_ = path_ / "member";
-    std::filesystem::path home_ = member_;  // of the node's files; in the old layout, path_
+    std::filesystem::path home_ = member_;  // It holds the node's files, and is `path_` in the old layout.
     EtcdFiles etcd_files_;
     std::optional<RestoredCluster> awaits_import_;
     Descriptor lock_, run_lock_;

@@ -9,14 +9,14 @@
 
 namespace kvbus::launcher {
 
-[[nodiscard]] bool is_present(const std::filesystem::path& path);  // also as a link that leads nowhere
+[[nodiscard]] bool is_present(const std::filesystem::path& path);  // A dangling link counts as present.
 
 class EtcdFiles {
   public:
     enum class Content : std::uint8_t {
         none,
-        placeholders,  // which kvbus-etcd has written
-        data,          // which etcd or etcdutl has written
+        placeholders,  // kvbus-etcd has written the files.
+        data,          // etcd or etcdutl has written the files.
     };
 
     // `wal_dir` is etcd's setting, and may be empty.
@@ -25,7 +25,7 @@ class EtcdFiles {
 
     [[nodiscard]] std::filesystem::path database() const { return member_ / "snap/db"; }
     [[nodiscard]] Content content() const;
-    // Nothing unless the log is as etcdutl has left it, and no etcd has the database open.
+    // Returns nothing unless the log is as etcdutl has left it, and no etcd has the database open.
     [[nodiscard]] std::optional<RestoredCluster> restored_cluster() const;
 
     // Shows that etcd has run on a restore even if it kept its log elsewhere.

@@ -1,4 +1,4 @@
-// The little of etcd's write-ahead log that kvbus-etcd needs. Pure; the bytes are not trusted.
+// The parts of etcd's write-ahead log format that kvbus-etcd needs. Pure; the bytes are not trusted.
 #pragma once
 
 #include <map>
@@ -10,20 +10,20 @@
 
 namespace kvbus::launcher {
 
-using MemberAddresses = std::map<std::string, wire::PeerAddress>;  // by name
+using MemberAddresses = std::map<std::string, wire::PeerAddress>;  // The keys are member names.
 
-// What `etcdutl snapshot restore` was told.
+// The cluster that was passed to `etcdutl snapshot restore`.
 struct RestoredCluster {
-    std::uint64_t id = 0;  // derives from the members and the token
+    std::uint64_t id = 0;  // It derives from the members and the token.
     std::string own_name;
     MemberAddresses members;
-    std::string wal{};  // the records that say so
+    std::string wal{};  // The other fields were decoded from these records.
 };
 
-// Nothing if the log is damaged, or has any record that a restore does not write.
+// Returns nothing if the log is damaged, or has any record that a restore does not write.
 [[nodiscard]] std::optional<RestoredCluster> restored_cluster_in(std::string_view wal);
 
-// A log without entries, for `etcdctl backup`.
+// Returns a log without entries, which `etcdctl backup` needs.
 [[nodiscard]] std::string empty_etcd_wal();
 
 }  // namespace kvbus::launcher

@@ -12,8 +12,8 @@ namespace {
 constexpr Duration warning_interval = std::chrono::seconds{30};
 constexpr std::size_t topics_max = 256;
 constexpr std::string_view line_prefix = "kvbus ";
-constexpr std::string_view consent = "kvbus ok";
-constexpr std::string_view not_yet = "kvbus starting";
+constexpr std::string_view accepted_line = "kvbus ok";
+constexpr std::string_view starting_line = "kvbus starting";
 constexpr std::string_view no_mixing = "etcd and kvbus cannot be members of one cluster";
 
 std::string tls_failure_of(const PeerStream& stream) {
@@ -42,8 +42,8 @@ std::unique_ptr<PeerStream> Handshakes::connect(std::string_view socket, const w
     for (const EtcdUrl& url : urls_to_try(member)) {
         auto peer = connect_at(socket, reachable(url));
         if (peer) return std::move(*peer);
+        if (peer.error().code == Code::unavailable) return nullptr;  // The member is still starting.
         const std::string& reason = peer.error().message;
-        if (reason.empty()) return nullptr;
         if (failures.find(reason) == failures.npos)
             failures.append(failures.empty() ? "" : "; ").append(reason);
     }
@@ -61,7 +61,7 @@ Result<std::unique_ptr<PeerStream>> Handshakes::connect_at(std::string_view sock
         std::make_unique<PeerStream>(std::move(*connected), url.has_tls ? tls_ : nullptr, url.address.host);
     const Result<void> greeted = greet(*peer, socket);
     if (greeted) return peer;
-    if (greeted.error().message.empty()) return greeted.error();
+    if (greeted.error().code == Code::unavailable) return greeted.error();
     return Error{Code::io, "no connection to " + member + ": " + greeted.error().message};
 }
 
@@ -69,8 +69,8 @@ Result<void> Handshakes::greet(PeerStream& peer, std::string_view socket) {
     const Instant deadline = monotonic_now() + timeouts_.handshake;
     const bool is_sent = peer.write_all(std::string(line_prefix).append(socket).append("\n"), deadline);
     const std::optional<std::string> answer = is_sent ? peer.read_line(deadline) : std::nullopt;
-    if (answer == consent) return {};
-    if (answer == not_yet) return Error{Code::unavailable, ""};
+    if (answer == accepted_line) return {};
+    if (answer == starting_line) return Error{Code::unavailable};
     if (const std::string failure = tls_failure_of(peer); !failure.empty())
         return Error{Code::io, failure + (failure.find("alert") == failure.npos
                                               ? ""
@@ -89,7 +89,7 @@ std::string_view Handshakes::answer(PeerStream& peer, bool is_starting) {
     if (!socket && !socket.error().message.empty())
         warn(socket.error().message, "the peer port refuses " + address + ": " + socket.error().message);
     if (!socket) return {};
-    const std::string line = std::string(is_starting ? not_yet : consent) + "\n";
+    const std::string line = std::string(is_starting ? starting_line : accepted_line) + "\n";
     return peer.write_all(line, monotonic_now() + timeouts_.handshake) && !is_starting ? *socket : "";
 }
 

@@ -33,7 +33,7 @@ class Handshakes {
 
   private:
     [[nodiscard]] std::vector<EtcdUrl> urls_to_try(const wire::PeerAddress& member) const;
-    // An error without a message is not worth a line in the log.
+    // An error without a message is not logged.
     [[nodiscard]] Result<std::string_view> admit(PeerStream& peer, const std::string& address);
     [[nodiscard]] Result<std::unique_ptr<PeerStream>> connect_at(std::string_view socket, const EtcdUrl& url);
     [[nodiscard]] Result<void> greet(PeerStream& peer, std::string_view socket);
@@ -43,7 +43,7 @@ class Handshakes {
     const PeerOptions options_;
     const LinkTimeouts timeouts_ = options_.timeouts;
     std::mutex mutex_;
-    std::map<std::string, LogGate> gates_;  // by topic
+    std::map<std::string, LogGate> gates_;  // They rate-limit warnings by topic.
 };
 
 }  // namespace kvbus::launcher

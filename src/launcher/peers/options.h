@@ -13,13 +13,13 @@ namespace kvbus::launcher {
 struct PeerTlsOptions {
     etcd::TlsOptions incoming;
     etcd::TlsOptions outgoing;
-    bool checks_address = true;  // a certificate that names hosts must name the one that connects
+    bool checks_address = true;  // A certificate that names hosts must name the one that connects.
 };
 
 struct PeerOptions {
     std::vector<EtcdUrl> listen;
-    std::vector<wire::PeerAddress> initial_members;  // for the URLs that the log does not have yet
-    bool forwards_clients = false;                   // gRPC at an http port reaches etcd's API
+    std::vector<wire::PeerAddress> initial_members;  // They supply the URLs that the log still lacks.
+    bool forwards_clients = false;                   // gRPC at an http port reaches etcd's API.
     std::optional<PeerTlsOptions> tls;
     LinkTimeouts timeouts{};
 };

@@ -22,7 +22,7 @@ namespace {
 
 constexpr std::size_t handshakes_max = 128;
 constexpr long connections_max = 1024;
-constexpr int descriptors_kept = 256;  // for the node's files, and one more for each handshake
+constexpr int descriptors_kept = 256;  // They are for the node's files, and one more for each handshake.
 constexpr Duration file_check_interval = std::chrono::milliseconds{250};
 
 constexpr char tls_first_byte = 0x16, http2_first_byte = 'P';
@@ -64,7 +64,7 @@ struct Shared {
         if (!wanted.empty()) taker(wanted, std::move(stream));
     }
 
-    // Returns who takes the connection afterwards; nobody while the node starts.
+    // Returns the callback that takes the connection afterwards, which is empty while the node starts.
     bus::Network::OnAccepted begin_handshake(int fd) {
         const std::lock_guard lock(mutex);
         unfinished.push_back(fd);
@@ -83,7 +83,7 @@ struct Shared {
     const PeerOptions options;
     Handshakes handshakes;
     std::mutex mutex;
-    std::deque<int> unfinished;  // the oldest first
+    std::deque<int> unfinished;  // The oldest handshake is first.
     bus::Network::OnAccepted take;
     std::function<void(int fd)> take_client;
 };

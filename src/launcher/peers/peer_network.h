@@ -1,8 +1,7 @@
 // The peer port of kvbus-etcd, and its connections to other members. One thread accepts, and each handshake
 // gets another (handshake.h).
 //
-// Always: connections that never finish a handshake cannot keep a member out, since the oldest one makes
-// room.
+// Always: connections that never finish a handshake cannot keep a member out, since the oldest is evicted.
 #pragma once
 
 #include <memory>

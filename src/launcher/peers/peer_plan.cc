@@ -9,7 +9,7 @@
 namespace kvbus::launcher {
 namespace {
 
-constexpr std::string_view usual_peer_url = "http://localhost:2380";
+constexpr std::string_view default_peer_url = "http://localhost:2380";
 constexpr std::string_view advertise_flag = "initial-advertise-peer-urls";
 
 Result<MemberAddresses> initial_cluster_in(const EtcdSettings& settings) {
@@ -34,8 +34,8 @@ bool is_on_loopback(const EtcdUrl& url) {
 
 class PeerPlanner {
   public:
-    PeerPlanner(const EtcdSettings& settings, const Circumstances& circumstances, Plan& plan)
-        : settings_(settings), circumstances_(circumstances), plan_(plan) {}
+    PeerPlanner(const EtcdSettings& settings, const DirectoryState& directory_state, Plan& plan)
+        : settings_(settings), directory_(directory_state), plan_(plan) {}
 
     Result<void> run() {
         for (const auto step : {&PeerPlanner::choose_name, &PeerPlanner::choose_addresses,
@@ -47,24 +47,22 @@ class PeerPlanner {
 
   private:
     void set(std::string_view flag, const std::string& value) { plan_.set(settings_, flag, value); }
-    [[nodiscard]] bool has_data() const {
-        return circumstances_.has_started_before || circumstances_.is_restored;
-    }
+    [[nodiscard]] bool has_data() const { return directory_.has_started_before || directory_.is_restored; }
     [[nodiscard]] bool is_forced() const { return has_data() && settings_.is_on("force-new-cluster"); }
 
     // Without flags etcdutl records one member at localhost, which says nothing about the wanted cluster.
     [[nodiscard]] const RestoredCluster* recorded() const {
-        const std::optional<RestoredCluster>& cluster = circumstances_.restored_cluster;
+        const std::optional<RestoredCluster>& cluster = directory_.restored_cluster;
         if (!cluster || (cluster->members.size() == 1 &&
-                         text_of(cluster->members.begin()->second.urls) == usual_peer_url))
+                         text_of(cluster->members.begin()->second.urls) == default_peer_url))
             return nullptr;
         return &*cluster;
     }
 
     // The ids of founders derive from their names, so only a cluster of one can begin under another name.
     Result<void> choose_name() {
-        const std::string known = recorded() != nullptr ? recorded()->own_name : circumstances_.former_name;
-        const std::string given = settings_.text("name", known.empty() ? usual_name : known);
+        const std::string known = recorded() != nullptr ? recorded()->own_name : directory_.former_name;
+        const std::string given = settings_.text("name", known.empty() ? default_name : known);
         const bool may_rename =
             known.empty() || is_forced() || (recorded() != nullptr && recorded()->members.size() == 1);
         plan_.name = may_rename ? given : known;
@@ -79,12 +77,12 @@ class PeerPlanner {
 
     // Operators often remove the settings for the first start, and etcd then keeps the member's address.
     Result<void> choose_addresses() {
-        std::string known = circumstances_.former_peer_url;
+        std::string known = directory_.former_peer_url;
         if (recorded() != nullptr) known = text_of(recorded()->members.at(recorded()->own_name).urls);
         if (known.empty() && listed_ && listed_->contains(plan_.name))
             known = text_of(listed_->at(plan_.name).urls);
-        const auto listen = settings_.urls("listen-peer-urls", usual_peer_url);
-        const auto advertised = settings_.urls(advertise_flag, known.empty() ? usual_peer_url : known);
+        const auto listen = settings_.urls("listen-peer-urls", default_peer_url);
+        const auto advertised = settings_.urls(advertise_flag, known.empty() ? default_peer_url : known);
         if (!listen || !advertised) return (listen ? advertised : listen).error();
         plan_.peers.listen = *listen;
         own_ = wire::PeerAddress::of(*advertised);
@@ -99,14 +97,14 @@ class PeerPlanner {
         if (recorded() != nullptr) return take_recorded_members();
         Result<void> taken = take_listed_members();
         joins_ = state_ == "existing" && members_.size() > 1;
-        if (circumstances_.has_started_before) return {};
+        if (directory_.has_started_before) return {};
         if (!taken) return taken;
         if (const auto flag = settings_.first_given({"discovery", "discovery-srv", "discovery-endpoints"});
             !flag.empty())
             return settings_.error(flag,
                                    "is not supported, and without it each member would begin its own "
                                    "cluster; list the members in initial-cluster instead");
-        if (circumstances_.is_restored) return check_members_of_backup();
+        if (directory_.is_restored) return check_members_of_backup();
         if (state_ != "existing" || joins_) return {};
         return settings_.error(
             "initial-cluster-state",
@@ -140,22 +138,22 @@ class PeerPlanner {
 
     // The backup names no members, and other members may be starting from the same one.
     Result<void> check_members_of_backup() {
-        const std::string way_out =
+        const std::string remedy =
             "if a restored member already runs, empty this data directory, and join by 'etcdctl member add'. "
             "Otherwise give all members the same initial-cluster and the state new, or start only one, with "
             "force-new-cluster";
         if (joins_)
             return settings_.error("initial-cluster-state",
-                                   "a restored backup begins a new cluster; " + way_out);
+                                   "a restored backup begins a new cluster; " + remedy);
         const bool may_have_peers = state_ == "existing" ||
                                     !std::ranges::all_of(plan_.peers.listen, is_on_loopback) ||
                                     (!settings_.has(advertise_flag) &&
                                      !resolve_alike(wire::PeerAddress::of(plan_.peers.listen), own_));
-        if (!settings_.has("initial-cluster") && may_have_peers && !circumstances_.is_backup_of_one_member)
+        if (!settings_.has("initial-cluster") && may_have_peers && !directory_.is_backup_of_one_member)
             return settings_.error(
                 "initial-cluster",
-                "is missing, so each restored member would begin a separate cluster; " + way_out);
-        if (circumstances_.restored_cluster && members_.size() > 1)
+                "is missing, so each restored member would begin a separate cluster; " + remedy);
+        if (directory_.restored_cluster && members_.size() > 1)
             plan_.warnings.emplace_back(
                 "the restore has named no members, so those of initial-cluster begin the cluster. Restore "
                 "the same snapshot on each, or start only this one with force-new-cluster");
@@ -174,11 +172,10 @@ class PeerPlanner {
         const auto uses_tls = [](const auto& member) {
             return std::ranges::any_of(member.second.urls, &EtcdUrl::has_tls);
         };
-        const bool needs_tls =
-            std::ranges::any_of(plan_.peers.listen, &EtcdUrl::has_tls) ||
-            (!circumstances_.has_started_before && std::ranges::any_of(members_, uses_tls));
+        const bool needs_tls = std::ranges::any_of(plan_.peers.listen, &EtcdUrl::has_tls) ||
+                               (!directory_.has_started_before && std::ranges::any_of(members_, uses_tls));
         if (!needs_tls && !has_files && check.empty()) return {};
-        if (!needs_tls && !check.empty() && !circumstances_.has_started_before && !joins_)
+        if (!needs_tls && !check.empty() && !directory_.has_started_before && !joins_)
             return settings_.error(check,
                                    "would have no effect, since the peer URLs begin with http://; change "
                                    "them to https, or remove it");
@@ -226,7 +223,7 @@ class PeerPlanner {
             founders.append(founders.empty() ? "" : ",").append(name + "=" + text_of(address.primary));
             if (name != plan_.name) others.append(others.empty() ? "" : ",").append(text_of(address.primary));
             // Stale settings of a cluster that has moved to https must not permit http.
-            if (!circumstances_.has_started_before || !listens_only_with_tls())
+            if (!directory_.has_started_before || !listens_only_with_tls())
                 plan_.peers.initial_members.push_back(address);
         }
         set("name", plan_.name);
@@ -262,20 +259,20 @@ class PeerPlanner {
     }
 
     const EtcdSettings& settings_;
-    const Circumstances& circumstances_;
+    const DirectoryState& directory_;
     Plan& plan_;
     const Result<MemberAddresses> listed_ = initial_cluster_in(settings_);
     const std::string state_ = settings_.text("initial-cluster-state", "new");
     std::string token_ = settings_.text("initial-cluster-token", "etcd-cluster");
     wire::PeerAddress own_;
-    MemberAddresses members_;  // this one included
+    MemberAddresses members_;  // It includes this member.
     bool joins_ = false;
 };
 
 }  // namespace
 
-Result<void> plan_peers(const EtcdSettings& settings, const Circumstances& circumstances, Plan& plan) {
-    return PeerPlanner(settings, circumstances, plan).run();
+Result<void> plan_peers(const EtcdSettings& settings, const DirectoryState& directory_state, Plan& plan) {
+    return PeerPlanner(settings, directory_state, plan).run();
 }
 
 }  // namespace kvbus::launcher

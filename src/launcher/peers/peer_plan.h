@@ -1,7 +1,6 @@
-// The part of a Plan about the cluster: the member's name and addresses, the other members, and the peer
-// port.
+// The cluster's part of a Plan: the member's name and addresses, the other members, and the peer port.
 //
-// Always: after a restore, a member begins a cluster of its own only if it was told to.
+// Always: after a restore, a member founds a cluster of its own only if its settings ask for that.
 #pragma once
 
 #include "launcher/plan.h"
@@ -9,7 +8,7 @@
 namespace kvbus::launcher {
 
 // Errors: invalid_argument, with the origin of the setting.
-[[nodiscard]] Result<void> plan_peers(const EtcdSettings& settings, const Circumstances& circumstances,
+[[nodiscard]] Result<void> plan_peers(const EtcdSettings& settings, const DirectoryState& directory_state,
                                       Plan& plan);
 
 }  // namespace kvbus::launcher

@@ -20,8 +20,8 @@ PeerStream::PeerStream(Descriptor socket, std::shared_ptr<PeerTls> certificates,
     }
 }
 
-Transfer PeerStream::read(std::span<char> room) {
-    return tls_ ? tls_->read(room) : read_socket(fd(), room);
+Transfer PeerStream::read(std::span<char> buffer) {
+    return tls_ ? tls_->read(buffer) : read_socket(fd(), buffer);
 }
 
 Transfer PeerStream::write(std::string_view bytes) {
@@ -34,7 +34,7 @@ bool PeerStream::is_revoked() {
     return accepted_by_ != before && tls_->is_revoked_by(accepted_by_);
 }
 
-// Returns false if trying again is in vain.
+// Returns false if the stream has closed or the deadline has passed.
 bool PeerStream::await(const Transfer& transfer, Instant deadline) const {
     if (transfer.end == Transfer::End::none) return true;
     const auto left = static_cast<int>(to_milliseconds(deadline - monotonic_now()) + 1);

@@ -18,7 +18,7 @@ class PeerStream final : public bus::Stream {
     PeerStream(Descriptor socket, std::shared_ptr<PeerTls> certificates, const std::string& server_host);
 
     [[nodiscard]] int fd() const override { return socket_.fd(); }
-    [[nodiscard]] Transfer read(std::span<char> room) override;
+    [[nodiscard]] Transfer read(std::span<char> buffer) override;
     [[nodiscard]] Transfer write(std::string_view bytes) override;
     [[nodiscard]] bool is_revoked() override;
 

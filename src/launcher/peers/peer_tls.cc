@@ -33,19 +33,16 @@ Result<std::shared_ptr<PeerTls>> PeerTls::load(const PeerTlsOptions& options) {
     return tls;
 }
 
-// A broken renewal keeps the former certificate, and does not hold up a revocation.
 Result<void> PeerTls::read_files() {
     Result<void> outcome;
     for (const etcd::TlsOptions* options : {&options_.incoming, &options_.outgoing}) {
-        Result<etcd::TlsContext> next = etcd::make_tls_context(*options);
-        if (!next && outcome) outcome = as_peer_error(next.error());
-        const etcd::TlsContext former = context(options->is_outgoing);
-        if (!next && former) next = etcd::make_tls_context(*options, former);
+        const auto [next, error] = etcd::reload_tls_context(*options, context(options->is_outgoing));
+        if (error && outcome) outcome = as_peer_error(*error);
         if (!next) continue;
-        if (const Result<void> valid = etcd::check_dates(*next, *options); !valid)
+        if (const Result<void> valid = etcd::check_dates(next, *options); !valid)
             log_warn(as_peer_error(valid.error()).message);
         const std::lock_guard lock(mutex_);
-        (options->is_outgoing ? outgoing_ : incoming_) = std::move(*next);
+        (options->is_outgoing ? outgoing_ : incoming_) = next;
     }
     return outcome;
 }
@@ -53,8 +50,8 @@ Result<void> PeerTls::read_files() {
 void PeerTls::reload_if_changed(Instant now) {
     if (!files_.has_settled_change(now)) return;
     const Result<void> read = read_files();
-    read ? log_info("the peer certificates were reloaded")
-         : log_error("the peer port keeps its former files: " + read.error().message);
+    if (read) return log_info("the peer certificates were reloaded");
+    log_error("the peer port keeps its former files: " + read.error().message);
 }
 
 etcd::TlsContext PeerTls::context(bool is_outgoing) const {

@@ -17,7 +17,7 @@ class PeerTls {
     // Errors: invalid_argument, with the flag and the file.
     [[nodiscard]] static Result<std::shared_ptr<PeerTls>> load(const PeerTlsOptions& options);
 
-    void reload_if_changed(Instant now);  // one thread
+    void reload_if_changed(Instant now);  // Only one thread may call it.
 
     // Any thread.
     [[nodiscard]] etcd::TlsContext context(bool is_outgoing) const;

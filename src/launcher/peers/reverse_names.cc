@@ -36,12 +36,12 @@ Names names_in_hosts_file(const std::string& address) {
 
 // The system may have further sources, such as mDNS.
 Names name_by_libc(const std::string& address) {
-    std::vector<char> room(NS_MAXMSG);
+    std::vector<char> buffer(NS_MAXMSG);
     hostent entry{}, *found = nullptr;
     int error = 0;
     gethostbyaddr_r(address.data(), static_cast<socklen_t>(address.size()),
-                    address.size() == sizeof(in_addr) ? AF_INET : AF_INET6, &entry, room.data(), room.size(),
-                    &found, &error);
+                    address.size() == sizeof(in_addr) ? AF_INET : AF_INET6, &entry, buffer.data(),
+                    buffer.size(), &found, &error);
     return found == nullptr ? Names{} : Names{found->h_name};
 }
 

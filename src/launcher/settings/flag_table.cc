@@ -22,7 +22,7 @@ constexpr FlagGroup groups[] = {
     {Effect::mapped, ordinary, "listen-client-http-urls",
      "further client URLs; each one serves both gRPC and JSON"},
     {Effect::mapped, ordinary, "initial-advertise-peer-urls initial-cluster initial-cluster-state initial-cluster-token",
-     "for the first start. The state migration is as new, and keeps the client ports closed until a live migration has finished"},
+     "for the first start. The state 'migration' founds a cluster as 'new' does, but keeps the client ports closed until a live migration has finished"},
     {Effect::mapped, ordinary, "force-new-cluster?",
      "the cluster gets a new id, and the former data stays in member/kvbus.former"},
     {Effect::mapped, ordinary, "heartbeat-interval^ election-timeout^",
@@ -128,7 +128,7 @@ Flag parse_entry(std::string_view entry, const FlagGroup& group) {
             .group = &group};
 }
 
-// The settings of a member for which the table has no flag.
+// Returns the names of kvd's settings that the table lacks.
 std::string further_flags() {
     std::string names;
     for (const kvd::FlagText& setting : kvd::flag_texts()) {

@@ -15,20 +15,20 @@ enum class Type : std::uint8_t { text, boolean, number, duration, size, millisec
 
 enum class Effect : std::uint8_t {
     mapped,
-    none,     // logged once
-    refused,  // unless its value asks for nothing
+    none,     // The flag is ignored, and logged once.
+    refused,  // The flag is an error, unless its value is harmless.
 };
 
 // Flags with one explanation.
 struct FlagGroup {
     Effect effect;
-    bool is_protective;  // about security or durability, and so never ignored
-    // With spaces between them. A name may end in a type (`?` boolean, `#` number, `~` duration, `$` size,
-    // `^` milliseconds), and then in `=` and the values that are not refused, with `|` between them. An empty
-    // value never is.
+    bool is_protective;  // The flags affect security or durability, and so are never ignored.
+    // Spaces separate the names. A name may end in a type (`?` boolean, `#` number, `~` duration, `$` size,
+    // `^` milliseconds), and then in `=` and its harmless values, separated by `|`. An empty value is always
+    // harmless.
     std::string_view flags;
     std::string_view note;
-    bool is_of_kvbus = false;  // etcd lacks these flags, so they have no ETCD_* variables
+    bool is_kvbus_only = false;  // etcd lacks these flags, so they have no ETCD_* variables
 };
 
 struct Flag {

@@ -33,8 +33,7 @@ struct Variable {
     std::string value;
 };
 
-// `docker run --env-file` passes each line on as it is, with its byte order mark, `export`, quotes and line
-// end.
+// `docker run --env-file` passes each line on with its byte order mark, `export`, quotes and line end.
 std::optional<Variable> etcd_variable_in(std::string_view entry) {
     constexpr std::string_view exported = "export ";
     const std::size_t equals = entry.find('=');
@@ -69,7 +68,7 @@ Result<void> note_unknown(EtcdSettings& settings, const Variable& variable) {
 Result<void> add_variable(EtcdSettings& settings, const Variable& variable, bool may_be_shadowed) {
     if (variable.value.empty()) return {};
     const auto flag = find_flag(flag_name_of(variable));
-    if (!flag || flag->group->is_of_kvbus) return note_unknown(settings, variable);
+    if (!flag || flag->group->is_kvbus_only) return note_unknown(settings, variable);
     if (variable.value.find(" #") != std::string::npos || variable.value.find("\t#") != std::string::npos)
         return bad_usage(variable.name + ": a comment has become part of the value '" + variable.value +
                          "'; move the comment to its own line");
@@ -93,7 +92,7 @@ Result<EtcdSettings> replace_by_file(const EtcdSettings& given) {
     if (!file) return file;
     for (const auto& [name, setting] : given.by_flag) {
         const Flag flag = *find_flag(name);
-        if (flag.group->is_of_kvbus) file->by_flag[name] = setting;
+        if (flag.group->is_kvbus_only) file->by_flag[name] = setting;
         const std::string usual = flag.type == Type::boolean ? "false" : "";
         if (name == "config-file" || file->text(name, usual) == setting.value) continue;
         if (flag.group->is_protective && std::ranges::count(flag.harmless_values, setting.value) == 0)
@@ -146,7 +145,7 @@ std::vector<std::string> EtcdSettings::items(std::string_view flag) const {
 Result<std::vector<EtcdUrl>> EtcdSettings::urls(std::string_view flag, std::string_view otherwise) const {
     if (text(flag, otherwise).empty()) return std::vector<EtcdUrl>{};
     auto parsed = parse_server_urls("", text(flag, otherwise));
-    if (!parsed) return error(flag, parsed.error().message.substr(2));  // behind the empty name
+    if (!parsed) return error(flag, parsed.error().message.substr(2));  // Skip ": " after the empty name.
     return parsed;
 }
 
@@ -181,7 +180,7 @@ Result<EtcdSettings> parse_command_line(const std::vector<std::string>& words) {
         if (equals != dashless.npos) {
             value = dashless.substr(equals + 1);
         } else if (flag->type != Type::boolean) {
-            // An unset shell variable would else make the next flag this one's value.
+            // An unset shell variable would otherwise make the next flag this one's value.
             if (++word == words.end() || word->starts_with("--"))
                 return bad_usage("--" + name + " needs a value");
             value = *word;

@@ -1,5 +1,4 @@
-// etcd's settings as the user gave them: by flags and ETCD_* variables, or by a YAML file. Pure, but for
-// reading that file.
+// etcd's settings, from flags and ETCD_* variables or from a YAML file. Reading that file is the only I/O.
 #pragma once
 
 #include <map>
@@ -15,12 +14,12 @@
 namespace kvbus::launcher {
 
 struct Setting {
-    std::string value;   // canonical: values.h
+    std::string value;   // It is the result of canonical_value().
     std::string origin;  // "--name", "ETCD_NAME" or "etcd.yml:3: name"
 };
 
 struct EtcdSettings {
-    std::map<std::string, Setting, std::less<>> by_flag;  // none with an empty value
+    std::map<std::string, Setting, std::less<>> by_flag;  // No value is empty.
     std::vector<std::string> warnings;
     bool wants_help = false;
     bool wants_version = false;
@@ -31,12 +30,12 @@ struct EtcdSettings {
     [[nodiscard]] bool has(std::string_view flag) const { return by_flag.contains(flag); }
     [[nodiscard]] std::string text(std::string_view flag, std::string_view otherwise = {}) const;
     [[nodiscard]] bool is_on(std::string_view flag) const { return text(flag) == "true"; }
-    [[nodiscard]] std::vector<std::string> items(std::string_view flag) const;  // without empty ones
+    [[nodiscard]] std::vector<std::string> items(std::string_view flag) const;  // Skips empty items.
     [[nodiscard]] Result<std::vector<EtcdUrl>> urls(std::string_view flag,
                                                     std::string_view otherwise = {}) const;
-    // The first of these flags that asks for something, or nothing.
+    // Returns the first of these flags that is set and not false, or "".
     [[nodiscard]] std::string_view first_given(std::initializer_list<std::string_view> flags) const;
-    // Begins with the flag's origin.
+    // The error's message begins with the flag's origin.
     [[nodiscard]] Error error(std::string_view flag, const std::string& message) const;
 };
 
@@ -48,7 +47,7 @@ struct EtcdSettings {
 [[nodiscard]] Result<EtcdSettings> complete_settings(EtcdSettings flags,
                                                      const std::vector<std::string>& environment);
 
-// One line for each group of given flags that has no effect.
+// Returns one line for each group of given flags that has no effect.
 [[nodiscard]] std::vector<std::string> notes_on_ignored_flags(const EtcdSettings& settings);
 
 }  // namespace kvbus::launcher

@@ -16,7 +16,7 @@ Error is_not(std::string_view text, std::string_view wanted) {
     return {Code::invalid_argument, "'" + std::string(text) + "' is not " + std::string(wanted)};
 }
 
-// Go's words, and those of YAML 1.1.
+// Accepts the spellings of Go and of YAML 1.1.
 Result<std::string> canonical_boolean(std::string_view text) {
     std::string word(text);
     std::ranges::transform(word, word.begin(), [](unsigned char letter) { return std::tolower(letter); });

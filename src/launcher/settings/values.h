@@ -14,7 +14,7 @@ namespace kvbus::launcher {
 // invalid_argument, with the value and what is expected.
 [[nodiscard]] Result<std::string> canonical_value(Type type, std::string_view text);
 
-// Without the spaces and line ends around it, also the invisible ones of Unicode.
+// Removes surrounding spaces and line ends, including Unicode's invisible ones.
 [[nodiscard]] std::string_view trimmed(std::string_view text);
 
 }  // namespace kvbus::launcher

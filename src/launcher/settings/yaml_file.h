@@ -10,8 +10,7 @@
 
 namespace kvbus::launcher {
 
-// Takes the bytes as any editor saves them. `path` is for the messages. Errors: invalid_argument, with the
-// line.
+// Takes the bytes as any editor saves them. Errors: invalid_argument, with `path` and the line.
 [[nodiscard]] Result<EtcdSettings> parse_yaml_settings(std::string_view bytes, const std::string& path);
 
 }  // namespace kvbus::launcher

@@ -26,7 +26,7 @@ Result<pb::StatusReply> status_at(const Options& options, const EtcdUrl& url) {
     return connection ? connection->status() : connection.error();
 }
 
-// An error that waiting does not cure comes first.
+// A permanent error takes precedence over a transient one.
 Result<void> check_each(const std::vector<EtcdUrl>& urls,
                         const std::function<Result<void>(const EtcdUrl&)>& check) {
     Result<void> all;
@@ -39,7 +39,7 @@ Result<void> check_each(const std::vector<EtcdUrl>& urls,
 
 Result<ClientUrls> ClientUrls::of(const Options& options, Target& target, std::uint64_t etcd_cluster) {
     const Result<MemberList> list = target.client().members();
-    if (!list) return of_kvbus(list.error());
+    if (!list) return as_kvbus_error(list.error());
     ClientUrls all(options, etcd_cluster, list->header.cluster.value);
     for (const Member& member : list->members) {
         if (member.etcd_urls.empty()) {

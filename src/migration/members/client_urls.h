@@ -1,4 +1,4 @@
-// Who answers at the client URLs that the members of kvbus advertise. Changes nothing. One thread.
+// Checks which server answers at the client URLs that kvbus's members advertise. Read-only; one thread.
 #pragma once
 
 #include <cstdint>
@@ -15,9 +15,9 @@ class ClientUrls {
     [[nodiscard]] static Result<ClientUrls> of(const Options& options, Target& target,
                                                std::uint64_t etcd_cluster);
 
-    // Before the cutover: each is a closed port, or etcd's. Warns if kvbus takes over no URL of etcd.
+    // Checks before the cutover that each URL is closed or etcd's. Warns if kvbus takes over no URL of etcd.
     [[nodiscard]] Result<void> check_available(const std::vector<EtcdUrl>& of_etcd) const;
-    // When etcd's members are unknown: etcd answers at none of them, nor at a URL of --from. Errors: in_use.
+    // Checks that etcd answers neither at these URLs nor at those of --from. Errors: in_use.
     [[nodiscard]] Result<void> check_no_etcd() const;
     // Waits until kvbus answers at each, with a leader and without an alarm, or until --timeout has passed.
     [[nodiscard]] Result<void> await_kvbus() const;

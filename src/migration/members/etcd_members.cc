@@ -65,7 +65,7 @@ Result<EtcdMembers::Endpoint> EtcdMembers::connect(const EtcdUrl& url) const {
     if (!status) return status.error();
     if (status->header().cluster_id() != source_->cluster())
         return Error{Code::wrong_cluster, "another cluster answers at " + text_of(url)};
-    (void)connection->connection().poll_idle();  // sends the last acknowledgements long before the stop
+    (void)connection->connection().poll_idle();  // Send the last acknowledgements long before the stop.
     return Endpoint{url, status->header().member_id(), poll_timeout_min + 2 * (monotonic_now() - begun),
                     std::move(*connection)};
 }
@@ -174,10 +174,10 @@ Result<bool> EtcdMembers::answers(Endpoint& endpoint, Revision revision) const {
     if (!status) {
         if (status.error().code == Code::closed || status.error().code == Code::compare_failed)
             return status.error();
-        return !is_transient(status.error());  // a denied call is an answer too
+        return !is_transient(status.error());  // A denied call is an answer too.
     }
     if (status->header().cluster_id() != source_->cluster()) return false;
-    if (status->header().member_id() != endpoint.member) return true;  // behind a load balancer
+    if (status->header().member_id() != endpoint.member) return true;  // The URL is a load balancer's.
     const bool is_fenced = reports_fence(*status);
     if (Revision(status->header().revision()) > revision || (endpoint.has_reported_fence && !is_fenced))
         return Error{Code::compare_failed,

@@ -18,22 +18,22 @@ class EtcdMembers {
     [[nodiscard]] static Result<EtcdMembers> find(const Options& options, Source& source);
 
     [[nodiscard]] std::size_t voters() const;
-    [[nodiscard]] std::vector<EtcdUrl> urls() const;  // at which members have answered
+    [[nodiscard]] std::vector<EtcdUrl> urls() const;  // Returns the URLs at which members have answered.
 
     // Errors: also compare_failed, if this connection's member knows of a new member or peer URL.
     [[nodiscard]] Result<void> check_unchanged(Source& connection) const;
     // Names the members that may still run, with the reasons; empty if all have stopped. etcd is fenced at
     // this revision. Errors: compare_failed (etcd takes writes, or has other members), closed.
     [[nodiscard]] Result<std::string> running(Revision revision);
-    // After all have stopped. Errors: in_use, closed.
+    // Call it after all members have stopped. Errors: in_use, closed.
     [[nodiscard]] Result<void> check_not_restarted() const;
 
   private:
     struct Endpoint {
         EtcdUrl url;
         std::uint64_t member = 0;
-        Duration timeout{};            // follows the time of its first answer
-        std::optional<Source> idle{};  // none: it has ended
+        Duration timeout{};            // It scales with the latency of the first answer.
+        std::optional<Source> idle{};  // It is empty once the connection has ended.
         bool has_closed_idle = false;
         std::optional<Source> polled{};
         bool has_reported_fence = false;
@@ -42,7 +42,7 @@ class EtcdMembers {
         pb::Member listed;
         bool is_assumed_stopped = false;
         std::vector<Endpoint> endpoints{};
-        std::vector<wire::TcpUrl> peer_ports{};  // numeric, since a stop command may change the DNS
+        std::vector<wire::TcpUrl> peer_ports{};  // They are numeric, since a stop command may change the DNS.
     };
 
     explicit EtcdMembers(const Source& source) : source_(&source) {}

@@ -80,7 +80,7 @@ Result<void> check_kvbus_members(const Options& options, Target& target, std::si
         if (Result<void> waited = pause_for(greeting_poll_interval); !waited) return waited;
         const Result<wire::NodeStatus> status = target.status();
         if (!status) return status.error();
-        if (status->header.node != first->header.node) {  // the client has moved to the leader
+        if (status->header.node != first->header.node) {  // The client has moved to the leader.
             first = status;
             deadline = monotonic_now() + greeting_timeout;
         }

@@ -1,4 +1,4 @@
-// Whether the members of kvbus can replace those of etcd. Changes nothing.
+// Checks whether the members of kvbus can replace those of etcd. Changes nothing.
 //
 // Under kvbus-etcd only the local node takes calls, so the state of the others comes from their greetings.
 #pragma once
@@ -13,7 +13,7 @@ namespace kvbus::migration {
 [[nodiscard]] Result<void> check_kvbus_members(const Options& options, Target& target,
                                                std::size_t etcd_voters);
 
-// The same by the latest greetings, for the time in which writes are blocked.
+// Repeats the check without waiting for new greetings, since writes are blocked meanwhile.
 [[nodiscard]] Result<void> recheck_kvbus_members(const Options& options, Target& target,
                                                  std::size_t etcd_voters);
 

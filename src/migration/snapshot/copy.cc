@@ -43,10 +43,8 @@ Result<void> load_bases(const bolt::EtcdSnapshot& snapshot, Target& target) {
         }
         return true;
     };
-    if (const auto scanned =
-            target.client().scan(open_end(), {.range_end = open_end(), .keys_only = true}, note);
-        !scanned)
-        return of_kvbus(scanned.error());
+    const auto scanned = target.client().scan(open_end(), {.range_end = open_end(), .keys_only = true}, note);
+    if (!scanned) return as_kvbus_error(scanned.error());
 
     std::vector<Record> records;
     records.reserve(missing->size() + deleted.size());

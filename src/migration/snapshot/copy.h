@@ -6,7 +6,7 @@
 
 namespace kvbus::migration {
 
-// After Target::begin(). Errors: those of both arguments.
+// Call it after Target::begin(). Errors: those of both arguments.
 [[nodiscard]] Result<void> copy_snapshot(const bolt::EtcdSnapshot& snapshot, Target& target);
 
 }  // namespace kvbus::migration

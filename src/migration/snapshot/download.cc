@@ -40,7 +40,7 @@ Result<void> receive_snapshot(Source& source, const Descriptor& file, const std:
         if (!write_all(file, piece.blob())) return no_temporary_file(directory);
         received += piece.blob().size();
         progress.at(received >> 20, (received + piece.remaining_bytes()) >> 20);
-        if (Result<void> goes_on = check_interruption(); !goes_on) return goes_on;
+        if (Result<void> uninterrupted = check_interruption(); !uninterrupted) return uninterrupted;
     }
 }
 

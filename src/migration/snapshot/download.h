@@ -1,4 +1,4 @@
-// A snapshot of etcd in a temporary file. The file has no name, so its secrets go with this process.
+// A snapshot of etcd in a temporary file. The file is unlinked, so its secrets vanish with this process.
 #pragma once
 
 #include <memory>

@@ -19,7 +19,7 @@ etcd::Options api_options(const Plan& plan, NodeId node) {
     options.threads = 2;
     options.progress_interval = std::chrono::milliseconds{500};
     options.election_timeout = std::chrono::microseconds{plan.election_us};
-    options.streams_max = 2;  // so that calls by JSON wait
+    options.streams_max = 2;  // This makes JSON calls queue.
     return options;
 }
 
@@ -137,7 +137,7 @@ void ApiProcess::end_pressure() {
 void ApiProcess::shut_down() {
     for (etcd::Gateway& gateway : gateways_) {
         gateway.receive(replica_.clock(), {});
-        gateway.end_lasting_calls();
+        gateway.end_long_lived_calls();
     }
     wake();
 }
@@ -145,7 +145,7 @@ void ApiProcess::shut_down() {
 std::string ApiProcess::leak() const {
     const auto is_in_use = [](etcd::Admission<etcd::Call> admission) {
         admission.limit_bytes(1);
-        return admission.under_way() + admission.waiting() > 0 || !admission.has_room();
+        return admission.in_flight() + admission.waiting() > 0 || !admission.has_capacity();
     };
     if (!calls_.empty()) return "an open call";
     for (const auto& connection : connections_) {
@@ -154,14 +154,14 @@ std::string ApiProcess::leak() const {
         if (is_in_use(gateway.stream_requests)) return "the admission of stream requests";
         if (is_in_use(gateway.json_calls) || shared_.json_calls > 0) return "the admission of JSON calls";
         if (is_in_use(*connection->origin.reads)) return "a read window";
-        if (!gateway.lasting_calls.empty() || !gateway.timed_calls.empty()) return "a Call";
+        if (!gateway.long_lived_calls.empty() || !gateway.timed_calls.empty()) return "a Call";
         if (!gateway.feeds.open.empty()) return "a feed";
     }
     if (shared_.watches > 0 || shared_.watch_key_bytes > 0) return "a watch";
     for (const etcd::Quota* quota : {&shared_.held_bytes, &shared_.waiting_bytes, &shared_.waiting_calls})
         if (quota->used() > 0) return "a quota";
     for (const etcd::Method& method : etcd::all_methods()) {
-        const etcd::MethodFigures& calls = shared_.meter.of(method);
+        const etcd::MethodStats& calls = shared_.meter.of(method);
         if (calls.started != std::accumulate(calls.handled.begin(), calls.handled.end(), std::uint64_t{0}))
             return "a call of " + std::string(method.name()) + " that did not end exactly once";
     }

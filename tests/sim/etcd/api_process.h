@@ -21,16 +21,16 @@ class ApiProcess : public std::enable_shared_from_this<ApiProcess> {
 
     [[nodiscard]] bool is_alive() const { return replica_.is_up() && replica_.lives() == life_; }
     void wake();
-    void deliver(std::string_view address, std::string frame);  // a reply of the node
+    void deliver(std::string_view address, std::string frame);  // Delivers a reply of the node.
 
-    void start_calls(MakeCall make, int count = 1);  // on one connection; refused until the node has answered
+    void start_calls(MakeCall make, int count = 1);  // Does nothing until the node has answered.
     [[nodiscard]] std::vector<std::unique_ptr<ClientCall>>& calls() { return calls_; }
 
     // Stands in for many other clients, which take most of the memory and of the admission slots.
     void draw_pressure();
     void end_pressure();
     void shut_down();
-    [[nodiscard]] std::string leak() const;  // names a resource that is still in use; empty if there is none
+    [[nodiscard]] std::string leak() const;  // Returns a resource that is still in use, or "".
 
   private:
     [[nodiscard]] std::shared_ptr<FramePipe> dial();
@@ -45,13 +45,13 @@ class ApiProcess : public std::enable_shared_from_this<ApiProcess> {
     etcd::Options options_;
     etcd::SharedState shared_;
     etcd::Quota::Charge other_calls_{shared_.waiting_calls, std::make_shared<std::size_t>()};
-    std::map<std::string, std::shared_ptr<FramePipe>, std::less<>> pipes_;  // by address
+    std::map<std::string, std::shared_ptr<FramePipe>, std::less<>> pipes_;  // The keys are addresses.
     std::deque<etcd::Gateway> gateways_;
     std::int64_t highest_revision_ = 0;
     std::vector<std::unique_ptr<EtcdConnection>> connections_;
     std::vector<std::unique_ptr<ClientCall>> calls_;
     etcd::LeaderState leader_ = etcd::LeaderState::in_election;
-    Instant next_tick_{};  // by the node's clock
+    Instant next_tick_{};  // It follows the node's clock.
     Instant next_turn_ = never;
 };
 

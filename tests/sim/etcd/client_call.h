@@ -23,7 +23,7 @@ namespace kvbus::sim {
 
 namespace pb = etcd::pb;
 
-constexpr std::int64_t future_revisions_max = 3;  // how far ahead of the store a watch may start
+constexpr std::int64_t future_revisions_max = 3;  // A watch may start this far ahead of the store.
 
 inline void require(bool holds, std::string_view violation) {
     if (!holds) throw scenario::Violation(std::string(violation));
@@ -32,9 +32,9 @@ inline void require(bool holds, std::string_view violation) {
 // What all etcd clients of a run share.
 struct EtcdClients {
     Cluster& cluster;
-    std::map<std::string, std::uint64_t>& coverage;  // how often each outcome was seen
+    std::map<std::string, std::uint64_t>& coverage;  // It counts each outcome.
     Random random{~cluster.plan().seed};
-    std::int64_t highest_revision = 0;  // in any reply
+    std::int64_t highest_revision = 0;  // It covers all replies.
 
     [[nodiscard]] const oracle::ReferenceMachine& history() const {
         return cluster.checker().committed().reference();
@@ -53,27 +53,26 @@ struct EtcdClients {
 
 struct EtcdConnection {
     etcd::Gateway& gateway;
-    std::int64_t& highest_revision;  // in any reply of this process
+    std::int64_t& highest_revision;  // It covers all replies of this process.
     etcd::Origin origin{.host = "client"};
     etcd::Quota::Charge backlog{gateway.shared.unsent_bytes,
-                                std::make_shared<std::size_t>()};  // of other streams
+                                std::make_shared<std::size_t>()};  // It stands for other streams.
 };
 
 class ClientCall : private etcd::Responder {
   public:
     // `method` is a name such as "KV/Put".
     ClientCall(EtcdClients& clients, EtcdConnection& connection, std::string_view method);
-    ~ClientCall() override;  // abandons the call
+    ~ClientCall() override;  // Abandons the call.
 
     void transfer();  // Moves bytes in both directions, between Gateway::receive() and send().
     void check_replies();
-    void check_deadline() const;  // after Gateway::tick()
+    void check_deadline() const;  // Call it after Gateway::tick().
     [[nodiscard]] bool has_input() const { return !has_ended() && !input_.empty() && !is_blocked_; }
     [[nodiscard]] bool has_ended() const { return status_.has_value(); }
 
     virtual void act() {}  // Sends a random request, if the call is a stream.
-    // Is called repeatedly after the faults. Returns whether the call has all that it is owed up to
-    // `revision`.
+    // Is polled after the faults. Returns whether the call has received everything up to `revision`.
     [[nodiscard]] virtual bool settle(std::int64_t /*revision*/) { return has_ended(); }
 
   protected:
@@ -106,7 +105,7 @@ class ClientCall : private etcd::Responder {
     [[nodiscard]] std::size_t unsent_on_connection() const override {
         return unread_bytes_ + connection_.backlog.amount();
     }
-    void read_on() override { is_blocked_ = false; }
+    void resume_reading() override { is_blocked_ = false; }
 
     etcd::RequestHead head_;
     std::shared_ptr<etcd::Receiver> receiver_;
@@ -114,7 +113,7 @@ class ClientCall : private etcd::Responder {
 
     std::string input_;
     Body body_ = Body::open;
-    bool is_blocked_ = false;  // by flow control
+    bool is_blocked_ = false;  // Flow control holds back the request.
 
     bool has_begun_ = false;
     etcd::MessageReader output_{true, 0};

@@ -43,9 +43,9 @@ class WatchCall final : public ClientCall {
   private:
     struct Watched {
         pb::WatchCreate request;
-        std::int64_t floor = 0;    // the highest revision that its process had sent before the request
-        std::int64_t next = 0;     // from which the client would resume
-        bool is_canceled = false;  // by the client
+        std::int64_t floor = 0;    // The process had sent this revision before the request.
+        std::int64_t next = 0;     // The client would resume from this revision.
+        bool is_canceled = false;  // The client has asked to cancel it.
     };
 
     // There are few kinds of watches, so that they share feeds.
@@ -161,7 +161,7 @@ class WatchCall final : public ClientCall {
 
     std::deque<Watched> requested_;
     std::map<std::int64_t, Watched> watches_;
-    int progress_requests_ = 0;  // without an answer
+    int progress_requests_ = 0;  // These are unanswered.
     std::int64_t progress_ = 0;
 };
 

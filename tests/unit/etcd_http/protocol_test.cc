@@ -110,7 +110,7 @@ TEST(Http1, StopsReadingForAReceiverThatIsFull) {
     EXPECT_EQ(peer.requests.at(0)->body, "");
 }
 
-TEST(Http1, TellsAStreamThatWasCongestedWhenAllIsSent) {
+TEST(Http1, NotifiesACongestedStreamWhenAllIsSent) {
     Peer peer(make_http1);
     peer.send("POST /later HTTP/1.1\r\n\r\n");
     Echo& echo = *peer.requests.at(0);
@@ -155,14 +155,14 @@ TEST(Http2, ServesStreamsSideBySide) {
     EXPECT_EQ(peer.requests.at(0)->responder, nullptr);
 }
 
-TEST(Http2, GivesRoomOnlyToAReceiverThatWantsMore) {
+TEST(Http2, OpensTheWindowOnlyForAReceiverThatWantsMore) {
     Peer peer(make_http2);
     std::string bytes = preface + open_stream(1, "/full") + open_stream(3, "/b");
     for (int i = 0; i < 3; ++i)
         bytes += frame(data, 0, 1, std::string(16'000, 'x')) + frame(data, 0, 3, std::string(16'000, 'x'));
-    const std::string said = peer.send(bytes), room = "\0\0\xbb\x80"s;
-    EXPECT_THAT(said, HasSubstr(frame(window_update, 0, 3, room)));
-    EXPECT_THAT(said, Not(HasSubstr(frame(window_update, 0, 1, room))));
+    const std::string said = peer.send(bytes), increment = "\0\0\xbb\x80"s;
+    EXPECT_THAT(said, HasSubstr(frame(window_update, 0, 3, increment)));
+    EXPECT_THAT(said, Not(HasSubstr(frame(window_update, 0, 1, increment))));
 }
 
 std::vector<std::string> messages_in(std::string_view body, bool is_grpc, std::size_t piece,
@@ -173,7 +173,7 @@ std::vector<std::string> messages_in(std::string_view body, bool is_grpc, std::s
         for (reader.append(body.substr(at, piece)); reader.front(); reader.pop())
             messages.emplace_back(*reader.front());
     }
-    if (reader.flaw()) messages.push_back("flaw " + std::to_string(static_cast<int>(reader.flaw()->code)));
+    if (reader.error()) messages.push_back("error " + std::to_string(static_cast<int>(reader.error()->code)));
     return messages;
 }
 
@@ -189,15 +189,15 @@ TEST(Framing, FindsMessagesHoweverTheyAreCut) {
 }
 
 TEST(Framing, RefusesBeforeItHoldsTooMuch) {
-    EXPECT_THAT(messages_in("\0\0\x20\0\x01"s, true, 5), ElementsAre("flaw 8"));
-    EXPECT_THAT(messages_in("\x01\0\0\0\0"s, true, 5), ElementsAre("flaw 12"));
-    EXPECT_THAT(messages_in(std::string((3 << 20) + 1, '{'), false, 1 << 20), ElementsAre("flaw 8"));
-    EXPECT_THAT(messages_in("{}[]", false, 1), ElementsAre("{}", "flaw 3"));
+    EXPECT_THAT(messages_in("\0\0\x20\0\x01"s, true, 5), ElementsAre("error 8"));
+    EXPECT_THAT(messages_in("\x01\0\0\0\0"s, true, 5), ElementsAre("error 12"));
+    EXPECT_THAT(messages_in(std::string((3 << 20) + 1, '{'), false, 1 << 20), ElementsAre("error 8"));
+    EXPECT_THAT(messages_in("{}[]", false, 1), ElementsAre("{}", "error 3"));
 }
 
 TEST(Framing, TakesAsMuchAsTheNodesDoAndAMargin) {
     EXPECT_THAT(messages_in("\0\0\xa8\0\0"s, true, 5, 10 << 20), ElementsAre());
-    EXPECT_THAT(messages_in("\0\0\xa8\0\x01"s, true, 5, 10 << 20), ElementsAre("flaw 8"));
+    EXPECT_THAT(messages_in("\0\0\xa8\0\x01"s, true, 5, 10 << 20), ElementsAre("error 8"));
 }
 
 std::string mutation_of(std::string bytes, Random& random) {

@@ -12,9 +12,9 @@ using testing::HasSubstr;
 using testing::Not;
 
 // The member's settings, each with a space behind it; or the error.
-std::string planned(const std::string& line, const Circumstances& circumstances = {}) {
+std::string planned(const std::string& line, const DirectoryState& directory_state = {}) {
     const Result<EtcdSettings> settings = given(line);
-    const Result<Plan> plan = settings ? make_plan(*settings, circumstances) : settings.error();
+    const Result<Plan> plan = settings ? make_plan(*settings, directory_state) : settings.error();
     if (!plan) return "error: " + plan.error().message;
     std::string text;
     for (const auto& [name, origin] : plan->member.origins)
@@ -45,7 +45,7 @@ TEST(Plan, AnExistingClusterIsJoinedThroughTheOtherMembers) {
 }
 
 TEST(Plan, SettingsForTheFirstStartMayBeStaleOrGoneLater) {
-    const Circumstances restarted{.has_started_before = true, .former_peer_url = "http://b:1"};
+    const DirectoryState restarted{.has_started_before = true, .former_peer_url = "http://b:1"};
     EXPECT_THAT(planned("--initial-cluster x=http://x:1"), HasSubstr("must list this member"));
     EXPECT_THAT(planned("--initial-cluster x=http://x:1", restarted),
                 HasSubstr("--advertise-peer=tcp://b:1 "));
@@ -95,7 +95,7 @@ TEST(Plan, SaysWhatDiffersInsteadOfRefusing) {
     EXPECT_GT(configured("--memory-budget 512MiB").api->streams_max, 4096U);
 }
 
-TEST(Plan, ARestoredMemberIsAloneOnlyIfItWasToldSo) {
+TEST(Plan, ARestoredMemberIsAloneOnlyIfConfiguredSo) {
     const std::string line =
         "--listen-peer-urls http://10.0.0.1:1 --initial-advertise-peer-urls http://10.0.0.1:1";
     const auto is_alone = HasSubstr("--initial-cluster=default=tcp://10.0.0.1:1 ");

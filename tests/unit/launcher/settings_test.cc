@@ -20,7 +20,7 @@ TEST(EtcdCommandLine, FollowsTheRulesOfGo) {
               "watch-progress-notify-interval=1m30s");
 }
 
-TEST(EtcdCommandLine, NamesEachSlip) {
+TEST(EtcdCommandLine, NamesEachMistake) {
     for (const auto& [line, message] : std::initializer_list<std::pair<const char*, const char*>>{
              {"--client-cert-auth true", "after an equals sign"},
              {"--client-cert-auht", "did you mean 'client-cert-auth'"},

@@ -64,7 +64,7 @@ TEST(YamlFile, ReadsAlikeHoweverItWasSaved) {
         EXPECT_EQ(read_yaml(saved), read_yaml(clean_yaml)) << saved;
 }
 
-TEST(YamlFile, NamesTheLineOfEachSlip) {
+TEST(YamlFile, NamesTheLineOfEachMistake) {
     const std::pair<std::string, int> slips[] = {
         {yaml_with("  cert-file", "\tcert-file"), 9},
         {yaml_with("  client-cert-auth", "client-cert-auth"), 10},
