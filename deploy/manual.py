@@ -28,8 +28,8 @@ class Help:
     lists: dict[str, list[list[str]]] = dataclasses.field(default_factory=dict)  # of [term, meaning], by heading
     examples: list[str] = dataclasses.field(default_factory=list)
 
-    def entries(self, *headings: str) -> list[list[str]]:
-        return [entry for heading, entries in self.lists.items() if heading in headings for entry in entries]
+    def entries(self, *endings: str) -> list[list[str]]:
+        return [entry for heading, entries in self.lists.items() if heading.lower().endswith(endings) for entry in entries]
 
 
 def parse(text: str) -> Help:
@@ -97,13 +97,13 @@ class Manual:
         self.page.write_bytes(gzip.compress("\n".join(page).encode(), 9, mtime=0))
 
     def commands(self, words: list[str], parent: Help) -> Iterator[str]:
-        for names, _ in parent.entries("Subcommands"):
+        for names, _ in parent.entries("commands"):
             command = [*words, names.split(",")[0]]
             own = self.help(*command)
-            if not own.entries("Subcommands"):
+            if not own.entries("commands"):
                 yield f'.SS "{roff(own.usage)}"'
                 yield from prose([own.about[0] + ".", *(line for line in own.about[1:] if "global options" not in line and line not in parent.about[1:] or not line)])
-                yield from listed([entry for entry in own.entries("Positionals", "Options") if "--help" not in entry[0]])
+                yield from listed([entry for entry in own.entries("positionals", "options") if "--help" not in entry[0]])
                 yield from examples([line for line in own.examples if line not in parent.examples or len(words) > 1])
             yield from self.commands(command, own)
 
@@ -120,7 +120,7 @@ class Manual:
             yield from examples(top.examples)
 
     def keys_of(self, program: str) -> Iterator[str]:
-        for term, meaning in self.help(program).entries("Options"):
+        for term, meaning in self.help(program).entries("options"):
             # CLI11 2.1 prints a default as TEXT=n1, and later versions as TEXT [n1].
             flag = re.search(r"--([\w-]+)(?: TEXT(?:=(\S+)| \[(\S+)\]))?", term)
             if flag is None:

@@ -31,11 +31,11 @@
 
 namespace kvbus {
 
-// Any threads at once. The client outlives it. The destructor asks the work of run() to stop, and waits for
-// it.
+// Thread-safe. The client must outlive this object. The destructor asks the work of run() to stop, and waits
+// for it.
 class AsyncClient {
     template <class Options>
-    static inline const Options no_options{};  // no temporary, for the sake of those compilers
+    static inline const Options no_options{};  // This avoids a braced temporary; see above.
     template <class>
     struct ValueOf;
     template <class T>
@@ -138,8 +138,8 @@ class AsyncClient {
             [&](auto done) { client_.snapshot_chunk_async(endpoint, place, std::move(done)); });
     }
 
-    // For anything that only has a blocking form, such as Lock::acquire(), Watcher::next() or save_backup():
-    // runs it on a thread of its own. `work` returns a Result, and does not throw.
+    // Runs a blocking call, such as Lock::acquire(), Watcher::next() or save_backup(), on a thread of its
+    // own. `work` returns a Result, and does not throw.
     //
     // A result whose future is gone is destroyed, which releases a lock. If `work` returns a Lock or a
     // Leadership, destroying the future or this object also cancels the wait for it.
@@ -196,7 +196,7 @@ class AsyncClient {
     Client& client_;
     std::stop_source closing_;
     std::mutex mutex_;
-    std::list<std::future<void>> workers_;  // last, since destroying one waits for it
+    std::list<std::future<void>> workers_;  // It is declared last, since its destructor waits for the work.
 };
 
 }  // namespace kvbus

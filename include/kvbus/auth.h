@@ -1,5 +1,5 @@
-// Who may talk to a cluster, and who may do what: users, roles, and the keys of nodes. See Client::auth() and
-// Client::change_auth(). Plain data.
+// Authentication and RBAC: users, roles, and the keys of nodes. See Client::auth() and Client::change_auth().
+// Plain data.
 //
 // A public key is that of ZeroMQ's CURVE, as the 40 characters of Z85 that a key file has.
 #pragma once
@@ -13,14 +13,14 @@
 
 namespace kvbus {
 
-// The number of a user, a key or a password. The cluster never gives one twice.
+// Identifies a user, a key or a password. The cluster never reuses an id.
 using CredentialId = Strong<struct CredentialTag>;
 
 // Roles that every cluster has.
 inline constexpr std::string_view root_role = "root";        // may do everything
 inline constexpr std::string_view gateway_role = "gateway";  // may log in by name alone, but never as root
 
-// The numbers of this file go over the wire.
+// The enumerators' values in this file are part of the wire format.
 enum class Access : std::uint8_t { read = 1, write = 2, read_write = 3 };
 
 struct Permission {
@@ -33,7 +33,7 @@ struct Permission {
 
 struct Role {
     std::string name;
-    std::vector<Permission> permissions{};  // in the order of their ranges
+    std::vector<Permission> permissions{};  // sorted by range
 
     friend bool operator==(const Role&, const Role&) = default;
 };
@@ -45,7 +45,7 @@ struct PublicKey {
     friend bool operator==(const PublicKey&, const PublicKey&) = default;
 };
 
-// What a cluster keeps of a password; password.h makes one. Nobody can log in with it.
+// The stored form of a password, which cannot be used to log in. password.h creates one.
 struct PasswordHash {
     std::string salt{};  // empty: there is no password
     std::uint32_t memory_kib = 0;
@@ -58,7 +58,7 @@ struct PasswordHash {
 struct User {
     CredentialId id;
     std::string name;
-    std::vector<std::string> roles{};  // in the order of their names
+    std::vector<std::string> roles{};  // sorted by name
     std::vector<PublicKey> keys{};
     CredentialId password_id{};
     PasswordHash password{};
@@ -69,8 +69,8 @@ struct User {
 // A node's key may do what root may: the node has all data anyway.
 struct NodeKeys {
     std::string name;
-    std::vector<PublicKey> keys{};  // two while it is renewed: the older goes when the newer was used
-    bool has_joined = false;        // if so, its keys go when the member does
+    std::vector<PublicKey> keys{};  // A renewal adds a second key, whose first use retires the older one.
+    bool has_joined = false;        // If true, removing the member also removes its keys.
 
     friend bool operator==(const NodeKeys&, const NodeKeys&) = default;
 };
@@ -80,7 +80,7 @@ struct AuthState {
     bool is_enabled = false;     // if not, every user may do everything to keys and members
     CredentialId last_id{};
     std::vector<std::string> cluster_keys{};  // public; several while it is renewed, the newest last
-    std::vector<User> users{};                // these three in the order of their names
+    std::vector<User> users{};                // Users, roles and nodes are sorted by name.
     std::vector<Role> roles{};
     std::vector<NodeKeys> nodes{};
 

@@ -23,21 +23,21 @@ class Client;
 struct BackupInfo {
     std::uint64_t hash = 0;  // covers the whole file, and so identifies the backup
     ClusterId cluster;
-    std::string version;                // of the library that wrote the file
+    std::string version;                // the version of the library that wrote the file
     std::chrono::milliseconds taken{};  // since 1970, by the clock of the machine that wrote the file
     Revision revision;                  // the last one in the backup
     Revision compacted;                 // the first one that can be read; none: nothing is compacted
     std::uint64_t keys = 0;
-    std::uint64_t bytes = 0;       // of the file
+    std::uint64_t bytes = 0;       // the file size
     std::uint64_t state_hash = 0;  // as in a node's status
 };
 
 // The functions are optional, and run on the thread that called save_backup().
 struct BackupOptions {
-    // Asked in order; the first node that answers takes the snapshot. Empty: those of the client's options.
+    // The first of these endpoints that answers takes the snapshot. The default is the client's endpoints.
     std::vector<std::string> endpoints{};
     std::function<void(std::uint64_t bytes, std::uint64_t total)> progress{};  // after each chunk
-    // Gets a line for a person when the download resumes, starts over, or waits for the node.
+    // Receives a readable message when the download resumes, starts over, or waits for the node.
     std::function<void(const std::string&)> notice{};
     // Polled every 100 ms or sooner while a node is waited for. True ends the call with Code::closed.
     std::function<bool()> cancelled{};
@@ -62,7 +62,7 @@ struct BackupOptions {
 struct SnapshotTaken {
     Header header;
     std::uint64_t at_least = 0;  // the log index that it had to reach
-    std::string manifest;        // empty: it is not there yet; ask again, with at_least
+    std::string manifest;        // If empty, the snapshot is not ready; repeat the call with at_least.
 };
 struct ChunkPlace {
     std::uint64_t snapshot = 0;  // its id, as the manifest has it

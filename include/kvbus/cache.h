@@ -33,7 +33,7 @@ struct CacheContents {
     std::vector<KeyValue> kvs;  // in byte order of their keys
 };
 
-// Any threads at once. It has one thread of its own, and needs a client that outlives it.
+// Thread-safe. A cache has its own thread, and the client must outlive the cache.
 class Cache {
   public:
     // Returns once the prefix is read; "" stands for all keys. Errors: those of Client::scan().
@@ -51,7 +51,7 @@ class Cache {
     // To read your own write, pass its revision. That of a write outside the prefix may take a few seconds to
     // arrive. Errors: timeout; that of error().
     Result<void> wait_for(Revision revision, std::chrono::milliseconds timeout) const;
-    // Why the cache has stopped for good, such as permission_denied. It keeps its last contents.
+    // Returns the error that stopped the cache, such as permission_denied. The last contents stay readable.
     [[nodiscard]] std::optional<Error> error() const;
 
   private:

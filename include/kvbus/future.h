@@ -45,7 +45,7 @@ class [[nodiscard]] Future {
     Future(Future&&) noexcept = default;
     Future& operator=(Future&&) noexcept = default;
 
-    // Whether the result is there, after at most that time.
+    // Waits at most `time`, and returns whether the result is ready.
     [[nodiscard]] bool wait_for(std::chrono::milliseconds time) const {
         std::unique_lock lock(state_->mutex);
         return state_->completed.wait_for(lock, time, [this] { return state_->result.has_value(); });

@@ -16,14 +16,14 @@
 
 namespace kvbus {
 
-// For an AuthChange. Errors: invalid_argument (it is empty), io (no memory).
+// Hashes a password for an AuthChange. Errors: invalid_argument (empty password), io (out of memory).
 [[nodiscard]] Result<PasswordHash> hash_password(std::string_view password);
 
 // A token expires 12 hours of cluster time after its last use. It ends earlier with its user or password.
 // Errors: unauthenticated (name or password is wrong), overloaded (after five wrong ones: one try a second).
 [[nodiscard]] Result<std::string> log_in(Client& client, std::string_view name, std::string_view password);
 
-// For a client with the role gateway, which has made sure who that is. Errors: permission_denied.
+// Logs in a user whom the caller has authenticated. Needs the role gateway. Errors: permission_denied.
 [[nodiscard]] Result<std::string> log_in_by_name(Client& client, std::string_view name);
 
 }  // namespace kvbus

@@ -19,7 +19,7 @@ struct Latencies {
     std::vector<std::uint64_t> counts{};
 };
 
-// From the turn in which the node read a client's request to the end of the turn in which it answered.
+// A latency runs from the event loop iteration that read a request to the end of the one that answered it.
 struct RequestLatencies {
     std::string type;  // "put", "range"
     Latencies latencies;
@@ -32,7 +32,7 @@ struct PeerStatus {
     bool is_learner = false;
     std::uint64_t silence_ms = 0;  // since its last message; members greet each other every second
     std::uint64_t lag = 0;         // entries that it has not acknowledged; only a leader knows
-    bool runs_twice = false;       // from a copy of its data directory
+    bool runs_twice = false;       // A second process runs from a copy of the member's data directory.
 
     [[nodiscard]] bool is_silent() const { return silence_ms > 3000; }
 };
@@ -40,7 +40,7 @@ struct PeerStatus {
 // A figure that a node of an older release does not send keeps its default.
 struct EndpointStatus {
     Header header;
-    std::string endpoint;  // that was asked
+    std::string endpoint;  // the endpoint that was queried
     std::string name;
     std::string version;  // of the program, such as "0.4.0"
     std::string role;     // leader, follower or candidate; a learner is a follower
@@ -52,12 +52,12 @@ struct EndpointStatus {
     // Since the node started:
     std::uint64_t cpu_us = 0, rss_peak_bytes = 0, uptime_ms = 0;
     std::uint64_t writes_applied = 0, reads_served = 0, bad_client_frames = 0, bad_peer_frames = 0;
-    std::uint64_t elections = 0;  // that this node won
+    std::uint64_t elections = 0;  // elections that this node won
     std::uint64_t disk_syncs = 0, log_entries = 0, loop_turns = 0;
     std::uint64_t client_frames_in = 0, client_frames_out = 0, peer_frames_in = 0, peer_frames_out = 0;
     std::uint64_t bad_client_connections = 0, bad_peer_connections = 0;  // without a ZeroMQ handshake so far
     std::uint64_t frames_dropped = 0;  // to clients and nodes that were gone or did not keep up
-    std::uint64_t wake_ups = 0;        // of all threads, from waiting
+    std::uint64_t wake_ups = 0;        // wake-ups of all threads
 
     // Now:
     std::uint64_t loop_busy_permille = 0;  // in the last second or more; 1000: the node is saturated
@@ -69,9 +69,9 @@ struct EndpointStatus {
     std::uint64_t snapshot_index = 0;          // the last log index in the snapshot on disk; 0: there is none
     std::uint64_t snapshot_bytes = 0;
     std::uint64_t snapshots_installed = 0;  // received from other nodes, since the start
-    std::uint64_t memory_bytes = 0;         // that the state takes, about
-    std::uint64_t memory_limit_bytes = 0;   // above which the node refuses writes; 0: there is none
-    std::vector<Alarm> alarms;              // for which the node refuses work
+    std::uint64_t memory_bytes = 0;         // the approximate size of the state
+    std::uint64_t memory_limit_bytes = 0;   // Writes are rejected above this limit; 0 means no limit.
+    std::vector<Alarm> alarms;              // active alarms
     // The cluster's level as the node knows it, and the highest level that the node reads. No node can go
     // back to a release that does not read the cluster's level.
     std::uint64_t level = 1, reads_level = 1;
@@ -79,29 +79,29 @@ struct EndpointStatus {
 
     bool has_keys = false;
     bool is_open_to_network = false;  // a port without keys listens beyond loopback
-    // Since the node started: of unknown keys, and for lack of a key or a permission.
+    // Counts since the start: connections with unknown keys, and requests without a key or a permission.
     std::uint64_t refused_connections = 0, refused_requests = 0;
-    // Of the port that a node with keys keeps for clients without (kvd --listen-plain); 0 when there is none.
+    // These describe the unauthenticated port (kvd --listen-plain), and are 0 without that port.
     std::uint64_t plain_connections = 0;  // open now
     std::uint64_t plain_idle_ms = 0;      // since its last request, or since the start
     std::string plain_client;             // the address that sent that request
 
     // Since the node started:
-    std::uint64_t leader_changes = 0;   // that it has seen
-    std::uint64_t proposals = 0;        // writes that it took up as the leader
-    std::uint64_t requests_failed = 0;  // for lack of a leader, a quorum, time or room
-    std::uint64_t requests_slow = 0;    // that took more than 100 ms, and were not meant to wait
+    std::uint64_t leader_changes = 0;
+    std::uint64_t proposals = 0;        // writes that this node proposed as the leader
+    std::uint64_t requests_failed = 0;  // for lack of a leader, a quorum, time or capacity
+    std::uint64_t requests_slow = 0;    // requests above 100 ms, except those meant to wait
     std::uint64_t loop_busy_us = 0;
-    std::uint64_t archive_entries_lost = 0;  // that kvd --archive-dir could not take
-    Latencies syncs{};                       // of the log
+    std::uint64_t archive_entries_lost = 0;  // entries that kvd --archive-dir could not store
+    Latencies syncs{};                       // WAL sync times
     std::vector<RequestLatencies> requests{};
 
     // Now:
     std::uint64_t requests_under_way = 0;
     std::uint64_t client_connections = 0;
     std::uint64_t rss_bytes = 0;
-    std::uint64_t disk_free_min_bytes = 0;  // below which the node raises NOSPACE
-    std::uint64_t sync_us = 0;         // the average of the last few, or the one under way if that is longer
+    std::uint64_t disk_free_min_bytes = 0;  // The node raises NOSPACE below this value.
+    std::uint64_t sync_us = 0;         // the recent average, or the age of the sync in progress if greater
     std::uint64_t time_of_day_ms = 0;  // since 1970, by the node's clock
     std::vector<PeerStatus> peers{};
 };

@@ -19,7 +19,7 @@ namespace kvbus {
 
 struct TestNodeOptions {
     std::string program{};                      // empty: the variable KVBUS_KVD, or else kvd in PATH
-    std::vector<std::string> flags{};           // further ones of kvd, such as "--history-revisions=10"
+    std::vector<std::string> flags{};           // extra flags for kvd, such as "--history-revisions=10"
     std::chrono::milliseconds timeout{30'000};  // for each start
 };
 
@@ -36,8 +36,8 @@ class TestNode {
     [[nodiscard]] const std::string& endpoint() const;  // for ClientOptions::endpoints
     [[nodiscard]] std::string log() const;
 
-    void kill();  // as a crash; the data stays
-    // With the same endpoint and data, after kill() or instead of it. Errors: as of start().
+    void kill();  // Simulates a crash, and keeps the data.
+    // Restarts with the same endpoint and data, with or without an earlier kill(). Errors: those of start().
     Result<void> restart();
 
   private:

@@ -41,8 +41,8 @@ Result<Done> transact(Client& client, const std::function<Result<void>(Transacti
 // One attempt. Its writes wait for the commit, and its own reads see them.
 class Transaction {
   public:
-    // None: there is no such key, or the read has failed. After a failed read nothing is committed, whatever
-    // the attempt returns, so the attempt need not check; it must only not crash on the missing value.
+    // Returns nothing if the key is missing or the read has failed. After a failed read nothing is committed,
+    // whatever the attempt returns, so the attempt only has to tolerate the missing value.
     [[nodiscard]] std::optional<std::string> get(std::string_view key);
     // The key loses its lease or TTL, unless the options keep or replace it. ignore_value and ignore_lease
     // also keep what this attempt has put before. prev_kv has no effect; use get().

@@ -10,8 +10,8 @@
 namespace kvbus::admin {
 namespace {
 
-constexpr std::size_t head_bytes_max = 16 << 10;  // of memory, for what is read and what is made of it
-constexpr std::size_t body_bytes_max = 64 << 10;  // read and dropped, so that its client gets an answer
+constexpr std::size_t head_bytes_max = 16 << 10;  // memory for the raw and the parsed headers
+constexpr std::size_t body_bytes_max = 64 << 10;  // A body is read and discarded before the response.
 
 http::Response respond_to(const http::Request& request, const Published& published) {
     const bool is_verbose = std::ranges::count(request.arguments, "verbose") > 0;
@@ -28,7 +28,7 @@ struct Connections::Connection {
     Instant ends;
 };
 
-// One more connection than the limit, for the moment in which the oldest is closed.
+// The server allows one connection above the limit while the oldest one is being closed.
 Connections::Connections(const Published& published, const Limits& limits)
     : limits_(limits),
       server_(http::Server::driven(
@@ -56,7 +56,7 @@ void Connections::turn() {
         if (connection.ends > now) break;
         shutdown(connection.fd, SHUT_RDWR);
     }
-    server_->run();  // it sees the end of the stream where there is one, and closes
+    server_->run();  // The server closes each connection whose stream has ended.
 }
 
 void Connections::end_oldest() {

@@ -1,8 +1,6 @@
-// The open connections of the HTTP side: libmicrohttpd reads requests and writes answers, this decides who
-// may stay and for how long. Owned by the HTTP thread.
+// Limits the number and the lifetime of the connections to the HTTP port. Owned by the HTTP thread.
 //
-// Always: no more are open than the limits allow, and none for longer, however busy it is; each is for one
-// request.
+// Always: each connection serves one request, and the limits hold under any load.
 #pragma once
 
 #include <cstddef>
@@ -17,20 +15,20 @@ namespace kvbus::admin {
 
 struct Limits {
     std::size_t connections = 64;
-    Duration connection_time = std::chrono::seconds{5};  // from its beginning to the end of its answer
+    Duration connection_time = std::chrono::seconds{5};  // from accept to the end of the response
 };
 
 class Connections {
   public:
     // `published` must outlive it.
     Connections(const Published& published, const Limits& limits);
-    ~Connections();  // closes all of them at once
+    ~Connections();
     Connections(const Connections&) = delete;
     Connections& operator=(const Connections&) = delete;
 
-    void add(int fd);   // takes over a socket; the oldest connection makes room when there is none
-    void end_oldest();  // if there is one; both count from the next turn on
-    void turn();        // reads, answers, and closes what is answered or over its time; does not block
+    void add(int fd);   // Takes ownership of a socket. At the limit, the oldest connection is evicted.
+    void end_oldest();  // Like add(), it takes effect in the next turn().
+    void turn();        // Serves requests, and closes finished and expired connections, without blocking.
 
     [[nodiscard]] int fd() const;            // readable when there is something to do
     [[nodiscard]] Instant deadline() const;  // when turn() must be called at the latest
@@ -42,7 +40,7 @@ class Connections {
 
     Limits limits_;
     std::list<Connection> open_;            // the oldest first
-    std::unique_ptr<http::Server> server_;  // its end removes them from the list
+    std::unique_ptr<http::Server> server_;  // Its destructor removes the connections from open_.
 };
 
 }  // namespace kvbus::admin

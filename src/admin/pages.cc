@@ -21,7 +21,7 @@ struct View {
     std::shared_ptr<const Report> report;
     bool is_verbose;
 
-    // Each is what is wrong, or nothing.
+    // Each check returns the problem, or an empty string.
     [[nodiscard]] std::string_view loop_stall() const {
         return report && now - report->at > stall_max ? "the node's loop stands still" : "";
     }
@@ -42,7 +42,7 @@ struct Check {
     std::string_view failure;
 };
 
-// The checks end with the first that fails: a node does not know of those behind it.
+// Stops at the first failed check, because the later checks depend on it.
 Answer verdict_on(std::initializer_list<Check> checks, bool is_verbose) {
     std::string passed;
     for (const auto& [name, failure] : checks) {
@@ -58,7 +58,7 @@ Answer livez(const View& view) {
     return verdict_on({{"loop", view.loop_stall()}, {"disk", view.disk_stall()}}, view.is_verbose);
 }
 
-// A node that refuses writes is ready: it answers reads, and takes the removals that make room.
+// A node that rejects writes is still ready: it serves reads, and the deletes that free space.
 Answer readyz(const View& view) {
     return verdict_on({{"loop", view.loop_stall()},
                        {"disk", view.disk_stall()},

@@ -1,5 +1,5 @@
-// What the HTTP side of a node shows (deploy/MONITORING.md). Another page is a function in pages.cc, and a
-// line in the table below it. Pages are made in the HTTP thread, from what the loop has published.
+// The pages of the HTTP port (deploy/MONITORING.md), which the HTTP thread renders from published state. To
+// add a page, add a function and a table row in pages.cc.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace kvbus::admin {
 
-constexpr Duration stall_max = std::chrono::seconds{10};  // of loop or disk; then the node is not alive
+constexpr Duration stall_max = std::chrono::seconds{10};  // A longer loop or disk stall fails liveness.
 
 struct Question {
     std::string_view method;

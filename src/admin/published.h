@@ -1,5 +1,5 @@
 // What the loop thread of a node has published for the HTTP thread. A page never asks the loop, so it costs
-// the loop nothing, and is answered while the loop stands still.
+// the loop nothing, and is answered while the loop is stalled.
 #pragma once
 
 #include <atomic>
@@ -18,7 +18,7 @@ namespace kvbus::admin {
 constexpr Duration report_interval = std::chrono::seconds{1};
 constexpr Duration charted_time = std::chrono::minutes{5};
 
-struct Sample {  // of the time since the one before
+struct Sample {  // A sample covers the time since the previous one.
     Instant at;
     double writes_per_second = 0;  // of the whole cluster, as this node applies them
     double requests_per_second = 0;
@@ -32,7 +32,7 @@ struct Report {
     std::vector<Sample> samples;  // the oldest first
 };
 
-// Makes one report after the other. Owned by the loop thread.
+// Owned by the loop thread.
 class Reporter {
   public:
     [[nodiscard]] std::shared_ptr<const Report> report(Instant now, wire::NodeStatus status,
@@ -48,9 +48,9 @@ class Reporter {
 class Published {
   public:
     std::atomic<node::Health> health = node::Health::starting;
-    std::atomic<bool> is_public = true;  // else only health and version are told
+    std::atomic<bool> is_public = true;  // If false, only health and version are served.
 
-    // It never waits. False: a reader was just taking the last one.
+    // Never blocks. Returns false if a reader holds the lock.
     [[nodiscard]] bool offer(std::shared_ptr<const Report> report);
     [[nodiscard]] std::shared_ptr<const Report> report() const;  // none while the node starts
 

@@ -1,4 +1,4 @@
-// The page at /: one file of HTML that is whole without its script. The script only fetches it again. Pure.
+// Renders the page at / as self-contained HTML, whose script only refreshes it. Pure.
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace kvbus::admin {
 
-// `report` is null while the node starts. `stall`: what stands still, if anything.
+// `report` is null while the node starts. `stall` names the stalled component, if any.
 [[nodiscard]] std::string status_page(node::Health health, const Report* report, std::string_view stall);
 
 }  // namespace kvbus::admin

@@ -1,4 +1,4 @@
-// How a node is, in words: for health checks, the status page and `systemctl status`. Pure.
+// Describes a node's health in words, for health checks, the status page and `systemctl status`. Pure.
 #pragma once
 
 #include <string>
@@ -10,10 +10,10 @@
 
 namespace kvbus::admin {
 
-// What is wrong; nothing when all is well.
+// Returns the problem, or an empty string for a healthy node.
 [[nodiscard]] std::string_view reason_of(node::Health health);
 
-// "follower of n1 in term 3; hears nothing from n3". It changes only with what it says.
+// Returns text such as "follower of n1 in term 3; hears nothing from n3", which changes only with the state.
 [[nodiscard]] std::string summary_of(node::Health health, const EndpointStatus& status);
 
 }  // namespace kvbus::admin

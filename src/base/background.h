@@ -1,12 +1,11 @@
-// A thread that belongs to nobody and ends by itself, for what may be stuck for good: whoever began it goes
-// on, and may even end. It gets no signals, which are the program's business, on its own threads.
+// Runs work that may block for ever on a detached thread, with all signals blocked.
 #pragma once
 
 #include <functional>
 
 namespace kvbus {
 
-void run_in_background(
-    std::function<void()> work);  // throws std::system_error when there are no threads left
+// Throws std::system_error if no thread can be created.
+void run_in_background(std::function<void()> work);
 
 }  // namespace kvbus

@@ -1,5 +1,4 @@
-// Words of a command line as people mean them, for a parser that takes `--flag= next` for `--flag next`.
-// Pure.
+// Normalizes a command line for a parser that would read `--flag= next` as `--flag next`. Pure.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +13,7 @@ namespace kvbus {
 
 enum class FlagKind : std::uint8_t { unknown, toggle, takes_value };
 
-// Of a word without its value: "--name", "-w".
+// The argument is a flag without its value, such as "--name" or "-w".
 using KindOfFlag = std::function<FlagKind(const std::string& flag)>;
 
 // `--flag=` becomes a flag and an empty value, and `-f=value` a flag and that value. What stands behind `--`

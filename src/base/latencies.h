@@ -15,16 +15,15 @@ namespace kvbus {
 void record(Latencies& latencies, Duration time, std::uint64_t count = 1);
 [[nodiscard]] std::uint64_t count_of(const Latencies& latencies);
 
-// What was counted after `before`. All of it, when the node has started anew.
+// Returns the counts added since `before`, or all counts if the node has restarted.
 [[nodiscard]] Latencies since(const Latencies& now, const Latencies& before);
 
-// Interpolated within its bucket, as Prometheus does. `share` is from 0 to 1. Nothing when nothing was
-// counted.
+// Interpolates within a bucket, as Prometheus does. `share` is from 0 to 1. An empty histogram has no result.
 [[nodiscard]] std::optional<Duration> quantile(const Latencies& latencies, double share);
 
-// Whether requests of this type are answered as soon as can be. Others wait for a change, or for long work.
+// Returns false for request types that wait for a change or for long-running work.
 [[nodiscard]] bool is_prompt(std::string_view request_type);
-// Of all prompt requests, but for those about the node: they are the observer's own.
+// Sums all prompt requests, except the monitoring requests that an observer itself causes.
 [[nodiscard]] Latencies served_requests(const EndpointStatus& status);
 
 }  // namespace kvbus

@@ -17,16 +17,15 @@
 namespace kvbus {
 namespace {
 
-// Between attempts to write what was refused, and between looks whether somebody reads at all.
-constexpr int look_interval_ms = 1000;
+// The writer retries a failed write, and checks for a reader, at this interval.
+constexpr int retry_interval_ms = 1000;
 
 bool ready(int fd, short events, int at_most_ms) {
     pollfd waited{.fd = fd, .events = events, .revents = 0};
     return poll(&waited, 1, at_most_ms) > 0;
 }
 
-// At the end of a file, also when a shell opened it with ">", and somebody has cut it since to keep it small:
-// it would else begin with a hole as long as what was cut off.
+// Writes at the end of the file even without O_APPEND, so that truncating the log leaves no hole.
 ssize_t append(int fd, std::string_view text) {
     const iovec part{const_cast<char*>(text.data()), text.size()};
     constexpr off_t at_file_position = -1;
@@ -48,10 +47,10 @@ struct LogWriter::State {
     const int fd;
     const Options options;
     Wake wake;
-    std::mutex mutex;                        // of the next two; never held while writing
+    std::mutex mutex;                        // Guards `waiting` and `lost`, and is never held during a write.
     std::string waiting;                     // lines that the thread has not taken yet
-    std::uint64_t lost = 0;                  // lines that found no room behind those
-    std::atomic<std::size_t> unwritten = 0;  // bytes, also of what the thread has taken
+    std::uint64_t lost = 0;                  // lines dropped because `waiting` was full
+    std::atomic<std::size_t> unwritten = 0;  // bytes, including those that the thread has taken
     std::atomic<bool> refused = false;       // the last write failed
     std::atomic<bool> abandoned = false;
 };
@@ -71,7 +70,7 @@ void LogWriter::write(std::string_view line) {
     {
         const std::lock_guard lock(state.mutex);
         if (state.lost > 0 || state.waiting.size() + line.size() > state.options.bytes_max) {
-            ++state.lost;  // one after the other, so that one line can tell of them
+            ++state.lost;  // Lost lines are consecutive, so that one line can report them.
             return;
         }
         was_empty = state.waiting.empty();
@@ -96,7 +95,7 @@ void LogWriter::State::run() {
     std::string text;
     while (!abandoned) {
         await_reader();  // also when there is nothing to write: libraries write to stderr, too
-        if (ready(wake.fd(), POLLIN, look_interval_ms)) wake.clear();
+        if (ready(wake.fd(), POLLIN, retry_interval_ms)) wake.clear();
         take(text);
         text.erase(0, write_out(text));
     }
@@ -105,12 +104,12 @@ void LogWriter::State::run() {
 void LogWriter::State::await_reader() {
     if (ready(fd, POLLOUT, 0)) return;
     options.on_stuck(true);
-    while (!abandoned && !ready(fd, POLLOUT, look_interval_ms)) {
+    while (!abandoned && !ready(fd, POLLOUT, retry_interval_ms)) {
     }
     options.on_stuck(false);
 }
 
-// Nothing before all is written that was taken last, so that what waits stays bounded.
+// Takes nothing until the previous text is written, which bounds the buffered bytes.
 void LogWriter::State::take(std::string& text) {
     if (!text.empty()) return;
     const std::lock_guard lock(mutex);
@@ -121,7 +120,7 @@ void LogWriter::State::take(std::string& text) {
     unwritten += line.size();
 }
 
-// How much of it the log took.
+// Returns the number of bytes written.
 std::size_t LogWriter::State::write_out(std::string_view text) {
     const std::size_t size = text.size();
     while (!text.empty() && !abandoned) {

@@ -1,6 +1,5 @@
-// Writes a log on a thread of its own, so that nobody who logs ever waits for whoever reads it: a reader may
-// be slow, stuck or gone, and a disk full. Then up to `bytes_max` wait for the log to take lines again. What
-// comes on top is lost and counted, and a line in its place says so. All calls from any thread.
+// Writes a log on its own thread, so that a slow reader or a full disk never blocks a caller. Up to
+// `bytes_max` are buffered. Further lines are dropped, and one line reports their number. Any thread.
 #pragma once
 
 #include <cstddef>
@@ -19,20 +18,19 @@ class LogWriter {
     // Both are called on the writer's thread.
     struct Options {
         std::function<std::string(std::uint64_t lost)> lost_line;  // ends with a line break
-        std::function<void(bool stuck)> on_stuck = [](bool) {};    // nobody reads, or somebody does again
+        std::function<void(bool stuck)> on_stuck = [](bool) {};  // Reports that the reader stalls or resumes.
         std::size_t bytes_max = 1 << 20;
     };
 
     // Does not own the descriptor, and needs it for as long as the process lasts.
     LogWriter(int fd, Options options);
-    ~LogWriter();  // does not wait either: what is not written yet is lost
+    ~LogWriter();  // Discards unwritten lines without waiting.
     LogWriter(const LogWriter&) = delete;
     LogWriter& operator=(const LogWriter&) = delete;
 
     void write(std::string_view line);  // with its line break
 
-    // Before the process ends: returns when all is written, when nothing can be, or after that time. A signal
-    // handler may call it.
+    // Waits until all lines are written, writing fails, or the time is up. It is async-signal-safe.
     void finish(Duration at_most);
 
   private:

@@ -10,8 +10,8 @@
 namespace kvbus {
 namespace {
 
-constexpr std::size_t beginning_min = 3;  // of a name, to tell it by: KVD_LOG
-constexpr std::size_t letters_per_slip = 4;
+constexpr std::size_t prefix_min = 3;  // the shortest prefix that selects a name, as in KVD_LOG
+constexpr std::size_t letters_per_typo = 4;
 
 std::string letters_of(std::string_view name) {
     std::string letters;
@@ -21,8 +21,8 @@ std::string letters_of(std::string_view name) {
     return letters;
 }
 
-// Letters to add, to leave out or to change, and neighbours to swap, until one is the other.
-std::size_t slips_between(std::string_view one, std::string_view other) {
+// Counts insertions, deletions, substitutions, and transpositions of adjacent letters.
+std::size_t edit_distance(std::string_view one, std::string_view other) {
     std::vector<std::size_t> before_last, last(other.size() + 1);
     std::iota(last.begin(), last.end(), 0);
     for (std::size_t i = 1; i <= one.size(); ++i) {
@@ -41,17 +41,17 @@ std::size_t slips_between(std::string_view one, std::string_view other) {
 }  // namespace
 
 std::optional<std::string_view> nearest_name(std::string_view written,
-                                             std::span<const std::string_view> names, std::size_t slips_min) {
+                                             std::span<const std::string_view> names, std::size_t typos_min) {
     const std::string letters = letters_of(written);
     std::optional<std::string_view> nearest;
-    std::size_t fewest = std::max(letters.size() / letters_per_slip, slips_min) + 1;
+    std::size_t fewest = std::max(letters.size() / letters_per_typo, typos_min) + 1;
     for (const std::string_view name : names) {
-        const std::size_t slips = slips_between(letters, letters_of(name));
-        if (slips >= fewest) continue;
-        fewest = slips;
+        const std::size_t typos = edit_distance(letters, letters_of(name));
+        if (typos >= fewest) continue;
+        fewest = typos;
         nearest = name;
     }
-    if (nearest || letters.size() < beginning_min) return nearest;
+    if (nearest || letters.size() < prefix_min) return nearest;
     const auto begins = std::ranges::find_if(
         names, [&](std::string_view name) { return letters_of(name).starts_with(letters); });
     if (begins == names.end()) return std::nullopt;

@@ -1,4 +1,4 @@
-// What somebody meant who wrote a name that does not exist. Pure.
+// Suggests a correction for a misspelled name. Pure.
 #pragma once
 
 #include <optional>
@@ -8,14 +8,13 @@
 
 namespace kvbus {
 
-// The name that is a slip or two away, or that begins with what was written; letters count, not their case or
-// what stands between words. None when it may well mean something else. Even a short word may have
-// `slips_min` slips.
+// Returns a name within a small edit distance, or else one that begins with `written`. Case, dashes and
+// underscores are ignored. Even a short word may have `typos_min` typos.
 [[nodiscard]] std::optional<std::string_view> nearest_name(std::string_view written,
                                                            std::span<const std::string_view> names,
-                                                           std::size_t slips_min = 0);
+                                                           std::size_t typos_min = 0);
 
-// "; did you mean 'data-dir'?", or nothing.
+// Returns text such as "; did you mean 'data-dir'?", or an empty string.
 [[nodiscard]] std::string suggestion(std::string_view written, std::span<const std::string_view> names);
 
 }  // namespace kvbus

@@ -1,5 +1,5 @@
-// Where this program is, and how to start it again or one beside it. /proc/self/exe does not tell when the
-// program was started through a bundled dynamic loader, as in `ld.so --library-path lib bin/kvd`. Any thread.
+// Finds this program's path, and builds commands that start it or a sibling. /proc/self/exe is wrong under a
+// bundled dynamic loader, as in `ld.so --library-path lib bin/kvd`. Any thread.
 #pragma once
 
 #include <filesystem>
@@ -14,7 +14,7 @@ namespace kvbus {
 // command behind that loader and its options; otherwise returns it unchanged.
 [[nodiscard]] std::vector<std::string> through_own_loader(std::vector<std::string> command);
 
-// For exec: pointers into `words`, and a null pointer.
+// Returns a null-terminated array of pointers into `words`, for exec.
 [[nodiscard]] std::vector<char*> argv_of(std::vector<std::string>& words);
 
 }  // namespace kvbus

@@ -23,13 +23,12 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration patience_min = 30s;  // with a look-up, before another one is begun beside it
-// To one of several addresses. The second pass over them is for a distant host.
+constexpr Duration retry_delay_min = 30s;  // After this time, a second look-up starts beside a hanging one.
+// These are the connect timeouts of two passes over a host's addresses. The second is for a distant host.
 constexpr std::array<std::chrono::milliseconds, 2> connecting_times{300ms, 3s};
 
 using Addresses = std::unique_ptr<addrinfo, void (*)(addrinfo*)>;
 
-// Whether somebody takes a connection there.
 bool is_listened_at(const addrinfo& address, std::chrono::milliseconds connecting_max) {
     const int fd = socket(address.ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0) return false;
@@ -43,8 +42,7 @@ bool is_listened_at(const addrinfo& address, std::chrono::milliseconds connectin
     return error == 0;
 }
 
-// A host with several addresses may serve at one of them only. While it does at none, that is taken for IPv4,
-// which is what "0.0.0.0" and "*" listen on.
+// Prefers an address that accepts connections, and otherwise IPv4, on which "0.0.0.0" and "*" listen.
 const addrinfo* best_of(const addrinfo* addresses) {
     if (addresses->ai_next == nullptr) return addresses;
     const addrinfo* ipv4 = nullptr;
@@ -84,7 +82,7 @@ LookUp look_up_now(std::string host, std::uint16_t port) {
 
 }  // namespace
 
-// Outlives the resolver for as long as a look-up is under way.
+// Outlives the resolver for as long as a look-up is in flight.
 struct Resolver::Shared {
     std::mutex mutex;
     std::vector<LookUp> done;
@@ -105,17 +103,17 @@ Resolver::Resolver() : shared_(std::make_shared<Shared>()) {}
 Resolver::~Resolver() = default;
 
 void Resolver::look_up(const std::string& host, std::uint16_t port, Instant now) {
-    const auto under_way = std::ranges::find_if(
-        under_way_, [&](const UnderWay& each) { return each.host == host && each.port == port; });
-    if (under_way != under_way_.end() && now - under_way->since < under_way->patience) return;
+    const auto in_flight = std::ranges::find_if(
+        in_flight_, [&](const InFlight& each) { return each.host == host && each.port == port; });
+    if (in_flight != in_flight_.end() && now - in_flight->since < in_flight->retry_delay) return;
 
     try {
         run_in_background([shared = shared_, host, port] { shared->add(look_up_now(host, port)); });
-        if (under_way == under_way_.end()) {
-            under_way_.push_back({host, port, now, patience_min});
+        if (in_flight == in_flight_.end()) {
+            in_flight_.push_back({host, port, now, retry_delay_min});
         } else {
-            under_way->since = now;
-            under_way->patience *= 2;
+            in_flight->since = now;
+            in_flight->retry_delay *= 2;
         }
     } catch (const std::system_error& error) {
         shared_->add({host, port, {}, std::string("no thread to look it up: ") + error.what()});
@@ -135,7 +133,7 @@ std::vector<LookUp> Resolver::take() {
         done = std::exchange(shared_->done, {});
         shared_->any_done = false;
     }
-    std::erase_if(under_way_, [&](const UnderWay& each) {
+    std::erase_if(in_flight_, [&](const InFlight& each) {
         return std::ranges::any_of(
             done, [&](const LookUp& answer) { return answer.host == each.host && answer.port == each.port; });
     });

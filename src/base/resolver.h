@@ -1,7 +1,6 @@
-// Looks up the addresses of hosts beside the thread that asks: a name service may take minutes to answer, or
-// never do. Nothing here waits for it, not even the destructor.
+// Resolves host names asynchronously, since DNS may hang. No function blocks, not even the destructor.
 //
-// One thread asks and takes. Each look-up has a thread of its own, which ends by itself.
+// Owned by one thread. Each look-up runs on a detached thread.
 #pragma once
 
 #include <cstdint>
@@ -16,10 +15,9 @@ namespace kvbus {
 struct LookUp {
     std::string host;  // as it was asked for
     std::uint16_t port = 0;
-    // Of the host's addresses the first that took a connection at this port, or else any; without brackets.
-    // Empty when there is none.
+    // The first address that accepted a connection, or else any; without brackets. It is empty on failure.
     std::string address;
-    std::string failure;  // why there is none, for a person
+    std::string failure;  // a readable reason for an empty address
 };
 
 class Resolver {
@@ -29,8 +27,8 @@ class Resolver {
     Resolver(const Resolver&) = delete;
     Resolver& operator=(const Resolver&) = delete;
 
-    // For take(), in time. One that is under way is not begun again, unless it takes so long that the name
-    // service may have come back meanwhile without its knowledge.
+    // Starts a look-up, whose result take() returns. A look-up in flight is repeated only when it has hung
+    // for so long that the name service may have recovered.
     void look_up(const std::string& host, std::uint16_t port, Instant now);
 
     [[nodiscard]] int fd() const;              // readable when take() has something
@@ -38,15 +36,15 @@ class Resolver {
 
   private:
     struct Shared;
-    struct UnderWay {
+    struct InFlight {
         std::string host;
         std::uint16_t port;
         Instant since;
-        Duration patience;
+        Duration retry_delay;
     };
 
     std::shared_ptr<Shared> shared_;
-    std::vector<UnderWay> under_way_;
+    std::vector<InFlight> in_flight_;
 };
 
 // Whether the host is an IPv4 or IPv6 address, which need not be looked up.

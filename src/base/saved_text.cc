@@ -40,7 +40,7 @@ constexpr std::array<Signature, 10> signatures{{
     {""sv, "UTF-8", false},
 }};
 
-bool tells_its_encoding(std::string_view text) {
+bool is_encoding_detectable(std::string_view text) {
     return text == "\n" || std::ranges::none_of(signatures, [&](const Signature& signature) {
                return text.size() < signature.bytes.size() && signature.agrees_with(text);
            });
@@ -54,7 +54,7 @@ void SavedTextDecoder::CloseConverter::operator()(void* converter) const {
 
 Result<std::string> SavedTextDecoder::decode(std::string_view piece) {
     pending_ += piece;
-    if (encoding_ == nullptr && !tells_its_encoding(pending_)) return std::string();
+    if (encoding_ == nullptr && !is_encoding_detectable(pending_)) return std::string();
     return convert_pending();
 }
 

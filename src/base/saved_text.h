@@ -1,7 +1,7 @@
 // Converts text as editors, Windows and spreadsheets save it to UTF-8 without a byte order mark.
 //
-// The mark tells the encoding. Without a mark, the zero bytes of the first character tell UTF-16 and UTF-32.
-// Everything else passes byte for byte, valid UTF-8 or not. Line ends stay as they are.
+// The mark identifies the encoding. Without a mark, the zero bytes of the first character identify UTF-16 and
+// UTF-32. Everything else passes byte for byte, valid UTF-8 or not. Line ends stay as they are.
 #pragma once
 
 #include <cstddef>
@@ -35,7 +35,7 @@ class SavedTextDecoder {
     [[nodiscard]] Error refusal(std::string_view what) const;
 
     std::string pending_;
-    const char* encoding_ = nullptr;                   // null until the first bytes have told it
+    const char* encoding_ = nullptr;                   // null until the encoding is detected
     std::unique_ptr<void, CloseConverter> converter_;  // null for UTF-8
     std::size_t line_ = 1;
 };

@@ -15,16 +15,16 @@ namespace kvbus {
 // BLAKE2b of 16 to 64 bytes. The key is empty, or has 16 to 64 bytes.
 [[nodiscard]] std::string secure_hash(std::string_view text, std::size_t bytes, std::string_view key = {});
 
-// For the formats of others. `progress`, if given, gets the number of bytes hashed so far.
+// Only third-party formats use SHA-256. `progress`, if given, gets the number of bytes hashed so far.
 [[nodiscard]] std::string sha256(std::string_view bytes,
                                  const std::function<void(std::uint64_t)>& progress = {});
 
-// Argon2id, with a salt of 16 bytes. Nothing when there is not so much memory.
+// Computes Argon2id with a salt of 16 bytes. Returns nothing if memory runs out.
 [[nodiscard]] std::optional<std::string> stretch_password(std::string_view password, std::string_view salt,
                                                           std::uint32_t memory_kib, std::uint32_t passes,
                                                           std::size_t bytes);
 
-// Takes the same time wherever they differ.
+// Compares in constant time.
 [[nodiscard]] bool is_same_secret(std::string_view one, std::string_view other);
 
 [[nodiscard]] std::string to_hex(std::string_view bytes);

@@ -3,8 +3,8 @@
 
 namespace kvbus {
 
-// Opens the null device in place of those that are closed. The next files that are opened would else take
-// their numbers, and what is printed would go into them. To be called first of all in main().
+// Opens /dev/null for each closed standard descriptor. Otherwise a later file would get that number, and
+// receive the program's output. Call it first in main().
 void open_missing_standard_files();
 
 }  // namespace kvbus

@@ -1,4 +1,4 @@
-// Bytes into an open file, and onto its disk.
+// Writes bytes to an open file, and syncs the file.
 #pragma once
 
 #include <cerrno>
@@ -9,7 +9,7 @@
 
 namespace kvbus {
 
-// False with errno set.
+// Returns false, with errno set, on failure.
 [[nodiscard]] inline bool write_and_sync(int fd, std::string_view content) {
     while (!content.empty()) {
         const ssize_t written = ::write(fd, content.data(), content.size());

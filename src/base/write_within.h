@@ -1,5 +1,5 @@
-// Writing to a pipe, terminal or socket whose reader may have stopped to read, without waiting for it for
-// ever. Any thread. Starts none, so that the client library may use it in anybody's program.
+// Writes with a timeout to a pipe, terminal or socket whose reader may have stalled. Any thread. It starts no
+// thread, so the client library can use it.
 #pragma once
 
 #include <string_view>
@@ -8,14 +8,14 @@
 
 namespace kvbus {
 
-// For last words: what a process says before it ends, and the reader may never take.
+// The timeout for the final message of a process that exits.
 constexpr Duration last_words_max = std::chrono::seconds{2};
 
-// False when not all of it was taken in that time, or nobody reads any more (no SIGPIPE then).
+// Returns false on a timeout, or if the reader has gone. It never raises SIGPIPE.
 bool write_within(int fd, std::string_view text, Duration at_most);
 
-// How much of the text one write() takes without waiting, once poll() calls the descriptor writable: whole
-// lines, so that those of other processes do not come in between.
+// Returns the prefix that one write() takes without blocking once poll() reports the descriptor writable. The
+// prefix consists of whole lines, so that the output of other processes does not split a line.
 [[nodiscard]] std::string_view next_part(std::string_view text);
 
 }  // namespace kvbus

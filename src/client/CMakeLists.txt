@@ -10,7 +10,7 @@ kvbus_library(client
           endpoint_url.cc fork_detector.cc keep_alive.cc key_files.cc lock.cc lock_monitor.cc lock_state.cc loop.cc loop_gate.cc
           part_file.cc password.cc scan.cc watch_impl.cc watcher.cc
           recipes/cache.cc recipes/transaction.cc testing/node_process.cc testing/test_node.cc links/pipe_links.cc links/zmq_links.cc
-  DEPENDS kvbus_client_core
+  DEPENDS kvbus_client_core kvbus_spawn
   PRIVATE_DEPENDS kvbus_zmq)
 
 if(NOT KVBUS_CLIENT_ONLY)
@@ -26,11 +26,11 @@ add_library(kvbus STATIC)
 add_library(kvbus::kvbus ALIAS kvbus)
 set_target_properties(kvbus PROPERTIES LINKER_LANGUAGE CXX)
 target_sources(kvbus PRIVATE $<FILTER:$<TARGET_OBJECTS:kvbus_base>,EXCLUDE,/log\.cc\.o$|/log_writer\.cc\.o$>)
-foreach(part raft machine wire zmq client_core client)
+foreach(part raft machine wire zmq spawn client_core client)
   target_sources(kvbus PRIVATE $<TARGET_OBJECTS:kvbus_${part}>)
 endforeach()
 # Plugins and Python modules link the archive too. kvd shares these objects, and the two options keep its calls inlined.
-foreach(part base raft machine wire zmq client_core client)
+foreach(part base raft machine wire zmq spawn client_core client)
   set_target_properties(kvbus_${part} PROPERTIES POSITION_INDEPENDENT_CODE ON)
   target_compile_options(kvbus_${part} PRIVATE -fno-semantic-interposition -fvisibility-inlines-hidden)
 endforeach()

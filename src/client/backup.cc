@@ -46,7 +46,7 @@ class Download {
     }
 
   private:
-    // Takes over the intact beginning of an earlier call's file. False: there is none, or no node has the
+    // Resumes after the intact part of an earlier file. Returns false without one, or if no node has the
     // rest.
     Result<bool> resume() {
         std::ifstream in(file_.part_path(), std::ios::binary);
@@ -170,7 +170,7 @@ class Download {
             if (chunk.ok() && wire::hash_of(name, chunk->bytes) != chunk->hash)
                 chunk = Error{Code::damaged, holder_ + ": " + wire::described(name) + " came damaged"};
             if (chunk.ok() || chunk.error().code == Code::closed) return chunk;
-            if (tries == chunk_tries_max) return Error{chunk.error().code, chunk.error().message + way_out()};
+            if (tries == chunk_tries_max) return Error{chunk.error().code, chunk.error().message + remedy()};
             for (auto left = chunk_retry_pause; left.count() > 0; left -= cancel_poll_interval) {
                 if (is_cancelled()) return interrupted();
                 std::this_thread::sleep_for(cancel_poll_interval);
@@ -211,11 +211,11 @@ class Download {
         if (options_.notice) options_.notice(message);
     }
     [[nodiscard]] bool is_cancelled() const { return options_.cancelled && options_.cancelled(); }
-    [[nodiscard]] std::string way_out() const {
+    [[nodiscard]] std::string remedy() const {
         return "; the same command goes on with " + file_.part_path();
     }
     [[nodiscard]] Error interrupted() const {
-        return {Code::closed, "interrupted" + way_out() +
+        return {Code::closed, "interrupted" + remedy() +
                                   " while the node keeps the snapshot, which is 15 seconds and often longer"};
     }
 
@@ -225,8 +225,8 @@ class Download {
     BackupOptions options_;
     std::string holder_;  // the endpoint of the node that has the snapshot
     wire::BackupHead head_;
-    std::uint64_t chunks_ = 0;  // in the file
-    std::uint64_t bytes_ = 0;   // of the file, to the end of those chunks
+    std::uint64_t chunks_ = 0;  // chunks in the file
+    std::uint64_t bytes_ = 0;   // the file offset after those chunks
 };
 
 }  // namespace

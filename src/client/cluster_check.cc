@@ -12,7 +12,7 @@ constexpr Duration further_answers_wait = std::chrono::milliseconds{50};  // or 
 }  // namespace
 
 ClusterCheck::ClusterCheck(std::size_t count, Duration connect_timeout)
-    : given_(count < 2 ? 0 : count), patience_(std::min(first_answer_wait, connect_timeout / 4)) {}
+    : given_(count < 2 ? 0 : count), timeout_(std::min(first_answer_wait, connect_timeout / 4)) {}
 
 bool ClusterCheck::has_question_for(EndpointId endpoint) const {
     return endpoint.value <= given_.size() && given_[endpoint.value - 1].stage < Stage::asked;
@@ -21,7 +21,7 @@ bool ClusterCheck::has_question_for(EndpointId endpoint) const {
 void ClusterCheck::asked(Instant now, EndpointId endpoint) {
     given_[endpoint.value - 1].stage = Stage::asked;
     if (deadline_ == never) asked_at_ = now;
-    deadline_ = std::min(deadline_, now + patience_);
+    deadline_ = std::min(deadline_, now + timeout_);
 }
 
 void ClusterCheck::answered(Instant now, EndpointId endpoint, std::optional<Header> header) {

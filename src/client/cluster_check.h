@@ -28,7 +28,7 @@ class ClusterCheck {
 
     [[nodiscard]] bool has_question_for(EndpointId endpoint) const;
     void asked(Instant now, EndpointId endpoint);
-    // No header: the node refused, and so takes no data either.
+    // A missing header means that the node refused the client, so that node accepts no data either.
     void answered(Instant now, EndpointId endpoint, std::optional<Header> header);
     void disconnected(EndpointId endpoint);
 
@@ -46,7 +46,7 @@ class ClusterCheck {
     [[nodiscard]] Result<void> compare(const Endpoints& endpoints) const;
 
     std::vector<Given> given_;  // by endpoint
-    Duration patience_;         // from the first question on
+    Duration timeout_;          // It counts from the first request.
     Instant asked_at_{};
     Instant deadline_ = never;
 };

@@ -70,7 +70,7 @@ Result<wire::Timeline> timeline(Client& client, const std::string& endpoint) {
         return valid.error();
     const Loop* loop = Client::Impl::of(client).loop();
     if (loop == nullptr) return Client::Impl::of(client).reason();
-    const Duration timeout = loop->timeout() / 2;  // the other members can tell the same
+    const Duration timeout = loop->timeout() / 2;  // Other members can give the same answer.
     return Client::Impl::of(client).ask<wire::Timeline>(wire::TimelineRequest{}, {endpoint, timeout});
 }
 
@@ -93,7 +93,7 @@ Result<Done> migrate(Client& client, machine::MigrationStep step) {
         machine::Migrate{std::make_shared<const machine::MigrationStep>(std::move(step))}));
 }
 
-// Who is not root sees its own user, no other user, and no nodes.
+// A caller other than root sees only its own user, and no nodes.
 bool is_of_root(const AuthResult& auth) {
     const auto own = std::ranges::find(auth.state.users, auth.caller, &User::name);
     return !auth.state.nodes.empty() || own == auth.state.users.end() ||

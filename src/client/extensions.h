@@ -44,7 +44,7 @@ enum class Staleness : std::uint8_t { never, as_last_resort, without_leader };
 void full_status_async(Client& client, const std::string& endpoint,
                        std::function<void(Result<wire::NodeStatus>)> done);
 void status_async(Client& client, const std::string& endpoint, Duration timeout, Client::OnStatus done);
-// Has one node return its free memory to the system. The status is that afterwards.
+// Makes one node return its free memory to the system, and returns the status after that.
 [[nodiscard]] Result<wire::NodeStatus> defragment(Client& client, const std::string& endpoint);
 
 [[nodiscard]] Result<wire::Timeline> timeline(Client& client, const std::string& endpoint);
@@ -54,7 +54,7 @@ void wait_async(Client& client, const Claim& claim, Duration timeout, Client::On
 void compact_async(Client& client, const machine::Compact& compact, Client::OnDone done);
 [[nodiscard]] Result<Done> migrate(Client& client, machine::MigrationStep step);
 
-// Whether the user or node that has asked may do everything.
+// Returns whether the caller has root's permissions.
 [[nodiscard]] bool is_of_root(const AuthResult& auth);
 [[nodiscard]] Result<AuthResult> auth(Client& client, const wire::AuthRequest& request);
 void auth_async(Client& client, const wire::AuthRequest& request, Client::OnAuth done);

@@ -1,5 +1,5 @@
-// Tells whether an object was inherited through fork(). The child has none of the client's threads, and their
-// mutexes may be locked for ever. So an inherited object must neither wait nor lock. Any thread.
+// Detects whether an object was inherited through fork(). The child has none of the client's threads, and
+// their mutexes may be locked for ever. So an inherited object must neither wait nor lock. Any thread.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,6 @@ class ForkDetector {
     std::uint32_t generation_;
 };
 
-// The error of each call of an inherited object.
 [[nodiscard]] Error inherited_error();
 
 }  // namespace kvbus::client

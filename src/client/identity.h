@@ -1,4 +1,4 @@
-// Whose calls a client makes, when they are not its own. Immutable, and shared between threads.
+// The user on whose behalf a client makes calls. It is immutable, and shared between threads.
 #pragma once
 
 #include <memory>

@@ -11,14 +11,14 @@
 
 namespace kvbus::client {
 
-// Errors, with the path: invalid_argument, also when others can read it, or its keys do not belong together.
+// Errors name the path: invalid_argument, also if the file is world-readable or its keys do not match.
 [[nodiscard]] Result<wire::KeyFile> read_key_file(const std::string& path);
 
-// Durably. Errors: in_use (there is a file of that name, which stays), io.
+// Writes and syncs the file. Errors: in_use (the file exists, and is left unchanged), io.
 [[nodiscard]] Result<void> write_new_file(const std::string& path, std::string_view text, unsigned mode);
 [[nodiscard]] Result<void> write_key_file(const std::string& path, const wire::KeyFile& file);
 
-// A new key pair for a user or a node of the cluster that `cluster` is a key file of.
+// Generates a key pair for a user or a node. `cluster` is any key file of the same cluster.
 [[nodiscard]] wire::KeyFile make_key_file(const std::string& name, const wire::KeyFile& cluster);
 
 struct ClusterKeys {

@@ -40,7 +40,7 @@ void LockMonitor::read_after(Duration pause) {
 void LockMonitor::read() {
     Client::OnGet done = [this, kept = shared_from_this()](const Result<GetResult>& got) {
         if (!got.ok()) return failed(got.error());
-        // A key that was removed and created again is another place in the line.
+        // A key that was removed and created again has another position in the queue.
         if (got->kvs.empty() || got->kvs.front().create_revision != place_.token) return key_is_gone();
         watch(Revision{got->header.revision.value + 1}, 0);
     };

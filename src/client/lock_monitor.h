@@ -28,9 +28,9 @@ class LockMonitor : public std::enable_shared_from_this<LockMonitor> {
     LockMonitor(std::shared_ptr<LoopGate> gate, KeepAlive::OnLost on_lost)
         : gate_(std::move(gate)), on_lost_(std::move(on_lost)) {}
 
-    // `granted`: the lease that was granted for the lock; none when the caller brought one.
+    // `granted` is the lease that was granted for the lock, or none if the caller supplied a lease.
     void start(const Candidacy& place, LeaseId granted);
-    // The caller is about to get the lock. False: it is lost already.
+    // Call it just before the lock is returned to the user. Returns false if the lock is already lost.
     [[nodiscard]] bool hand_over();
     void lose(Error reason);
     [[nodiscard]] bool lost() const { return lost_ || gate_->is_inherited(); }

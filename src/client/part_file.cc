@@ -38,7 +38,7 @@ Result<PartFile> PartFile::open(const std::string& path, bool overwrite) {
     if (part.fd_ < 0) return part.error("create");
     // Another writer may have finished between open() and flock(): then the descriptor is its complete file.
     if (flock(part.fd_, LOCK_EX | LOCK_NB) != 0 || !is_named(part.fd_, part.part_path())) {
-        close(std::exchange(part.fd_, -1));  // it is not ours to remove
+        close(std::exchange(part.fd_, -1));  // The destructor must not remove the other writer's file.
         return Error{Code::in_use,
                      part.part_path() + " is being written by another kvctl or program; wait for it"};
     }

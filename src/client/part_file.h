@@ -1,5 +1,5 @@
-// A file that grows as FILE.part and gets its name once it is whole and durable, so that a FILE is never half
-// of one. It is locked meanwhile. Opening it keeps the bytes of an earlier process. One thread.
+// Writes FILE.part under a lock, and renames it to FILE once it is complete and durable, so that FILE is
+// never partial. Opening keeps the bytes that an earlier process wrote. One thread.
 #pragma once
 
 #include <cstdint>
@@ -16,17 +16,17 @@ class PartFile {
     [[nodiscard]] static Result<PartFile> open(const std::string& path, bool overwrite = false);
     PartFile(PartFile&& other) noexcept;
     PartFile& operator=(PartFile&&) = delete;
-    ~PartFile();  // leaves the part, if there is anything in it
+    ~PartFile();  // Keeps FILE.part unless it is empty.
 
     [[nodiscard]] std::string part_path() const { return path_ + ".part"; }
 
     [[nodiscard]] Result<void> truncate(std::uint64_t size);  // append() continues there
     [[nodiscard]] Result<void> append(std::string_view bytes);
-    [[nodiscard]] Result<void> finish();  // and nothing after this
+    [[nodiscard]] Result<void> finish();  // It must be the last call.
 
   private:
     PartFile(std::string path, int fd) : path_(std::move(path)), fd_(fd) {}
-    [[nodiscard]] Error error(std::string_view doing) const;  // of errno
+    [[nodiscard]] Error error(std::string_view doing) const;  // Describes errno.
 
     std::string path_;
     int fd_ = -1;

@@ -2,9 +2,9 @@
 // sends a request again, elsewhere or later, until it is settled or out of time. The client library and the
 // simulator run it.
 //
-// Owned by one thread; time is an argument. Inputs only change the session; its output is collected
-// by next_frame(), one connected endpoint at a time, and take_completions(). Calls that arrive between two
-// rounds of next_frame() share frames: that is all the batching there is.
+// Owned by one thread; time is an argument. Inputs only change the session; its output is collected by
+// next_frame(), one connected endpoint at a time, and take_completions(). Calls that arrive between two
+// rounds of next_frame() share frames; send_interval.h decides how often the library starts a round.
 //
 // A call is on exactly one list:
 //

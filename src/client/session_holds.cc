@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::size_t watches_worth_a_hold = 16;
 // A cancelled watch keeps its place at the node and in the client's quota until it is answered. A hold
-// restarts when such watches are this fraction of all, or of the room for more.
+// restarts when such watches are this fraction of all watches, or of the remaining quota.
 constexpr std::size_t cancelled_share = 8;
 
 }  // namespace
@@ -20,9 +20,9 @@ void Session::append_hold_if_due(Instant now, EndpointId endpoint) {
     Hold& hold = lists(endpoint).hold;
     const bool begins = hold.due == never && holdable_watches_ >= watches_worth_a_hold && check_.has_passed();
     if (!begins && !hold.is_due) return;
-    const std::size_t room =
+    const std::size_t quota_left =
         options_.watches_max - std::min(options_.watches_max, watches_ + lock_watches_max);
-    if (cancelled_watches_ > 0 && cancelled_watches_ * cancelled_share >= std::min(watches_, room)) {
+    if (cancelled_watches_ > 0 && cancelled_watches_ * cancelled_share >= std::min(watches_, quota_left)) {
         cancelled_watches_ = 0;
         for (Lists& each : lists_)
             each.hold.restarts = true;

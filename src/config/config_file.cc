@@ -15,14 +15,14 @@ namespace kvbus {
 namespace {
 
 constexpr std::size_t bytes_max = 1 << 20;
-constexpr int silence_ms = 1'000;  // until it says that it waits
-constexpr int patience_ms = 60'000;
+constexpr int silence_ms = 1'000;  // A longer wait is reported on stderr.
+constexpr int writer_timeout_ms = 60'000;
 
 Error cannot_read(const std::string& path, const std::string& why) {
     return {Code::io, path + " cannot be read: " + why};
 }
 
-// False: nobody has written anything.
+// Returns false if nothing was written in time.
 bool await_writer(int fd, const std::string& path) {
     pollfd file{.fd = fd, .events = POLLIN, .revents = 0};
     if (poll(&file, 1, silence_ms) != 0) return true;
@@ -30,7 +30,7 @@ bool await_writer(int fd, const std::string& path) {
                  journal_priority(LogLevel::warn) + ("kvd: waits for somebody to write " + path) +
                      ", which is a pipe\n",
                  last_words_max);
-    return poll(&file, 1, patience_ms) != 0;
+    return poll(&file, 1, writer_timeout_ms) != 0;
 }
 
 Result<std::string> content_of(int fd, const std::string& path) {
@@ -51,7 +51,7 @@ Result<std::string> content_of(int fd, const std::string& path) {
 }  // namespace
 
 Result<std::string> read_config_file(const std::string& path) {
-    // Opening a pipe would else wait for its writer.
+    // Without O_NONBLOCK, opening a pipe would wait for its writer.
     const int fd = open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
     if (fd < 0) return cannot_read(path, std::generic_category().message(errno));
     auto content = content_of(fd, path);

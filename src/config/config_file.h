@@ -7,8 +7,8 @@
 
 namespace kvbus {
 
-// Errors, io: it cannot be read, is no text of a configuration by its size, or is a pipe into which nobody
-// writes for a minute. It says so on stderr when it waits.
+// Errors: io, if the file is unreadable, too large, or a pipe that stays empty for a minute. A wait for a
+// pipe is reported on stderr.
 [[nodiscard]] Result<std::string> read_config_file(const std::string& path);
 
 }  // namespace kvbus

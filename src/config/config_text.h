@@ -1,4 +1,4 @@
-// The configuration file as people save and paste it. Pure.
+// Normalizes a configuration file that an editor has saved or a user has pasted. Pure.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +12,7 @@ namespace kvbus {
 // Returns UTF-8 with Unix line ends. Lines keep their numbers. Errors: those of base/saved_text.h.
 [[nodiscard]] Result<std::string> config_text(std::string_view bytes);
 
-// The likely cause of a syntax error in this line, counted from 1, and the way out. Empty when there is none.
+// Returns the likely cause and remedy of a syntax error in a line (counted from 1), or an empty string.
 [[nodiscard]] std::string_view advice_on_line(std::string_view text, std::size_t number);
 
 }  // namespace kvbus

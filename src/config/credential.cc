@@ -17,7 +17,7 @@ std::string find_credential(const std::string& name, const std::filesystem::path
         const std::uintmax_t bytes = fs::file_size(credential, error);
         if (!error) return bytes == no_credential.size() ? "" : credential.native();
     }
-    // A link that leads nowhere counts, or the daemon would start without keys.
+    // A dangling symbolic link counts, or the daemon would start without keys.
     return fs::exists(fs::symlink_status(beside, error)) ? beside.native() : "";
 }
 

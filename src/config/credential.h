@@ -6,7 +6,7 @@
 
 namespace kvbus {
 
-// The systemd credential of that name, else `beside` if there is such a file. Empty: there is none.
+// Returns the path of the systemd credential `name`, else `beside` if that file exists, else an empty string.
 [[nodiscard]] std::string find_credential(const std::string& name, const std::filesystem::path& beside);
 
 }  // namespace kvbus

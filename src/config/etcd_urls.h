@@ -1,4 +1,4 @@
-// The URLs at which kvetcd listens, and which kvd tells the members of. Pure.
+// Parses the listen and advertise URLs of etcd's API. Pure.
 #pragma once
 
 #include <string>
@@ -19,10 +19,10 @@ constexpr std::string_view default_etcd_url = "http://127.0.0.1:2379";
 // The same for a server, which also takes Unix sockets, port 0, and empty or repeated items.
 [[nodiscard]] Result<std::vector<EtcdUrl>> parse_server_urls(std::string_view setting, std::string_view text);
 
-// What the section [etcd] has clients connect to, unchecked.
+// Returns the client URLs of the section [etcd], without validating them.
 [[nodiscard]] std::string etcd_urls_in(const Settings& section);
 
-// As Member::etcd_urls has them. Errors: invalid_argument, also when nobody could connect to one.
+// Returns the URLs in the form of Member::etcd_urls. Errors: invalid_argument, also for an unreachable URL.
 [[nodiscard]] Result<std::string> advertised_etcd_urls(std::string_view text);
 
 }  // namespace kvbus

@@ -9,7 +9,7 @@
 
 namespace kvbus {
 
-[[nodiscard]] std::optional<Duration> parse_go_duration(
-    std::string_view text);  // none: negative, or no duration
+// Returns nothing for a negative or malformed duration.
+[[nodiscard]] std::optional<Duration> parse_go_duration(std::string_view text);
 
 }  // namespace kvbus

@@ -1,4 +1,4 @@
-// Numbers, times and lists as the settings of all programs have them. Pure.
+// Parses the numbers, durations and lists in the settings of all programs. Pure.
 #pragma once
 
 #include <charconv>
@@ -15,7 +15,7 @@
 
 namespace kvbus {
 
-// The number, and what follows it.
+// Returns the leading number and the rest of the text.
 template <class Number>
 std::optional<std::pair<Number, std::string_view>> leading_number(std::string_view text) {
     Number number{};
@@ -24,13 +24,13 @@ std::optional<std::pair<Number, std::string_view>> leading_number(std::string_vi
     return std::pair{number, text.substr(static_cast<std::size_t>(end - text.data()))};
 }
 
-// The parts between commas, without the blanks and line ends around them.
+// Splits the text at commas, and trims the whitespace around each item.
 [[nodiscard]] std::vector<std::string_view> list_items(std::string_view text);
 
 // "64MiB", "1.5GiB", or bytes, also as Helm prints them: 8.589934592e+09.
 [[nodiscard]] Result<std::uint64_t> parse_bytes(const std::string& text);
 
-// Of max-request-bytes, which kvetcd reads too. The error says what is expected.
+// Parses max-request-bytes, for kvd and kvetcd. The error states the valid values.
 [[nodiscard]] Result<std::size_t> parse_request_bytes(const std::string& text);
 
 // In the syntax of go_duration.h.

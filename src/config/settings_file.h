@@ -10,7 +10,7 @@
 namespace kvbus {
 
 struct FileSetting {
-    Result<std::string> text;  // an error, with place and key, when it is no string, number or truth value
+    Result<std::string> text;  // an error, with place and key, when it is no string, number or boolean
     std::string place;         // FILE:LINE
 };
 using Settings = std::map<std::string, FileSetting>;
@@ -27,7 +27,7 @@ struct SettingsFile {
 [[nodiscard]] std::string text_in(const Settings& settings, const std::string& key);
 
 // Puts its origin before an error that begins with the name of a setting, with dashes or without.
-constexpr const char* flag_origin = "flag";  // which needs none
+constexpr const char* flag_origin = "flag";  // An error about a flag gets no prefix.
 [[nodiscard]] Error located(Error error, const std::map<std::string, std::string>& origins);
 
 }  // namespace kvbus

@@ -1,5 +1,4 @@
-// Files that the build has put into a program, such as its web page: see kvbus_built_in_files() in
-// CMakeLists.txt.
+// Files that kvbus_built_in_files() in CMakeLists.txt has embedded in a program, such as its web page.
 #pragma once
 
 #include <optional>
@@ -16,9 +15,9 @@ struct BuiltInFile {
     std::string_view text;
 };
 
-[[nodiscard]] std::span<const BuiltInFile> built_in_files();  // those of a folder by name
+[[nodiscard]] std::span<const BuiltInFile> built_in_files();  // sorted by name within a folder
 
-// None: there is no such file. The path / stands for page/index.html.
+// Returns nothing for an unknown path. The path / stands for page/index.html.
 [[nodiscard]] inline std::optional<Response> built_in_response(std::string_view path) {
     for (const BuiltInFile& file : built_in_files()) {
         if (path == "/" ? file.path != "page/index.html" : path != "/" + std::string(file.path)) continue;

@@ -18,8 +18,8 @@
 namespace kvbus::http {
 namespace {
 
-// How many may wait to be accepted. Whoever finds no place tries again after a second, and in a longer queue
-// that somebody floods everybody would wait as long.
+// A client that finds the backlog full retries after a second. Under a flood, a longer backlog would delay
+// every client by as much.
 constexpr int backlog = 1024;
 
 using Addresses = std::unique_ptr<addrinfo, decltype(&freeaddrinfo)>;
@@ -38,7 +38,7 @@ Error listen_error(const wire::TcpUrl& address, std::string_view flag, int error
         case EADDRNOTAVAIL:
         case EAFNOSUPPORT:
             return because(
-                address, flag, Code::io,  // it may come with a network that is still on its way up
+                address, flag, Code::io,  // The address may appear once the network is up.
                 "this machine does not have that address now; choose one of its own, or * for all");
         case EACCES:
             return because(address, flag, Code::io, "not permitted; choose a port above 1023");
@@ -47,7 +47,7 @@ Error listen_error(const wire::TcpUrl& address, std::string_view flag, int error
     }
 }
 
-// An errno, or 0. SO_REUSEADDR does not let two listen on one address, as SO_REUSEPORT does.
+// Returns an errno, or 0. Unlike SO_REUSEPORT, SO_REUSEADDR allows only one listener on an address.
 int bind_to(int fd, const addrinfo& address, bool listens) {
     const int on = 1, off = 0;
     if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0) return errno;

@@ -1,7 +1,6 @@
-// The TCP sockets that listen for the HTTP side. One thread at a time.
+// The listening sockets of an HTTP server. One thread at a time.
 //
-// Always: no other process listens on the same address, and a restart does not wait for connections of the
-// last process to be forgotten.
+// Always: no other process listens on the same address, and TIME_WAIT does not delay a restart.
 #pragma once
 
 #include <span>
@@ -23,8 +22,7 @@ class Listener {
     [[nodiscard]] static Result<Listener> open(const wire::TcpUrl& address,
                                                std::string_view flag = "--listen-http");
     // As in etcd, 0.0.0.0 takes IPv6 too, unless one of `siblings` needs that port there. A Unix socket
-    // replaces
-    // one at which nobody listens.
+    // replaces one at which nobody listens.
     [[nodiscard]] static Result<Listener> open(const EtcdUrl& url, std::span<const EtcdUrl> siblings,
                                                std::string_view flag);
 
@@ -35,7 +33,7 @@ class Listener {
     Listener(Listener&& other) noexcept;
     Listener& operator=(Listener&&) = delete;
 
-    // One for each address. It is readable when a client waits, and does not block.
+    // Returns a non-blocking socket for each address.
     [[nodiscard]] std::span<const int> fds() const { return fds_; }
 
   private:
@@ -46,7 +44,7 @@ class Listener {
     [[nodiscard]] static Result<Listener> bind_unix(const std::string& path, std::string_view flag);
 
     std::vector<int> fds_;
-    std::string socket_path_;  // is removed at the end
+    std::string socket_path_;  // The destructor removes this file.
 };
 
 }  // namespace kvbus::http

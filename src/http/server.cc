@@ -19,11 +19,11 @@ struct Upload {
     std::size_t bytes = 0;
 };
 
-ssize_t next_part(void* context, std::uint64_t /*position*/, char* buffer, std::size_t room) {
+ssize_t next_part(void* context, std::uint64_t /*position*/, char* buffer, std::size_t capacity) {
     Response& response = *static_cast<Response*>(context);
     if (response.body.empty()) response.body = response.more();
     if (response.body.empty()) return MHD_CONTENT_READER_END_OF_STREAM;
-    const std::size_t bytes = response.body.copy(buffer, room);
+    const std::size_t bytes = response.body.copy(buffer, capacity);
     response.body.erase(0, bytes);
     return static_cast<ssize_t>(bytes);
 }
@@ -58,7 +58,7 @@ void on_connection(void* options, MHD_Connection* connection, void** /*context*/
     static_cast<const ServerOptions*>(options)->on_connection(fd, code == MHD_CONNECTION_NOTIFY_STARTED);
 }
 
-// Called when the head is there, for each part of the body, and at the end.
+// libmicrohttpd calls this after the headers, for each part of the body, and at the end.
 MHD_Result on_request(void* of_server, MHD_Connection* connection, const char* path, const char* method,
                       const char* /*version*/, const char* part, std::size_t* part_bytes, void** context) {
     if (*context == nullptr) {
@@ -144,7 +144,7 @@ std::uint16_t Server::port() const {
 
 void Server::add(int fd) {
     const sockaddr unknown{};
-    MHD_add_connection(daemon_, fd, &unknown, sizeof unknown);  // closes it when it cannot
+    MHD_add_connection(daemon_, fd, &unknown, sizeof unknown);  // It closes the socket on failure.
 }
 
 void Server::run() {

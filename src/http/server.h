@@ -43,9 +43,9 @@ struct ServerOptions {
     std::function<Response(const Request&)> answer;
     unsigned connections_max = 128;
     std::size_t body_bytes_max = 0;
-    std::size_t dropped_bytes_max = 64 << 20;  // of a body that is too large; then its connection ends
-    Headers headers{};                         // of every response
-    std::function<void(int fd, bool is_open)> on_connection{};  // of a driven server
+    std::size_t dropped_bytes_max = 64 << 20;  // An oversized body beyond this closes the connection.
+    Headers headers{};                         // added to every response
+    std::function<void(int fd, bool is_open)> on_connection{};  // only for driven()
 };
 
 class Server {
@@ -61,9 +61,9 @@ class Server {
     Server(const Server&) = delete;
     Server& operator=(const Server&) = delete;
 
-    [[nodiscard]] std::uint16_t port() const;  // of a server that listens
+    [[nodiscard]] std::uint16_t port() const;  // only after listen()
 
-    // Of a driven server.
+    // The following functions are only for a server from driven().
     void add(int fd);                     // takes over a socket
     void run();                           // does not block
     [[nodiscard]] int fd() const;         // readable when run() is due

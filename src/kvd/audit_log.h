@@ -1,5 +1,4 @@
-// The audit log: one line of JSON for each record, in a file or in the node's log. The loop never waits for
-// it.
+// Writes each audit record as a line of JSON, to a file or the node's log, without blocking the loop.
 #pragma once
 
 #include <chrono>
@@ -18,14 +17,14 @@ namespace kvbus::kvd {
 
 class AuditLog {
   public:
-    // An empty path: the node's log. Errors: invalid_argument.
+    // An empty path selects the node's log. Errors: invalid_argument.
     [[nodiscard]] static Result<std::unique_ptr<AuditLog>> open(const std::string& path,
                                                                 const std::string& node);
-    ~AuditLog();  // waits a little for what is not written yet
+    ~AuditLog();  // Waits briefly for unwritten records.
 
     void write(const node::AuditRecord& record);
 
-    void reopen();  // after the file was renamed
+    void reopen();  // Call it after log rotation.
 
   private:
     std::string node_;

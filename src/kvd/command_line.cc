@@ -21,6 +21,24 @@
 namespace kvbus::kvd {
 namespace {
 
+// A flag belongs to the first group that lists a prefix of its name. deploy/manual.py reads the headings.
+const char* help_group_of(const FlagText& flag) {
+    if (flag.is_api_setting()) return "Options of the etcd API";
+    static const std::pair<const char*, std::vector<const char*>> groups[] = {
+        {"Security options",
+         {"keys", "require-keys", "replace-keys", "http-public", "listen-plain", "audit"}},
+        {"Address options", {"listen-", "advertise-", "socket-dir", "serve-etcd"}},
+        {"Membership options", {"initial-cluster", "join", "new-addresses", "no-auto-promote"}},
+        {"Timing options", {"heartbeat-interval", "election-timeout", "leader-timeout", "request-timeout"}},
+        {"Capacity options", {"disk-", "memory-", "max-"}},
+        {"MVCC history options", {"history-"}},
+        {"Snapshot and archive options", {"snapshot-", "archive-"}}};
+    for (const auto& [heading, prefixes] : groups)
+        for (const char* prefix : prefixes)
+            if (std::string_view(flag.name).starts_with(prefix)) return heading;
+    return "Options";
+}
+
 // Before the file is read.
 std::map<std::string, std::string> origins_in(const CLI::App& app, const std::vector<std::string>& words) {
     std::map<std::string, std::string> origins;
@@ -75,7 +93,7 @@ Result<std::vector<std::string>> check_environment() {
     for (const std::string_view name : names) {
         const std::string variable = variable_of(name);
         const char* const value = std::getenv(variable.c_str());
-        if (value != nullptr && tells_of_a_service(variable, value)) unsetenv(variable.c_str());
+        if (value != nullptr && is_service_link(variable, value)) unsetenv(variable.c_str());
     }
     return unknown_variables(environment, names);
 }
@@ -125,8 +143,7 @@ std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* 
         const std::string name = "--" + std::string(flag.name);
         const std::string help = flag.help + std::string(changes_while_running(flag.name) ? " [SIGHUP]" : "");
         auto* option = flag.is_switch ? app.add_flag(name, value, help) : app.add_option(name, value, help);
-        option->envname(variable_of(flag.name));
-        if (flag.is_of_api()) option->group("Options of the etcd API");
+        option->envname(variable_of(flag.name))->group(help_group_of(flag));
         if (!value.empty() && !flag.is_switch) option->capture_default_str();
     }
     app.add_option("--config", line.config_path, "TOML file with flags' names as keys")
@@ -135,8 +152,13 @@ std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* 
     app.add_flag("--check-config", check_only, "Validate the configuration and exit");
 
     auto* dev = app.add_subcommand("dev", "Run a whole local cluster until Ctrl-C");
-    dev->add_option("--nodes", line.dev.nodes, "Nodes")->check(CLI::Range(1, 9))->capture_default_str();
-    dev->add_option("--base-port", line.dev.base_port, "First port; node i takes BASE+10*i and the next one")
+    const std::string flags_only = "These flags have no environment variables or configuration keys.";
+    dev->footer(flags_only + "\nExample: kvd dev --nodes 5 --etcd");
+    dev->add_option("--nodes", line.dev.nodes, "Number of members")
+        ->check(CLI::Range(1, 9))
+        ->capture_default_str();
+    dev->add_option("--base-port", line.dev.base_port,
+                    "Client port of n1; each further member adds 10, and a peer port is the client port + 1")
         ->check(CLI::Range(1024, 65000))
         ->capture_default_str();
     dev->add_option("--data-dir", line.dev.data_dir,
@@ -144,9 +166,9 @@ std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* 
 
     dev->add_flag("--keys", line.dev.has_keys,
                   "Enable authentication; the key files are written beside the data");
-    dev->add_flag("--etcd", line.dev.has_etcd, "Run a kvetcd for each node, at the client port + 3");
+    dev->add_flag("--etcd", line.dev.has_etcd, "Run a kvetcd for each member, at the client port + 3");
     dev->add_flag("--http", line.dev.has_http, "Serve the status page and metrics, at the client port + 2");
-    auto* recover = app.add_subcommand("recover", "What 'kvctl cluster recover' runs");
+    auto* recover = app.add_subcommand("recover", "What 'kvctl cluster recover' runs")->footer(flags_only);
     recover->add_option("--data-dir", line.recover.data_dir, "Of a node of the lost cluster")->required();
     recover->add_option("--bump-revision", line.recover.bump, "Go on from so many revisions later");
     recover->add_option(

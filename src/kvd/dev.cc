@@ -10,7 +10,6 @@
 
 #include <poll.h>
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/signalfd.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -22,6 +21,7 @@
 #include "base/write_within.h"
 #include "client/key_files.h"
 #include "kvd/exit_status.h"
+#include "process/spawn.h"
 #include "storage/mark.h"
 
 namespace kvbus::kvd {
@@ -142,22 +142,14 @@ std::vector<Child> plan(const DevOptions& options, const std::filesystem::path& 
 }
 
 void start(Child& child) {
-    const auto parent = getpid();
     std::vector<std::string> command = through_own_loader({child.program});
     command.insert(command.end(), child.arguments.begin() + 1, child.arguments.end());
-    const std::vector<char*> argv = argv_of(command);
     child.started = monotonic_now();
-    child.pid = fork();
-    if (child.pid != 0) return;
-    // The child: it goes when we go, however we go.
-    prctl(PR_SET_PDEATHSIG, SIGTERM);
-    if (getppid() != parent) _exit(exit_error);
-    sigset_t none;
-    sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, nullptr);
-    setpgid(0, 0);  // so that Ctrl-C reaches the nodes through us only
-    execv(argv.front(), argv.data());
-    _exit(exit_error);
+    child.pid = spawn(command, {.program = command.front(),
+                                .new_process_group = true,  // Ctrl-C reaches only this process.
+                                .death_signal = SIGTERM,
+                                .unblocks_signals = true,
+                                .exec_failure_status = exit_error});
 }
 
 Result<void> start_kvetcd(std::vector<Child>& children, const DevOptions& options,

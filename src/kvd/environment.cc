@@ -21,7 +21,7 @@ std::string variable_of(std::string_view flag) {
 }
 
 // Kubernetes: "Discovering services", environment variables. Docker: "Legacy container links".
-bool tells_of_a_service(std::string_view variable, std::string_view value) {
+bool is_service_link(std::string_view variable, std::string_view value) {
     static const std::regex always(
         "KVD_(.+_)?(SERVICE_HOST|SERVICE_PORT(_.+)?|PORT_[0-9]+_(TCP|UDP|SCTP)(_.+)?|ENV_.+)");
     static const std::regex by_value("KVD_(.+_)?(PORT=[a-z]+://.*|NAME=/.*)");
@@ -38,7 +38,7 @@ Result<std::vector<std::string>> unknown_variables(std::span<const std::string> 
             continue;
         const std::string name = variable.substr(0, equals);
         const bool known = std::ranges::any_of(flags, [&](auto flag) { return variable_of(flag) == name; });
-        if (known || tells_of_a_service(name, variable.substr(equals + 1))) continue;
+        if (known || is_service_link(name, variable.substr(equals + 1))) continue;
         if (const auto flag = nearest_name(name.substr(prefix.size()), flags))
             return Error{Code::invalid_argument, name + " is no setting; did you mean " + variable_of(*flag) +
                                                      "? If it is not meant for kvd, start kvd without it"};

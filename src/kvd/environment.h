@@ -1,5 +1,4 @@
-// The KVD_… variables of a process: which are settings, which are slips, and which somebody else has put
-// there. Pure.
+// Classifies KVD_… variables as settings, typos, or service links of a container runtime. Pure.
 #pragma once
 
 #include <span>
@@ -11,17 +10,15 @@
 
 namespace kvbus::kvd {
 
-// KVD_DATA_DIR of data-dir.
+// Maps data-dir to KVD_DATA_DIR.
 [[nodiscard]] std::string variable_of(std::string_view flag);
 
-// Whether Kubernetes or Docker has set this variable, to tell of a service or a linked container that is
-// called kvd or kvd-something. Docker's KVD_NAME has the name of a setting, and a value that no node can
-// have.
-[[nodiscard]] bool tells_of_a_service(std::string_view variable, std::string_view value);
+// Returns whether Kubernetes or Docker set the variable for a service or linked container named kvd or kvd-*.
+// Docker's KVD_NAME collides with a setting, but its value is never a valid node name.
+[[nodiscard]] bool is_service_link(std::string_view variable, std::string_view value);
 
-// Of NAME=VALUE each: the variables that begin with KVD_ and are neither a flag's nor a service's, for a
-// warning. Empty ones do not count. Error: invalid_argument, when one of them looks like a flag's, and its
-// value would be dropped.
+// Returns the non-empty KVD_ variables that are neither settings nor service links. `environment` has
+// NAME=VALUE entries. Errors: invalid_argument, if a variable looks like a misspelled setting.
 [[nodiscard]] Result<std::vector<std::string>> unknown_variables(std::span<const std::string> environment,
                                                                  std::span<const std::string_view> flags);
 

@@ -115,7 +115,7 @@ Result<void> add_etcd_section(GivenSettings& given, const Settings& section) {
     for (const auto& [key, setting] : section) {
         const FlagText* flag = find_flag(key);
         // A line that was added at the end of the file has come into the section.
-        if (flag != nullptr && !flag->is_of_api())
+        if (flag != nullptr && !flag->is_api_setting())
             return Error{
                 Code::invalid_argument,
                 setting.place + ": '" + key + "' stands in the section [etcd]; move it above that line"};
@@ -148,7 +148,7 @@ Result<void> add_file(GivenSettings& given, const std::string& path) {
             return Error{Code::invalid_argument, setting.place + ": unknown key '" + key +
                                                      "'; keys are the names of kvd's flags" +
                                                      suggestion(key, flag_names())};
-        if (flag->is_of_api())
+        if (flag->is_api_setting())
             return Error{
                 Code::invalid_argument,
                 setting.place + ": '" + key + "' belongs in the section [etcd]; move it below that line"};
@@ -157,17 +157,17 @@ Result<void> add_file(GivenSettings& given, const std::string& path) {
     return file->etcd ? add_etcd_section(given, *file->etcd) : Result<void>{};
 }
 
-// An unset variable in a script: the node would start alone, or with its data elsewhere.
+// An empty value suggests an unset variable in a script. The node would start alone, or in another directory.
 Result<void> check_empty(const GivenSettings& given) {
-    const std::pair<std::string, const char*> ways_out[] = {
+    const std::pair<std::string, const char*> remedies[] = {
         {"data-dir", "leave it out for NAME.kvbus"},
         {"keys", "name this node's key file, or leave it out"},
         {"initial-cluster",
          given.flags.join.empty() ? "leave it out for a cluster of this node alone" : nullptr}};
-    for (const auto& [name, way_out] : ways_out) {
-        if (way_out != nullptr && given.origins.contains(name) &&
+    for (const auto& [name, remedy] : remedies) {
+        if (remedy != nullptr && given.origins.contains(name) &&
             (given.flags.*find_flag(name)->value).empty())
-            return located({Code::invalid_argument, "--" + name + ": is empty; " + way_out}, given.origins);
+            return located({Code::invalid_argument, "--" + name + ": is empty; " + remedy}, given.origins);
     }
     return {};
 }
@@ -175,11 +175,11 @@ Result<void> check_empty(const GivenSettings& given) {
 }  // namespace
 
 std::string& FlagText::in(Flags& flags) const {
-    return is_of_api() ? flags.api[name] : flags.*value;
+    return is_api_setting() ? flags.api[name] : flags.*value;
 }
 
 std::string FlagText::in(const Flags& flags) const {
-    if (!is_of_api()) return flags.*value;
+    if (!is_api_setting()) return flags.*value;
     return flags.api.contains(name) ? flags.api.at(name) : "";
 }
 

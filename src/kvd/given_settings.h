@@ -17,7 +17,7 @@ struct FlagText {
     const char* help;
     bool is_switch = false;
 
-    [[nodiscard]] bool is_of_api() const { return value == nullptr; }
+    [[nodiscard]] bool is_api_setting() const { return value == nullptr; }
     [[nodiscard]] std::string& in(Flags& flags) const;
     [[nodiscard]] std::string in(const Flags& flags) const;
 };
@@ -29,14 +29,14 @@ struct FlagText {
 
 struct GivenSettings {
     Flags flags;
-    std::map<std::string, std::string> origins{};  // as NodeSetting::origin; none of those with their default
+    std::map<std::string, std::string> origins{};  // as in NodeSetting::origin; defaults have no entry
 };
 
-// What neither a flag nor a variable gave comes from the file, if there is a path. Errors, with the line: io,
+// Adds the settings of the file, if any, below flags and variables in precedence. Errors name the line: io,
 // invalid_argument.
 [[nodiscard]] Result<GivenSettings> with_file(GivenSettings given, const std::string& path);
 
-// As check() of the flags. An error begins with the line or the variable that it is about.
+// Validates the settings. An error begins with the line or the variable that caused it.
 [[nodiscard]] Result<Config> check(const GivenSettings& given);
 
 }  // namespace kvbus::kvd

@@ -9,8 +9,7 @@
 
 namespace kvbus::kvd {
 
-// Without --keys: the systemd credential kvd.key, else the file beside the configuration that ends in .key.
-// Empty: there is none.
+// Returns the default of --keys: the systemd credential kvd.key, else FILE.key beside FILE.toml, else "".
 [[nodiscard]] std::string find_key_file(const std::string& config_path);
 
 // Reads the key file, and checks the settings that depend on it. The ports of `config` are known. Errors:
@@ -20,7 +19,7 @@ namespace kvbus::kvd {
 // The permissions of --socket-dir take the place of keys. Errors: invalid_argument.
 [[nodiscard]] Result<void> check_socket_dir(const Flags& flags, Config& config);
 
-// "--listen-client tcp://10.0.0.1:4370": the first port without keys that other machines can reach; or empty.
+// Returns the first unauthenticated port beyond loopback, as in "--listen-client tcp://10.0.0.1:4370", or "".
 [[nodiscard]] std::string open_port_of(const Config& config);
 
 }  // namespace kvbus::kvd

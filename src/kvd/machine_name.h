@@ -1,12 +1,11 @@
-// By what people find the machine that a process runs on.
+// Identifies this machine in messages for operators.
 #pragma once
 
 #include <string>
 
 namespace kvbus::kvd {
 
-// Its name, and an address of its own by which it differs from a copy of it; what the system does not say is
-// left out.
+// Returns the host name, and an IP address that distinguishes cloned machines. Unknown parts are omitted.
 [[nodiscard]] std::string machine_name();
 
 }  // namespace kvbus::kvd

@@ -14,6 +14,9 @@
 namespace kvbus::kvd {
 namespace {
 
+constexpr Duration lone_wait_min = std::chrono::seconds{1}, bootstrap_wait_min = std::chrono::seconds{3};
+constexpr Duration pacing_interval_max = std::chrono::milliseconds{5};
+
 void add_process_figures(wire::NodeStatus& status, const Process& process) {
     const bus::LoopStats bus = process.bus.stats();
     rusage usage{};
@@ -44,13 +47,12 @@ void add_process_figures(wire::NodeStatus& status, const Process& process) {
 // Other machines may take this one for a member of their cluster only if they can reach it.
 Duration lone_wait(const Config& config) {
     const auto peer_url = wire::tcp_url_of(config.advertise_peer);
-    return peer_url && wire::is_loopback(*peer_url)
-               ? Duration{}
-               : std::max<Duration>(std::chrono::seconds{1}, config.election_timeout);
+    return peer_url && wire::is_loopback(*peer_url) ? Duration{}
+                                                    : std::max(lone_wait_min, config.election_timeout);
 }
 
 void apply_budget(const node::MemoryBudget& budget, node::Config& node) {
-    constexpr std::uint64_t bytes_per_request = 512;  // of bookkeeping
+    constexpr std::uint64_t bytes_per_request = 512;  // bookkeeping overhead
     node.memory = budget;
     node.in_flight_bytes_max = node.watches_bytes_max = budget.requests;
     node.in_flight_requests_max = std::min(node.in_flight_requests_max, budget.requests / bytes_per_request);
@@ -59,7 +61,7 @@ void apply_budget(const node::MemoryBudget& budget, node::Config& node) {
     node.raft.follower_window_bytes = std::min(node.raft.follower_window_bytes, budget.uncommitted);
 }
 
-// At the host that clients are told for the other port.
+// The URL has the host of the advertised client URL.
 std::string plain_url(const Config& config) {
     auto url = wire::tcp_url_of(config.advertise_client);
     if (!url || !config.listen_plain) return "";
@@ -83,7 +85,7 @@ node::Config node_config(const Config& config, const wire::Identity& identity, c
     node.machine_name = machine_name();
     node.moved = config.moved;
     node.lone_wait = lone_wait(config);
-    node.bootstrap_wait = std::max<Duration>(std::chrono::seconds{3}, config.election_timeout);
+    node.bootstrap_wait = std::max(bootstrap_wait_min, config.election_timeout);
     if (config.listen_http) node.read_probe_interval = std::chrono::seconds{1};
     node.request_timeout = config.request_timeout;
     node.disk_free_bytes_min = config.disk_free_bytes_min;
@@ -117,8 +119,7 @@ node::Config node_config(const Config& config, const wire::Identity& identity, c
     node.raft.election_timeout_min = config.election_timeout;
     node.raft.election_timeout_max = 2 * config.election_timeout;
     node.raft.stall_min = 3 * config.heartbeat_interval;
-    node.raft.pacing_interval =
-        std::min<Duration>(std::chrono::milliseconds{5}, config.heartbeat_interval / 10);
+    node.raft.pacing_interval = std::min(pacing_interval_max, config.heartbeat_interval / 10);
     node.raft.leader_timeout = config.leader_timeout;
     node.raft.campaigns_after_restart = true;
     node.raft.seed = random_seed();

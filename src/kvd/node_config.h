@@ -1,4 +1,4 @@
-// What a node is told of its settings, and of the process around it.
+// Builds a node's configuration from the settings and the resources of the process.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@
 
 namespace kvbus::kvd {
 
-// All of it outlives the node.
+// All referenced objects outlive the node.
 struct Process {
     const bus::Loop& bus;
     const storage::DiskThread& disk;

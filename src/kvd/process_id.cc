@@ -18,7 +18,7 @@ void remember_process_id() {
 
 }  // namespace kvbus::kvd
 
-// In place of the C library's.
+// This definition overrides the C library's.
 extern "C" pid_t getpid() noexcept {
     const pid_t remembered = kvbus::kvd::remembered_process_id;
     return remembered != 0 ? remembered : static_cast<pid_t>(syscall(SYS_getpid));

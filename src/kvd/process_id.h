@@ -4,8 +4,7 @@
 
 namespace kvbus::kvd {
 
-// From now on getpid() answers from memory, in all of this process. A child of fork() asks the kernel again.
-// To be called before there are threads.
+// Caches getpid() for the whole process, but not for a forked child. Call it before any thread starts.
 void remember_process_id();
 
 }  // namespace kvbus::kvd

@@ -89,7 +89,7 @@ void Reloader::log_changes(const Loaded& loaded) const {
 std::vector<NodeSetting> Reloader::settings() const {
     std::vector<NodeSetting> all;
     for (const FlagText& flag : flag_texts()) {
-        if (flag.is_of_api() && in_force_.flags.serve_etcd != "true") continue;
+        if (flag.is_api_setting() && in_force_.flags.serve_etcd != "true") continue;
         const std::string value = flag.in(in_force_.flags);
         const std::string written = flag.in(written_.flags);
         const auto origin = in_force_.origins.find(flag.name);

@@ -1,5 +1,5 @@
-// Reads the configuration file anew while the node runs. A file with any mistake changes nothing. Owned by
-// the loop thread; the file is read on another, since that may take any time.
+// Reloads the configuration file while the node runs. An invalid file changes nothing. Owned by the loop
+// thread; another thread reads the file, since reading may block.
 #pragma once
 
 #include <memory>
@@ -20,8 +20,8 @@ class Reloader {
 
     void begin();
     [[nodiscard]] int fd() const { return results_->fd(); }
-    // Once fd() is readable. Logs each change, or why there is none. Of the result only that may be used
-    // which changes_while_running().
+    // Call it once fd() is readable. It logs each change, or why there is none. Use only those settings of
+    // the result for which changes_while_running() is true.
     [[nodiscard]] std::optional<Config> finish();
 
     [[nodiscard]] std::vector<NodeSetting> settings() const;
@@ -29,9 +29,9 @@ class Reloader {
 
   private:
     struct Loaded {
-        GivenSettings written;   // as the next start will have them
-        GivenSettings in_force;  // from now on
-        Config config;           // of the latter
+        GivenSettings written;   // the settings of the next start
+        GivenSettings in_force;  // the settings in effect from now on
+        Config config;           // parsed from `in_force`
     };
     [[nodiscard]] static Result<Loaded> load(const GivenSettings& without_file, const std::string& path,
                                              GivenSettings in_force);

@@ -1,9 +1,10 @@
 #include "kvd/server.h"
 
-#include <cstdio>
 #include <memory>
 #include <string>
 #include <utility>
+
+#include <fmt/format.h>
 
 #include "admin/http_server.h"
 #include "admin/summary.h"
@@ -28,12 +29,6 @@
 
 namespace kvbus::kvd {
 namespace {
-
-std::string hex(std::uint64_t number) {
-    char text[17];
-    std::snprintf(text, sizeof text, "%016llx", static_cast<unsigned long long>(number));
-    return text;
-}
 
 void tell_memory_limit(const Config& config) {
     if (config.memory_limit_bytes == 0) return;
@@ -76,8 +71,8 @@ Result<storage::LogStore::Opened> recover(const Config& config, storage::Archive
     if (!opened.ok()) return opened.error();
     if (archive != nullptr) archive->start(opened->identity.cluster, opened->is_new || is_restored);
     const storage::Recovered& recovered = opened->recovered;
-    log_info("node " + config.name + " of cluster " + hex(opened->identity.cluster.value) + " has " +
-             std::to_string(recovered.machine.key_count()) + " keys at log index " +
+    log_info("node " + config.name + " of cluster " + fmt::format("{:016x}", opened->identity.cluster.value) +
+             " has " + std::to_string(recovered.machine.key_count()) + " keys at log index " +
              std::to_string(recovered.base.index.value));
     return opened;
 }
@@ -151,7 +146,7 @@ void prepare_process(const Config& config) {
 Result<void> serve(const Config& config, const CommandLine& line) {
     const Signals stop_signal{SIGTERM, SIGINT};
     const Signals reload_signal{SIGHUP};  // one that comes while the node starts is followed once it runs
-    tell_systemd_status(std::string(admin::reason_of(node::Health::starting)));
+    set_systemd_status(std::string(admin::reason_of(node::Health::starting)));
     if (auto checked = bus::check_overrides(config.keys.has_value()); !checked.ok()) return checked;
     std::optional<etcd::Certificates> certificates;
     if (config.api) {

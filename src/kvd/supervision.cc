@@ -11,7 +11,7 @@
 
 namespace kvbus::kvd {
 
-void tell_systemd_status(const std::string& status) {
+void set_systemd_status(const std::string& status) {
     sd_notify(0, ("STATUS=" + status).c_str());
 }
 
@@ -50,7 +50,7 @@ void Supervision::report(Instant now, node::Health health) {
     next_report_ = now + (published_.offer(report) ? admin::report_interval : retry_interval);
     if (const std::string status = admin::summary_of(health, report->status);
         std::exchange(status_, status) != status)
-        tell_systemd_status(status);
+        set_systemd_status(status);
     if (has_watchdog_ && std::exchange(fed_for_, report->disk_moved) != report->disk_moved)
         sd_notify(0, "WATCHDOG=1");
 }

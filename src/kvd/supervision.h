@@ -1,7 +1,6 @@
-// Tells those who watch over a node how it is: systemd, and the HTTP side. Owned by the loop thread.
+// Reports a node's health to systemd and to the HTTP thread. Owned by the loop thread.
 //
-// Always true: systemd's watchdog is fed only by a turn of the loop, and only when the disk thread has moved
-// since it was fed last.
+// Always: only the loop feeds systemd's watchdog, and only if the disk thread has progressed since last time.
 #pragma once
 
 #include <string>
@@ -12,7 +11,7 @@
 
 namespace kvbus::kvd {
 
-void tell_systemd_status(const std::string& status);
+void set_systemd_status(const std::string& status);
 
 class Supervision {
   public:
@@ -42,7 +41,7 @@ class Supervision {
     Instant next_report_;  // never: nobody listens
     raft::Role role_;      // as of the last report
     std::string status_;
-    Instant fed_for_{};  // the disk's last move then
+    Instant fed_for_{};  // the disk's last progress when the watchdog was last fed
     Api api_ = Api::not_needed;
     bool is_ready_ = false;
     bool is_stopping_ = false;

@@ -1,16 +1,15 @@
 #include "migration/stopping.h"
 
 #include <algorithm>
-#include <array>
 #include <csignal>
 
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/log.h"
 #include "process/interruption.h"
+#include "process/spawn.h"
 
 namespace kvbus::migration {
 namespace {
@@ -59,19 +58,12 @@ Result<void> EtcdStop::await(EtcdMembers& etcd, Revision revision) {
 
 Result<void> EtcdStop::start_command() {
     log_info("stopping etcd");
-    std::string shell = "sh", flag = "-c", command = options_->stop_command;
-    const std::array<char*, 4> arguments{shell.data(), flag.data(), command.data(), nullptr};
-    posix_spawnattr_t attributes;
-    sigset_t ignored_here;
-    sigemptyset(&ignored_here);
-    sigaddset(&ignored_here, SIGPIPE);
-    posix_spawnattr_init(&attributes);
-    posix_spawnattr_setsigdefault(&attributes, &ignored_here);
-    posix_spawnattr_setflags(&attributes, POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSID);
-    errno = posix_spawn(&command_, "/bin/sh", nullptr, &attributes, arguments.data(), environ);
-    Result<void> started = errno == 0 ? Result<void>{} : system_failure("run /bin/sh for --stop-etcd");
-    posix_spawnattr_destroy(&attributes);
-    return started;
+    const pid_t shell =
+        spawn({"sh", "-c", options_->stop_command},
+              {.program = "/bin/sh", .default_signals = {SIGPIPE}, .before_exec = [] { setsid(); }});
+    if (shell < 0) return system_failure("run /bin/sh for --stop-etcd");
+    command_ = shell;
+    return {};
 }
 
 // The shell stays a zombie, so that the id of its process group is never another's.

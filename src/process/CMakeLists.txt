@@ -1,2 +1,6 @@
+kvbus_library(spawn SOURCES spawn.cc DEPENDS kvbus_base)
+if(KVBUS_CLIENT_ONLY)
+  return()
+endif()
 kvbus_library(process SOURCES cgroups.cc machine_memory.cc open_files.cc DEPENDS kvbus_base)
 kvbus_library(interruption SOURCES interruption.cc DEPENDS kvbus_base)

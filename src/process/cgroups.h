@@ -7,8 +7,8 @@
 
 namespace kvbus {
 
-// The directories of the process's group and of all that it is in, in versions 1 and 2 alike. Some may not
-// exist: within a container, the top of what shows is the container. `root` is where /proc and /sys are.
+// Returns the directories of the process's cgroup and its ancestors, for v1 and v2. Some may not exist, since
+// a container sees its own cgroup as the top. `root` is the parent of /proc and /sys.
 [[nodiscard]] std::vector<std::filesystem::path> cgroups_of(std::string_view controller,
                                                             const std::filesystem::path& root);
 

@@ -1,4 +1,4 @@
-// SIGINT, SIGTERM and SIGHUP as an error of the next wait, so that a cutover can be undone first.
+// Turns SIGINT, SIGTERM and SIGHUP into an error of the next wait, so that a cutover can be undone first.
 #pragma once
 
 #include <kvbus/error.h>
@@ -9,7 +9,7 @@ namespace kvbus {
 
 void catch_interruptions();
 
-// Errors of both: closed, once for each signal.
+// Both functions fail with `closed`, once for each signal.
 [[nodiscard]] Result<void> check_interruption();
 [[nodiscard]] Result<void> pause_for(Duration time);
 

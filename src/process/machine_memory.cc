@@ -21,7 +21,7 @@ Bytes least(Bytes a, Bytes b) {
     return std::min(*a, *b);
 }
 
-// Of a line such as "MemTotal:       16384000 kB".
+// Parses a line such as "MemTotal:       16384000 kB".
 Bytes number_in(const fs::path& path, std::string_view wanted) {
     std::ifstream file(path);
     for (std::string line; std::getline(file, line);) {
@@ -38,7 +38,7 @@ Bytes built_in(const fs::path& root) {
     return kibibytes ? Bytes(*kibibytes << 10) : std::nullopt;
 }
 
-// "max" is no limit, nor is the huge number that version 1 has for that, which is more than any machine has.
+// "max" means no limit. cgroup v1 uses a number above any machine's memory instead.
 Bytes limit_in(const fs::path& file_path) {
     std::ifstream file(file_path);
     std::uint64_t bytes = 0;

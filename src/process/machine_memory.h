@@ -1,5 +1,4 @@
-// How much memory this machine gives to the process: what is built in, or what a control group of it allows,
-// whichever is less.
+// The memory available to this process: the lesser of physical memory and the cgroup limits.
 #pragma once
 
 #include <chrono>
@@ -12,9 +11,9 @@ namespace kvbus {
 // The limit of a running container can change, so servers read it again this often.
 constexpr std::chrono::seconds memory_check_interval{2};
 
-// None: the system does not say. `root` is where /proc and /sys are.
+// Returns nothing if the size is unknown. `root` is the parent of /proc and /sys.
 [[nodiscard]] std::optional<std::uint64_t> machine_memory(const std::filesystem::path& root = "/");
 
-[[nodiscard]] std::uint64_t resident_bytes();  // of this process
+[[nodiscard]] std::uint64_t resident_bytes();
 
 }  // namespace kvbus

@@ -17,7 +17,7 @@ void raise_open_files_limit() {
     rlimit limit{};
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return;
     limit.rlim_cur = limit.rlim_max;
-    (void)setrlimit(RLIMIT_NOFILE, &limit);  // without it, further clients wait sooner
+    (void)setrlimit(RLIMIT_NOFILE, &limit);  // A failure only lowers the number of concurrent clients.
 }
 
 void reserve_descriptor_table() {

@@ -8,7 +8,7 @@ namespace kvbus {
 // The limit that raise_open_files_limit() reaches.
 [[nodiscard]] std::uint64_t open_files_max();
 
-// Takes all that this process is allowed to ask for; a shell gives 1,024 to begin with.
+// Raises the soft limit, which is usually 1,024, as far as the process is allowed to.
 void raise_open_files_limit();
 
 // Has the kernel grow its table of descriptors now, before there are threads. With threads, each doubling

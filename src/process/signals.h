@@ -1,4 +1,4 @@
-// Signals as something to poll. Made before any thread starts, so that all of them leave the signals to it.
+// Delivers signals through a signalfd. Create it before any thread starts, so that all threads block them.
 #pragma once
 
 #include <csignal>
@@ -31,7 +31,7 @@ class Signals {
     Signals& operator=(const Signals&) = delete;
 
     [[nodiscard]] int fd() const { return fd_; }
-    [[nodiscard]] bool take() const {  // whether one had come
+    [[nodiscard]] bool take() const {  // Returns whether a signal was pending.
         signalfd_siginfo signal{};
         return read(fd_, &signal, sizeof signal) > 0;
     }

@@ -1,4 +1,4 @@
-// Changes of links in as few sentences as say them. A pure function.
+// Describes changes of links in as few sentences as possible. Pure.
 #pragma once
 
 #include <string>
@@ -8,7 +8,7 @@
 
 namespace kvbus::recording {
 
-// One for the links that are cut, one for those that are clogged, one for those that are open again.
+// Cut, clogged and reopened links get one sentence each.
 [[nodiscard]] std::vector<std::string> link_sentences(const LinkChanges& changes);
 
 }  // namespace kvbus::recording

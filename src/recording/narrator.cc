@@ -14,7 +14,7 @@ namespace {
 using Tone = Sentence::Tone;
 constexpr std::uint64_t end_of_log = std::numeric_limits<std::uint64_t>::max();
 
-// Of the entries after `before` up to `last`, without those of upkeep.
+// Describes the entries after `before` up to `last`, except upkeep entries.
 std::string entries_text(const std::map<std::uint64_t, Entry>& log, std::uint64_t before,
                          std::uint64_t last) {
     constexpr std::size_t named_max = 3;
@@ -41,7 +41,7 @@ std::string named(const std::set<std::uint64_t>& nodes) {
 
 void Narrator::see(const Event& event) {
     now_ = event.at;
-    std::visit([this](const auto& what) { tell(what); }, event.what);
+    std::visit([this](const auto& what) { describe(what); }, event.what);
 }
 
 void Narrator::say(Sentence sentence) {
@@ -66,19 +66,19 @@ void Narrator::say_of(std::uint64_t node, std::string_view verb, const std::stri
 
 // --- nodes -------------------------------------------------------------------------------------------------
 
-void Narrator::tell(const NodeChange& change) {
+void Narrator::describe(const NodeChange& change) {
     Known& known = nodes_[change.node];
     const Node& now = change.now;
     const bool runs_on = known.node.is_up() && now.is_up();
-    tell_process(change.node, known.node, now);
-    tell_disk(change.node, known.node, now);
-    if (runs_on) tell_election(change.node, known, now);
-    tell_log(change, known);
-    if (runs_on && now.role == Role::leader) tell_commit(change.node, known, now);
+    describe_process(change.node, known.node, now);
+    describe_disk(change.node, known.node, now);
+    if (runs_on) describe_election(change.node, known, now);
+    describe_log(change, known);
+    if (runs_on && now.role == Role::leader) describe_commit(change.node, known, now);
     known.node = now;
 }
 
-void Narrator::tell_process(std::uint64_t node, const Node& old, const Node& now) {
+void Narrator::describe_process(std::uint64_t node, const Node& old, const Node& now) {
     if (old.process == now.process || now.disk == Disk::lost) return;
     if (now.process == Process::removed)
         return say_of(node, "leave", "the cluster for good", "A node that is no member any more ends. §6");
@@ -98,7 +98,7 @@ void Narrator::tell_process(std::uint64_t node, const Node& old, const Node& now
     if (now_ > 0) say_of(node, "appear", "for the first time", "", Tone::act);
 }
 
-void Narrator::tell_disk(std::uint64_t node, const Node& old, const Node& now) {
+void Narrator::describe_disk(std::uint64_t node, const Node& old, const Node& now) {
     if (old.disk == now.disk || (now.disk == Disk::good && !now.is_up())) return;
     constexpr std::string_view states[] = {"works again", "is slow", "finishes no write any more",
                                            "is out of room", "is lost for good"};
@@ -106,16 +106,16 @@ void Narrator::tell_disk(std::uint64_t node, const Node& old, const Node& now) {
          fmt::format("The disk of node {} {}", node, states[static_cast<std::size_t>(now.disk)]), ""});
 }
 
-void Narrator::tell_election(std::uint64_t node, Known& known, const Node& now) {
+void Narrator::describe_election(std::uint64_t node, Known& known, const Node& now) {
     const Node& old = known.node;
     const bool is_new_role = old.role != now.role || old.term != now.term;
-    if (now.leader != 0 || old.term != now.term) known.has_asked_around = false;
+    if (now.leader != 0 || old.term != now.term) known.has_sent_pre_vote = false;
     if (is_new_role && old.role == Role::leader) {
         say_of(node, "stop", "leading",
                now.term > old.term ? "It has seen a higher term. §5.1"
                                    : "A leader that hears no majority gives up. Thesis §6.2");
     }
-    if (is_new_role && now.role == Role::asking && !std::exchange(known.has_asked_around, true))
+    if (is_new_role && now.role == Role::asking && !std::exchange(known.has_sent_pre_vote, true))
         say_of(node, "ask", "around for support", "No leader has spoken for too long. PreVote, thesis §9.6");
     if (is_new_role && now.role == Role::candidate) {
         say_of(node, "stand", fmt::format("for election in term {}", now.term),
@@ -124,17 +124,17 @@ void Narrator::tell_election(std::uint64_t node, Known& known, const Node& now) 
     if (is_new_role && now.role == Role::leader)
         say_of(node, "lead", fmt::format("term {}", now.term), "The votes of a majority make a leader. §5.2");
     if (now.vote != 0 && now.vote != node && (old.vote != now.vote || old.term != now.term))
-        tell_vote(node, now.vote, now.term);
+        describe_vote(node, now.vote, now.term);
 }
 
 // A vote shows on the voter, or else in its reply: a broken voter may give two in one step.
-void Narrator::tell_vote(std::uint64_t voter, std::uint64_t candidate, std::uint64_t term) {
+void Narrator::describe_vote(std::uint64_t voter, std::uint64_t candidate, std::uint64_t term) {
     if (!votes_.insert({voter, candidate, term}).second) return;
     say_of(voter, "vote", fmt::format("for node {} in term {}", candidate, term),
            "One vote in a term, and only for a log that is not behind. §5.2, §5.4.1");
 }
 
-void Narrator::tell_log(const NodeChange& change, Known& known) {
+void Narrator::describe_log(const NodeChange& change, Known& known) {
     const Node &old = known.node, &now = change.now;
     const bool runs_on = old.is_up() && now.is_up();
     if (change.kept) {
@@ -160,9 +160,9 @@ void Narrator::tell_log(const NodeChange& change, Known& known) {
     say_of(change.node, "get", added, "A follower confirms an entry when it is on the disk. §5.3");
 }
 
-void Narrator::tell_commit(std::uint64_t node, const Known& known, const Node& now) {
+void Narrator::describe_commit(std::uint64_t node, const Known& known, const Node& now) {
     const Node& old = known.node;
-    // Nodes and the client library have reads of their own, which nobody cares for.
+    // The internal reads of nodes and of the client library are not narrated.
     if (now.confirms_reads && !old.confirms_reads && !reads_.empty()) {
         say_of(node, "ask", "the others whether it still leads",
                "Only then may a read be answered. ReadIndex, thesis §6.4");
@@ -178,14 +178,14 @@ void Narrator::tell_commit(std::uint64_t node, const Known& known, const Node& n
 
 // --- links, messages and clients ---------------------------------------------------------------------------
 
-void Narrator::tell(const LinkChanges& changes) {
+void Narrator::describe(const LinkChanges& changes) {
     for (std::string& text : link_sentences(changes))
         say({now_, Tone::act, std::move(text), ""});
 }
 
-void Narrator::tell(const Message& message) {
+void Narrator::describe(const Message& message) {
     if (message.agrees == true && message.kind == "vote-reply")
-        tell_vote(message.from, message.to, message.term);
+        describe_vote(message.from, message.to, message.term);
     if (message.agrees != false) return;
     if (message.kind == "vote-reply") {
         say_of(message.from, "refuse", fmt::format("to vote for node {}", message.to),
@@ -196,13 +196,13 @@ void Narrator::tell(const Message& message) {
     }
 }
 
-void Narrator::tell(const Call& call) {
+void Narrator::describe(const Call& call) {
     if (call.is_linearizable_read) reads_.emplace(call.client, call.number);
     const std::string asked = call.only == 0 ? "the cluster" : fmt::format("node {}", call.only);
     say({now_, Tone::plain, fmt::format("Client {} asks {}: {}", call.client, asked, call.text), ""});
 }
 
-void Narrator::tell(const Return& result) {
+void Narrator::describe(const Return& result) {
     reads_.erase({result.client, result.number});
     say({now_, Tone::plain, fmt::format("Client {} hears: {}", result.client, result.text),
          result.explanation});

@@ -1,5 +1,5 @@
-// Tells the events of a run in sentences, each with the rule behind it. Sections are those of the Raft paper
-// (Ongaro and Ousterhout, 2014), or of Ongaro's thesis. Pure; one thread.
+// Describes the events of a run in sentences, each with the rule behind it. Sections are those of the Raft
+// paper (Ongaro and Ousterhout, 2014), or of Ongaro's thesis. Pure; one thread.
 //
 // Always true: a sentence depends on the events up to its own. Only the last one still changes: nodes that
 // do the same, one after the other, share it.
@@ -21,8 +21,8 @@ namespace kvbus::recording {
 class Narrator {
   public:
     void see(const Event& event);
-    void say(Sentence sentence);  // what no event shows
-    // The next sentence is one of its own, whatever it says.
+    void say(Sentence sentence);  // Adds a sentence that belongs to no event.
+    // Keeps the next sentence from being merged with the last one.
     void end_sentence() { subjects_.clear(); }
 
     [[nodiscard]] const std::vector<Sentence>& sentences() const { return sentences_; }
@@ -31,23 +31,23 @@ class Narrator {
     struct Known {
         Node node;
         std::map<std::uint64_t, Entry> log;
-        bool has_asked_around = false;  // in this term, and has had no leader since
+        bool has_sent_pre_vote = false;  // The node has sent a PreVote in this term, and had no leader since.
     };
 
-    void tell(const NodeChange& change);
-    void tell(const LinkChanges& changes);
-    void tell(const Message& message);
-    void tell(const Call& call);
-    void tell(const Return& result);
-    void tell(const Drop& /*drop*/) {}
-    void tell(const Frame& /*frame*/) {}
+    void describe(const NodeChange& change);
+    void describe(const LinkChanges& changes);
+    void describe(const Message& message);
+    void describe(const Call& call);
+    void describe(const Return& result);
+    void describe(const Drop& /*drop*/) {}
+    void describe(const Frame& /*frame*/) {}
 
-    void tell_process(std::uint64_t node, const Node& old, const Node& now);
-    void tell_disk(std::uint64_t node, const Node& old, const Node& now);
-    void tell_election(std::uint64_t node, Known& known, const Node& now);
-    void tell_vote(std::uint64_t voter, std::uint64_t candidate, std::uint64_t term);
-    void tell_log(const NodeChange& change, Known& known);
-    void tell_commit(std::uint64_t node, const Known& known, const Node& now);
+    void describe_process(std::uint64_t node, const Node& old, const Node& now);
+    void describe_disk(std::uint64_t node, const Node& old, const Node& now);
+    void describe_election(std::uint64_t node, Known& known, const Node& now);
+    void describe_vote(std::uint64_t voter, std::uint64_t candidate, std::uint64_t term);
+    void describe_log(const NodeChange& change, Known& known);
+    void describe_commit(std::uint64_t node, const Known& known, const Node& now);
 
     // "Node 1 gets x", or "Nodes 1 and 2 get x". `verb` is the plural.
     void say_of(std::uint64_t node, std::string_view verb, const std::string& rest,
@@ -55,11 +55,11 @@ class Narrator {
 
     Microseconds now_ = 0;
     std::map<std::uint64_t, Known> nodes_;
-    std::set<std::pair<std::uint64_t, std::uint64_t>> reads_;  // client and call, of those under way
-    std::set<std::array<std::uint64_t, 3>> votes_;             // that were told
+    std::set<std::pair<std::uint64_t, std::uint64_t>> reads_;  // client and call of each read in flight
+    std::set<std::array<std::uint64_t, 3>> votes_;             // votes already described
     std::vector<Sentence> sentences_;
     std::set<std::uint64_t> subjects_;  // of the last sentence, while further nodes may share it
-    std::string predicate_;             // of that one
+    std::string predicate_;             // the predicate of the last sentence
 };
 
 // "node 1", "nodes 1 and 2", "nodes 1, 2 and 4".

@@ -11,7 +11,7 @@ namespace {
 
 using Json = nlohmann::json;
 
-// In the order of their enumerations.
+// The names are in the order of the enumerators.
 constexpr std::array role_names{"follower", "asking", "candidate", "leader"};
 constexpr std::array process_names{"absent", "running", "paused", "off", "removed", "silent"};
 constexpr std::array disk_names{"good", "slow", "stalled", "full", "lost"};
@@ -51,7 +51,7 @@ Json changes_between(const Node& old, const Node& now) {
     return changes;
 }
 
-// Writes one event after the other, of a node only what changed.
+// Writes events in order. A node's event has only the fields that changed.
 struct EventWriter {
     Json events = Json::array();
     Microseconds at = 0;

@@ -25,7 +25,7 @@ struct Setting {
     std::string story;  // plays the same run again; empty for a live cluster
     std::uint64_t nodes = 0, clients = 0;
     Microseconds election_timeout_max = 0;
-    Microseconds acts_until = 0;  // then the simulator mends all, and checks
+    Microseconds acts_until = 0;  // After this time, the simulator heals all faults and runs its checks.
     std::vector<Microseconds> acts;
     std::vector<Step> steps;
 };

@@ -1,6 +1,5 @@
-// A run as a person sees it: what each node is, which messages are under way, what clients ask and are told,
-// and all that in sentences. The simulator makes one, and so does kvlab of a live cluster. Plain data, in
-// the order of time; it knows nothing of the product's types.
+// A recorded run: node states, messages, client calls and results, and their narration. The simulator and
+// kvlab's live view produce recordings. Plain data in time order, independent of the product's types.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +24,7 @@ struct Node {
     Role role = Role::follower;
     std::uint64_t term = 0, vote = 0, leader = 0;
     std::uint64_t last = 0, durable = 0, commit = 0, snapshot = 0;  // log indexes
-    bool confirms_reads = false;                                    // a ReadIndex round is under way
+    bool confirms_reads = false;                                    // a ReadIndex round is in flight
     Microseconds timeout = 0;                                       // when it stands for election; 0: never
     std::vector<std::uint64_t> voters, outgoing, learners;
     std::string keys;  // the first few, with their values
@@ -53,22 +52,22 @@ struct LinkChange {
     std::uint64_t from = 0, to = 0;
     Link now = Link::open;
 };
-struct LinkChanges {  // of one moment
+struct LinkChanges {  // The changes are simultaneous.
     std::vector<LinkChange> all;
-    std::uint64_t nodes = 0;  // that are not absent
+    std::uint64_t nodes = 0;  // the number of nodes that are not absent
 };
 
 struct Message {
     std::uint64_t number = 0, from = 0, to = 0;
     std::string kind;  // as raft::kind_of(), or that of a frame between nodes
     std::uint64_t term = 0;
-    std::optional<bool> agrees;  // of replies that say yes or no
+    std::optional<bool> agrees;  // set for replies that grant or refuse
     std::string text;
     std::vector<Microseconds> arrivals;  // none: it is lost, or held; several: it is repeated
     bool is_held = false;
     std::uint64_t resumes = 0;  // the number under which it was held
 };
-struct Drop {  // of a message that is under way
+struct Drop {  // A message in flight is lost.
     std::uint64_t number = 0;
 };
 
@@ -108,7 +107,7 @@ struct Recording {
     Microseconds begin = 0, end = 0;  // of the events; a long run has sentences from before them
     std::vector<Event> events;
     std::vector<Sentence> sentences;
-    std::string finding;      // of the checker; empty: nothing is wrong
+    std::string finding;      // the checker's finding, if any
     std::uint64_t trace = 0;  // the simulator's hash of the whole run
 };
 

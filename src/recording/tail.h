@@ -9,8 +9,8 @@ namespace kvbus::recording {
 
 inline constexpr std::size_t events_max = 60'000;
 
-// Keeps the last `count` events. Nodes and links as they were before those come first, at Recording::begin.
-// Sentences from before then go.
+// Keeps the last `count` events, and drops earlier sentences. The earlier state of the nodes and links comes
+// first, at Recording::begin.
 void keep_tail(Recording& recording, std::size_t count = events_max);
 
 }  // namespace kvbus::recording

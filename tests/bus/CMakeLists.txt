@@ -9,6 +9,6 @@ kvbus_test(bus_tests
           hang_ups_test.cc identity_filter_test.cc peer_mesh_test.cc peer_watch_test.cc
           support/child_process.cc support/client_socket.cc support/raw_connection.cc support/reserved_port.cc
           support/test_node.cc url_test.cc write_interest_test.cc zmtp_test.cc
-  LINKS kvbus_bus ${ZMQ_LIBRARY} THREADS)
+  LINKS kvbus_bus kvbus_spawn ${ZMQ_LIBRARY} THREADS)
 target_compile_definitions(bus_tests PRIVATE BUS_CHILD="$<TARGET_FILE:bus_child>")
 add_dependencies(bus_tests bus_child)

@@ -4,31 +4,22 @@
 
 #include <fcntl.h>
 #include <signal.h>
-#include <spawn.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/check.h"
+#include "process/spawn.h"
 
 namespace kvbus::storage {
 
 ChildProcess::ChildProcess(std::vector<std::string> arguments) {
-    std::string program = STORAGE_CHILD;
-    std::vector<char*> argv{program.data()};
-    for (std::string& argument : arguments)
-        argv.push_back(argument.data());
-    argv.push_back(nullptr);
-
+    arguments.insert(arguments.begin(), STORAGE_CHILD);
     std::array<int, 2> pipe_ends{};
     KV_CHECK(pipe2(pipe_ends.data(), O_CLOEXEC) == 0, "no pipe");
-    posix_spawn_file_actions_t actions;
-    posix_spawn_file_actions_init(&actions);
-    posix_spawn_file_actions_adddup2(&actions, pipe_ends[1], STDOUT_FILENO);
-    const int error = posix_spawn(&pid_, argv[0], &actions, nullptr, argv.data(), environ);
-    posix_spawn_file_actions_destroy(&actions);
+    pid_ = spawn(arguments, {.standard_files = {-1, pipe_ends[1], -1}});
     close(pipe_ends[1]);
     output_ = pipe_ends[0];
-    KV_CHECK(error == 0, "cannot start the child process");
+    KV_CHECK(pid_ > 0, "cannot start the child process");
 }
 
 ChildProcess::~ChildProcess() {

@@ -9,11 +9,11 @@
 namespace kvbus::bench {
 namespace {
 
-// In pixels. A chart's origin is the top left corner of its grid.
+// Sizes are in pixels. A chart's origin is the top left corner of its grid.
 constexpr double grid_width = 780, grid_height = 170;
 constexpr double margin_left = 80, margin_right = 40, margin_top = 76, chart_height = 240, legend_step = 50;
 
-// From Okabe and Ito's palette, which colour-blind readers can tell apart.
+// The colours are from Okabe and Ito's palette for colour-blind readers.
 constexpr std::array colours{"#0072b2", "#d55e00", "#999999"};
 
 double fraction(const Axis& axis, double value) {

@@ -1,5 +1,4 @@
-// Each operation that ends starts the next, on the Client's own thread. No lock and no wake-up stands between
-// the two.
+// Each completed operation starts the next one on the Client's thread, without a lock or a wake-up.
 #include <utility>
 
 #include "base/clock.h"
@@ -54,7 +53,7 @@ class ClosedLoop final : public Worker, Connection::Listener {
     std::atomic<bool> stopping_{false};
     std::promise<void> drained_;
     Meter meter_;
-    Connection connection_;  // last: it is gone before what its callbacks use
+    Connection connection_;  // It is declared last, because its callbacks use the other members.
 };
 
 }  // namespace

@@ -36,7 +36,7 @@ class Connection {
 
     Connection(Source& source, Share share, Listener& listener);
 
-    // Starts an operation whose latency counts from `started`. False when the workload has no more.
+    // Starts an operation whose latency counts from `started`. Returns false at the end of the workload.
     [[nodiscard]] bool start(std::uint32_t slot, Instant started);
 
   private:
@@ -59,7 +59,7 @@ class Connection {
     std::string stamped_;
     PutOptions write_options_;
     GetOptions read_options_;
-    std::unique_ptr<Client> client_;  // last: it is gone before what its callbacks use
+    std::unique_ptr<Client> client_;  // It is declared last, because its callbacks use the other members.
 };
 
 }  // namespace kvbus::bench

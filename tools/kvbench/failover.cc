@@ -13,10 +13,10 @@
 namespace kvbus::bench {
 namespace {
 
-constexpr std::chrono::seconds recovery_patience{30};
+constexpr std::chrono::seconds recovery_timeout{30};
 constexpr std::chrono::milliseconds election_poll{1}, idle_poll{10};
 
-std::atomic<bool> interrupted{false};  // a signal handler reaches nothing else
+std::atomic<bool> interrupted{false};  // It is global for the signal handler.
 
 struct Leader {
     std::size_t node = 0;
@@ -31,13 +31,13 @@ Result<void> pause_for(Duration span) {
     return {};
 }
 
-Error out_of_patience(const std::string& what) {
-    return {Code::timeout, what + " within " + std::to_string(recovery_patience.count()) + " s"};
+Error recovery_timeout_error(const std::string& what) {
+    return {Code::timeout, what + " within " + std::to_string(recovery_timeout.count()) + " s"};
 }
 
 // Waits until all nodes follow one leader and have applied its whole log.
 Result<void> await_agreement(LocalCluster& cluster, Client& observer) {
-    for (const Instant until = monotonic_now() + recovery_patience; monotonic_now() < until;) {
+    for (const Instant until = monotonic_now() + recovery_timeout; monotonic_now() < until;) {
         if (const auto paused = pause_for(idle_poll); !paused.ok()) return paused.error();
         if (const auto running = cluster.check_running(); !running.ok()) return running.error();
         std::vector<EndpointStatus> nodes;
@@ -50,14 +50,14 @@ Result<void> await_agreement(LocalCluster& cluster, Client& observer) {
         };
         if (std::ranges::all_of(nodes, follows)) return {};
     }
-    return out_of_patience("the nodes did not agree on a leader");
+    return recovery_timeout_error("the nodes did not agree on a leader");
 }
 
 // Waits for a node that leads in a term after that of `failed`, whose node is not asked.
 Result<Leader> await_leader(const LocalCluster& cluster, Client& observer,
                             Leader failed = {.node = LocalCluster::size}) {
     const auto urls = cluster.urls();
-    for (const Instant until = monotonic_now() + recovery_patience; monotonic_now() < until;) {
+    for (const Instant until = monotonic_now() + recovery_timeout; monotonic_now() < until;) {
         for (std::size_t node = 0; node < urls.size(); ++node) {
             if (node == failed.node) continue;
             const auto status = observer.status(urls[node]);
@@ -66,18 +66,16 @@ Result<Leader> await_leader(const LocalCluster& cluster, Client& observer,
         }
         if (const auto paused = pause_for(election_poll); !paused.ok()) return paused.error();
     }
-    return out_of_patience("no node became leader");
+    return recovery_timeout_error("no node became leader");
 }
 
-// When a write was first acknowledged in a term after this one. A signal takes a moment, in which the old
-// leader may still answer.
+// Returns the time of the first write acknowledged after `term`. The old leader may still answer briefly.
 Result<Instant> await_write(Client& writer, std::uint64_t term) {
-    for (const Instant until = monotonic_now() + recovery_patience;
-         monotonic_now() < until && !interrupted;) {
+    for (const Instant until = monotonic_now() + recovery_timeout; monotonic_now() < until && !interrupted;) {
         const auto put = writer.put("probe", "");
         if (put.ok() && put->header.term > term) return monotonic_now();
     }
-    return out_of_patience("no write was acknowledged");
+    return recovery_timeout_error("no write was acknowledged");
 }
 
 // Signals the leader, and times the recovery.

@@ -12,8 +12,8 @@ namespace kvbus::bench {
 struct Trial {
     Duration new_leader{};    // from the signal until another node says that it leads
     Duration next_write{};    // from the signal to the acknowledgement of a write that began after it
-    std::uint64_t terms = 0;  // that it took; above 1, an election failed
-    Run run{};                // of the load around the fault, without the nodes' accounts
+    std::uint64_t terms = 0;  // elapsed terms; more than 1 means that an election failed
+    Run run{};                // the load around the fault, without server statistics
 };
 
 // Calls `report` after each trial. SIGINT, SIGTERM, SIGHUP and SIGPIPE end the trials with an error.

@@ -11,7 +11,7 @@
 
 namespace kvbus::bench {
 
-// `parent`, 64 random bits and a slash: a prefix that no user and no other run has.
+// Returns `parent`, 64 random bits and a slash, so that no user or other run has the prefix.
 [[nodiscard]] std::string unique_prefix(const std::string& parent);
 
 class Leases {

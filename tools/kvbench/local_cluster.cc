@@ -8,14 +8,13 @@
 #include <fstream>
 #include <utility>
 
-#include <fcntl.h>
 #include <netinet/in.h>
-#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/own_program.h"
+#include "process/spawn.h"
 
 namespace kvbus::bench {
 namespace {
@@ -34,31 +33,6 @@ bool port_is_free(std::size_t port) {
     const bool bound = bind(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
     close(fd);
     return bound;
-}
-
-// The KVD_ variables of this shell may name a real cluster.
-std::vector<char*> environment_without_settings() {
-    std::vector<char*> variables;
-    for (char** variable = environ; *variable != nullptr; ++variable)
-        if (!std::string_view{*variable}.starts_with("KVD_")) variables.push_back(*variable);
-    variables.push_back(nullptr);
-    return variables;
-}
-
-Result<pid_t> spawn(std::vector<std::string> command, const std::string& log_path) {
-    const std::vector<char*> arguments = argv_of(command);
-    const std::vector<char*> environment = environment_without_settings();
-    const pid_t parent = getpid();
-    const pid_t child = fork();
-    if (child < 0) return Error{Code::io, "cannot start " + command.front() + ": " + std::strerror(errno)};
-    if (child > 0) return child;
-
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    setpgid(0, 0);  // Ctrl-C reaches kvbench alone
-    const int log = open(log_path.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
-    if (getppid() == parent && dup2(log, STDOUT_FILENO) >= 0 && dup2(log, STDERR_FILENO) >= 0)
-        execve(arguments.front(), arguments.data(), environment.data());
-    _exit(EXIT_FAILURE);
 }
 
 }  // namespace
@@ -106,9 +80,16 @@ void LocalCluster::kill_and_reap(std::size_t node) {
 
 Result<void> LocalCluster::restart(std::size_t node) {
     kill_and_reap(node);
-    const auto pid = spawn(through_own_loader(command(node)), log_path(node));
-    if (!pid.ok()) return pid.error();
-    pids_[node] = *pid;
+    const std::vector<std::string> words = through_own_loader(command(node));
+    // The KVD_ variables of this shell may name a real cluster.
+    const pid_t pid = spawn(words, {.program = words.front(),
+                                    .environment = environment_without({"KVD_"}),
+                                    .log_path = log_path(node),
+                                    .new_process_group = true,  // Ctrl-C reaches only kvbench.
+                                    .death_signal = SIGKILL,
+                                    .exec_failure_status = EXIT_FAILURE});
+    if (pid < 0) return Error{Code::io, "cannot start " + words.front() + ": " + std::strerror(errno)};
+    pids_[node] = pid;
     return {};
 }
 

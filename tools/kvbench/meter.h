@@ -18,9 +18,9 @@
 namespace kvbus::bench {
 
 struct Tally {
-    std::uint64_t ops = 0;     // that succeeded in the window
-    Histogram latency;         // nanoseconds, of those, of late ones where they count, and of unsent ones
-    std::uint64_t unsent = 0;  // were due when an open loop stopped, and had no slot
+    std::uint64_t ops = 0;     // operations that succeeded in the window
+    Histogram latency;         // in nanoseconds; includes unsent operations, and late ones if they count
+    std::uint64_t unsent = 0;  // operations that were due but had no slot when an open loop stopped
     std::uint64_t errors = 0;
     std::string first_error;  // empty when there was none
 

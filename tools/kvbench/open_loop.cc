@@ -54,7 +54,7 @@ class OpenLoop final : public Worker, Connection::Listener {
         changed_.wait(lock, [this] { return free_slots_.size() == due_.size(); });
     }
 
-    // Waits for the next operation's time and for a free slot. False when the load has stopped.
+    // Waits for the next operation's time and for a free slot. Returns false when the load has stopped.
     bool await_turn(Lock& lock, const Schedule& schedule) {
         const auto stopped = [this] { return stopped_ != never; };
         const Duration early = schedule.send_time(plan_.tick) - monotonic_now();
@@ -63,7 +63,7 @@ class OpenLoop final : public Worker, Connection::Listener {
         return !stopped();
     }
 
-    // False when the workload has no more operations.
+    // Returns false when the workload has no more operations.
     bool send(Lock& lock, Instant due) {
         const std::uint32_t slot = free_slots_.front();
         free_slots_.pop_front();
@@ -88,14 +88,14 @@ class OpenLoop final : public Worker, Connection::Listener {
 
     const Plan& plan_;
     const Share share_;
-    std::mutex mutex_;  // for all below but the connection
+    std::mutex mutex_;  // Guards all members below, except the connection.
     std::condition_variable changed_;
     std::vector<Instant> due_;  // by slot
     std::deque<std::uint32_t> free_slots_;
     std::size_t slots_wanted_ = 1;  // the sending thread is woken when so many are free
     Instant stopped_ = never;
     Meter meter_;
-    Connection connection_;  // last: it is gone before what its callbacks use
+    Connection connection_;  // It is declared last, because its callbacks use the other members.
 };
 
 }  // namespace

@@ -52,7 +52,7 @@ Axis latency_axis(const Histogram& latency) {
     return axis;
 }
 
-// Each step to the right is one more nine, as far as the number of operations can tell.
+// Each step to the right is one more nine, as far as the number of operations can resolve.
 Chart percentile_chart(const Histogram& latency) {
     constexpr std::array labels{"0%", "90%", "99%", "99.9%", "99.99%", "99.999%", "99.9999%"};
     constexpr int points = 240;

@@ -23,7 +23,7 @@ class Timeline {
     explicit Timeline(Duration interval) : interval_(interval) {}
 
     void record(Duration ended_at, Duration latency);
-    // One for each whole interval of the window, the idle ones too.
+    // Returns a sample for each complete interval of the window, including idle intervals.
     [[nodiscard]] std::vector<Sample> samples(Duration window);
 
   private:

@@ -4,16 +4,15 @@
 #include <cstring>
 #include <utility>
 
-#include <fcntl.h>
 #include <poll.h>
 #include <signal.h>
-#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "process/spawn.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -22,28 +21,13 @@ constexpr int signal_base = 128;                      // what a shell adds to a 
 constexpr int pause_ms = 20;                          // between looks at processes whose end wakes nobody
 constexpr Duration grace = std::chrono::seconds{10};  // between SIGTERM and SIGKILL
 
-std::vector<char*> pointers(std::vector<std::string>& texts) {
-    std::vector<char*> result;
-    for (std::string& text : texts)
-        result.push_back(text.data());
-    result.push_back(nullptr);
-    return result;
-}
-
-std::string name_of_variable(const char* variable) {
-    const std::string text = variable;
-    return text.substr(0, text.find('='));
-}
-
 // Ours, without the variables that are given anew.
 std::vector<std::string> merged(const Environment& added) {
-    std::vector<std::string> all(added);
-    for (char** variable = environ; *variable != nullptr; ++variable) {
-        bool given = false;
-        for (const std::string& one : added)
-            given = given || name_of_variable(one.c_str()) == name_of_variable(*variable);
-        if (!given) all.emplace_back(*variable);
-    }
+    std::vector<std::string> replaced;
+    for (const std::string& variable : added)
+        replaced.push_back(variable.substr(0, variable.find('=')) + "=");
+    std::vector<std::string> all = environment_without(replaced);
+    all.insert(all.begin(), added.begin(), added.end());
     std::erase_if(all, [](const std::string& variable) { return variable.find('=') == std::string::npos; });
     return all;
 }
@@ -59,46 +43,16 @@ Error cannot_end(pid_t pid) {
                 " runs as another user, and goes on; start kvctl as that user, as in sudo kvctl lock"};
 }
 
-// Between fork and exec only what a signal handler may call too: there are other threads.
-[[noreturn]] void become(char* const* words, char* const* environment, pid_t parent, int report) {
-    ::signal(SIGTERM, SIG_DFL);
-    prctl(PR_SET_PDEATHSIG, SIGTERM);
-    if (getppid() != parent) _exit(signal_base + SIGTERM);
-    sigset_t none;
-    sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, nullptr);
-    execvpe(words[0], words, environment);
-    const int error = errno;
-    [[maybe_unused]] const ssize_t written = write(report, &error, sizeof error);
-    _exit(signal_base - 1);
-}
-
 }  // namespace
 
 Result<ChildProcess> ChildProcess::start(const std::vector<std::string>& words,
                                          const Environment& environment) {
     KV_CHECK(!words.empty());
-    auto word_copies = words;
-    auto variables = merged(environment);
-    const auto argv = pointers(word_copies);
-    const auto envp = pointers(variables);
-    int report[2];
-    if (pipe2(report, O_CLOEXEC) != 0) return cannot_run(words[0], errno);
-    const pid_t parent = getpid();
-    const pid_t pid = fork();
-    if (pid == 0) become(argv.data(), envp.data(), parent, report[1]);
-    const int fork_error = errno;
-    close(report[1]);
-    int error = 0;  // closed without a word by a successful exec
-    ssize_t got = 0;
-    while (pid > 0 && (got = read(report[0], &error, sizeof error)) < 0 && errno == EINTR) {
-    }
-    close(report[0]);
-    if (pid < 0) return cannot_run(words[0], fork_error);
-    if (got > 0) {
-        waitpid(pid, nullptr, 0);
-        return cannot_run(words[0], error);
-    }
+    const pid_t pid = spawn(words, {.environment = merged(environment),
+                                    .death_signal = SIGTERM,
+                                    .default_signals = {SIGTERM},
+                                    .unblocks_signals = true});
+    if (pid < 0) return cannot_run(words[0], errno);
     const auto pidfd = static_cast<int>(syscall(SYS_pidfd_open, pid, 0));
     return ChildProcess(pid, pidfd);
 }

@@ -1,7 +1,7 @@
 // All commands of kvctl. A new one is a file NAME_command.cc that defines add_NAME_command(), named here.
 #pragma once
 
-#include <array>
+#include <vector>
 
 #include "kvctl/command.h"
 
@@ -18,17 +18,30 @@ AddCommands add_put_command, add_get_command, add_del_command, add_txn_command, 
     add_client_commands, add_du_command, add_config_command, add_defrag_command, add_list_commands,
     add_edit_command, add_revert_command, add_context_commands, add_ui_command;
 
-// In the order of --help. Completion is last, since it completes the others.
-inline constexpr std::array all_commands{
-    add_put_command,      add_get_command,      add_del_command,       add_txn_command,
-    add_list_commands,    add_edit_command,     add_ui_command,        add_value_commands,
-    add_watch_command,    add_lease_commands,   add_lock_command,      add_elect_command,
-    add_history_command,  add_diff_command,     add_revert_command,    add_compaction_command,
-    add_export_command,   add_import_command,   add_snapshot_commands, add_endpoint_commands,
-    add_top_command,      add_doctor_command,   add_client_commands,   add_du_command,
-    add_config_command,   add_defrag_command,   add_alarm_commands,    add_member_commands,
-    add_keys_commands,    add_user_commands,    add_role_commands,     add_auth_commands,
-    add_context_commands, add_cluster_commands, add_check_commands,    add_version_command,
-    add_repl_command,     add_help_command,     add_completion_command};
+struct CommandSection {
+    const char* heading;  // deploy/manual.py needs the ending "commands".
+    std::vector<AddCommands*> commands;
+};
+
+// The order is that of --help. Completion is last, since it completes the other commands.
+inline std::vector<CommandSection> command_sections() {
+    return {
+        {"Key commands",
+         {add_put_command, add_get_command, add_del_command, add_txn_command, add_list_commands,
+          add_edit_command, add_ui_command, add_value_commands, add_watch_command}},
+        {"Lease and lock commands", {add_lease_commands, add_lock_command, add_elect_command}},
+        {"History commands",
+         {add_history_command, add_diff_command, add_revert_command, add_compaction_command}},
+        {"Backup commands", {add_export_command, add_import_command, add_snapshot_commands}},
+        {"Maintenance commands",
+         {add_endpoint_commands, add_top_command, add_doctor_command, add_client_commands, add_du_command,
+          add_config_command, add_defrag_command, add_alarm_commands, add_check_commands}},
+        {"Membership commands", {add_member_commands, add_cluster_commands}},
+        {"Security commands", {add_keys_commands, add_user_commands, add_role_commands, add_auth_commands}},
+        {"Other commands",
+         {add_context_commands, add_version_command, add_repl_command, add_help_command,
+          add_completion_command}},
+    };
+}
 
 }  // namespace kvbus::kvctl

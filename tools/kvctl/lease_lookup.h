@@ -11,7 +11,7 @@ namespace kvbus::kvctl {
 
 using LeaseTimes = std::map<LeaseId, std::chrono::milliseconds>;
 
-// The time that each of them was granted for. Those that do not exist are left out.
+// Returns the granted TTL of each lease that exists.
 [[nodiscard]] Result<LeaseTimes> granted_times(Client& client, std::vector<LeaseId> leases);
 
 // Command lines have ids in hex, and JSON has them in decimal. A long id that names no lease in hex stands

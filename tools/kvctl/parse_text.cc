@@ -1,6 +1,9 @@
 #include "kvctl/parse_text.h"
 
+#include <algorithm>
 #include <charconv>
+
+#include <sodium.h>
 
 #include "kvctl/go_duration.h"
 #include "kvctl/text_forms.h"
@@ -59,15 +62,6 @@ std::size_t take_escape(std::string_view text, std::string& out) {
     return start + escape->length;
 }
 
-std::optional<std::uint32_t> base64_digit(char c) {
-    if (c >= 'A' && c <= 'Z') return c - 'A';
-    if (c >= 'a' && c <= 'z') return c - 'a' + 26;
-    if (c >= '0' && c <= '9') return c - '0' + 52;
-    if (c == '+') return 62;
-    if (c == '/') return 63;
-    return std::nullopt;
-}
-
 }  // namespace
 
 std::optional<std::uint64_t> parse_decimal(std::string_view text) {
@@ -104,26 +98,14 @@ std::optional<std::chrono::milliseconds> parse_ttl(std::string_view text) {
 }
 
 std::optional<std::string> parse_base64(std::string_view text) {
-    if (text.size() % 4 != 0) return std::nullopt;
-    std::size_t padding = 0;
-    while (padding < 2 && text.ends_with('=')) {
-        text.remove_suffix(1);
-        ++padding;
-    }
-    std::string bytes;
-    std::uint32_t group = 0;
-    int bits = 0;
-    for (const char c : text) {
-        const auto digit = base64_digit(c);
-        if (!digit) return std::nullopt;
-        group = group << 6 | *digit;
-        bits += 6;
-        if (bits < 8) continue;
-        bits -= 8;
-        bytes += static_cast<char>(group >> bits & 0xff);
-        group &= (1U << bits) - 1;
-    }
-    if (group != 0) return std::nullopt;  // bits that belong to no byte
+    // libsodium 1.0.18 accepts bytes above 127 as digits.
+    if (std::ranges::any_of(text, [](unsigned char byte) { return byte > 127; })) return std::nullopt;
+    std::string bytes(text.size() / 4 * 3, '\0');
+    std::size_t size = 0;
+    if (sodium_base642bin(reinterpret_cast<unsigned char*>(bytes.data()), bytes.size(), text.data(),
+                          text.size(), nullptr, &size, nullptr, sodium_base64_VARIANT_ORIGINAL) != 0)
+        return std::nullopt;
+    bytes.resize(size);
     return bytes;
 }
 

@@ -15,10 +15,10 @@ class ProcessTree {
     // Finds the descendants of `root` (0: none) and of those found before. They stay in the tree when their
     // parent ends.
     void refresh(pid_t root);
-    [[nodiscard]] std::vector<pid_t> descendants() const;  // that ran at the last refresh
+    [[nodiscard]] std::vector<pid_t> descendants() const;  // as of the last refresh
 
   private:
-    std::map<pid_t, std::string> started_;  // the time tells a process from a later one with its id
+    std::map<pid_t, std::string> started_;  // The start time detects a reused pid.
 };
 
 }  // namespace kvbus::kvctl

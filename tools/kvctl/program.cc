@@ -64,8 +64,13 @@ void add_everything(CLI::App& app, GlobalFlags& flags, Command& chosen) {
     app.require_subcommand(0, 1);
     app.fallthrough();
     add_global_flags(app, flags);
-    for (AddCommands* add : all_commands)
-        add(app, chosen);
+    const auto is_ungrouped = [&](CLI::App* command) { return command->get_group() == app.get_group(); };
+    for (const CommandSection& section : command_sections()) {
+        for (AddCommands* add : section.commands)
+            add(app, chosen);
+        for (CLI::App* command : app.get_subcommands(is_ungrouped))
+            command->group(section.heading);
+    }
     app.footer(
         "The global options may come before or after the command. Without a command, on a terminal: "
         "repl.\n\n"

@@ -4,6 +4,8 @@
 #include <cmath>
 #include <cstdio>
 
+#include <sodium.h>
+
 namespace kvbus::kvctl {
 namespace {
 
@@ -53,18 +55,11 @@ std::string hex_bytes(std::string_view bytes) {
 }
 
 std::string base64(std::string_view bytes) {
-    constexpr std::string_view alphabet = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    std::string out;
-    out.reserve((bytes.size() + 2) / 3 * 4);
-    for (std::size_t i = 0; i < bytes.size(); i += 3) {
-        const std::size_t count = std::min<std::size_t>(3, bytes.size() - i);
-        std::uint32_t group = 0;
-        for (std::size_t j = 0; j < 3; ++j) {
-            group = group << 8 | (j < count ? static_cast<unsigned char>(bytes[i + j]) : 0U);
-        }
-        for (std::size_t j = 0; j < 4; ++j)
-            out += j <= count ? alphabet[group >> (18 - 6 * j) & 63] : '=';
-    }
+    constexpr int variant = sodium_base64_VARIANT_ORIGINAL;
+    std::string out(sodium_base64_encoded_len(bytes.size(), variant), '\0');
+    sodium_bin2base64(out.data(), out.size(), reinterpret_cast<const unsigned char*>(bytes.data()),
+                      bytes.size(), variant);
+    out.pop_back();  // the terminating zero
     return out;
 }
 
@@ -79,10 +74,7 @@ std::string go_quoted(std::string_view bytes) {
             out += '\\';
             out += names[name];
         } else if (length == 0 || is_control(character)) {
-            for (const char byte : character) {
-                out += "\\x";
-                append_hex_byte(out, static_cast<unsigned char>(byte));
-            }
+            out += hex_bytes(character);
         } else {
             out += character;
         }

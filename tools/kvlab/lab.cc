@@ -97,7 +97,7 @@ Result<std::string> Lab::replay() {
     return ask_simulator(std::move(arguments), options_.replay.value_or(""));
 }
 
-// The first line comes within a second, and tells whether kvsim takes the request at all.
+// The first line comes within a second, and shows whether kvsim accepts the request.
 Response Lab::hunt(const std::string& mutant) {
     constexpr std::size_t name_bytes_max = 100;
     if (mutant.empty() || mutant.size() > name_bytes_max ||

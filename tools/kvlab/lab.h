@@ -1,4 +1,4 @@
-// What kvlab answers to each request; README.md has the table. For any thread.
+// Handles kvlab's HTTP requests, which README.md lists. Any thread.
 #pragma once
 
 #include <filesystem>
@@ -21,9 +21,9 @@ inline constexpr std::size_t body_bytes_max = 256 << 10;
 struct LabOptions {
     std::filesystem::path simulator;
     std::optional<std::string> replay;  // the text of the file
-    std::string mutant;                 // for that
+    std::string mutant;                 // the mutant for the replay
     std::vector<std::string> live;      // endpoints
-    unsigned lesson = 1;                // that the page begins with, unless there is one of the above
+    unsigned lesson = 1;                // the first lesson shown, unless `replay` or `live` is set
 };
 
 class Lab {

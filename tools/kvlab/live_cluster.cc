@@ -14,7 +14,7 @@
 namespace kvbus::lab {
 namespace {
 
-constexpr std::chrono::milliseconds look_interval{250};
+constexpr std::chrono::milliseconds poll_interval{250};
 constexpr std::chrono::milliseconds status_timeout{500};
 constexpr std::size_t live_events_max = 2000;
 
@@ -28,7 +28,7 @@ std::string key_file() {
 LiveCluster::LiveCluster(const std::vector<std::string>& endpoints)
     : client_({.endpoints = endpoints,
                .timeout = status_timeout,
-               .connect_timeout = look_interval,
+               .connect_timeout = poll_interval,
                .keys = key_file()}),
       begin_(monotonic_now()),
       node_count_(endpoints.size()) {
@@ -39,9 +39,9 @@ LiveCluster::LiveCluster(const std::vector<std::string>& endpoints)
 
 void LiveCluster::watch(const std::stop_token& stop) {
     for (unsigned round = 0; !stop.stop_requested(); ++round) {
-        look();
+        poll_nodes();
         if (round % 4 == 0) find_members();
-        std::this_thread::sleep_for(look_interval);
+        std::this_thread::sleep_for(poll_interval);
     }
 }
 
@@ -84,7 +84,7 @@ recording::Node LiveCluster::view_of(const Watched& node, const Result<EndpointS
     return view;
 }
 
-void LiveCluster::look() {
+void LiveCluster::poll_nodes() {
     std::vector<std::future<Result<EndpointStatus>>> futures;
     futures.reserve(nodes_.size());
     for (const Watched& node : nodes_) {
@@ -102,7 +102,7 @@ void LiveCluster::look() {
         if (std::exchange(nodes_[i].seen, view) != view) changes.push_back({.node = i + 1, .now = view});
     }
     const std::lock_guard lock(mutex_);
-    // The first look is the beginning, and no news.
+    // The first poll records the initial state, at time 0.
     const recording::Microseconds now =
         recording_.events.empty() ? 0 : to_microseconds(monotonic_now() - begin_);
     for (recording::NodeChange& change : changes)

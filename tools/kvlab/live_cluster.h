@@ -19,7 +19,7 @@ class LiveCluster {
   public:
     explicit LiveCluster(const std::vector<std::string>& endpoints);
 
-    [[nodiscard]] std::string json() const;  // of the last minutes, as a run of the simulator; any thread
+    [[nodiscard]] std::string json() const;  // Returns the last minutes in kvsim's format. Any thread.
 
   private:
     struct Watched {
@@ -29,20 +29,20 @@ class LiveCluster {
     };
     void watch(const std::stop_token& stop);
     void find_members();
-    void look();
+    void poll_nodes();
     [[nodiscard]] recording::Node view_of(const Watched& node, const Result<EndpointStatus>& status) const;
 
     Client client_;
     Instant begin_;
-    std::vector<Watched> nodes_;   // the thread's own
-    std::vector<Member> members_;  // the same; empty until a node has told them
+    std::vector<Watched> nodes_;   // owned by the thread
+    std::vector<Member> members_;  // owned by the thread; empty until a node has listed the members
     recording::Narrator narrator_;
 
-    mutable std::mutex mutex_;  // for these two
+    mutable std::mutex mutex_;  // Guards the next two members.
     recording::Recording recording_;
     std::size_t node_count_;
 
-    std::jthread thread_;  // the last member: it uses the others
+    std::jthread thread_;  // It is declared last, because it uses the other members.
 };
 
 }  // namespace kvbus::lab

@@ -100,7 +100,7 @@ std::filesystem::path find_simulator() {
 std::string text_of_file(const std::string& path) {
     std::ifstream file(path, std::ios::binary);
     if (!file) give_up(exit_failure, "cannot read " + path);
-    std::string text((4 << 20) + 1, '\0');  // kvsim says so when that is too much
+    std::string text((4 << 20) + 1, '\0');  // One byte above kvsim's limit makes kvsim report the excess.
     file.read(text.data(), static_cast<std::streamsize>(text.size()));
     text.resize(static_cast<std::size_t>(file.gcount()));
     return text;
@@ -134,7 +134,7 @@ std::string text_of_file(const std::string& path) {
 
     int ending = 0;
     sigwait(&endings, &ending);
-    std::_Exit(0);  // waits for no run: those end with this process
+    std::_Exit(0);  // Running simulators are killed when this process exits.
 }
 
 }  // namespace

@@ -1,5 +1,4 @@
-// kvsim as a child process, with bounds on its time and its memory. A mutant may abort it or make it hang,
-// and kvlab goes on.
+// Runs kvsim as a child process with time and memory limits, so that a mutant cannot crash or hang kvlab.
 #pragma once
 
 #include <filesystem>
@@ -24,16 +23,16 @@ class SimulatorRun {
     SimulatorRun(const SimulatorRun&) = delete;
     SimulatorRun& operator=(const SimulatorRun&) = delete;
 
-    // The next part of its output; empty at the end. Errors: timeout; invalid_argument, with kvsim's words.
+    // Returns more output, or "" at the end. Errors: timeout; invalid_argument, with kvsim's message.
     [[nodiscard]] Result<std::string> read();
     [[nodiscard]] Result<std::string> read_all();
 
   private:
     friend class Simulator;
-    SimulatorRun(std::counting_semaphore<>& places, Duration time_max);
+    SimulatorRun(std::counting_semaphore<>& slots, Duration time_max);
     [[nodiscard]] Result<std::string> finish();
 
-    std::counting_semaphore<>& places_;
+    std::counting_semaphore<>& slots_;
     Duration time_max_;
     Instant end_;
     pid_t pid_ = -1;
@@ -53,7 +52,7 @@ class Simulator {
   private:
     static constexpr int runs_max = 4;
     std::filesystem::path program_;
-    std::counting_semaphore<> places_{runs_max};
+    std::counting_semaphore<> slots_{runs_max};
 };
 
 }  // namespace kvbus::lab

@@ -79,7 +79,7 @@ class PipeLinks final : public Driven {
     struct Link {
         std::shared_ptr<FramePipe> pipe;
         bool is_connected = false;
-        Instant due = never;  // to dial again, or to look whether a full pipe has room
+        Instant due = never;  // the time to dial again, or to retry a full pipe
 
         void close() {
             if (pipe) pipe->close();

@@ -13,11 +13,11 @@
 namespace kvbus::client {
 namespace {
 
-constexpr int frames_per_turn_max = 256;  // of one connection: the others and sending get their turn too
+constexpr int frames_per_turn_max = 256;  // One connection must not starve the others, or sending.
 
-// libzmq connects again by itself, but not to what has once spoken something else.
+// libzmq reconnects by itself, except to a peer that has spoken another protocol.
 constexpr Duration renewal_interval = std::chrono::seconds{5};
-constexpr Duration knock_interval = std::chrono::seconds{1};  // after a refusal: the key may have been added
+constexpr Duration refusal_retry_interval = std::chrono::seconds{1};  // A refused key may be added later.
 constexpr Duration other_key_pause = std::chrono::milliseconds{50};
 constexpr Duration look_up_interval = std::chrono::seconds{1};
 
@@ -56,7 +56,7 @@ class ZmqLinks final : public Driven {
             const EndpointId endpoint{i + 1};
             const zmq::Socket& socket = link.connection->socket();
             const bool has_events = link.events_pending || polled.is_ready(socket.events_fd());
-            // Frames first: what came before the connection was lost is still an answer.
+            // Frames are read first, because a reply that arrived before a disconnect is still valid.
             if (has_events || link.frames_pending || polled.is_ready(socket.fd()))
                 receive_from(endpoint, link, has_events ? SIZE_MAX : bytes_per_turn_max);
             if (has_events) take_events(endpoint, link);
@@ -81,13 +81,13 @@ class ZmqLinks final : public Driven {
   private:
     struct Link {
         std::optional<Connection> connection;
-        // A ZeroMQ file descriptor signals edges: more may be there than it shows.
+        // A ZeroMQ descriptor is edge-triggered, so frames may be waiting although it is not readable.
         bool frames_pending = false;
         bool events_pending = false;
-        Instant next_try;                   // to connect anew, while it is down
-        Instant next_look_up;               // of its host name, while it is down or another node answers
-        std::string address;                // of the connection, as a URL
-        std::string cluster_key;            // that the connection expects
+        Instant next_try;         // the time to reconnect, while the link is down
+        Instant next_look_up;     // the next DNS query, while the link is down or the wrong node answers
+        std::string address;      // the resolved URL
+        std::string cluster_key;  // the key that the connection expects
         std::size_t handshakes_failed = 0;  // chooses among the cluster's keys
         std::size_t keys_failed = 0;        // since a failure was last reported
 
@@ -121,7 +121,7 @@ class ZmqLinks final : public Driven {
                 link.keys_failed = 0;
                 session_.connected(now_, endpoint);
             } else if (event->is_refused) {
-                link.next_try = now_ + knock_interval;
+                link.next_try = now_ + refusal_retry_interval;
                 session_.refused_by(endpoint, event->reason);
             } else if (event->is_handshake_failed) {
                 handshake_failed(endpoint, link, event->reason);

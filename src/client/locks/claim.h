@@ -25,8 +25,7 @@ class Claim {
     // Errors: invalid_argument, too_large.
     [[nodiscard]] Result<void> validate() const;
 
-    // To be sent until is_made(), but only while the call is still wanted. A key that exists takes two
-    // attempts.
+    // Send this until is_made(), but only while the call is still wanted. An existing key takes two attempts.
     [[nodiscard]] Txn attempt() const;
     void note(const TxnResult& attempt);
     [[nodiscard]] bool is_made() const { return is_made_; }
@@ -35,11 +34,11 @@ class Claim {
     // The following need is_made().
     [[nodiscard]] Revision token() const { return token_; }
     [[nodiscard]] Revision revision() const { return mod_revision_; }
-    // Is answered when the key is first. It views this claim.
+    // The request is answered when the key is first in the queue. It points into this claim.
     [[nodiscard]] machine::Campaign wait() const { return {.name = name_, .lease = lease_, .token = token_}; }
     // A read that succeeds if the key is first now. The node that answered wait() may have been behind.
     [[nodiscard]] Txn confirmation() const;
-    // For a call that ends without success.
+    // Send this when the call ends without success.
     [[nodiscard]] Txn withdrawal() const;
 
   private:

@@ -21,9 +21,9 @@ namespace kvbus::client {
 [[nodiscard]] bool sorts_before(const KeyValue& a, const KeyValue& b, const GetOptions& options);
 
 struct Paging {
-    std::uint64_t keys = 256;  // of the first page
+    std::uint64_t keys = 256;  // the size of the first page
     std::uint64_t keys_max = 16'384;
-    std::size_t bytes = 1 << 20;   // that later pages aim for
+    std::size_t bytes = 1 << 20;   // the target size of later pages
     Revision revision_min{};       // a serializable read of an older state is repeated as a linearizable one
     bool is_ttl_optional = false;  // a node that is too old for with_ttl is asked without it
 };

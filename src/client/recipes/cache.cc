@@ -88,7 +88,7 @@ struct Cache::State {
         if (!applied.empty() && options.changed) options.changed(applied);
     }
 
-    // Until the watch or the cache ends.
+    // Runs until the watch or the cache ends.
     Error follow() {
         std::optional<Result<WatchBatch>> arrived;
         const auto watch = std::make_shared<Watch::Impl>(

@@ -68,13 +68,13 @@ Result<std::optional<Done>> Transaction::commit() {
     return result->succeeded ? std::optional(Done{result->header, result->revision}) : std::nullopt;
 }
 
-// Rivals pause for a random time, which doubles with each conflict.
+// Conflicts are retried with exponential backoff and jitter.
 Result<Done> transact(Client& client, const std::function<Result<void>(Transaction&)>& attempt,
                       std::chrono::milliseconds timeout) {
-    constexpr std::uint64_t pause_us_max = 100'000;
+    constexpr std::uint64_t pause_us_min = 500, pause_us_max = 100'000;
     const Instant begun = monotonic_now();
     std::optional<Random> random;
-    for (std::uint64_t pause_us = 500;; pause_us = std::min(2 * pause_us, pause_us_max)) {
+    for (std::uint64_t pause_us = pause_us_min;; pause_us = std::min(2 * pause_us, pause_us_max)) {
         Transaction transaction(client);
         const Result<void> wanted = attempt(transaction);
         if (transaction.failure_ && transaction.failure_->code != Code::compacted)

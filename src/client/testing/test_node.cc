@@ -23,7 +23,7 @@ namespace {
 
 constexpr int port_attempts = 5;
 
-// Another process may take it before the node does.
+// Another process may take the port before the node binds it.
 std::string free_endpoint() {
     sockaddr_in address{.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
     socklen_t size = sizeof address;
@@ -67,7 +67,7 @@ struct TestNode::State {
                 "the test node has ended: " + text};
     }
 
-    // The name tells this node from another one that has taken its port.
+    // The name distinguishes this node from another one that has taken its port.
     Result<void> run() {
         std::vector<std::string> words{options.program, "--name=" + name, "--data-dir=" + directory + "/data",
                                        "--listen-client=" + endpoint, "--listen-peer=" + peer_endpoint};

@@ -10,12 +10,12 @@ namespace {
 constexpr std::uint64_t default_etcd_quota = std::uint64_t{2} << 30;
 constexpr std::uint64_t budget_per_api_thread = 256 << 20;  // Each thread has its own pipes and free memory.
 constexpr std::uint64_t node_buffers_max = 768 << 20;       // the node's queues and caches at their largest
-constexpr std::uint64_t budget_per_stream = 32 << 10;       // of one connection
+constexpr std::uint64_t budget_per_stream = 32 << 10;       // It sets the stream limit of a connection.
 constexpr std::uint64_t default_streams_min = 4096, default_streams_max = 65536;
 // The kernel holds about this much for 150 busy connections. A cgroup counts it, and the process cannot see
 // it.
 constexpr std::uint64_t socket_buffers_max = 32 << 20;
-constexpr std::uint64_t assumed_budget = 1 << 30;
+constexpr std::uint64_t assumed_budget = 1 << 30;  // It applies when no budget is known.
 
 }  // namespace
 
@@ -81,7 +81,8 @@ std::uint64_t etcd_history_bytes(const Flags& flags, std::uint64_t memory_limit)
 // The API gets a third of the headroom, and borrows the quota that the state does not use.
 std::uint64_t api_memory(const node::MemoryBudget& budget, std::uint64_t state_bytes) {
     if (budget.ceiling == 0) return (budget.total != 0 ? budget.total : assumed_budget) / 2;
-    const std::uint64_t taken = state_bytes + std::min(budget.headroom / 3 * 2, node_buffers_max);
+    const std::uint64_t node_buffers = std::min(budget.headroom / 3 * 2, node_buffers_max);
+    const std::uint64_t taken = state_bytes + node_buffers;
     const std::uint64_t share = std::max(budget.ceiling, taken + 1) - taken;
     return share - std::min(share / 2, socket_buffers_max);
 }
@@ -89,9 +90,9 @@ std::uint64_t api_memory(const node::MemoryBudget& budget, std::uint64_t state_b
 // The node builds four replies at once, and a reply has as many copies on its way through the API. Together
 // they get a quarter of the headroom.
 std::uint64_t range_reply_beside_api(const node::MemoryBudget& budget) {
-    constexpr std::uint64_t copies = 8, page_bytes = 2 << 20;
+    constexpr std::uint64_t headroom_divisor = 4, copies = 8, page_bytes = 2 << 20;
     if (budget.ceiling == 0) return budget.range_reply;
-    return std::min(budget.range_reply, std::max(budget.headroom / 4 / copies, page_bytes));
+    return std::min(budget.range_reply, std::max(budget.headroom / headroom_divisor / copies, page_bytes));
 }
 
 }  // namespace kvbus::kvd

@@ -5,7 +5,7 @@
 
 namespace kvbus::kvd {
 
-// Sets Config::api, after all else. Errors of both: invalid_argument.
+// Sets Config::api, and must run after all other checks. Both functions fail with invalid_argument.
 [[nodiscard]] Result<void> check_api(const Flags& flags, Config& config);
 [[nodiscard]] Result<void> check_api_files(const Config& config);
 

@@ -1,5 +1,4 @@
-// etcd's API inside a node's process: it tells the API's threads about the leader and the free memory. Owned
-// by the loop thread.
+// Runs etcd's API in a node's process, and passes it the leader and free memory. Owned by the loop thread.
 #pragma once
 
 #include <memory>
@@ -13,8 +12,8 @@ namespace kvbus::kvd {
 
 class HostedApi {
   public:
-    // `config` is the one in force. It outlives the result, and its `api` does not change. Errors: io,
-    // invalid_argument.
+    // `config` is the effective configuration. It outlives the result, and its `api` does not change. Errors:
+    // io, invalid_argument.
     [[nodiscard]] static Result<HostedApi> start(const Config& config, etcd::Certificates certificates,
                                                  const node::Node& node, const bus::Loop& bus,
                                                  const admin::Published& published);

@@ -111,7 +111,7 @@ class RunningNode final : public bus::Handler {
     void bad_peer_frame() override { node_.count_bad_peer_frame(); }
     void peer_lost(Instant now, NodeId peer) override { node_.peer_lost(now, peer); }
     void turn(Instant now) override {
-        end_after_standstill(now);  // what piled up may come only after this turn
+        end_after_standstill(now);  // Queued input may arrive only after this turn.
         node_.turn(now);
         bus_.flush();
         if (node_.is_removed()) return end_as_removed();
@@ -204,7 +204,7 @@ class RunningNode final : public bus::Handler {
         return node;
     }
 
-    // A new process has new connections, in which nothing old waits.
+    // A restart opens new connections, which hold no stale messages.
     void end_after_standstill(Instant now) const {
         if (!node_.stood_still(now)) return;
         stop_at_once({Code::unavailable,
@@ -272,7 +272,7 @@ class RunningNode final : public bus::Handler {
         bus_.stop();
     }
 
-    Config config_;  // as at the start, but for its memory budget
+    Config config_;  // Only the memory budget changes after the start.
     Config in_force_ = config_;
     const Opened& opened_;
     bus::Loop& bus_ = opened_.bus;
@@ -302,8 +302,7 @@ Result<void> run_node(const Config& config, const CommandLine& line, const Opene
     return RunningNode(config, line, opened).run();
 }
 
-// What was written is no longer known, so nothing more may be promised: the process ends, the others carry
-// on.
+// After a failed write the state of the disk is unknown, so the process exits without acknowledging more.
 void stop_at_once(const Error& error) {
     log_error(error.message);
     finish_log();
@@ -327,7 +326,7 @@ Error removal_of(const Config& config) {
             "with --join"};
 }
 
-// The archive leaves the last room on its disk to the log, which may be there too.
+// The archive leaves the last free space to the WAL, which may share its disk.
 std::uint64_t archive_floor(const Config& config) {
     return 4 * config.disk_free_bytes_min;
 }

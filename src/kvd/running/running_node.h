@@ -1,4 +1,4 @@
-// A node from its first turn to its last: joins the bus, the disk, etcd's API and the signals to it.
+// Runs a node: connects it to the bus, the disk, etcd's API and the signals.
 #pragma once
 
 #include <optional>
@@ -14,7 +14,7 @@
 
 namespace kvbus::kvd {
 
-// What is open before the node begins.
+// The resources that are opened before the node starts.
 struct Opened {
     storage::LogStore::Opened& store;
     std::optional<std::string> corrupt;

@@ -8,19 +8,15 @@
 #include <unistd.h>
 
 #include "base/check.h"
+#include "process/spawn.h"
 
 namespace kvbus::bus::test {
 
 ChildProcess::ChildProcess(const std::string& client_url, const std::string& peer_url) {
     int ready[2];
     KV_CHECK(pipe2(ready, O_CLOEXEC) == 0);
-    pid_ = fork();
+    pid_ = spawn({BUS_CHILD, client_url, peer_url}, {.standard_files = {-1, ready[1], -1}});
     KV_CHECK(pid_ >= 0);
-    if (pid_ == 0) {
-        dup2(ready[1], STDOUT_FILENO);
-        execl(BUS_CHILD, BUS_CHILD, client_url.c_str(), peer_url.c_str(), nullptr);
-        _exit(127);
-    }
     close(ready[1]);
     char line = 0;
     KV_CHECK(::read(ready[0], &line, 1) == 1, "bus_child did not start");

@@ -101,7 +101,7 @@ ROWS = [
 
 class Commands(ClientUrlCase):
     def commands(self, group=""):
-        section = self.sh(f"kvctl {group} --help").partition("ubcommands:\n")[2].partition("\n\n")[0]
+        section = "".join(re.findall(r"commands:\n((?:.+\n?)+)", self.sh(f"kvctl {group} --help")))
         names = re.findall(r"(?m)^  ([a-z-]+)", section)
         return [each for name in names for each in self.commands(f"{group} {name}".strip())] if names else [group]
 

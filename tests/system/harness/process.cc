@@ -10,12 +10,12 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/mman.h>
-#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "base/check.h"
+#include "process/spawn.h"
 #include "system/harness/wait.h"
 
 namespace kvbus::harness {
@@ -52,52 +52,27 @@ class MemoryFile : public File {
     }
 };
 
-std::vector<char*> pointers(std::vector<std::string>& texts) {
-    std::vector<char*> result;
-    for (auto& text : texts)
-        result.push_back(text.data());
-    result.push_back(nullptr);
-    return result;
-}
-
 // Our environment without what would change the behaviour of the programs under test.
 std::vector<std::string> environment_for(const CommandLine& command) {
-    std::vector<std::string> result;
-    for (char** variable = environ; *variable != nullptr; ++variable) {
-        const std::string_view text = *variable;
-        if (!text.starts_with("KVD_") && !text.starts_with("KVCTL_")) result.emplace_back(text);
-    }
+    std::vector<std::string> result = environment_without({"KVD_", "KVCTL_"});
     result.insert(result.end(), command.environment.begin(), command.environment.end());
     return result;
 }
 
-// Between fork and exec only what a signal handler may call too: the parent has other threads.
 pid_t launch(const CommandLine& command, std::array<int, 3> standard_files) {
     KV_CHECK(!command.arguments.empty());
-    auto arguments = command.arguments;
-    auto environment = environment_for(command);
-    const auto argv = pointers(arguments);
-    const auto envp = pointers(environment);
-    const auto parent = getpid();
-    const auto pid = fork();
-    if (pid < 0) fail_with_errno("fork for " + arguments[0]);
-    if (pid > 0) {
-        setpgid(pid, pid);
-        return pid;
-    }
     constexpr int cannot_run = 127;
-    setpgid(0, 0);
-    // The tests may run under nohup, or in the background of a script.
-    for (const int number : {SIGINT, SIGHUP})
-        ::signal(number, SIG_DFL);
-    prctl(PR_SET_PDEATHSIG, SIGKILL);
-    if (getppid() != parent) _exit(cannot_run);
-    for (int i = 0; i < 3; ++i) {
-        if (dup2(standard_files[i], i) < 0) _exit(cannot_run);
-    }
-    close_range(3, ~0U, 0);
-    execve(argv[0], argv.data(), envp.data());
-    _exit(cannot_run);
+    // The tests may run under nohup, or in the background of a script, where SIGHUP or SIGINT is ignored.
+    const pid_t pid = spawn(command.arguments, {.program = command.arguments[0],
+                                                .environment = environment_for(command),
+                                                .standard_files = standard_files,
+                                                .new_process_group = true,
+                                                .death_signal = SIGKILL,
+                                                .default_signals = {SIGINT, SIGHUP},
+                                                .before_exec = [] { close_range(3, ~0U, 0); },
+                                                .exec_failure_status = cannot_run});
+    if (pid < 0) fail_with_errno("fork for " + command.arguments[0]);
+    return pid;
 }
 
 Ending reap(pid_t pid) {

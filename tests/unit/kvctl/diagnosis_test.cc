@@ -24,7 +24,7 @@ class Doctor : public testing::Test {
                                      .uptime_ms = 10'000}};
             for (std::uint64_t other = 1; other <= 3; ++other)
                 if (other != id) status.peers.push_back({NodeId{other}, "n" + std::to_string(other)});
-            survey_.push_back({{NodeId{id}, status.name}, Seen{status}});
+            survey_.push_back({{NodeId{id}, status.name}, MemberReport{status}});
         }
     }
 
@@ -52,7 +52,7 @@ TEST_F(Doctor, FindsSettingsThatDifferInMoreThanSpelling) {
 }
 
 TEST_F(Doctor, FindsAnEvenNumberOfVoters) {
-    survey_.push_back({{NodeId{4}, "n4"}, Seen{node(3)}});
+    survey_.push_back({{NodeId{4}, "n4"}, MemberReport{node(3)}});
     node(4).header.node = NodeId{4};
     EXPECT_EQ(found(), "even-voters: 4 voters survive no more failures than 3\n");
 }

@@ -41,7 +41,8 @@ TEST(ParseText, TimesToLive) {
 TEST(ParseText, Base64IsReadAsItIsWritten) {
     for (const std::string& bytes : {""s, "f"s, "fo"s, "foo"s, "\0\xff\xfe"s, "\xfb\xff"s})
         EXPECT_EQ(parse_base64(base64(bytes)), bytes);
-    for (const char* text : {"Z", "Zg=", "Zg", "Zh==", "Zm9=", "Z===", "====", "Zg==Zg==", "Z g=", "Zm9\n"})
+    for (const char* text :
+         {"Z", "Zg=", "Zg", "Zh==", "Zm9=", "Z===", "====", "Zg==Zg==", "Z g=", "Zm9\n", "Zm9\xff"})
         EXPECT_FALSE(parse_base64(text)) << text;
 }
 

@@ -46,9 +46,9 @@ TEST(Environment, ServicesAreNobodysSlip) {
                   "KVD_PEER_PORT=tcp://10.0.0.12:4371", "KVD_1_PORT_4370_TCP=tcp://172.17.0.2:4370",
                   "KVD_1_NAME=/web/kvd_1", "KVD_ENV_DATA_DIR=/data"}),
         IsEmpty());
-    EXPECT_TRUE(tells_of_a_service("KVD_NAME", "/web/kvd"));
-    EXPECT_FALSE(tells_of_a_service("KVD_NAME", "n1"));
-    EXPECT_FALSE(tells_of_a_service("KVD_DATA_DIR", "/data"));
+    EXPECT_TRUE(is_service_link("KVD_NAME", "/web/kvd"));
+    EXPECT_FALSE(is_service_link("KVD_NAME", "n1"));
+    EXPECT_FALSE(is_service_link("KVD_DATA_DIR", "/data"));
 }
 
 TEST(NearestName, IsNearOrNone) {

@@ -46,7 +46,7 @@ NewFile key_file_at(const std::string& path, const wire::KeyFile& file) {
 Result<void> write_files(const std::vector<NewFile>& files) {
     for (std::size_t i = 0; i < files.size(); ++i) {
         const NewFile& file = files[i];
-        std::error_code ignored;  // writing the file tells
+        std::error_code ignored;  // Writing the file reports any error.
         std::filesystem::create_directories(std::filesystem::path(file.path).parent_path(), ignored);
         Result<void> written = client::write_new_file(file.path, file.text, file.is_secret ? 0600 : 0644);
         if (written) continue;

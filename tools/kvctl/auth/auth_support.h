@@ -1,4 +1,4 @@
-// What the commands user, role, auth and keys share: making a change, and printing what there is.
+// Helpers of the commands user, role, auth and keys.
 #pragma once
 
 #include <string>
@@ -22,15 +22,15 @@ struct NewFile {
 };
 [[nodiscard]] NewFile key_file_at(const std::string& path, const wire::KeyFile& file);
 
-// All of them with their directories, or none. Errors: in_use, io.
+// Writes all files or none, and creates their directories. Errors: in_use, io.
 [[nodiscard]] Result<void> write_files(const std::vector<NewFile>& files);
 
-// The files come first, so that the cluster never has a key whose secret is lost. They go again when the
-// change is certainly not made.
+// The files are written first, so that the cluster never has a key whose secret is lost. They are removed if
+// the change has definitely failed.
 [[nodiscard]] Finish change_auth(const Globals& globals, const AuthChange& change,
                                  const std::string& sentence, const std::vector<NewFile>& files);
 
-// What all key files of that cluster have: its public keys, and the addresses of its members.
+// Returns the part that all key files of the cluster share: its public keys and its members' addresses.
 [[nodiscard]] Result<wire::KeyFile> cluster_part_of_key_files(const Globals& globals, const AuthState& state);
 
 // One answer in each output format.
@@ -44,7 +44,7 @@ struct Listing {
 
 [[nodiscard]] std::string joined_by(const std::vector<std::string>& items, const char* separator);
 
-// As etcdctl's "role get" prints it.
+// The format is that of etcdctl's "role get".
 [[nodiscard]] std::string role_text(const Role& role);
 
 // Errors: unsupported, at a client URL or a socket.

@@ -49,8 +49,7 @@ std::string own_key_path() {
     return (config.empty() ? home + "/.config" : config) + "/kvbus/kvctl.key";
 }
 
-// A file that cannot be used is still chosen: the client says what is wrong with it, if the command needs
-// one.
+// An unusable file is still chosen, so that the client reports the problem if the command needs a key.
 void choose_keys(Selection& selection, bool are_endpoints_named) {
     const bool is_named = !selection.keys.empty();
     if (is_named && are_endpoints_named) return;

@@ -1,4 +1,4 @@
-// Who kvctl is to a cluster: the key file that it finds, and the password that a person types.
+// Finds kvctl's key file, and reads passwords.
 #pragma once
 
 #include <string>
@@ -14,11 +14,10 @@ namespace kvbus::kvctl {
 
 // Sets `keys` when it is not named, and takes the endpoints from the file when those are not.
 //
-// A file that was only found counts for its own endpoints alone. So commands for another cluster, such as
-// that of kvd dev, go on as they did before there was one.
+// A default key file applies only to its own endpoints, so it does not affect other clusters, like kvd dev's.
 void choose_keys(Selection& selection, bool are_endpoints_named);
 
-// One line: from the terminal without an echo, or else from the session's values.
+// Reads one line from the terminal without echo, or else from the session's input.
 [[nodiscard]] Result<std::string> read_password(const Globals& globals, const std::string& prompt,
                                                 bool from_terminal);
 

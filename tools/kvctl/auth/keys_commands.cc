@@ -41,7 +41,7 @@ void add_keys_create_flags(CLI::App& app, KeysFlags& flags) {
     add_keys_dir(app, flags);
 }
 
-// The files of the nodes, and root's key where kvctl finds it, unless that place is taken.
+// Writes the nodes' files. Root's key goes to kvctl's default path, unless a file exists there.
 Finish write_cluster(const KeysFlags& flags, const std::vector<NodePlace>& nodes, std::vector<NewFile> files,
                      const std::string& advice) {
     std::vector<std::string> names, endpoints, dirs;
@@ -69,7 +69,7 @@ Finish write_cluster(const KeysFlags& flags, const std::vector<NodePlace>& nodes
 // Clients without a key keep their port, and those with one get another.
 Finish create_for_cluster(const Globals& globals, const KeysFlags& flags) {
     if (const Result<void> possible = check_uses_key_files(globals); !possible) return fail(possible.error());
-    constexpr std::uint16_t port_distance = 3;  // beyond those for nodes and for HTTP
+    constexpr std::uint16_t port_distance = 3;  // The peer and HTTP ports lie in between.
     const Result<MemberList> members = members_with_endpoints(globals);
     if (!members) return fail(members.error());
     if (!globals.keys.empty())
@@ -110,7 +110,7 @@ Finish create_keys(const Globals& globals, const KeysFlags& flags) {
 
 // --- add, remove, renew ------------------------------------------------------------------------------------
 
-// A key file for any node of the cluster, but for the node's own pair.
+// Returns a node's key file without the node's own key pair.
 Result<wire::KeyFile> shared_by_nodes(const Globals& globals, const AuthResult& auth) {
     Result<wire::KeyFile> file = cluster_part_of_key_files(globals, auth.state);
     if (!file) return file;
@@ -168,7 +168,7 @@ Finish remove_node_key(const Globals& globals, const KeysFlags& flags) {
                        "The key of " + flags.node + " is removed");
 }
 
-// So that kvctl finds the nodes with either key. A node's file is replaced anyway.
+// Lets kvctl reach the nodes with either cluster key. A node's file is replaced anyway.
 void note_next_cluster_key(const std::string& path, const std::string& present, const std::string& next) {
     Result<wire::KeyFile> own = client::read_key_file(path);
     if (!own || own->is_of_node()) return;

@@ -20,7 +20,7 @@ struct NodePlace {
 // Each is NAME=HOST, or NAME=HOST:PORT. Errors: invalid_argument.
 [[nodiscard]] Result<std::vector<NodePlace>> parse_node_places(const std::vector<std::string>& words);
 
-// `membership`: the line that says initial-cluster, or join.
+// `membership` is the line that sets initial-cluster or join.
 [[nodiscard]] std::string node_configuration(const NodePlace& node, const std::string& membership);
 
 // "listen-client = …", and "advertise-client = …" where a node cannot listen on the host as it is named.

@@ -74,7 +74,7 @@ Finish revoke_permission(const Globals& globals, const RoleFlags& flags) {
     return change_permission(globals, flags, AuthChangeKind::revoke_permission, Access::read);
 }
 
-// With those that are built in.
+// The result includes the built-in roles.
 std::vector<Role> all_roles(const AuthState& state) {
     std::vector<Role> roles = state.roles;
     const std::string lowest(1, '\0');

@@ -56,7 +56,7 @@ void add_key_flags(CLI::App& app, UserFlags& flags) {
                  "Register an existing CURVE public key; no file is written");
 }
 
-// alice.key, or alice-2.key when that is there.
+// Returns alice.key, or alice-2.key if that file exists.
 std::string free_key_path(const std::string& dir, std::string name) {
     std::ranges::replace(name, '/', '_');
     std::error_code ignored;

@@ -1,5 +1,4 @@
-// snapshot rotate, snapshot replay: a directory of full backups, and a node's archive for the moments between
-// them.
+// snapshot rotate and snapshot replay: scheduled full backups, and point-in-time recovery from an archive.
 #include <algorithm>
 #include <filesystem>
 #include <thread>
@@ -38,7 +37,7 @@ Result<StoredBackup> stored_backup(const fs::path& path) {
     return StoredBackup{path, std::move(*head)};
 }
 
-// The one file, or the *.kvb of a directory, the oldest first.
+// Returns the given file, or a directory's *.kvb files with the oldest first.
 Result<std::vector<StoredBackup>> backups_at(const fs::path& path) {
     std::vector<StoredBackup> backups;
     std::error_code error;
@@ -50,7 +49,10 @@ Result<std::vector<StoredBackup>> backups_at(const fs::path& path) {
     for (fs::directory_iterator file(path, error), end; !error && file != end; file.increment(error)) {
         if (file->path().extension() != ".kvb") continue;
         auto backup = stored_backup(file->path());
-        backup ? backups.push_back(std::move(*backup)) : write_warning(backup.error().message);
+        if (backup)
+            backups.push_back(std::move(*backup));
+        else
+            write_warning(backup.error().message);
     }
     if (error) return Error{Code::io, path.native() + " cannot be read: " + error.message()};
     std::ranges::sort(backups, {}, [](const StoredBackup& backup) { return backup.head.taken; });
@@ -93,14 +95,14 @@ Result<wire::BackupHead> verified_head(const fs::path& path) {
     return verify_backup(*in);
 }
 
-// Without colons, which scp and tar take for the end of a host.
+// The name has no colon, which scp and tar would read as the end of a host name.
 std::string rotated_name(TimeOfDay time) {
     std::string name = "kvbus-" + utc_text(time) + ".kvb";
     std::erase(name, ':');
     return name;
 }
 
-// The files that rotate has named, with this behind their names; the oldest first.
+// Returns the files that rotate has created and that have this suffix, the oldest first.
 std::vector<fs::path> rotated_files(const std::string& dir, const std::string& ending) {
     const auto shape_of = [](std::string name) {
         std::ranges::replace_if(
@@ -125,8 +127,8 @@ std::size_t remove_files(const std::vector<fs::path>& files) {
     });
 }
 
-// The last intact one of those that are too old stays: the first moments within --keep are restored from it.
-// So a machine that was off for long, or a clock that jumps, does not cost all of them.
+// The newest intact expired backup stays, since recovery to the start of --keep needs it. So a long downtime
+// or a clock jump never deletes all backups.
 std::size_t remove_old_backups(const RotateFlags& flags, TimeOfDay now) {
     const std::string first_kept =
         rotated_name(now - std::min(now, std::chrono::floor<TimeOfDay>(flags.keep)));
@@ -141,10 +143,10 @@ std::size_t remove_old_backups(const RotateFlags& flags, TimeOfDay now) {
     return remove_files(old);
 }
 
-// The backup before, with the archive, must give the state of the new one. Returns what to tell.
+// Checks that the previous backup and the archive reproduce the new backup. Returns the message to print.
 Result<std::string> verify_archive(const std::string& archive, const StoredBackup& before,
                                    const wire::BackupHead& now) {
-    constexpr std::chrono::seconds patience{5};  // for a node that is a little behind
+    constexpr std::chrono::seconds catch_up_timeout{5};  // for a node that is a little behind
     auto backup = load_backup_at(before.path);
     if (!backup) return Error{backup.error().code, before.path.native() + ": " + backup.error().message};
     raft::EntryId& last = backup->head.manifest.meta.last;
@@ -156,7 +158,7 @@ Result<std::string> verify_archive(const std::string& archive, const StoredBacku
         if (!replayed) return replayed.error();
         if (std::exchange(last, replayed->last) != replayed->last) moved = monotonic_now();
         if (last.index == through) break;
-        if (monotonic_now() - moved > patience)
+        if (monotonic_now() - moved > catch_up_timeout)
             return Error{Code::timeout, "the archive " + archive + " ends before entry " +
                                             std::to_string(last.index.value + 1) +
                                             ": no node writes it any more, or its disk is full"};

@@ -19,20 +19,20 @@ struct LoadedBackup {
 };
 // Checks every byte, and builds what a node would build.
 [[nodiscard]] Result<LoadedBackup> load_backup(std::istream& in);
-// The same checks, without memory for the values.
+// Makes the same checks without keeping the values in memory.
 [[nodiscard]] Result<wire::BackupHead> verify_backup(std::istream& in);
 
 // The head has the manifest from storage::measure_image().
 [[nodiscard]] Result<void> write_backup(const std::string& path, bool overwrite, const wire::BackupHead& head,
                                         const storage::ImageSource& image);
 
-// Of a file that is bad input when it is no good.
+// Reports an error of an input file.
 [[nodiscard]] Finish fail_on(const std::string& file, const Error& error);
 [[nodiscard]] Finish fail_to_write(const std::string& file, bool overwrite, const Error& error);
-// For people a sentence, for programs what the backup is.
+// Prints the sentence, or the backup's summary in a machine-readable format.
 [[nodiscard]] Finish done_with(const Globals& globals, const std::string& sentence, const BackupInfo& info);
 
-// Of the group snapshot: rotate and replay.
+// Adds rotate and replay to the snapshot command.
 void add_archive_commands(CLI::App& group, Command& chosen);
 
 }  // namespace kvbus::kvctl

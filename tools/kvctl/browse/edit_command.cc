@@ -34,7 +34,7 @@ std::string first_variable_of(std::initializer_list<const char*> names, const ch
     return otherwise;
 }
 
-// In a private directory, where the editor's own files go too. Its extension is the key's, for highlighting.
+// The directory is private, also for the editor's swap files. The key's extension enables highlighting.
 Result<std::filesystem::path> write_draft(const std::string& key, const std::string& value) {
     std::string directory = first_variable_of({"TMPDIR"}, "/tmp") + "/kvctl-edit.XXXXXX";
     if (mkdtemp(directory.data()) == nullptr)

@@ -23,7 +23,7 @@ struct ListFlags {
     Revision revision;
     std::optional<Moment> at;
     bool is_long = false;
-    bool has_prefix_flag = false;  // habit from get and del
+    bool has_prefix_flag = false;  // accepted because get and del have the flag
     std::uint64_t depth = 0;
     std::uint64_t limit = 20;
 };
@@ -118,7 +118,7 @@ Result<void> write_line(const std::string& line) {
     return write_out(line + "\n") ? Result<void>{} : Error{Code::io, cannot_write};
 }
 
-// At a terminal, quotes tell apart names that would look the same. Scripts get the names without them.
+// At a terminal, quotes distinguish names that would look the same. Scripts get the names without them.
 std::string shown_name(const Globals& globals, std::string_view name) {
     if (globals.print.hex) return hex_bytes(name);
     const bool is_ambiguous = name.starts_with('"') || name.starts_with(' ') || name.ends_with(' ') ||

@@ -14,7 +14,7 @@ class Scope {
     Scope();  // all keys
     explicit Scope(const AuthResult& auth);
 
-    // Its parts within a prefix, from a key on: in order, and apart from each other.
+    // Returns the readable ranges within a prefix, starting at `from`. They are sorted and disjoint.
     [[nodiscard]] std::vector<KeyRange> within(std::string_view prefix, std::string_view from = {}) const;
 
   private:

@@ -30,7 +30,7 @@ struct Contexts {
     std::string current;  // empty: none
     std::map<std::string, Context> named;
 
-    // Errors: invalid_argument, with the names that there are.
+    // Errors: invalid_argument, which lists the known names.
     [[nodiscard]] Result<Context> find(const std::string& name) const;
     friend bool operator==(const Contexts&, const Contexts&) = default;
 };
@@ -39,7 +39,7 @@ struct Contexts {
 [[nodiscard]] Result<Contexts> parse_contexts(std::string_view bytes);
 [[nodiscard]] std::string text_of(const Contexts& contexts);
 
-// A missing file has none. Errors name the file.
+// A missing file means no contexts. Errors name the file.
 [[nodiscard]] Result<Contexts> read_contexts();
 // Other processes wait to change the file while the result lives.
 [[nodiscard]] Descriptor lock_contexts();

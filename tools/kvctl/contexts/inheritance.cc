@@ -37,7 +37,7 @@ std::map<std::string, std::string> variables_of(const Selection& selection) {
     if (selection.user.empty() || selection.is_at_etcd_port())
         variables.insert({{"KVCTL_USER", ""}, {"KVCTL_PASSWORD", ""}});
     if (!selection.is_at_etcd_port()) {
-        // It stays, and its record shows whether the command changes it.
+        // The variable stays set, and its record shows whether the command changes it.
         variables["ETCDCTL_ENDPOINTS"] = environment_variable("ETCDCTL_ENDPOINTS");
         return variables;
     }

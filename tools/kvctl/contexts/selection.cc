@@ -77,9 +77,9 @@ Context overlaid(Context base, const Context& over) {
     return base;
 }
 
-void warn_of_ignored(const std::string& setting, const Selection& selection, const std::string& way_out) {
+void warn_of_ignored(const std::string& setting, const Selection& selection, const std::string& remedy) {
     write_warning(setting + " is ignored, and the command goes to " + cluster_name(selection) + "; " +
-                  way_out);
+                  remedy);
 }
 
 class Selector {

@@ -21,7 +21,7 @@ struct Selection {
     std::string keys{};                     // the path of the key file; empty: none
     std::shared_ptr<EtcdPort> etcd_port{};  // for client URLs, also those of the other members of a socket
     std::string user{};                     // NAME, or NAME:PASSWORD until the flags are checked
-    std::string token{};                    // that the user has logged in for
+    std::string token{};                    // the token from the user's login
     std::string context{};
     bool uses_etcdctl_variables = false;
     bool ignores_etcdctl_endpoints = false;  // although no flag has chosen the cluster
@@ -41,15 +41,15 @@ struct SelectionFlags {
     Duration dial_timeout{};
 };
 
-// `shell` is the selection of the shell that runs the command, if any. It warns about settings that it passes
-// over. Errors: invalid_argument.
+// `shell` is the selection of the shell that runs the command, if any. It warns about settings that it
+// ignores. Errors: invalid_argument.
 [[nodiscard]] Result<Selection> select_cluster(const SelectionFlags& flags, const Selection* shell);
 
 // A kvd is often named in both ways, so only its member list shows whether ETCDCTL_ENDPOINTS contradicts. It
 // does not wait.
 void warn_of_etcdctl_endpoints(const Selection& selection, Client& client);
 
-// The context, or else the endpoints. The second form adds the cluster that has answered.
+// Returns the context's name, or else the endpoints. The second form adds the id of the cluster reached.
 [[nodiscard]] std::string cluster_name(const Selection& selection);
 [[nodiscard]] std::string cluster_name(const Selection& selection, ClusterId reached);
 

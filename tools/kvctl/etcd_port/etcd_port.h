@@ -50,7 +50,7 @@ class EtcdPort {
 
 // Whether HOST:PORT accepts a connection, or is silent.
 [[nodiscard]] bool may_listen(const std::string& address, Duration timeout);
-// Asks HOST:PORT what it speaks, and returns "tcp://", "http://" or "https://". None: it does not answer.
+// Probes the protocol at HOST:PORT. Returns "tcp://", "http://" or "https://", or nothing without an answer.
 [[nodiscard]] std::optional<std::string> scheme_at(const std::string& address, Duration timeout);
 
 }  // namespace kvbus::kvctl

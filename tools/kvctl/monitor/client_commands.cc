@@ -1,4 +1,4 @@
-// client list, client close: who asks the nodes for what.
+// client list and client close: the client connections of all members.
 #include "kvctl/add_command.h"
 #include "kvctl/flags.h"
 #include "kvctl/go_duration.h"

@@ -15,6 +15,8 @@ namespace {
 
 constexpr std::uint64_t healthy_sync_us_max = 100'000;
 constexpr std::chrono::seconds clock_offset_max{1};
+constexpr std::uint64_t startup_grace_ms = 3000;  // A member that has just started may not be connected yet.
+constexpr std::uint64_t saturated_permille = 950;
 constexpr std::uint64_t healthy_lag_max = 10'000;  // entries: some seconds of a busy cluster
 
 // 1MiB is 1048576, and 1s is 1000ms.
@@ -32,42 +34,42 @@ class Diagnosis {
     }
 
     std::vector<Finding> run(const AuthState& auth) {
-        look_at_members();
-        look_at_quorum();
-        look_for_copies();
-        for (const Seen* node : nodes_) {
-            look_at_links(node->status);
-            look_at_room(node->status);
-            look_at_speed(node->status);
+        check_members();
+        check_quorum();
+        check_duplicates();
+        for (const MemberReport* node : nodes_) {
+            check_links(node->status);
+            check_capacity(node->status);
+            check_speed(node->status);
         }
-        look_at_clocks();
-        look_at_versions();
-        look_at_settings();
-        look_at_rotation(auth);
+        check_clocks();
+        check_versions();
+        check_settings();
+        check_rotation(auth);
         return std::move(findings_);
     }
 
   private:
-    void add(std::string kind, std::string what, std::string way_out) {
-        findings_.push_back({std::move(kind), std::move(what), std::move(way_out)});
+    void add(std::string kind, std::string what, std::string remedy) {
+        findings_.push_back({std::move(kind), std::move(what), std::move(remedy)});
     }
 
     [[nodiscard]] const wire::NodeStatus* status_of(NodeId id) const {
         const auto found =
-            std::ranges::find(nodes_, id, [](const Seen* node) { return node->status.header.node; });
+            std::ranges::find(nodes_, id, [](const MemberReport* node) { return node->status.header.node; });
         return found == nodes_.end() ? nullptr : &(*found)->status;
     }
 
-    // Nothing when the node does not say.
+    // Returns nothing if the node's status lacks that peer.
     static std::optional<bool> hears(const wire::NodeStatus& node, NodeId other) {
         const auto peer = std::ranges::find(node.peers, other, &PeerStatus::id);
         return peer == node.peers.end() ? std::nullopt : std::optional(!peer->is_silent());
     }
 
-    // The leader. If that does not answer this client, a member that hears it.
+    // Returns the leader or, if the leader is unreachable from here, a member that is in contact with it.
     [[nodiscard]] const wire::NodeStatus* witness() const {
         if (const wire::NodeStatus* leader = leader_in(survey_)) return leader;
-        for (const Seen* node : nodes_) {
+        for (const MemberReport* node : nodes_) {
             const NodeId leader = node->status.header.leader;
             if (status_of(leader) == nullptr && hears(node->status, leader).value_or(false))
                 return &node->status;
@@ -81,7 +83,7 @@ class Diagnosis {
             .value_or(status_of(member.id) != nullptr);
     }
 
-    void look_at_members() {
+    void check_members() {
         for (const auto& [member, seen] : survey_) {
             if (status_of(member.id) != nullptr) continue;
             if (seen) {
@@ -101,7 +103,7 @@ class Diagnosis {
         }
     }
 
-    void look_at_quorum() {
+    void check_quorum() {
         std::size_t voters = 0;
         std::size_t up = 0;
         for (const auto& [member, seen] : survey_) {
@@ -124,9 +126,9 @@ class Diagnosis {
         }
     }
 
-    void look_for_copies() {
+    void check_duplicates() {
         std::set<std::string> names;
-        for (const Seen* node : nodes_)
+        for (const MemberReport* node : nodes_)
             for (const PeerStatus& peer : node->status.peers)
                 if (peer.runs_twice) names.insert(peer.name);
         for (const std::string& name : names)
@@ -135,23 +137,23 @@ class Diagnosis {
                 "under its own name");
     }
 
-    void look_at_links(const wire::NodeStatus& node) {
+    void check_links(const wire::NodeStatus& node) {
         for (const PeerStatus& peer : node.peers) {
             const wire::NodeStatus* other = status_of(peer.id);
-            if (!peer.is_silent() || other == nullptr || other->uptime_ms < 3000) continue;
-            const std::string way_out =
+            if (!peer.is_silent() || other == nullptr || other->uptime_ms < startup_grace_ms) continue;
+            const std::string remedy =
                 "Check that " + peer.name + " can connect to the advertise-peer of " + node.name;
             if (hears(*other, node.header.node).value_or(true)) {
                 add("one-way-link",
-                    node.name + " hears nothing from " + peer.name + ", which runs and hears it", way_out);
+                    node.name + " hears nothing from " + peer.name + ", which runs and hears it", remedy);
             } else if (node.name < peer.name) {
                 add("no-link", node.name + " and " + peer.name + " run, and do not hear each other",
-                    way_out + ", and the other way round");
+                    remedy + ", and the other way round");
             }
         }
     }
 
-    void look_at_room(const wire::NodeStatus& node) {
+    void check_capacity(const wire::NodeStatus& node) {
         for (const Alarm& alarm : node.alarms)
             add("alarm", node.name + " has the alarm " + alarm.type, alarm.message);
         const auto has = [&](const char* type) {
@@ -205,12 +207,12 @@ class Diagnosis {
                 "See kvctl keys --help");
     }
 
-    void look_at_speed(const wire::NodeStatus& node) {
+    void check_speed(const wire::NodeStatus& node) {
         if (node.sync_us > healthy_sync_us_max)
             add("slow-disk",
                 "a sync of " + node.name + " takes " + std::to_string(node.sync_us / 1000) + " ms",
                 "Look for other writers to its disk ('iostat -x 1'), or move data-dir to a disk of its own");
-        if (node.loop_busy_permille >= 950)
+        if (node.loop_busy_permille >= saturated_permille)
             add("saturated", node.name + " is as busy as it can be",
                 "'kvctl client list' shows who asks the most");
         for (const PeerStatus& peer : node.peers) {
@@ -220,10 +222,10 @@ class Diagnosis {
         }
     }
 
-    // Most clocks are taken to be right. This machine's is one of them.
-    void look_at_clocks() {
+    // The majority of the clocks, including this machine's, is assumed to be right.
+    void check_clocks() {
         std::vector<std::pair<std::chrono::milliseconds, std::string>> clocks{{{}, "this machine"}};
-        for (const Seen* node : nodes_)
+        for (const MemberReport* node : nodes_)
             clocks.emplace_back(node->clock_offset, node->status.name);
         std::ranges::sort(clocks);
         const std::chrono::milliseconds median = clocks[clocks.size() / 2].first;
@@ -237,9 +239,9 @@ class Diagnosis {
         }
     }
 
-    void look_at_versions() {
+    void check_versions() {
         std::map<std::string, std::string> names;
-        for (const Seen* node : nodes_)
+        for (const MemberReport* node : nodes_)
             names[node->status.version] += " " + node->status.name;
         if (names.size() < 2) return;
         std::string what = "the members run different releases:";
@@ -249,13 +251,13 @@ class Diagnosis {
             "Finish the upgrade, one node at a time; until then the cluster's level stays");
     }
 
-    void look_at_settings() {
+    void check_settings() {
         for (const std::string name :
              {"max-request-bytes", "max-txn-ops", "history-bytes", "history-revisions", "history-age",
               "heartbeat-interval", "election-timeout"}) {
             std::set<std::string> values;
             std::string what = "the members differ in " + name + ":";
-            for (const Seen* node : nodes_) {
+            for (const MemberReport* node : nodes_) {
                 const auto setting = std::ranges::find(node->settings, name, &NodeSetting::name);
                 if (setting == node->settings.end()) continue;
                 values.insert(normalized(setting->value));
@@ -270,7 +272,7 @@ class Diagnosis {
         }
     }
 
-    void look_at_rotation(const AuthState& auth) {
+    void check_rotation(const AuthState& auth) {
         for (const NodeKeys& node : auth.nodes)
             if (node.keys.size() > 1)
                 add("key-rotation",
@@ -279,7 +281,7 @@ class Diagnosis {
     }
 
     const Survey& survey_;
-    std::vector<const Seen*> nodes_;  // that answered
+    std::vector<const MemberReport*> nodes_;  // the nodes that answered
     std::vector<Finding> findings_;
 };
 

@@ -11,10 +11,10 @@ namespace kvbus::kvctl {
 struct Finding {
     std::string kind;  // a word for scripts: "slow-disk"
     std::string what;
-    std::string way_out;
+    std::string remedy;
 };
 
-// The worst first.
+// Returns the most severe finding first.
 [[nodiscard]] std::vector<Finding> diagnose(const Survey& survey, const AuthState& auth = {});
 
 }  // namespace kvbus::kvctl

@@ -14,9 +14,9 @@ Finish doctor(const Globals& globals) {
     const std::vector<Finding> findings = examine(globals, client, members->members).findings;
     Rows rows({{"", "kind"}, {"", "finding"}, {"", "wayOut"}});
     std::string text;
-    for (const auto& [kind, what, way_out] : findings) {
-        rows.add_row({Rows::text(kind), Rows::text(what), Rows::text(way_out)});
-        text += kind + ": " + printable(what) + "\n  " + printable(way_out) + ".\n";
+    for (const auto& [kind, what, remedy] : findings) {
+        rows.add_row({Rows::text(kind), Rows::text(what), Rows::text(remedy)});
+        text += kind + ": " + printable(what) + "\n  " + printable(remedy) + ".\n";
     }
     if (findings.empty())
         text = "Nothing found: all " + std::to_string(members->members.size()) +

@@ -1,4 +1,4 @@
-// Asking all members of the cluster the same, at the same time.
+// Sends the same request to all members concurrently.
 #pragma once
 
 #include <algorithm>
@@ -33,7 +33,7 @@ std::vector<MemberAnswer<T>> ask_members(std::vector<Member> members, const Ask&
     return all;
 }
 
-// An error for each member that gave no answer.
+// Produces an error for each member that gave no answer.
 template <class T>
 Finish failures_of(const std::vector<MemberAnswer<T>>& answers) {
     Finish finish;

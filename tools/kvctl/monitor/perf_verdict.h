@@ -1,4 +1,4 @@
-// The figures of `check perf`, held against their bounds, in each output format. Pure.
+// Compares the results of `check perf` with their bounds, and formats the verdict. Pure.
 #pragma once
 
 #include <cstdint>

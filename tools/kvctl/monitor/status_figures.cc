@@ -43,7 +43,8 @@ struct FigureCollector : wire::Visitor {
     }
     void operator()(std::string_view name, std::uint64_t number) {
         // A hash is text: a JSON number of its size loses digits in many readers.
-        name.ends_with("_hash") ? add(name, hex_number(number), true) : add(name, std::to_string(number));
+        if (name.ends_with("_hash")) return add(name, hex_number(number), true);
+        add(name, std::to_string(number));
     }
     void operator()(std::string_view name, Revision revision) { add(name, std::to_string(revision.value)); }
     void operator()(std::string_view name, bool flag) { add(name, flag ? "true" : "false"); }
@@ -53,7 +54,7 @@ struct FigureCollector : wire::Visitor {
     void operator()(std::string_view name, const auto& value, wire::Metric /*metric*/) {
         (*this)(name, value);
     }
-    // These are no single figures.
+    // Only scalar fields are printed.
     void operator()(std::string_view /*name*/, const Latencies& /*histogram*/) {}
     template <class Items>
     void operator()(std::string_view /*name*/, wire::List<Items> /*list*/) {}

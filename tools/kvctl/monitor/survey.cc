@@ -6,13 +6,13 @@
 namespace kvbus::kvctl {
 
 Survey survey(Client& client, const std::vector<Member>& members) {
-    return ask_members<Seen>(members, [&](const std::string& endpoint) -> Result<Seen> {
+    return ask_members<MemberReport>(members, [&](const std::string& endpoint) -> Result<MemberReport> {
         const std::chrono::milliseconds asked = time_of_day();
         auto status = client::full_status(client, endpoint);
         if (!status) return status.error();
-        const std::chrono::milliseconds told{status->time_of_day_ms};
-        const auto offset = told - std::clamp(told, asked, std::max(asked, time_of_day()));
-        return Seen{std::move(*status), told.count() == 0 ? told : offset};
+        const std::chrono::milliseconds reported{status->time_of_day_ms};
+        const auto offset = reported - std::clamp(reported, asked, std::max(asked, time_of_day()));
+        return MemberReport{std::move(*status), reported.count() == 0 ? reported : offset};
     });
 }
 

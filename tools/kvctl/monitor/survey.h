@@ -9,18 +9,18 @@
 
 namespace kvbus::kvctl {
 
-struct Seen {
+struct MemberReport {
     wire::NodeStatus status;
-    // Of its clock against this machine's, as far as the round trip cannot explain it.
+    // The offset of the member's clock from this machine's, beyond what the round trip explains.
     std::chrono::milliseconds clock_offset{};
     std::vector<NodeSetting> settings{};  // for doctor, if the caller may see them
 };
 
-using Survey = std::vector<MemberAnswer<Seen>>;
+using Survey = std::vector<MemberAnswer<MemberReport>>;
 
 [[nodiscard]] Survey survey(Client& client, const std::vector<Member>& members);
 
-// Of those that say that they lead, the one with the highest term; or null.
+// Returns the member that claims leadership in the highest term, or null.
 [[nodiscard]] const wire::NodeStatus* leader_in(const Survey& survey);
 
 }  // namespace kvbus::kvctl

@@ -1,4 +1,4 @@
-// top: how the cluster is, anew every second.
+// top: live statistics of all members.
 #include "base/clock.h"
 #include "kvctl/add_command.h"
 #include "kvctl/flags.h"
@@ -45,9 +45,9 @@ Finish top(const Globals& globals, const TopFlags& flags) {
     ClientOptions options = client_options(globals, globals.endpoints);
     options.stay_on_endpoints = globals.is_at_socket();  // the node that was named may be the one that fails
     // A silent node must not hold up the screen, but a distant one needs time to connect.
-    const Duration patience =
+    const Duration timeout =
         std::max<Duration>(std::chrono::seconds{1}, std::min(2 * (monotonic_now() - start), globals.timeout));
-    options.timeout = std::chrono::ceil<std::chrono::milliseconds>(patience);
+    options.timeout = std::chrono::ceil<std::chrono::milliseconds>(timeout);
     const std::unique_ptr<Client> client = make_client(globals, options);
     const Interruption interruption;
     TopScreen screen;

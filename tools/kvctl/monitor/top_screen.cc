@@ -24,7 +24,7 @@ std::string in_milliseconds(double ms) {
     return ms > 0 ? text.data() : "-";
 }
 
-// Without lines between the cells, so that it fits 80 columns.
+// The table has no borders, so that it fits 80 columns.
 std::string aligned(const std::vector<TopRow>& rows) {
     std::array<std::size_t, std::tuple_size_v<TopRow>> widths{};
     for (const TopRow& row : rows)
@@ -106,7 +106,7 @@ std::string TopScreen::next(const Survey& survey, std::size_t columns) {
                   sparkline("Their p99:", latencies_, in_milliseconds);
     for (const Finding& finding : diagnose(survey))
         for (const std::string& line :
-             wrapped_to("! " + printable(finding.what + ". " + finding.way_out + "."), columns))
+             wrapped_to("! " + printable(finding.what + ". " + finding.remedy + "."), columns))
             screen += line + "\n";
     return screen;
 }

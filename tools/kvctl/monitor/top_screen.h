@@ -1,5 +1,4 @@
-// What kvctl top shows: one row for each member, charts of the last surveys, and the findings of doctor.
-// Pure.
+// Renders kvctl top: a row for each member, charts of recent surveys, and doctor's findings. Pure.
 #pragma once
 
 #include <deque>
@@ -12,7 +11,7 @@ namespace kvbus::kvctl {
 
 class TopScreen {
   public:
-    // Rates are those since the survey before; of the first one, since the nodes started.
+    // Rates cover the time since the previous survey, or since the members' start for the first survey.
     [[nodiscard]] std::string next(const Survey& survey, std::size_t columns);
 
   private:

@@ -22,14 +22,14 @@ std::string hanging(std::string start, std::string_view text, std::size_t column
     return out;
 }
 
-// A flag or a command, its description, or both.
+// Wraps a line that has a flag or a command, a description, or both.
 std::string wrapped_entry(const std::string& line, std::size_t columns) {
     if (columns_of(line) <= columns) return line + "\n";
     if (line[description_column - 1] != ' ') return hanging("  ", line.substr(2), columns);
     return hanging(line.substr(0, description_column), line.substr(description_column), columns);
 }
 
-// It can still be pasted into a shell: no line ends within quotes or a comment.
+// The result can still be pasted into a shell: no line ends within quotes or a comment.
 std::string wrapped_example(std::string line, std::size_t columns) {
     const std::string indent = "      ";
     std::string out;

@@ -48,7 +48,7 @@ Error JsonRecords::refusal(const std::string& reason) const {
     return in_.error().value_or(Error{Code::invalid_argument, place() + reason});
 }
 
-// None: the object is an answer of get, which is read up to its records or to its end.
+// Returns nothing for the output of get, which is consumed up to its records or to its end.
 Result<std::optional<std::string>> JsonRecords::rest_of_object() {
     std::string object = "{";
     object.reserve(usual_line_bytes);

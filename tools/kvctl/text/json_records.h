@@ -20,7 +20,7 @@ class JsonRecords {
 
     explicit JsonRecords(std::istream& in) : in_(in) {}
 
-    // None at the end. Errors name the line.
+    // Returns nothing at the end. Errors name the line.
     [[nodiscard]] Result<std::optional<std::string>> next();
     // Where the last record began.
     [[nodiscard]] std::string place() const { return "line " + std::to_string(record_line_) + ": "; }

@@ -1,4 +1,4 @@
-// Rows that have no form of etcdctl's: a table for people, and objects for programs. Pure.
+// Formats rows that have no etcdctl equivalent, as a table or as JSON objects. Pure.
 #pragma once
 
 #include <cstdint>

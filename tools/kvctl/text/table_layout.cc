@@ -48,7 +48,7 @@ constexpr ColumnRule column_rules[] = {
 constexpr std::size_t text_width_wanted = 32;  // other columns are dropped to give a text so much
 constexpr std::size_t text_width_min = 8;
 
-// With its borders, if no text is wider than `text_width`.
+// Returns the width including borders, with each text cut to `text_width`.
 std::size_t table_width(const std::vector<TableColumn>& table, std::size_t text_width) {
     std::size_t width = 1;
     for (TableColumn column : table) {

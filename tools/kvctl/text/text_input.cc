@@ -6,7 +6,7 @@
 
 namespace kvbus::kvctl {
 
-// Up to a line feed, since a person may be typing.
+// Reads only up to a line feed, since a person may be typing.
 std::string TextInput::read_piece() {
     constexpr std::size_t piece_bytes_max = std::size_t{8} << 20;  // a longer line comes in several
     std::string piece;

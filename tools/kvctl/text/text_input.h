@@ -1,5 +1,5 @@
-// The bytes of a text as people save it, in UTF-8 (base/saved_text.h). A text that has carriage returns and
-// no line feed gets line feeds for them. Nothing is read beyond the current line. One thread.
+// Reads text in any common encoding as UTF-8 (base/saved_text.h). If lines end in CR alone, each CR becomes
+// LF. Nothing is read beyond the current line. One thread.
 #pragma once
 
 #include <istream>
@@ -13,7 +13,7 @@
 
 namespace kvbus::kvctl {
 
-// Files that were joined have these between their lines.
+// Concatenated files have byte order marks between their lines.
 constexpr std::string_view byte_order_mark = "\xef\xbb\xbf";
 constexpr std::string_view dos_end_of_file = "\x1a";
 
@@ -23,7 +23,7 @@ class TextInput {
   public:
     explicit TextInput(std::istream& in) : in_(in) {}
 
-    // None at the end, and after an error.
+    // Returns nothing at the end, and after an error.
     [[nodiscard]] std::optional<char> next() {
         if (at_ == text_.size() && !refill()) return std::nullopt;
         return text_[at_++];

@@ -25,7 +25,7 @@ Extent first_character(std::string_view text) {
     return {bytes, columns < 0 ? 1 : static_cast<std::size_t>(columns)};
 }
 
-// The longest beginning that fits.
+// Measures the longest prefix that fits.
 Extent extent_within(std::string_view text, std::size_t columns) {
     Extent extent;
     while (extent.bytes < text.size()) {

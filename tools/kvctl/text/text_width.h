@@ -9,7 +9,7 @@ namespace kvbus::kvctl {
 
 [[nodiscard]] std::size_t columns_of(std::string_view text);
 [[nodiscard]] std::string cut_to(std::string_view text, std::size_t columns);  // with … where it is cut
-// Lines that are broken between words where that is possible. At least one. `columns` is at least 2.
+// Wraps between words where possible, and returns at least one line. `columns` is at least 2.
 [[nodiscard]] std::vector<std::string> wrapped_to(std::string_view text, std::size_t columns);
 
 }  // namespace kvbus::kvctl

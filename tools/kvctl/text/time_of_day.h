@@ -1,4 +1,4 @@
-// A moment as people and logs write it.
+// Parses timestamps as users and logs write them.
 #pragma once
 
 #include <chrono>
@@ -7,8 +7,8 @@
 
 namespace kvbus::kvctl {
 
-// "2026-12-26T14:03:00Z", with a blank for the T, a fraction, or +01:00 for the Z. Without a zone it is this
-// machine's local time; seconds may be left out. Since 1970.
+// Accepts "2026-12-26T14:03:00Z", also with a space for the T, a fraction, no seconds, or +01:00 for the Z.
+// The default zone is the local one. Returns Unix time.
 [[nodiscard]] std::optional<std::chrono::milliseconds> parse_time_of_day(std::string_view text);
 
 }  // namespace kvbus::kvctl

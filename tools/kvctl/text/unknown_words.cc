@@ -32,7 +32,7 @@ constexpr WordAdvice etcdctl_words[] = {
     {" --wal-dir ", "the log is in --data-dir"},
 };
 
-// Words of other tools. One counts where the first word of its text is known.
+// These are the words of other tools. An entry applies only if the first word of its suggestion is known.
 constexpr WordAdvice synonyms[] = {
     {" list scan ", "get --prefix --keys-only"},
     {" ls ", "list"},

@@ -1,5 +1,4 @@
-// What kvctl says to a command or flag that it does not have: the nearest one, or why etcdctl's makes no
-// sense here. Pure.
+// Explains an unknown command or flag: suggests the nearest one, or says why etcdctl's is absent. Pure.
 #pragma once
 
 #include <string>
@@ -7,7 +6,7 @@
 
 namespace kvbus::kvctl {
 
-// `known` are those that may stand in its place; flags with their dashes.
+// `known` lists the valid alternatives; flags include their dashes.
 [[nodiscard]] std::string unknown_command(const std::string& word, const std::vector<std::string>& known);
 [[nodiscard]] std::string unknown_flag(const std::string& word, const std::vector<std::string>& known);
 

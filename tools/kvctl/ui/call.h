@@ -17,7 +17,7 @@
 namespace kvbus::kvctl {
 
 struct UiCall {
-    const Globals& globals;  // but not its session
+    const Globals& globals;  // A call must not use globals.session.
     Client& client;
     bool is_read_only;
     const values::Decoder& decoder;
@@ -65,7 +65,7 @@ using UiReply = Result<JsonObject>;
 // history_calls.cc
 [[nodiscard]] UiReply ui_time(const UiCall& call);
 [[nodiscard]] UiReply ui_history(const UiCall& call);
-// Of a folder, the parts that the user may read. If there are none, the whole, so that the node says why.
+// Returns the readable parts of a folder. Without any, it returns the whole, so that the node's error shows.
 [[nodiscard]] Result<std::vector<KeyRange>> parts_of(const UiCall& call);
 
 // revert_calls.cc

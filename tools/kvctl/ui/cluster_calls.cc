@@ -14,18 +14,18 @@ namespace {
 
 constexpr std::size_t listed_leases_max = 200, listed_keys_max = 10, shown_value_bytes_max = 200;
 
-// Those that the user may read. The lease calls themselves are refused if a lease has any other key.
+// Visits only readable keys. The lease calls would be refused for a lease that has an unreadable key.
 Result<void> for_each_leased_key(const UiCall& call, const std::function<void(KeyValue&)>& visit) {
     const Result<Scope> scope = scope_of(call.globals, call.client);
     if (!scope) return scope.error();
-    const auto look = [&](std::vector<KeyValue>& page) {
+    const auto visit_page = [&](std::vector<KeyValue>& page) {
         for (KeyValue& kv : page)
             if (kv.lease) visit(kv);
         return true;
     };
     for (const KeyRange& part : scope->within(""))
         if (const auto scanned =
-                call.client.scan(part.key, {.range_end = part.range_end, .keys_only = true}, look);
+                call.client.scan(part.key, {.range_end = part.range_end, .keys_only = true}, visit_page);
             !scanned)
             return scanned.error();
     return {};
@@ -41,7 +41,7 @@ std::string quoted_bytes(const std::string& bytes) {
     return json_string(base64(bytes));
 }
 
-// In the order in which they hold the lock.
+// Lists the keys in the order in which they get the lock.
 std::string queue_json(Client& client, std::vector<KeyValue>& queue) {
     std::ranges::sort(queue, {}, &KeyValue::create_revision);
     queue.resize(std::min(queue.size(), listed_keys_max));
@@ -134,7 +134,7 @@ UiReply ui_members(const UiCall& call) {
     if (!list) return list.error();
     const Examination seen = examine(call.globals, call.client, list->members);
     const wire::NodeStatus* leader = leader_in(seen.nodes);
-    const auto member_json = [&](const MemberAnswer<Seen>& node) {
+    const auto member_json = [&](const MemberAnswer<MemberReport>& node) {
         JsonObject member;
         member.add("name", node.member.name).add("endpoint", node.member.client_url);
         if (leader != nullptr) {
@@ -154,7 +154,7 @@ UiReply ui_members(const UiCall& call) {
         return JsonObject()
             .add("kind", finding.kind)
             .add("what", finding.what)
-            .add("wayOut", finding.way_out)
+            .add("wayOut", finding.remedy)
             .text();
     };
     return JsonObject()

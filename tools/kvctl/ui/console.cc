@@ -65,7 +65,7 @@ bool read_arguments(std::string_view body, UiCall& call) {
 
 }  // namespace
 
-// The body begins with the token and a line end, so that nothing of a stranger is parsed.
+// The body begins with the token and a line end, so that no unauthenticated input is parsed.
 http::Response Console::answer(const http::Request& request) const {
     if (request.is_too_large) return refused_with(413, "the request is too large");
     if (const auto why = http::foreign_origin_of(request, "kvctl ui")) return refused_with(403, *why);

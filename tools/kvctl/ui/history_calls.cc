@@ -7,12 +7,14 @@
 #include "kvctl/change_history.h"
 #include "kvctl/range_pages.h"
 #include "kvctl/ui/call.h"
+#include "kvctl/undo/past.h"
 #include "kvctl/undo/times.h"
 
 namespace kvbus::kvctl {
 namespace {
 
 constexpr std::size_t listed_revisions_max = 30, listed_events_max = 20;
+constexpr std::uint64_t window_revisions_min = 1000;
 constexpr std::uint64_t window_revisions_max = 16'000;  // all events of a window are transferred
 constexpr Duration history_time_max = std::chrono::milliseconds{300};  // of one call
 
@@ -47,7 +49,7 @@ Result<NewestFirst> last_changes(const UiCall& call, const std::vector<KeyRange>
         const HistoryRange range{.keys = part,
                                  .first = first,
                                  .last = last,
-                                 .patience = std::chrono::seconds{15},
+                                 .patience = history_timeout,
                                  .keys_only = true,
                                  .deletions_only = call.number("deletions") != 0};
         if (const Result<void> read = read_history(call.client, range, take); !read) return read.error();
@@ -107,7 +109,7 @@ UiReply ui_history(const UiCall& call) {
         call.number("prefix") == 0 ? follow_records(call, since) : RecentChanges{call.revision("last")};
     if (!recent) return recent.error();
     auto& [last, changes] = *recent;
-    for (std::uint64_t window = 1000;
+    for (std::uint64_t window = window_revisions_min;
          last > since && changes.size() < listed_revisions_max && monotonic_now() < deadline;
          window = std::min(4 * window, window_revisions_max)) {
         const Revision first{last.value - std::min(window, last.value - since.value) + 1};

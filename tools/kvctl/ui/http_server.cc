@@ -26,7 +26,7 @@ namespace beast = boost::beast::http;
 
 constexpr Duration transfer_time_max = std::chrono::seconds{20};
 constexpr Duration eviction_age = std::chrono::milliseconds{500};
-// Also of a chunk header or trailer. A browser sends the cookies of all other servers on this host.
+// It also limits a chunk header or trailer. A browser sends the cookies of all other servers on this host.
 constexpr std::uint32_t ui_head_bytes_max = 64 << 10;
 
 using RequestParser = beast::request_parser<beast::string_body>;
@@ -44,10 +44,10 @@ class Exchange {
   public:
     Exchange(Descriptor socket, const http::ServerOptions& options, const std::string& token)
         : socket_(std::move(socket)), options_(options), token_(token) {}
-    ~Exchange() { shutdown(socket_.fd(), SHUT_RDWR); }  // which ends the thread's waits
+    ~Exchange() { shutdown(socket_.fd(), SHUT_RDWR); }  // This unblocks the thread.
 
     [[nodiscard]] bool is_done() const { return thread_.wait_for(Duration{}) == std::future_status::ready; }
-    // True: it has no request in progress and will begin none, so it can be destroyed.
+    // Returns true if no request is in progress and none will begin, so that the object can be destroyed.
     [[nodiscard]] bool try_evict() {
         return monotonic_now() - accepted_ >= eviction_age && !is_claimed_.exchange(true);
     }
@@ -84,7 +84,7 @@ class Exchange {
         return false;
     }
 
-    // Fills `input` up to the size of the longest head. False: the client has closed, or its time is up.
+    // Fills `input` up to the header limit. Returns false after a disconnect or a timeout.
     bool receive(std::string& input) const {
         if (!is_ready_for(POLLIN, accepted_ + transfer_time_max)) return false;
         std::array<char, ui_head_bytes_max> buffer;
@@ -97,7 +97,7 @@ class Exchange {
         return body.size() >= token_.size() && !is_same_secret(body.substr(0, token_.size()), token_);
     }
 
-    // The request, or its refusal, or nothing if it has not come in time.
+    // Returns the request, an error response, or nothing after a timeout.
     std::variant<std::monostate, http::Request, http::Response> read_request() const {
         RequestParser parser;
         parser.header_limit(ui_head_bytes_max);
@@ -152,8 +152,8 @@ void serve_http(const http::Listener& listener, const http::ServerOptions& optio
             const auto evicted = std::ranges::find_if(exchanges, &Exchange::try_evict);
             if (evicted != exchanges.end()) exchanges.erase(evicted);
         }
-        const bool has_room = exchanges.size() < options.connections_max;
-        if (poll(ports.data(), has_room ? ports.size() : 0, static_cast<int>(between_looks.count())) <= 0)
+        const bool can_accept = exchanges.size() < options.connections_max;
+        if (poll(ports.data(), can_accept ? ports.size() : 0, static_cast<int>(between_looks.count())) <= 0)
             continue;
         for (const pollfd& port : ports) {
             Descriptor socket(accept4(port.fd, nullptr, nullptr, SOCK_NONBLOCK | SOCK_CLOEXEC));

@@ -1,4 +1,5 @@
-// Serves HTTP with one thread and one request for each connection. Boost.Beast parses the requests.
+// Serves HTTP with one thread and one request for each connection. Boost.Beast parses the requests, because
+// loading libmicrohttpd for http::Server would slow every start of kvctl.
 //
 // Always true: the number of connections, the size of a request and the time to send it are bounded.
 // Connections that are slow to send their requests give way to new ones.

@@ -100,7 +100,7 @@ UiReply ui_list(const UiCall& call) {
         .add_bytes("next", page->next, false);
 }
 
-// Of the entries of one page. A node counts each key, so the page asks for sizes apart from the list.
+// Returns the sizes of one page's entries. This is a separate call, because a node must visit each key.
 UiReply ui_sizes(const UiCall& call) {
     const std::string prefix = call.bytes("prefix"), end = call.bytes("end");
     std::map<std::string, std::uint64_t> sizes;
@@ -127,7 +127,7 @@ UiReply ui_search(const UiCall& call) {
     const Instant deadline = monotonic_now() + search_time_max;
     std::vector<std::string> found;
     std::string next;
-    const auto look = [&](std::vector<KeyValue>& page) {
+    const auto visit_page = [&](std::vector<KeyValue>& page) {
         for (const KeyValue& kv : page) {
             const bool is_late = &kv == &page.back() && kv.key != from && monotonic_now() >= deadline;
             if (is_late || found.size() == ui_page_entries) {
@@ -140,7 +140,8 @@ UiReply ui_search(const UiCall& call) {
     };
     for (const KeyRange& part : scope->within("", from)) {
         const Result<Header> scanned = call.client.scan(
-            part.key, {.range_end = part.range_end, .keys_only = true, .revision = call.revision()}, look);
+            part.key, {.range_end = part.range_end, .keys_only = true, .revision = call.revision()},
+            visit_page);
         if (!scanned) return scanned.error();
         if (!next.empty()) break;
     }

@@ -31,8 +31,8 @@ struct RevertPlan {
         std::uint64_t keys = 0;  // at `base`
     };
 
-    Revision base;                 // at which the present keys were read
-    Revision target;               // at which the old values were read
+    Revision base;                 // the revision at which the present keys were read
+    Revision target;               // the revision at which the old values were read
     std::optional<Guard> guard{};  // none: only the keys of `changes` must stay as they are
     std::vector<Change> changes{};
     std::map<Omission, std::vector<Change>> omitted{};  // no list is empty

@@ -134,7 +134,7 @@ struct Planner {
         std::ranges::sort(plan.changes, {}, key_of);
         for (Change& change : std::exchange(plan.changes, {})) {
             if (!change.after) continue;
-            change.after->ttl = {};  // Kubernetes sets none, even where the history cannot tell.
+            change.after->ttl = {};  // Kubernetes sets no TTL, even if the history leaves that open.
             const bool is_conflict = change.before && !is_terminating(change.before->value);
             (is_conflict ? plan.omitted[Omission::conflict] : plan.changes).push_back(std::move(change));
         }

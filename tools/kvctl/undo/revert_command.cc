@@ -1,4 +1,4 @@
-// revert: shows what an earlier state differs in, asks, and writes that state as a new revision.
+// revert: shows the difference from an earlier state, asks, and writes that state as a new revision.
 #include <algorithm>
 #include <array>
 #include <cstdio>

@@ -14,9 +14,9 @@ class RevisionTimes {
   public:
     void add(wire::Timeline timeline, Moment received);
 
-    // None: no member has run without a restart since then.
+    // Returns nothing if no member has run without a restart since then.
     [[nodiscard]] std::optional<Moment> time_of(Revision revision) const;
-    // In doubt the earlier revision, so that it has no write from after that moment.
+    // Rounds down, so that the revision has no write from after that moment.
     [[nodiscard]] std::optional<Revision> revision_at(Moment moment) const;
     [[nodiscard]] std::optional<Moment> earliest() const;
 
@@ -31,13 +31,13 @@ class RevisionTimes {
 // Errors: only if no member answers.
 [[nodiscard]] Result<RevisionTimes> ask_for_times(const Globals& globals, Client& client);
 
-// Asks once, since the time is only shown. None: no member that answers knows it.
+// Asks once, since the time is only shown. Returns nothing if no reachable member knows the time.
 [[nodiscard]] std::optional<Moment> time_of_revision(const Globals& globals, Client& client,
                                                      Revision revision);
 
 // The flag --at, which stands for --rev.
 void add_at_flag(CLI::App& app, std::optional<Moment>& target, const char* help);
-// `revision` unless `at` is given. Errors: invalid_argument (both are), compacted (the time is not known).
+// Resolves `at`, or returns `revision`. Errors: invalid_argument (both are set), compacted (unknown time).
 [[nodiscard]] Result<Revision> revision_meant(const Globals& globals, Revision revision,
                                               std::optional<Moment> at);
 

@@ -43,7 +43,7 @@ CommonEnds common_ends(const Sequence& one, const Sequence& other) {
     return same;
 }
 
-std::string differing_stretch(std::string_view text, CommonEnds same) {
+std::string differing_excerpt(std::string_view text, CommonEnds same) {
     const std::size_t begin =
         same.head > 2 * context_bytes ? character_start(text, same.head - context_bytes) : 0;
     const std::size_t end = same.tail > 2 * context_bytes
@@ -142,23 +142,24 @@ class Comparison {
             ++found_.omitted;
     }
 
-    void stretch(const std::string& place, std::string_view before, std::string_view after) {
+    void add_excerpts(const std::string& place, std::string_view before, std::string_view after) {
         const CommonEnds same = common_ends(before, after);
-        if (before != after) add({place, differing_stretch(before, same), differing_stretch(after, same)});
+        if (before != after) add({place, differing_excerpt(before, same), differing_excerpt(after, same)});
     }
 
     void texts(const std::string& place, std::string_view before, std::string_view after) {
         const std::string within = place.empty() ? "" : place + ", ";
         if (is_binary(before) || is_binary(after))
-            return stretch(within + "byte " + std::to_string(common_ends(before, after).head), before, after);
+            return add_excerpts(within + "byte " + std::to_string(common_ends(before, after).head), before,
+                                after);
         const auto old_lines = split_lines(before), new_lines = split_lines(after);
-        if (old_lines.size() == 1 || new_lines.size() == 1) return stretch(place, before, after);
+        if (old_lines.size() == 1 || new_lines.size() == 1) return add_excerpts(place, before, after);
         const auto line = [&](std::size_t index) { return within + "line " + std::to_string(index + 1); };
         for (std::size_t i = 0, j = 0; i <= old_lines.size() && j <= new_lines.size(); ++i, ++j) {
             auto [removed, added] =
                 lines_until_equal(std::span(old_lines).subspan(i), std::span(new_lines).subspan(j));
             for (; removed > 0 && added > 0; --removed, --added, ++i, ++j)
-                stretch(line(j), old_lines[i], new_lines[j]);
+                add_excerpts(line(j), old_lines[i], new_lines[j]);
             for (; removed > 0; --removed, ++i)
                 add({line(i), excerpt(old_lines[i]), ""});
             for (; added > 0; --added, ++j)
@@ -192,7 +193,7 @@ class Comparison {
         const bool is_list = before.type == Node::Type::list;
         if (!old_ones || !new_ones || (is_list && !keeps_order(before, *new_ones))) {
             if (is_list) return items(place, before.children, after.children);
-            return stretch(place, json_of(before), json_of(after));
+            return add_excerpts(place, json_of(before), json_of(after));
         }
         for (const Node& child : before.children) {
             const std::string label = label_of(before, child);

@@ -12,7 +12,7 @@ namespace kvbus::kvctl::values {
 [[nodiscard]] bool is_inline(const FieldType& field);
 
 // Whether the member is an unset string or time, which Kubernetes stores but does not show. Zeros and false
-// always stay, because a schema does not tell `replicas: 0` from an unset number.
+// always stay, because a schema does not distinguish `replicas: 0` from an unset number.
 [[nodiscard]] bool is_omitted(const Node& member);
 
 // Returns the string or number that stands for a time, a quantity or an IntOrString, and none for other

@@ -8,7 +8,7 @@
 namespace kvbus::kvctl::values {
 namespace {
 
-// Whether YAML reads the text as the same string without quotes. In doubt it does not.
+// Returns true only if YAML certainly reads the unquoted text as the same string.
 bool is_plain(std::string text) {
     const auto is_safe = [](unsigned char c) {
         return c < 0x80 &&
