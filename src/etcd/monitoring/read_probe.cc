@@ -26,7 +26,7 @@ void ReadProbe::send() {
 void ReadProbe::finish(bool has_succeeded) {
     for (const std::weak_ptr<OnRead>& check : std::exchange(in_flight_, {}))
         if (const auto done = check.lock()) (*done)(has_succeeded);
-    if (!queued_.empty()) send();
+    if (in_flight_.empty() && !queued_.empty()) send();
 }
 
 }  // namespace kvbus::etcd
