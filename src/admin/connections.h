@@ -1,6 +1,6 @@
 // Limits the number and the lifetime of the connections to the HTTP port. Owned by the HTTP thread.
 //
-// Always: each connection serves one request, and the limits hold under any load.
+// Invariant: each connection serves one request, and the limits hold under any load.
 #pragma once
 
 #include <cstddef>

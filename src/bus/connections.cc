@@ -15,9 +15,9 @@
 namespace kvbus::bus {
 namespace {
 
-constexpr std::size_t looks_max = 512;  // at once; each is a system call
+constexpr std::size_t checks_max = 512;  // Each check is a system call.
 
-// Bytes, since the connection began. Nothing where the kernel does not tell.
+// Returns the bytes received on the connection, if the kernel reports them.
 std::optional<std::uint64_t> received_by(int descriptor) {
     tcp_info info{};
     socklen_t size = sizeof info;
@@ -26,13 +26,13 @@ std::optional<std::uint64_t> received_by(int descriptor) {
     return info.tcpi_bytes_received;
 }
 
-// Of the received bytes, those that still wait in the kernel.
+// Returns the received bytes that still wait in the kernel.
 std::uint64_t unread_at(int descriptor) {
     int bytes = 0;
     return ioctl(descriptor, FIONREAD, &bytes) == 0 ? static_cast<std::uint64_t>(bytes) : 0;
 }
 
-// libzmq notices, and closes it. Without the reset that this then sends, the other side would wait for room.
+// libzmq then closes the socket with a reset, without which the sender would wait for the TCP window.
 void end(int descriptor) {
     const linger none{.l_onoff = 1, .l_linger = 0};
     setsockopt(descriptor, SOL_SOCKET, SO_LINGER, &none, sizeof none);
@@ -119,7 +119,7 @@ std::string Connections::address_of(std::uint32_t id) const {
 }
 
 bool Connections::close(Instant now, std::uint32_t id) {
-    update(now);  // its descriptor may be another connection's by now
+    update(now);  // Its descriptor may be another connection's by now.
     if (descriptors_.contains(id)) end(descriptors_.at(id));
     return descriptors_.contains(id);
 }
@@ -129,7 +129,7 @@ void Connections::note_lost_reply(std::uint32_t id) {
         by_descriptor_[static_cast<std::size_t>(open->second)].has_lost_reply = true;
 }
 
-// Of an unknown connection nothing was noted, so it may have lost any reply.
+// An unknown connection may have lost any reply.
 bool Connections::take_lost_reply(std::uint32_t id) {
     const auto open = descriptors_.find(id);
     return open == descriptors_.end() ||
@@ -137,13 +137,13 @@ bool Connections::take_lost_reply(std::uint32_t id) {
 }
 
 void Connections::end_unwanted(Instant now, const std::function<bool(std::string_view key)>& is_refused) {
-    update(now);  // a descriptor may be another connection's by now
-    std::size_t looks = 0;
-    for (std::size_t left = by_descriptor_.size(); left > 0 && looks < looks_max; --left) {
+    update(now);  // A descriptor may be another connection's by now.
+    std::size_t checks = 0;
+    for (std::size_t left = by_descriptor_.size(); left > 0 && checks < checks_max; --left) {
         next_ = next_ + 1 < by_descriptor_.size() ? next_ + 1 : 0;
         Connection& connection = by_descriptor_[next_];
         if (!connection.is_open) continue;
-        ++looks;
+        ++checks;
         const int descriptor = static_cast<int>(next_);
         const bool was_refused = connection.is_refused;
         connection.is_refused = !connection.key.empty() && is_refused(connection.key);
@@ -162,7 +162,7 @@ void Connections::end_unwanted(Instant now, const std::function<bool(std::string
 }
 
 void Connections::end_suspects(Instant now) {
-    update(now);  // a descriptor may be another connection's by now
+    update(now);  // A descriptor may be another connection's by now.
     for (const std::uint32_t id : std::exchange(suspects_, {})) {
         const auto open = descriptors_.find(id);
         if (open == descriptors_.end() || by_descriptor_[static_cast<std::size_t>(open->second)].was_heard)

@@ -1,11 +1,9 @@
-// The connections that were accepted on a listening socket. Loop thread.
+// Tracks the connections of a listening socket. Loop thread.
 //
-// libzmq shows a message only once its last part has come, keeps the parts until then, and bounds neither
-// their number nor their sum. So it is watched here what libzmq reads from each connection while none of its
-// messages comes through, and one that gives more than any message may have is ended.
+// libzmq buffers the parts of an incomplete message without any limit. This class counts the bytes that a
+// connection has sent since its last complete message, and closes it if they exceed the largest message.
 //
-// A connection whose key was removed is ended at the second look. The node serves it nothing meanwhile, and
-// libzmq has the time to send the replies that tell the client why.
+// A connection with a revoked key is closed at the second check, so that libzmq can still send the errors.
 #pragma once
 
 #include <cstddef>
@@ -27,44 +25,43 @@ class Connections {
   public:
     struct Counts {
         std::uint64_t& accepted;
-        std::uint64_t& established;  // the others sent something that is not ZMTP 3, or nothing
+        std::uint64_t& established;  // Counts the connections that completed a ZMTP 3 handshake.
     };
-    // `port`: its name in the log. `message_bytes_max`: of the largest message that makes sense here.
+    // `port` names the port in the log.
     Connections(zmq::Socket& socket, std::string_view port, std::uint64_t message_bytes_max, Counts counts)
         : socket_(socket), port_(port), unseen_bytes_max_(message_bytes_max + slack), counts_(counts) {}
 
-    void update(Instant now);  // when the socket has events
+    void update(Instant now);  // Call it when the socket has events.
 
-    // A message came through. Returns the id of its connection.
+    // Records a complete message, and returns the id of its connection.
     std::uint32_t heard(int descriptor, std::string_view key, std::size_t bytes);
-    // Now and then, when all messages that came through have been heard.
+    // Call it periodically, after all received messages were passed to heard().
     void end_unwanted(Instant now, const std::function<bool(std::string_view key)>& is_refused);
-    // After the next wait, when all messages have been heard again. A connection that end_unwanted() suspects
-    // may have had a message on its way from libzmq's thread.
+    // Call it after the next poll and drain, since a suspect's message may have been in libzmq's thread.
     void end_suspects(Instant now);
     [[nodiscard]] bool has_suspects() const { return !suspects_.empty(); }
     [[nodiscard]] bool any() const { return !descriptors_.empty(); }
     [[nodiscard]] std::size_t count() const { return descriptors_.size(); }
     [[nodiscard]] bool has_refused_handshake() const { return has_refused_handshake_; }
 
-    [[nodiscard]] std::vector<node::OpenConnection> list() const;  // without bytes_unread
+    [[nodiscard]] std::vector<node::OpenConnection> list() const;  // Leaves bytes_unread at 0.
     [[nodiscard]] std::string address_of(std::uint32_t id) const;
     [[nodiscard]] bool close(Instant now, std::uint32_t id);
 
     void note_lost_reply(std::uint32_t id);
     [[nodiscard]] bool take_lost_reply(std::uint32_t id);
 
-    void log_refused_frame(Instant now, std::string_view reason);  // at debug, once a second at most
+    void log_refused_frame(Instant now, std::string_view reason);  // Logs at most once a second.
 
   private:
-    static constexpr std::uint64_t slack = 1 << 20;  // for what is just being read
+    static constexpr std::uint64_t slack = 1 << 20;  // Allows for the bytes that libzmq is reading.
 
     struct Connection {
         bool is_open = false;
-        bool was_heard = false;               // since it was looked at
-        bool is_refused = false;              // its key, at the last look
-        std::uint64_t received_at_heard = 0;  // bytes, or a little later
-        std::string key{};                    // known from its first message on
+        bool was_heard = false;               // A message has arrived since the last check.
+        bool is_refused = false;              // The last check found the key revoked.
+        std::uint64_t received_at_heard = 0;  // The kernel's byte count, soon after the last message.
+        std::string key{};                    // Set by the first message.
         std::uint32_t id = 0;
         Instant began{};
         std::uint64_t bytes_in = 0;
@@ -78,9 +75,9 @@ class Connections {
     std::uint64_t unseen_bytes_max_;
     Counts counts_;
     std::vector<Connection> by_descriptor_;
-    std::unordered_map<std::uint32_t, int> descriptors_;  // of the open ones, by id
-    std::vector<std::uint32_t> suspects_;                 // ids
-    std::size_t next_ = 0;                                // to be looked at
+    std::unordered_map<std::uint32_t, int> descriptors_;  // Maps the ids of open connections.
+    std::vector<std::uint32_t> suspects_;
+    std::size_t next_ = 0;  // The next check continues at this descriptor.
     LogGate gate_{std::chrono::minutes{1}};
     LogGate frames_gate_{std::chrono::seconds{1}};
     LogGate handshakes_gate_{std::chrono::seconds{1}};

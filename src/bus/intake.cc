@@ -5,18 +5,13 @@
 namespace kvbus::bus {
 namespace {
 
-// More would hold up the ticks, and whoever else has something to say.
+// More would delay the timers and the other sockets.
 constexpr std::size_t frames_per_turn = 256;
 constexpr std::size_t bytes_per_turn = 16 << 20;
 
-constexpr std::size_t overhead = 128;  // of a frame that waits
+constexpr std::size_t overhead = 128;
 
 }  // namespace
-
-void Intake::begin_turn() {
-    frames_in_turn_ = 0;
-    bytes_in_turn_ = 0;
-}
 
 bool Intake::has_time() const {
     return frames_in_turn_ < frames_per_turn && bytes_in_turn_ < bytes_per_turn;

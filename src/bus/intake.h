@@ -1,6 +1,6 @@
-// Frames on their way from a listening socket to the handler: as many in each turn as it has time for, while
-// the others wait here, each sender's behind its own. So what waits has a limit, and libzmq never has to stop
-// reading, which some clients would turn into the end of the process (zmq/socket.cc). Loop thread.
+// A bounded, fair queue between a listening socket and the handler. Each iteration handles a limited number
+// of frames, round robin by sender. libzmq therefore never has to stop reading, which some clients could turn
+// into an abort (zmq/socket.cc). Loop thread.
 #pragma once
 
 #include <cstddef>
@@ -18,7 +18,7 @@ namespace kvbus::bus {
 class Intake {
   public:
     struct Limits {
-        std::size_t sender_bytes = 0;  // that wait, with an overhead for each frame
+        std::size_t sender_bytes = 0;  // Both limits include an overhead for each frame.
         std::size_t bytes = 0;
     };
     explicit Intake(const Limits& limits) : limits_(limits) {}
@@ -29,16 +29,15 @@ class Intake {
         std::string body;
     };
 
-    void begin_turn();
-    // The next of those that waited, while there is time in this turn.
+    void begin_turn() { frames_in_turn_ = bytes_in_turn_ = 0; }
+    // Returns the next queued frame, unless this iteration's budget is spent.
     [[nodiscard]] std::optional<Waiting> next();
 
     enum class Verdict : std::uint8_t {
-        now,      // it is this frame's turn
-        later,    // next() will give it
-        refused,  // too much waits already, of this sender or of all
+        now,      // The caller handles the frame at once.
+        later,    // The frame was queued for next().
+        refused,  // The sender's queue or the whole queue is full.
     };
-    // Of a frame that was just read.
     [[nodiscard]] Verdict offer(const node::Route& route, std::string_view body);
 
     [[nodiscard]] bool empty() const { return senders_.empty(); }
@@ -57,7 +56,7 @@ class Intake {
     std::size_t frames_in_turn_ = 0;
     std::size_t bytes_in_turn_ = 0;
     std::unordered_map<std::string, Sender> by_address_;
-    std::deque<Sender*> senders_;  // those with frames, in the order of their turns
+    std::deque<Sender*> senders_;  // Lists the senders with frames, in round-robin order.
 };
 
 }  // namespace kvbus::bus

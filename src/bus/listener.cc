@@ -9,7 +9,7 @@
 namespace kvbus::bus {
 namespace {
 
-constexpr Duration look_interval = std::chrono::milliseconds{100};
+constexpr Duration check_interval = std::chrono::milliseconds{100};
 
 }  // namespace
 
@@ -32,7 +32,7 @@ Listener::Listener(zmq::Socket socket, int descriptor, const Options& options)
       has_keys_(!options.socket.curve.secret_key.empty()),
       has_zap_handler_(options.has_zap_handler),
       connections_(socket_, options.name, options.socket.frame_bytes_max, options.counts),
-      door_(descriptor, options.descriptors_kept, options.port == node::Port::clients) {}
+      limiter_(descriptor, options.descriptors_kept, options.port == node::Port::clients) {}
 
 void Listener::poll_for(PollSet& polled) const {
     polled.add(socket_.fd());
@@ -41,8 +41,8 @@ void Listener::poll_for(PollSet& polled) const {
 
 Instant Listener::deadline() {
     // The first look reads the events to their end; only then does their descriptor signal further ones.
-    if (socket_.may_have_input() || next_look_ == at_once || connections_.has_suspects()) return at_once;
-    return connections_.any() ? next_look_ : never;
+    if (socket_.may_have_input() || next_check_ == at_once || connections_.has_suspects()) return at_once;
+    return connections_.any() ? next_check_ : never;
 }
 
 node::Route Listener::route(std::string_view envelope, bool single) {
@@ -60,11 +60,11 @@ node::Route Listener::route(std::string_view envelope, bool single) {
 bool Listener::look_after(Instant now, const PollSet& polled, const Handler& handler) {
     if (polled.is_ready(socket_.events_fd())) connections_.update(now);
     if (is_drained_ && connections_.has_suspects()) connections_.end_suspects(now);
-    if (!is_drained_ || now < next_look_) return false;
-    next_look_ = now + look_interval;
+    if (!is_drained_ || now < next_check_) return false;
+    next_check_ = now + check_interval;
     connections_.end_unwanted(
         now, [&](std::string_view key) { return handler.admission(port_, key) == node::Admission::refused; });
-    door_.look_after();
+    limiter_.look_after();
     return true;
 }
 

@@ -1,5 +1,4 @@
-// A listening socket, with the guards that keep the process safe from any connection to its port. Loop
-// thread.
+// A listening socket, with the guards that protect the process from its connections. Loop thread.
 #pragma once
 
 #include <cstddef>
@@ -11,7 +10,7 @@
 #include "base/time.h"
 #include "bus/connections.h"
 #include "bus/handler.h"
-#include "bus/interpose/door.h"
+#include "bus/interpose/accept_limiter.h"
 #include "bus/url.h"
 #include "wire/auth.h"
 #include "zmq/socket.h"
@@ -21,13 +20,13 @@ namespace kvbus::bus {
 class Listener {
   public:
     struct Options {
-        std::string_view name;  // of the port, for the log; a literal
+        std::string_view name;  // Names the port in the log. Must be a literal.
         node::Port port = node::Port::clients;
-        zmq::Options socket;       // but for its ZAP domain
-        int descriptors_kept = 0;  // for all that are not connections of this listener
+        zmq::Options socket;       // open() sets the ZAP domain.
+        int descriptors_kept = 0;  // The listener leaves this many descriptors free.
         Connections::Counts counts;
         bool has_zap_handler = !socket.curve.secret_key.empty();
-        std::string_view caller{};  // at a Unix socket: the key() of all its clients; a literal
+        std::string_view caller{};  // All clients of a Unix socket have this key(). Must be a literal.
     };
     // Listens at `url`, on the port of `beside` if that is given. Errors: in_use, io.
     [[nodiscard]] static Result<std::unique_ptr<Listener>> open(const zmq::Context& context,
@@ -54,18 +53,18 @@ class Listener {
         }
     }
 
-    // Of the message whose last part on_part() has: its sender's key and host, and the envelope behind them.
+    // These two describe the sender of the message whose last part on_part() is handling.
     [[nodiscard]] std::string_view key() const {
         return user_id_.substr(0, has_keys_ ? wire::key_text_bytes : caller_.size());
     }
     [[nodiscard]] node::Route route(std::string_view envelope, bool single);
 
-    // Once per turn, after drain(). Returns whether the periodic checks were due.
+    // Once per iteration, after drain(). Returns whether the periodic checks were due.
     bool look_after(Instant now, const PollSet& polled, const Handler& handler);
 
     [[nodiscard]] zmq::Socket& socket() { return socket_; }
     [[nodiscard]] Connections& connections() { return connections_; }
-    [[nodiscard]] Door& door() { return door_; }
+    [[nodiscard]] AcceptLimiter& limiter() { return limiter_; }
 
   private:
     static constexpr std::size_t parts_per_turn = 1 << 15;
@@ -78,13 +77,13 @@ class Listener {
     std::string_view caller_;
     bool has_keys_;
     bool has_zap_handler_;          // without one, libzmq passes on the User-Id that the client itself claims
-    std::string_view user_id_;      // see zap_handler.h
-    std::uint32_t connection_ = 0;  // of the last message
-    Blob address_;                  // of the last route: a sender of many frames shares one
+    std::string_view user_id_;      // See zap_handler.h.
+    std::uint32_t connection_ = 0;  // The last message came through this connection.
+    Blob address_;                  // Consecutive frames of one sender share this address.
     Connections connections_;
-    Door door_;
+    AcceptLimiter limiter_;
     bool is_drained_ = true;
-    Instant next_look_ = at_once;
+    Instant next_check_ = at_once;
 };
 
 }  // namespace kvbus::bus

@@ -13,7 +13,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration change_over_pause = 500ms;  // for the peer to reach the level, too
+constexpr Duration change_over_pause = 500ms;  // The peer needs time to reach the level too.
 constexpr int dealers_refused_to_warn = 5;
 constexpr int handshakes_failed_to_warn = 10;
 constexpr Duration replaced_stays = 1s;
@@ -23,7 +23,7 @@ constexpr Duration replaced_stays = 1s;
 PeerLink::PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane lane, const TcpUrl& address,
                    const zmq::Curve& curve, std::optional<Tunnel> tunnel, const LinkTimeouts& timeouts)
     : context_(std::move(context)),
-      options_{.frame_bytes_max = 1 << 10,  // the peer sends nothing back
+      options_{.frame_bytes_max = 1 << 10,  // The peer sends nothing back.
                .received_max = 1,
                .sent_max = lane == node::Lane::bulk ? queued_chunks_max : 0,
                .io_thread = io_thread,
@@ -37,7 +37,7 @@ PeerLink::PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane 
       crash_detector_(lane, address, timeouts.connect) {}
 
 bool PeerLink::send(std::string frame, node::Lane lane, std::uint64_t unsent_bytes_max) {
-    auto& socket = connected_ ? connected_ : connecting_;  // which may have connected since the last turn
+    auto& socket = connected_ ? connected_ : connecting_;  // It may have connected meanwhile.
     const auto& unsent = lane == node::Lane::forwarded ? unsent_forwarded_ : unsent_;
     return socket && unsent->bytes < unsent_bytes_max && socket->send_counted(std::move(frame), unsent);
 }
@@ -91,7 +91,7 @@ void PeerLink::read_connecting(Instant now) {
         if (event->kind == Kind::connect_failed) is_refused_ = false;
         if (event->kind == Kind::connect_failed && tunnel_) request_route(tunnel_->sockets, tunnel_->route);
         if (event->kind == Kind::ended) handshake_failed(now, std::exchange(failure_, {}));
-        // A port that has closed may come back with either type, so the tries begin anew.
+        // A port that has closed may come back with either type, so the tries begin again.
         if (event->kind == Kind::ended || (event->kind == Kind::connect_failed && tries_other_type_))
             return retry(now);
         if (event->kind != Kind::established) continue;

@@ -63,7 +63,7 @@ class PeerLink final : public Link {
     void retry(Instant now);
 
     zmq::Context context_;
-    zmq::Options options_;  // of connecting_
+    zmq::Options options_;  // Applies to connecting_.
     Member peer_;
     std::optional<Tunnel> tunnel_;
     std::string url_;
@@ -71,17 +71,17 @@ class PeerLink final : public Link {
 
     std::optional<zmq::Socket> connecting_;
     std::optional<zmq::Socket> connected_;
-    std::optional<zmq::Socket> replaced_;  // sends the rest of its queue
+    std::optional<zmq::Socket> replaced_;  // Sends the rest of its queue.
     std::shared_ptr<zmq::Unsent> unsent_ = std::make_shared<zmq::Unsent>();
     std::shared_ptr<zmq::Unsent> unsent_forwarded_ = std::make_shared<zmq::Unsent>();
     zmq::Type connected_type_{};
     bool tries_other_type_ = false;
-    std::string own_server_key_;  // empty: without keys
+    std::string own_server_key_;  // Empty without authentication.
     std::size_t server_keys_tried_ = 0;
-    int handshakes_failed_ = 0;      // in a row
-    zmq::Event::Failure failure_{};  // of the handshake that is about to end
+    int handshakes_failed_ = 0;      // Counts consecutive failures.
+    zmq::Event::Failure failure_{};  // libzmq reports the cause before the connection ends.
     bool is_refused_ = false;
-    int dealers_refused_ = 0;  // while connected by PUSH
+    int dealers_refused_ = 0;  // Counts only while the link uses PUSH.
     Instant next_connect_ = at_once;
     Instant replaced_until_ = never;
 

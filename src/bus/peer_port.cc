@@ -37,8 +37,8 @@ Result<void> PeerPort::use(PeerSockets sockets) {
     }
     if (receivers_.front().type == type) return {};
     std::swap(receivers_.front(), receivers_.back());
-    receivers_.front().listener->door().set_accepting(true);
-    receivers_.back().listener->door().set_accepting(false);
+    receivers_.front().listener->limiter().set_accepting(true);
+    receivers_.back().listener->limiter().set_accepting(false);
     is_changing_over_ = type == zmq::Type::router;
     return {};
 }
@@ -61,7 +61,7 @@ void PeerPort::turn(Instant now, const PollSet& polled, Handler& handler) {
         ++stats_.peer_frames_in;
         handler.peer_frame(now, frame->body, frame->route.key());
     }
-    // The replaced socket first: it has the older frames.
+    // The replaced socket is read first, because it has the older frames.
     for (auto receiver = receivers_.rbegin(); receiver != receivers_.rend(); ++receiver) {
         receiver->listener->drain(polled, [&](zmq::Part part) { take(now, *receiver, part, handler); });
         receiver->listener->look_after(now, polled, handler);
@@ -76,7 +76,7 @@ void PeerPort::take(Instant now, Receiver& receiver, zmq::Part part, Handler& ha
     ++receiver.parts;
     if (part.more) return;
     Connections& connections = receiver.listener->connections();
-    const std::uint64_t expected = receiver.type == zmq::Type::router ? 2 : 1;  // the routing id comes first
+    const std::uint64_t expected = receiver.type == zmq::Type::router ? 2 : 1;  // The routing id comes first.
     if (std::exchange(receiver.parts, 0) != expected) {
         connections.log_refused_frame(now, "it has more than one part");
         return handler.bad_peer_frame();

@@ -35,17 +35,17 @@ class PeerPort {
     struct Receiver {
         zmq::Type type;
         std::unique_ptr<Listener> listener;
-        std::uint64_t parts = 0;  // of the message that is being read
+        std::uint64_t parts = 0;  // Counts the parts of the current message.
     };
     void take(Instant now, Receiver& receiver, zmq::Part part, Handler& handler);
 
     zmq::Context context_;
     std::string url_;
     int io_thread_;
-    std::string secret_key_;  // empty: without keys
+    std::string secret_key_;  // Empty without authentication.
     LinkTimeouts timeouts_;
     LoopStats& stats_;
-    std::vector<Receiver> receivers_;  // one of each type at most; the first accepts
+    std::vector<Receiver> receivers_;  // Has at most one of each type. The first accepts.
     Intake intake_;
     bool is_changing_over_ = false;
 };

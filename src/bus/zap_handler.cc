@@ -32,12 +32,12 @@ std::string_view ZapHandler::domain_of(node::Port port) {
 
 Instant ZapHandler::deadline() {
     if (socket_.may_have_input()) return at_once;
-    return held_.empty() ? never : next_look_;
+    return held_.empty() ? never : next_check_;
 }
 
 void ZapHandler::turn(Instant now, const PollSet& polled, Handler& handler) {
-    if (!held_.empty() && now >= next_look_) {
-        next_look_ = now + hold_interval;
+    if (!held_.empty() && now >= next_check_) {
+        next_check_ = now + hold_interval;
         std::erase_if(held_, [&](const Question& question) { return decide(now, question, true, handler); });
     }
     if (!polled.is_ready(socket_.fd()) && !socket_.may_have_input()) return;
@@ -63,7 +63,7 @@ std::optional<ZapHandler::Question> ZapHandler::receive(Instant now) {
                     now};
 }
 
-// False: the question is to be held.
+// Returns false if the decision is deferred.
 bool ZapHandler::decide(Instant now, const Question& question, bool may_wait, Handler& handler) {
     const node::Port port =
         question.domain == domain_of(node::Port::nodes) ? node::Port::nodes : node::Port::clients;
@@ -81,12 +81,12 @@ bool ZapHandler::decide(Instant now, const Question& question, bool may_wait, Ha
 }
 
 void ZapHandler::answer(const Question& question, std::string_view status) {
-    if (!socket_.send_copy(question.asker, /*more=*/true)) return;  // the connection is gone
+    if (!socket_.send_copy(question.routing_id, /*more=*/true)) return;  // The connection is gone.
     const std::string user_id = question.key + question.host;
     for (const std::string_view part :
          std::initializer_list<std::string_view>{"", "1.0", question.id, status, "", user_id})
         (void)socket_.send_copy(part, /*more=*/true);
-    (void)socket_.send_copy("");  // no metadata
+    (void)socket_.send_copy("");  // No metadata.
 }
 
 }  // namespace kvbus::bus

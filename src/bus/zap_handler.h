@@ -1,5 +1,4 @@
-// Answers libzmq's question whether a connection may come in (ZAP, rfc.zeromq.org/spec/27), at a node with
-// keys. Loop thread.
+// Answers libzmq's authentication requests (ZAP, rfc.zeromq.org/spec/27). Loop thread.
 //
 // The answer for an unknown key is held back for a moment, since the entry that adds the key may be on its
 // way to this node. libzmq serves other connections meanwhile.
@@ -19,7 +18,7 @@ namespace kvbus::bus {
 
 class ZapHandler {
   public:
-    // Before any port of the context listens. Error: io.
+    // Must be called before any port of the context listens. Error: io.
     [[nodiscard]] static Result<ZapHandler> open(const zmq::Context& context);
     [[nodiscard]] static std::string_view domain_of(node::Port port);
 
@@ -29,7 +28,7 @@ class ZapHandler {
 
   private:
     struct Question {
-        std::string asker;  // libzmq's routing id
+        std::string routing_id;
         std::string id;
         std::string domain;
         std::string host;
@@ -45,7 +44,7 @@ class ZapHandler {
 
     zmq::Socket socket_;
     std::deque<Question> held_;
-    Instant next_look_{};
+    Instant next_check_{};
 };
 
 }  // namespace kvbus::bus

@@ -24,8 +24,9 @@ std::string printable(std::string_view text) {
 Result<void> validate_endpoint_url(std::string_view url, bool takes_etcd_urls) {
     if (takes_etcd_urls && is_etcd_endpoint(url)) {
         if (const auto parsed = etcd_url_of(url); parsed && parsed->address.port != 0) return {};
-        return Error{Code::invalid_argument,
-                     "endpoint \"" + printable(url) + "\" is no client URL, such as https://127.0.0.1:2379"};
+        return Error{Code::invalid_argument, "endpoint \"" + printable(url) +
+                                                 "\" is neither a client URL with a port, such as "
+                                                 "https://127.0.0.1:2379, nor tcp://HOST:PORT"};
     }
     if (url.starts_with(wire::ipc_scheme) && url.substr(wire::ipc_scheme.size()).starts_with('/')) {
         if (url.size() <= wire::ipc_scheme.size() + wire::socket_path_bytes_max) return {};

@@ -1,6 +1,6 @@
 // The listening sockets of an HTTP server. One thread at a time.
 //
-// Always: no other process listens on the same address, and TIME_WAIT does not delay a restart.
+// Invariant: no other process listens on the same address, and TIME_WAIT does not delay a restart.
 #pragma once
 
 #include <span>

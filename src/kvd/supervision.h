@@ -1,6 +1,7 @@
 // Reports a node's health to systemd and to the HTTP thread. Owned by the loop thread.
 //
-// Always: only the loop feeds systemd's watchdog, and only if the disk thread has progressed since last time.
+// Invariant: only the loop feeds systemd's watchdog, and only if the disk thread has progressed since last
+// time.
 #pragma once
 
 #include <string>

@@ -9,7 +9,7 @@
 namespace kvbus::machine {
 namespace {
 
-// Goes through all fields of a state, in an order that nodes share.
+// Hashes and sizes all fields of a state, in the same order on every member.
 struct AuthDigest {
     std::uint64_t hash = 0;
     std::uint64_t bytes = 0;

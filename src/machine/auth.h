@@ -1,5 +1,4 @@
-// Users, roles and the keys of nodes, indexed for the questions that each request brings. Immutable: a change
-// makes a new one (auth_change.h). Pure.
+// Users, roles and member keys, indexed for access checks. Immutable (see auth_change.h) and pure.
 #pragma once
 
 #include <cstdint>
@@ -16,10 +15,10 @@ namespace kvbus::machine {
 // A user or a node.
 struct Principal {
     std::string_view name;
-    CredentialId id;  // the user's; none for a node
+    CredentialId id;  // Zero for a member.
     bool is_root = false;
     bool is_gateway = false;
-    std::vector<const KeyCover*> readable{}, writable{};  // by its roles
+    std::vector<const KeyCover*> readable{}, writable{};  // Each role adds one cover.
 
     [[nodiscard]] bool is_node() const { return !id; }
 };
@@ -29,8 +28,8 @@ struct Principal {
     return CredentialId{user.value | std::uint64_t{1} << 62};
 }
 
-// The callers at a node's Unix sockets, whom the permissions of those files vouch for. They exist in every
-// state, and are no users.
+// These built-in principals are the callers in this process and at its Unix sockets, whose file permissions
+// authenticate them. They exist in every state, and are not users.
 constexpr CredentialId local_root{std::uint64_t{1} << 61 | 1};
 constexpr CredentialId local_gateway{std::uint64_t{1} << 61 | 2};
 
@@ -43,17 +42,17 @@ constexpr CredentialId local_gateway{std::uint64_t{1} << 61 | 2};
 class Auth {
   public:
     explicit Auth(AuthState state = {});
-    Auth(Auth&&) = default;  // the indexes point into vectors, whose elements stay where they are
+    Auth(Auth&&) = default;  // The indexes point into vectors, whose elements stay where they are.
     Auth& operator=(Auth&&) = default;
 
     [[nodiscard]] const AuthState& state() const { return state_; }
     [[nodiscard]] std::uint64_t hash() const { return hash_; }    // 0 at revision 0
-    [[nodiscard]] std::uint64_t bytes() const { return bytes_; }  // no less than the state takes when encoded
+    [[nodiscard]] std::uint64_t bytes() const { return bytes_; }  // Bounds the encoded size.
 
-    // Whose key or password this is; null when it was removed. A user's own id stands for a login by name,
-    // which no user with the role root has.
+    // Returns the owner of a key or password, or null if it was removed. A user's own id stands for a login
+    // by name, which is not available with the role root.
     [[nodiscard]] const Principal* find(CredentialId credential) const;
-    [[nodiscard]] CredentialId credential_of(std::string_view public_key) const;  // none: it is nobody's
+    [[nodiscard]] CredentialId credential_of(std::string_view public_key) const;  // Zero if unknown.
     [[nodiscard]] const User* user(std::string_view name) const;
     [[nodiscard]] const Role* role(std::string_view name) const;
     [[nodiscard]] const NodeKeys* node(std::string_view name) const;
@@ -63,12 +62,12 @@ class Auth {
 
   private:
     void index(const User& user);
-    void index(const std::vector<PublicKey>& keys);  // of the last principal
+    void index(const std::vector<PublicKey>& keys);  // Assigns the keys to the last principal.
 
     AuthState state_;
     std::uint64_t hash_ = 0;
     std::uint64_t bytes_ = 0;
-    std::vector<KeyCover> readable_, writable_;  // by role
+    std::vector<KeyCover> readable_, writable_;  // Both parallel the roles.
     std::vector<Principal> principals_;
     std::unordered_map<CredentialId, const Principal*> by_credential_;
     std::unordered_map<std::string_view, CredentialId> by_key_;

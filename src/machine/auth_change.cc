@@ -100,7 +100,7 @@ class AuthDraft {
             case renew_cluster:
                 return renew_all();
             case found:
-                return found_anew();
+                return adopt_key_file();
             case match_members:
                 keep_members(state_, [&](const NodeKeys& node) {
                     return std::ranges::count(change_.nodes, node.name, &NamedKey::name) > 0;
@@ -280,7 +280,7 @@ class AuthDraft {
         return {};
     }
 
-    Result<void> found_anew() {
+    Result<void> adopt_key_file() {
         if (std::ranges::count(state_.cluster_keys, change_.public_key) > 0) return done_already();
         state_.cluster_keys = {change_.public_key};
         state_.nodes.clear();
@@ -299,7 +299,7 @@ class AuthDraft {
     const Auth& before_;
     const AuthChange& change_;
     AuthState state_;
-    std::vector<std::string> appended_;  // public keys
+    std::vector<std::string> appended_;  // This change has added these public keys.
 };
 
 }  // namespace
@@ -308,7 +308,7 @@ Result<Auth> changed(const Auth& auth, const AuthChange& change) {
     Result<AuthState> state = AuthDraft(auth, change).make();
     if (!state) return state.error();
     Auth next(std::move(*state));
-    const bool is_of_nodes = change.kind >= AuthChangeKind::add_node;  // bounded by their number
+    const bool is_of_nodes = change.kind >= AuthChangeKind::add_node;  // node_keys_max bounds these.
     if (next.bytes() <= std::max<std::uint64_t>(auth.bytes(), auth_bytes_max) || is_of_nodes) return next;
     return Error{Code::too_large, "users and roles would take more than " +
                                       std::to_string(auth_bytes_max >> 20) +

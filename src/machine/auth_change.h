@@ -1,8 +1,6 @@
-// What a change makes of users, roles and keys, or why it is refused. Who may ask for it is permissions.h.
-// Pure.
+// Validates and applies a change of users, roles or keys. permissions.h decides who may request it. Pure.
 //
-// Always true: a public key is one user's or one node's; each role of a user exists; the last key of the last
-// user with the role root stays.
+// Invariant: a public key has one owner, each role of a user exists, and root's last key cannot be removed.
 #pragma once
 
 #include <cstddef>
@@ -16,17 +14,16 @@
 
 namespace kvbus::machine {
 
-constexpr std::size_t auth_bytes_max = 2 << 20;  // of Auth::bytes(): some 10,000 users
+constexpr std::size_t auth_bytes_max = 2 << 20;  // Bounds Auth::bytes(), and fits about 10,000 users.
 constexpr std::size_t user_keys_max = 8;
 constexpr std::size_t user_roles_max = 64;
-constexpr std::size_t cluster_keys_max = 8;  // renewals that have begun, and the key before them
-constexpr std::size_t node_keys_max = 64;    // nodes with keys
+constexpr std::size_t cluster_keys_max = 8;  // Counts the current key and unfinished rotations.
+constexpr std::size_t node_keys_max = 64;    // This many members may have keys.
 
 // Errors: name_not_found, name_exists, still_needed, too_large.
 [[nodiscard]] Result<Auth> changed(const Auth& auth, const AuthChange& change);
 
-// After a change of members: nodes have joined, or have left and lose their keys. Nothing when it is the
-// same.
+// Marks the members that have joined, and drops the keys of removed ones. Returns nothing without a change.
 [[nodiscard]] std::optional<Auth> with_members(const Auth& auth, std::span<const std::string> names);
 
 }  // namespace kvbus::machine

@@ -7,7 +7,7 @@
 namespace kvbus::machine {
 namespace {
 
-// Keys differ from the short bounds of permissions within a few bytes: sooner than memcmp() has begun.
+// Keys usually differ from a permission's bounds within a few bytes, where this loop beats memcmp().
 bool is_before(std::string_view one, std::string_view other) {
     return std::ranges::lexicographical_compare(
         one, other, [](unsigned char left, unsigned char right) { return left < right; });
@@ -42,7 +42,7 @@ const KeyCover::Range* KeyCover::range_with(std::string_view key) const {
     return range.end.empty() || is_before(key, range.end) ? &range : nullptr;
 }
 
-// Goes from range to range, each of which has the key at which the one before ends.
+// Follows a chain of ranges, each of which contains the end of the previous one.
 bool KeyCover::cover(std::span<const KeyCover* const> covers, KeySpan span) {
     for (std::string_view from = span.key;;) {
         const Range* range = nullptr;

@@ -15,13 +15,13 @@ class KeyCover {
     KeyCover() = default;
     explicit KeyCover(const std::vector<KeySpan>& spans);
 
-    // Whether all of them together have every key of the span.
+    // Whether the union of `covers` contains the whole span.
     [[nodiscard]] static bool cover(std::span<const KeyCover* const> covers, KeySpan span);
 
   private:
     struct Range {
         std::string begin;
-        std::string end;  // empty: there is none
+        std::string end;  // Empty for an open end.
     };
     [[nodiscard]] const Range* range_with(std::string_view key) const;
 

@@ -42,11 +42,11 @@ const Value* Keys::value_at(const Key& key, Revision revision) const {
 
 std::optional<bool> Keys::all_of(KeySpan span, const std::function<bool(const Record&)>& holds,
                                  const std::function<bool(const RecordBounds&)>& holds_within) const {
-    const Stretch stretch = find_range(span);
-    if (stretch.live == 0) return std::nullopt;
+    const Stretch indexed = find_range(span);
+    if (indexed.live == 0) return std::nullopt;
     const bool has_covered = touches_removal(span);
-    if (!has_covered && (stretch.live <= zone_keys_max_ || !holds_within))
-        return visit_live(stretch, std::cref(holds));
+    if (!has_covered && (indexed.live <= zone_keys_max_ || !holds_within))
+        return visit_live(indexed, std::cref(holds));
     bool has_any = !has_covered;
     const bool all_hold = zones_.visit_pieces(span, [&](const ZoneMap::Piece& piece) {
         if (coverage(piece, latest) == Coverage::all || piece.zone->live.keys == 0) return true;
@@ -86,7 +86,7 @@ std::uint64_t Keys::count_at(const ZoneMap::Piece& piece, Revision revision, Cov
         if (value_at(key, revision) != nullptr) ++count;
         return true;
     });
-    if (piece.is_whole && revision < history_.newest()) {  // a transaction may still add to the newest
+    if (piece.is_whole && revision < history_.newest()) {  // A transaction may still add to the newest.
         zone.counted_at = revision;
         zone.count_then = count;
     }

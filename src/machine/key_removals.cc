@@ -10,7 +10,7 @@
 namespace kvbus::machine {
 namespace {
 
-constexpr std::size_t removals_max = 128;  // each look-up of a key asks all of them
+constexpr std::size_t removals_max = 128;  // Each key lookup checks all of them.
 
 OwnedSpan span_of(const Lease::Keys& names) {
     return {*names.begin(), *names.rbegin() + '\0'};
@@ -71,7 +71,7 @@ Tally Keys::tally_of(LeaseId lease, const Lease::Keys& names) const {
     const Tally& sums = by_lease_.find(lease)->second;
     if (sums.keys == names.size() && std::ranges::none_of(removals_, is_in_range)) return sums;
 
-    constexpr std::uint64_t steps_per_look_up = 8;  // of a walk, in the time of one look-up by name
+    constexpr std::uint64_t steps_per_look_up = 8;  // A lookup by name takes as long as this many steps.
     if (names.size() * steps_per_look_up > indexed_in(span.view())) return tally_of(span.view(), lease);
     Tally tally;
     for (const std::string& name : names) {
@@ -89,7 +89,7 @@ std::uint64_t Keys::mark_removed(KeySpan span, Revision revision) {
     return tally.keys;
 }
 
-// Also when no key is left: the sweep frees the names.
+// The removal is added even if no key is live, because the sweep frees the names.
 std::uint64_t Keys::mark_removed(LeaseId lease, Lease::Keys names, Revision revision) {
     const Tally tally = tally_of(lease, names);
     OwnedSpan span = span_of(names);
@@ -167,7 +167,7 @@ void Keys::add_early_tombstone(Key& key) {
     if (removal != removals_.end()) removal->early_tombstones.emplace(&key, add_tombstone(*removal, key));
 }
 
-// The mark has accounted for it in live_ and in the history.
+// add_removal() has already accounted for the key in live_ and in the history.
 Value* Keys::add_tombstone(const Removal& removal, Key& key) {
     if (!removal.lease && on_swept_) on_swept_(record_of(key, *key.newest));
     set_live(&key, false);

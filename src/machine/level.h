@@ -1,7 +1,6 @@
-// What all members of a cluster have to read alike before any of them may write it: entries, images and
-// frames that an older release does not know, and larger limits. A cluster has a level, which the leader
-// raises by an entry once every member has named a higher one (node/membership/members.h). How an entry is
-// applied depends on that level, never on the release of the node.
+// The level is the cluster version. It gates entries, images, frames and limits that older releases do not
+// know. The leader raises it by an entry once every member supports it (node/membership/members.h). How an
+// entry is applied depends on the level, never on the member's release.
 #pragma once
 
 #include <cstddef>
@@ -12,7 +11,7 @@ namespace kvbus::machine {
 
 using Level = Strong<struct LevelTag>;
 
-constexpr Level level_first{1};              // of releases whose greeting names none
+constexpr Level level_first{1};              // A greeting without a level means this one.
 constexpr Level level_many_sessions{2};      // Limits::sessions_max_later
 constexpr Level level_of_trials{3};          // Put::is_level_trial
 constexpr Level level_dealer_router{4};      // between nodes, in place of PUSH and PULL: bus/peer_sockets.h
@@ -35,6 +34,6 @@ constexpr std::size_t early_txn_depth_max = 8;
 
 // Below level_max_request_bytes.
 constexpr std::size_t former_value_bytes_max = 3 << 19;
-constexpr std::size_t former_txn_bytes_max = 1600 << 10;  // of its keys and values
+constexpr std::size_t former_txn_bytes_max = 1600 << 10;  // Counts keys and values.
 
 }  // namespace kvbus::machine

@@ -28,9 +28,9 @@ Error credential_is_gone() {
             "the key or the password of this client was removed; ask root for a new one"};
 }
 
-Error may_not(const Principal& who, std::string_view doing, std::string_view way_out) {
+Error may_not(const Principal& who, std::string_view doing, std::string_view advice) {
     return {Code::permission_denied,
-            "user " + std::string(who.name) + " may not " + std::string(doing) + "; " + std::string(way_out)};
+            "user " + std::string(who.name) + " may not " + std::string(doing) + "; " + std::string(advice)};
 }
 
 constexpr std::string_view by_a_grant = "root grants that with 'kvctl role grant-permission'";
@@ -102,7 +102,7 @@ struct CommandCheck {
         return check_administrator(auth, by, "migrate from etcd");
     }
 
-    // Both branches: which one is taken would tell what the comparisons came to.
+    // Both branches are checked, since a denial would otherwise reveal the result of the comparisons.
     Result<void> operator()(const Txn& txn) const {
         for (const Compare& compare : txn.compares)
             if (auto allowed = need(Access::read, {compare.key, compare.range_end}); !allowed) return allowed;

@@ -1,7 +1,7 @@
-// What each request needs of its user, and the refusal in words. Pure.
+// Authorizes requests, and explains denials. Pure.
 //
-// A request without a credential came through a port without keys, or is the leader's own. It may do
-// everything here; the node keeps the former away from users and roles.
+// A request without a credential is the leader's own, or came through a port without keys. These checks allow
+// it everything, but node/callers.cc keeps such a client away from users and roles.
 #pragma once
 
 #include <string>
@@ -17,17 +17,17 @@ namespace kvbus::machine {
 struct Contents;  // machine/writes.h
 
 // The error of all of these is permission_denied, with the user, the access and the range.
-[[nodiscard]] Result<void> check_user(const Auth& auth, CredentialId by);  // that it still is one
+[[nodiscard]] Result<void> check_user(const Auth& auth, CredentialId by);  // The credential must still exist.
 [[nodiscard]] Result<void> check_access(const Auth& auth, CredentialId by, Access access, KeySpan span);
-// `doing`: "take a backup".
+// `doing` completes "may not", as in "take a backup".
 [[nodiscard]] Result<void> check_root(const Auth& auth, CredentialId by, std::string_view doing);
-// The same, but also while auth is disabled: else any user could make itself root for later.
+// Requires root even while auth is disabled, since any user could otherwise make itself root for later.
 [[nodiscard]] Result<void> check_administrator(const Auth& auth, CredentialId by, std::string_view doing);
 [[nodiscard]] Result<void> check_lease_keys(const Auth& auth, const Contents& contents, CredentialId by,
                                             Access access, LeaseId lease);
 [[nodiscard]] Result<void> check_command(const Auth& auth, const Contents& contents, const Command& command);
 
-// For people: `the key "a"`, `the prefix "a/"`. Long keys are cut, and bytes that are no text are escaped.
+// Returns text such as `the prefix "a/"`. Long keys are truncated, and unprintable bytes are escaped.
 [[nodiscard]] std::string described(KeySpan span);
 
 }  // namespace kvbus::machine

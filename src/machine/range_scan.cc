@@ -20,13 +20,13 @@ RangeScan::RangeScan(const Keys& keys, const RangeQuery& query, Revision now, co
     if (is_complete_) return;
     may_reorder_ = wants_records_ && records_.picks_best();
     if (revision_ >= keys.history_.newest() && !keys.touches_removal(span)) {
-        const Keys::Stretch stretch = keys.find_range(span);
-        result_.count = stretch.live;
+        const Keys::Stretch indexed = keys.find_range(span);
+        result_.count = indexed.live;
         is_counted_ = true;
-        wants_records_ = wants_records_ && records_.expect(stretch.live);
+        wants_records_ = wants_records_ && records_.expect(indexed.live);
         if (!wants_records_) return;
-        if (std::min(stretch.live, records_.wanted_max()) <= keys.zone_keys_max_) {  // zones would not help
-            keys.visit_live(stretch, [this](const Record& record) { return records_.add(record); });
+        if (std::min(indexed.live, records_.wanted_max()) <= keys.zone_keys_max_) {  // Zones would not help.
+            keys.visit_live(indexed, [this](const Record& record) { return records_.add(record); });
             return;
         }
     }
@@ -52,7 +52,7 @@ bool RangeScan::advance(std::uint64_t keys_max) {
     return is_complete_;
 }
 
-// Zones may be cut or joined between two parts, so the scan remembers names and no zones.
+// Zones may split or merge between parts, so the scan remembers keys instead of zones.
 void RangeScan::read_in_order(OwnedSpan span) {
     keys_.zones_.visit_pieces(span.view(), [&](const ZoneMap::Piece& piece) {
         if (budget_ > 0) {
@@ -112,14 +112,14 @@ void RangeScan::read(const ZoneMap::Piece& piece) {
 }
 
 void RangeScan::add_records(const ZoneMap::Piece& piece, bool is_as_indexed) {
-    const Keys::Stretch stretch = keys_.find_range(piece.span);
+    const Keys::Stretch indexed = keys_.find_range(piece.span);
     if (is_as_indexed) {
         wants_records_ =
-            keys_.visit_live(stretch, [this](const Record& record) { return records_.add(record); });
-        if (!is_counted_) result_.count += stretch.live;
+            keys_.visit_live(indexed, [this](const Record& record) { return records_.add(record); });
+        if (!is_counted_) result_.count += indexed.live;
         return;
     }
-    Keys::walk(stretch, Keys::Which::all, [this](const Key& key) {
+    Keys::walk(indexed, Keys::Which::all, [this](const Key& key) {
         ++keys_.visited_;
         if (const Value* value = keys_.value_at(key, revision_)) {
             if (!is_counted_) ++result_.count;

@@ -1,5 +1,4 @@
-// The read of a range at one revision, in parts. Commands may be applied between the parts. Owned by the
-// machine's thread.
+// Reads a range at one revision, in parts. Commands may be applied between parts. Owned by the loop thread.
 //
 // The scan and its records are valid while the machine lives and is not compacted beyond revision().
 #pragma once
@@ -23,14 +22,14 @@ class RangeScan {
     RangeScan(const RangeScan&) = delete;
     RangeScan& operator=(const RangeScan&) = delete;
 
-    // Visits or sorts about so many keys, at least one. True when the result is complete.
+    // Visits or sorts about `keys_max` keys, at least one. Returns true once the result is complete.
     bool advance(std::uint64_t keys_max);
 
     [[nodiscard]] Revision revision() const { return revision_; }
     [[nodiscard]] RangeResult& result() { return result_; }
 
-    // A lower bound on the keys and values that the query asks for, however many they are. It is exact for
-    // the present in key order; 0 where that would take long.
+    // Returns a lower bound on the size of the requested keys and values. The bound is exact for the current
+    // revision in key order, and 0 where computing it would be slow.
     [[nodiscard]] std::uint64_t content_bytes_min(const RangeQuery& query) const;
 
   private:
@@ -46,10 +45,10 @@ class RangeScan {
     AnswerBounds bounds_;
     Arrangement records_;
     RangeResult result_;
-    std::vector<OwnedSpan> unread_;  // the last comes first
-    std::uint64_t budget_ = 0;       // of this part
+    std::vector<OwnedSpan> unread_;  // Used as a stack.
+    std::uint64_t budget_ = 0;       // The current part may visit this many more keys.
     bool wants_records_;
-    bool is_counted_ = false;  // from the start; else the count grows with each piece
+    bool is_counted_ = false;  // If false, the count grows with each piece.
     bool may_reorder_ = false;
     bool is_complete_ = false;
 };

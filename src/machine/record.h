@@ -8,7 +8,7 @@
 
 namespace kvbus::machine {
 
-// A record of a machine, live or of the past, is valid until the next change of that machine.
+// A current or historical record is valid until the next change of its state machine.
 struct Record {
     std::string_view key;
     std::string_view value;
@@ -20,10 +20,10 @@ struct Record {
     friend bool operator==(const Record&, const Record&) = default;
 };
 
-// Far beyond any that was ever reached, and far from the end of what can be counted.
+// No cluster reaches this revision, and arithmetic on it cannot overflow.
 constexpr Revision revision_max{std::uint64_t{1} << 62};
 
-// What a record must be, whatever came before it.
+// Checks the rules that hold for a record regardless of its history.
 [[nodiscard]] constexpr bool makes_sense(const Record& record) {
     if (!record.mod_revision) return false;
     if (record.version == 0) return record.value.empty() && !record.create_revision && !record.lease;

@@ -1,4 +1,4 @@
-// Lower and upper bounds for the numbers of some records.
+// Lower and upper bounds on the revisions, versions and leases of a set of records.
 #pragma once
 
 #include <algorithm>
@@ -9,7 +9,7 @@
 
 namespace kvbus::machine {
 
-// Both ends belong to it. Empty at first.
+// A closed interval, which starts empty.
 struct Interval {
     std::uint64_t min = std::numeric_limits<std::uint64_t>::max();
     std::uint64_t max = 0;

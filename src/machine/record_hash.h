@@ -1,4 +1,4 @@
-// The part that a live record has in the state hash. Pure.
+// A live record's contribution to the state hash. Pure.
 #pragma once
 
 #include <cstdint>

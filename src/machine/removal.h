@@ -2,7 +2,7 @@
 // it *covers* are removed for all readers, though the indexes and zones still count them as live. A *sweep*
 // gives each of them its own tombstone later, in byte order. Owned by Keys.
 //
-// Always true: all keys that the sweep has yet to visit are in `span`.
+// Invariant: all keys that the sweep has yet to visit are in `span`.
 #pragma once
 
 #include <cstdint>
@@ -20,13 +20,13 @@ enum class Coverage : std::uint8_t { none, unknown, all };
 struct Removal {
     Revision revision;
     OwnedSpan span;
-    LeaseId lease{};      // none: it removes all keys of the span
-    Lease::Keys names{};  // of the lease, from the sweep's position on
+    LeaseId lease{};      // Zero removes all keys of the span.
+    Lease::Keys names{};  // Has the lease's keys that are not swept yet.
     std::uint64_t keys_left = 0;
     // Keys that were put again before the sweep reached them. They have their tombstones already.
     std::unordered_map<const Key*, Value*> early_tombstones{};
 
-    // The key's newest value is no tombstone.
+    // The key's newest value must not be a tombstone.
     [[nodiscard]] bool covers(const Key& key) const {
         if (key.newest->mod_revision >= revision) return false;
         return lease ? key.newest->lease == lease : span.view().contains(key.view());

@@ -1,5 +1,4 @@
-// A hash map in many small ones. A map of a library grows all at once, which takes 30 ms for a million
-// elements, and the loop would stand still for it.
+// A sharded hash map. Rehashing a single map of a million elements would stall the event loop for 30 ms.
 #pragma once
 
 #include <array>
@@ -11,7 +10,7 @@ namespace kvbus::machine {
 template <class Map>
 class Sharded {
   public:
-    // The map for the keys of this hash, which need not be a good one.
+    // The hash need not be well distributed.
     [[nodiscard]] Map& of(std::uint64_t hash) { return shards_[index_of(hash)]; }
     [[nodiscard]] const Map& of(std::uint64_t hash) const { return shards_[index_of(hash)]; }
 

@@ -1,7 +1,7 @@
 // A queue whose items keep their positions, and in which many positions can be reserved at once: a block of
 // them gets its memory when the first is set. Not thread-safe.
 //
-// Always true: the ring's size is a power of two, and above the number of blocks from first() to end().
+// Invariant: the ring's size is a power of two, and above the number of blocks from first() to end().
 #pragma once
 
 #include <array>
@@ -59,7 +59,7 @@ class SparseQueue {
 
     Ring ring_;
     std::uint64_t mask_ = 0;
-    std::unique_ptr<Block> spare_;  // a queue of steady length allocates nothing
+    std::unique_ptr<Block> spare_;  // A queue of steady length allocates nothing.
     Position first_ = 0;
     Position end_ = 0;
 };

@@ -9,7 +9,7 @@ namespace kvbus::machine {
 
 struct Tally {
     std::uint64_t keys = 0;
-    std::uint64_t bytes = 0;  // of keys and values
+    std::uint64_t bytes = 0;  // Counts keys and values.
     std::uint64_t hash = 0;
 
     [[nodiscard]] static Tally of(const Key& key, const Value& value) {

@@ -1,17 +1,16 @@
-// What things count in limits that decide what a command does: how far history is compacted, and whether a
-// client has left too many answers unread. All nodes must decide the same, whatever compiler built them. So
-// these are numbers, and no sizes of structs, though that is what they were when the first release was built.
+// The sizes that count toward replicated limits, such as those on history and saved replies. All members must
+// decide alike on any compiler, so these are the struct sizes of the first release, frozen as numbers.
 #pragma once
 
 #include <cstdint>
 
 namespace kvbus::machine::weights {
 
-constexpr std::uint64_t key = 44;     // beside its name
-constexpr std::uint64_t value = 56;   // beside its content
-constexpr std::uint64_t change = 24;  // in the history
-constexpr std::uint64_t answer = 48;  // that is kept for its client
-constexpr std::uint64_t record = 96;  // of an answer, beside its key and value
+constexpr std::uint64_t key = 44;     // Excludes the key's bytes.
+constexpr std::uint64_t value = 56;   // Excludes the value's bytes.
+constexpr std::uint64_t change = 24;  // Counts for each change in the history.
+constexpr std::uint64_t answer = 48;  // Counts for each saved reply.
+constexpr std::uint64_t record = 96;  // Counts for each record of a reply, excluding key and value.
 
 // What Machine::memory_bytes() adds to the contents. A live key has two records and a place in two indexes.
 constexpr std::uint64_t live_key = 152;

@@ -1,11 +1,10 @@
-// A zone map: the keys are cut into zones of neighbours, and each zone has bounds for the numbers of its
-// records. A read or a comparison over a large range passes over the zones whose bounds decide it.
+// A zone map: neighbouring keys form zones, and each zone has bounds on its records' revisions, versions and
+// leases. A read or comparison over a large range skips the zones that the bounds decide.
 //
-// The bounds are not in the ordered index, because a put of a key that exists never visits that index. It
-// finds its zone by a number in the key. No answer depends on where zones are cut, so nodes may differ in
-// that.
+// The bounds are not in the ordered index, which an overwrite never visits. Instead each key stores its
+// zone's number. No result depends on the zones' borders, so members may choose different ones.
 //
-// Always true: the zones cover all names without a gap; each key has the number of the zone that covers it;
+// Invariant: the zones cover all names without a gap; each key has the number of the zone that covers it;
 // each live record is within the bounds of its zone.
 #pragma once
 
@@ -28,15 +27,15 @@ namespace kvbus::machine {
 
 struct Zone {
     RecordBounds bounds;
-    bool is_tight = true;    // no record was replaced or removed since the bounds were measured
-    std::uint32_t keys = 0;  // live or not
-    Tally live;              // with the records that a removal covers
-    Revision live_since;     // no key was created or removed after it
-    // The pages of a scan all ask for the count at one revision of the past, which never changes.
+    bool is_tight = true;    // No record was replaced or removed since the bounds were measured.
+    std::uint32_t keys = 0;  // Includes deleted keys.
+    Tally live;              // Includes the records that an unswept removal covers.
+    Revision live_since;     // No key was created or removed after it.
+    // Caches the count at one historical revision, which every page of a scan asks for.
     Revision counted_at;
     std::uint32_t count_then = 0;
 
-    // Takes in the newest value of one of its keys, in place of a live one or of none.
+    // Accounts for a key's new value. `replaced` is its previous live value, or null.
     void note(const Key& key, const Value& value, const Value* replaced) {
         if (replaced != nullptr) {
             is_tight = false;
@@ -62,14 +61,14 @@ class ZoneMap {
 
     [[nodiscard]] Zone& zone_of(const Key& key) { return zones_[key.zone]; }
     [[nodiscard]] KeySpan span_of(const Key& key) const { return span_of(covering(key.view())); }
-    // In order, until `visit` returns false; then so does this. The range is not empty.
+    // Visits a non-empty range in key order. Stops and returns false when `visit` does.
     bool visit_pieces(KeySpan range, const std::function<bool(const Piece&)>& visit);
 
-    void add(Key& key);           // before its first value
-    void remove(const Key& key);  // one that is not live; a zone goes with its last key
+    void add(Key& key);           // The key has no value yet.
+    void remove(const Key& key);  // The key is not live. A zone is dropped with its last key.
 
-    // Makes `keys` the content of the zone that covers them, or of a new zone that begins at the first of
-    // them and takes the rest of that one.
+    // refill() rebuilds the zone that covers `keys`. split_off() moves them into a new zone, which extends
+    // from their first key to the end of the old zone.
     void refill(std::span<Key* const> keys);
     void split_off(std::span<Key* const> keys);
 

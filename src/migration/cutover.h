@@ -1,6 +1,7 @@
 // Moves the clients: fences etcd, compares both sides, waits until etcd is stopped, and opens kvbus.
 //
-// Always: at most one side takes writes. A fence is lifted only if no step that opens kvbus can still apply.
+// Invariant: at most one side takes writes. A fence is lifted only if no step that opens kvbus can still
+// apply.
 #pragma once
 
 #include "migration/follower.h"

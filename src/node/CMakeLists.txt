@@ -1,14 +1,14 @@
 kvbus_library(node SIMULATED
   SOURCES answers.cc apply.cc callers.cc frames.cc node.cc promises.cc status.cc
           auth/audit.cc auth/gate.cc auth/logins.cc
-          writes/writes.cc writes/forwarding.cc writes/proposals.cc writes/repeats.cc
+          writes/writes.cc writes/forwarding.cc writes/proposals.cc writes/duplicate_filter.cc
           reads/reads.cc reads/range_reads.cc reads/lock_queues.cc reads/watches.cc reads/watch_set.cc
           reads/history_scan.cc reads/usage.cc
-          health/alarms.cc health/full_disk.cc health/monitor.cc health/outage.cc health/strangers.cc
+          health/alarms.cc health/full_disk.cc health/monitor.cc health/outage.cc health/foreign_peers.cc
           health/verifier.cc health/resignation.cc health/succession.cc
           history/revision_times.cc clients/clients.cc clients/traffic.cc
           membership/membership.cc membership/catch_up.cc membership/member_changes.cc membership/member_plan.cc
-          membership/members.cc membership/newcomer.cc membership/twins.cc membership/founding_guard.cc
+          membership/members.cc membership/newcomer.cc membership/clone_detector.cc membership/founding_guard.cc
           snapshots/snapshots.cc snapshots/holder.cc snapshots/receiver.cc snapshots/taker.cc membership/bootstrap.cc
           memory/budget.cc memory/governor.cc leases/delegated_leases.cc leases/lease_times.cc
   DEPENDS kvbus_base kvbus_raft kvbus_machine kvbus_wire)

@@ -1,7 +1,6 @@
-// Who has sent a frame, and the little that is refused before it takes effect.
-//
-// A write is checked when it is applied, and a read when it is answered. A node that is behind would else
-// refuse what was just granted, and could not tell a retry from a first try.
+// Identifies the sender of a frame, and makes the few access checks that are safe on arrival. A write is
+// authorized when it is applied, and a read when it is answered. Otherwise a lagging member would deny what
+// was just granted, and could not distinguish a retry from a first attempt.
 #include <string>
 #include <variant>
 
@@ -69,8 +68,7 @@ Result<void> Node::State::check_rule(const Asker& asker, const wire::AccessRule&
     return machine::check_root(auth, asker.by, rule.doing);
 }
 
-// Anybody whom the tunnel admits may ask here, so a joining node can only take a place that root has made for
-// it.
+// Any caller that the peer port admits gets here, so a joiner may only claim a member that root has added.
 Result<void> Node::State::check_joiner(const wire::Request& request) const {
     if (std::holds_alternative<wire::MembersRequest>(request.body)) return {};
     const auto* change = std::get_if<MemberChange>(&request.body);
@@ -88,7 +86,7 @@ Result<void> Node::State::check_at_intake(const Asker& asker, const wire::Reques
     using enum wire::RequestType;
     if (config.is_behind_tunnel) {
         // No entry may name a local caller below that level.
-        if (!gate.has_taken_up_keys() && asker.type != wire::RequestType::status && asker.type != members)
+        if (!gate.has_adopted_keys() && asker.type != wire::RequestType::status && asker.type != members)
             return Error{Code::unavailable,
                          "this node is in no cluster yet; a majority of the members must start"};
         if (asker.route.key() == wire::joiner_socket) return check_joiner(request);
@@ -121,7 +119,7 @@ void Node::State::sign(const Asker& asker, machine::Command& command) {
     }
 }
 
-// Empty when the frame may be its sender's.
+// Returns why the key does not belong to the sender, or "" if it may.
 std::string_view Node::State::flaw_of_key(NodeId from, std::string_view key) const {
     const std::string_view name = gate.node_with(key);
     if (name.empty()) return "its key is no node's";

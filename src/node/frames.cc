@@ -1,5 +1,4 @@
-// Frames from clients and from other nodes: decodes them, refuses bad ones, and hands each request or message
-// to the part of the node that it is for.
+// Decodes and validates the frames of clients and peers, and dispatches their requests and messages.
 #include <string>
 #include <utility>
 #include <variant>
@@ -19,15 +18,15 @@ bool is_about_the_node(const wire::Request& request) {
            std::holds_alternative<wire::MembersRequest>(request.body);
 }
 
-// Keeps a message from advancing the commit index. False: it has to be dropped, as the bus may do.
+// Keeps a message from advancing the commit index. Returns false if it must be dropped, which Raft tolerates.
 bool strip_commit(raft::Message& message) {
     if (auto* heartbeat = std::get_if<raft::Heartbeat>(&message.body)) heartbeat->commit = {};
     return !std::holds_alternative<raft::Append>(message.body) &&
            !std::holds_alternative<raft::InstallSnapshot>(message.body);
 }
 
-// Empty when the frame is for this node.
-std::string_view flaw_of(const wire::PeerHeader& header, const Config& config) {
+// Returns why the frame is not for this node, or "".
+std::string_view validate_header(const wire::PeerHeader& header, const Config& config) {
     if (header.cluster != config.cluster) return "it is from another cluster";
     if (header.group) return "it is for an unknown Raft group";
     if (header.to != config.self) return "it is for another node";
@@ -46,11 +45,11 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
         node.refuse(now, {.route = route, .id = id, .type = type}, why);
     };
     if (node.config.has_users()) node.note_arrival(now, route);
-    State::Caller caller = node.caller_of(route, {});  // of the following requests
+    State::Caller caller = node.caller_of(route, {});  // A Bearer replaces it for the following requests.
     wire::RequestReader reader(body, node.config.request_bytes_max);
     if (reader.done()) return refuse(0, {}, {Code::malformed, "the message has no request in it"});
     Traffic::Frame tickets(node.traffic, now, route.connection);
-    bool is_ours = true;  // whether the following requests are for this cluster
+    bool is_ours = true;  // An Addressee sets it for the following requests.
     for (std::size_t count = 0; !reader.done(); ++count) {
         if (count == wire::limits::requests_per_frame_max)
             return refuse(0, {},
@@ -59,7 +58,7 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
         const std::size_t bytes_left = reader.bytes_left();
         auto decoded = reader.next();
         if (const auto* bad = std::get_if<wire::BadRequest>(&decoded)) {
-            if (bad->type == wire::RequestType::bearer) caller = {bad->error};  // not the user before
+            if (bad->type == wire::RequestType::bearer) caller = {bad->error};  // Drops the previous user.
             refuse(bad->id.value_or(0), bad->type.value_or(wire::unknown_type), bad->error);
             continue;
         }
@@ -101,7 +100,7 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
 void Node::State::take(Instant now, Asker&& asker, wire::Request& request, std::string_view encoded) {
     const Duration timeout = std::chrono::milliseconds{request.timeout_ms};
     const Instant deadline = config.deadline(now, request.timeout_ms > 0 ? timeout : config.request_timeout);
-    if (bootstrap.must_hold(request)) return bootstrap.hold(now, std::move(asker), deadline, encoded);
+    if (bootstrap.must_defer(request)) return bootstrap.defer(now, std::move(asker), deadline, encoded);
     serve(now, std::move(asker), deadline, request);
 }
 
@@ -115,7 +114,7 @@ void Node::State::serve(Instant now, Asker asker, Instant deadline, wire::Reques
     if (replica.core.membership().voters.empty() && !is_about_the_node(request))
         return answers.error(asker, Code::unavailable, "this node is in no cluster yet; ask another");
 
-    const Overloaded to_its_part{
+    const Overloaded dispatch{
         [&](machine::Command& command) {
             if (asker.by) sign(asker, command);
             writes.serve(now, std::move(asker), deadline, command);
@@ -133,11 +132,12 @@ void Node::State::serve(Instant now, Asker asker, Instant deadline, wire::Reques
         },
         [&](wire::SnapshotChunkRequest& wanted) { snapshots.serve_chunk(now, asker, wanted.chunk); },
         [&](MemberChange& change) {
-            if (asker.route.key() == wire::joiner_socket)
-                asker.by = machine::local_root;  // see check_joiner()
+            // check_joiner() has restricted what a joiner may change.
+            if (asker.route.key() == wire::joiner_socket) asker.by = machine::local_root;
             if (!config.is_behind_tunnel || replica.machine.level() < machine::level_peer_urls) {
                 change.peer_url = wire::primary_url_in(change.peer_url);
-                if (const auto flaw = wire::check_member_change(change)) return answers.error(asker, *flaw);
+                if (const auto problem = wire::check_member_change(change))
+                    return answers.error(asker, *problem);
             }
             member_changes.serve(asker, deadline, change);
         },
@@ -170,7 +170,7 @@ void Node::State::serve(Instant now, Asker asker, Instant deadline, wire::Reques
         [&](wire::Addressee&) {
             refuse(now, asker, {Code::malformed, "no request follows the addressee"});
         }};
-    std::visit(to_its_part, request.body);
+    std::visit(dispatch, request.body);
 }
 
 void Node::State::refuse(Instant now, const Asker& asker, const Error& why) {
@@ -197,11 +197,12 @@ void Node::peer_frame(Instant now, std::string_view bytes, std::string_view key)
     State& node = *state_;
     ++node.counters.peer_frames_in;
     auto frame = wire::decode_peer_frame(bytes);
-    std::string_view flaw = frame.ok() ? flaw_of(frame->header, node.config) : frame.error().message;
-    if (flaw.empty() && node.config.keys) flaw = node.flaw_of_key(frame->header.from, key);
-    if (flaw.empty()) flaw = node.check_founding(now, *frame);
+    std::string_view problem =
+        frame.ok() ? validate_header(frame->header, node.config) : frame.error().message;
+    if (problem.empty() && node.config.keys) problem = node.flaw_of_key(frame->header.from, key);
+    if (problem.empty()) problem = node.check_founding(now, *frame);
     const auto* greeting = frame.ok() ? std::get_if<wire::Greeting>(&frame->body) : nullptr;
-    if (frame.ok() && flaw.empty()) {
+    if (frame.ok() && problem.empty()) {
         if (greeting != nullptr && node.config.keys) node.gate.on_greeting(key, *greeting);
         if (wire::LinkStatus* link = node.peers.link_to(frame->header.from))
             link->received_bytes += bytes.size();
@@ -211,7 +212,7 @@ void Node::peer_frame(Instant now, std::string_view bytes, std::string_view key)
 
     sometimes(Sometimes::bad_peer_frame);
     ++node.counters.bad_peer_frames;
-    node.peer_refusals.add(now, flaw);
+    node.peer_refusals.add(now, problem);
     if (greeting != nullptr && frame->header.cluster != node.config.cluster)
         node.health.on_foreign_greeting(now, frame->header.from, *greeting);
 }
@@ -227,7 +228,7 @@ std::string_view Node::State::check_founding(Instant now, const wire::PeerFrame&
 void Node::State::deliver(Instant now, NodeId from, wire::PeerBody& body) {
     health.heard(now, from);
     if (membership.dismiss(now, from, body)) return;
-    const Overloaded to_its_part{
+    const Overloaded dispatch{
         [&](raft::Message& message) {
             if (snapshots.has_dropped_state() && !strip_commit(message)) return;
             if (!newcomer.passes_over(now, from, message, replica.core.membership()) &&
@@ -250,7 +251,7 @@ void Node::State::deliver(Instant now, NodeId from, wire::PeerBody& body) {
         [&](wire::ChunkReply& reply) { snapshots.on_chunk_reply(now, reply); },
         [&](wire::StateCheck& check) { health.verifier().checked(from, check); },
         [&](wire::StateReport& report) { health.verifier().reported(now, from, report); }};
-    std::visit(to_its_part, body);
+    std::visit(dispatch, body);
 }
 
 void Node::count_bad_client_frame() {

@@ -1,5 +1,4 @@
-// Whether a node does all that it is asked for, in one word, for those who watch over it. Of several things
-// that are wrong it is the one that a person should know first.
+// A member's health in one word, for monitoring. Of several problems, the most important one is reported.
 #pragma once
 
 #include <cstdint>
@@ -8,14 +7,14 @@ namespace kvbus::node {
 
 enum class Health : std::uint8_t {
     good,
-    starting,   // it reads its data, or joins
-    no_leader,  // that it knows of: it cannot reach a majority, or there is an election
-    behind,     // it catches up with its leader, or its state was not compared with the others' yet
-    corrupt,    // its state is not the others', and it serves nothing
-    split,      // it began a cluster of its own, beside others that take it for a member of theirs
-    no_space,   // it serves, but takes no writes that need room on its disk
-    memory,     // the same, for room in its memory
-    most_full,  // it leads, and takes no writes that need room on the disks of a majority
+    starting,   // The member is loading its data, or joining.
+    no_leader,  // The member cannot reach a majority, or an election is running.
+    behind,     // The member is catching up, or its state is not verified yet.
+    corrupt,    // The state differs from that of the other members, and is not served.
+    split,      // The member started its own cluster, while another cluster counts it as a member.
+    no_space,   // The disk is full, so writes that add data are rejected.
+    memory,     // The memory is full, with the same effect.
+    most_full,  // The member leads, and the disks of a majority are full.
     stopping,
 };
 

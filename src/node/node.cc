@@ -70,8 +70,8 @@ void Node::State::turn(Instant now) {
     membership.turn(now);
     full_disk.turn(now);
     resignation.turn(now);
-    if (health.look_for_other_foundings(now)) on_standing_changed(now);
-    health.look_for_strangers(now);
+    if (health.check_other_foundings(now)) on_standing_changed(now);
+    health.check_foreign_peers(now);
     if (!bootstrap.is_complete())
         bootstrap.turn(now, [&](Asker asker, Instant deadline, wire::Request& request) {
             serve(now, std::move(asker), deadline, request);
@@ -232,7 +232,7 @@ void Node::State::on_installed(Instant now) {
     replica.core.abstain(now, !alarms.is_trusted());
     ++counters.snapshots_installed;
     health.verifier().installed(replica.applied.index, replica.machine.replica_hash());
-    reads.on_map_replaced();
+    reads.on_state_replaced();
     membership.on_members_applied();
     if (mutated(Mutant::revision_of_the_machine_before)) return;
     update_reply_header();

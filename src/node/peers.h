@@ -1,5 +1,4 @@
-// Sends messages to other nodes, each in a frame with this node's header, and counts the traffic with each
-// member. Owned by the loop thread.
+// Frames and sends messages to peers, and counts the traffic with each member. Owned by the loop thread.
 #pragma once
 
 #include <algorithm>
@@ -27,7 +26,7 @@ class Peers {
         transport_.send(to, std::move(frame), lane);
     }
 
-    // Null for a node that is no member.
+    // Returns null if the peer is not a member.
     [[nodiscard]] wire::LinkStatus* link_to(NodeId peer) {
         const auto link = std::ranges::find(counters_.links, peer, &wire::LinkStatus::peer);
         return link == counters_.links.end() ? nullptr : &*link;

@@ -1,5 +1,4 @@
-// This node's copy of the replicated state machine: the consensus core, and the map that the committed
-// entries have built. Owned by the loop thread.
+// This member's consensus core and state machine. Owned by the loop thread.
 #pragma once
 
 #include "machine/machine.h"
@@ -10,8 +9,8 @@ namespace kvbus::node {
 struct Replica {
     raft::Core core;
     machine::Machine machine;
-    raft::EntryId applied;          // the last entry in `machine`
-    raft::Role role = core.role();  // as of the core's last Ready
+    raft::EntryId applied;          // `machine` includes all entries up to this one.
+    raft::Role role = core.role();  // Updated with each Ready of the core.
 
     [[nodiscard]] bool leads() const { return role.kind == raft::RoleKind::leader; }
 };

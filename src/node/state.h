@@ -71,7 +71,7 @@ struct Node::State {
     [[nodiscard]] wire::NodeStatus status(Instant now) const;
     [[nodiscard]] std::vector<PeerStatus> peers_status(Instant now, const raft::Status& raft) const;
     [[nodiscard]] bool is_serving() const;
-    [[nodiscard]] bool knows_all_keys() const { return is_serving() && gate.has_taken_up_keys(); }
+    [[nodiscard]] bool knows_all_keys() const { return is_serving() && gate.has_adopted_keys(); }
 
     Config config;
     const Ports ports;

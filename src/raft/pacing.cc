@@ -35,7 +35,7 @@ bool is_urgent(const State& state, const Progress& follower) {
            state.leadership->handover || catches_up(state, follower);
 }
 
-bool has_news(const State& state, const Progress& follower) {
+bool has_updates(const State& state, const Progress& follower) {
     return lacks_entries(state, follower) || lacks_round(state, follower) || lacks_commit(state, follower);
 }
 
@@ -43,7 +43,7 @@ Instant due_alone(const State& state, const Progress& follower) {
     return follower.pace.next_send + state.config.pacing_interval;
 }
 
-// False: nothing could go.
+// Returns whether anything was sent.
 bool send_now(State& state, Progress& follower) {
     const std::size_t sent_before = state.send.size();
     send_appends(state, follower);
@@ -51,7 +51,7 @@ bool send_now(State& state, Progress& follower) {
     Pace& pace = follower.pace;
     pace.has_waiting_news = false;
     if (state.send.size() == sent_before) return false;
-    // A token bucket in the form of one time.
+    // This is a token bucket: next_send lies one interval further back for each available token.
     const Duration interval = state.config.pacing_interval;
     pace.next_send = std::clamp(pace.next_send, state.now - pacing_burst * interval, state.now) + interval;
     return true;
@@ -62,7 +62,7 @@ bool send_now(State& state, Progress& follower) {
 void send_news(State& state) {
     bool has_sent = false;
     for (Progress& follower : state.leadership->followers) {
-        follower.pace.has_waiting_news = has_news(state, follower);
+        follower.pace.has_waiting_news = has_updates(state, follower);
         if (is_urgent(state, follower) || state.now >= due_alone(state, follower))
             has_sent |= send_now(state, follower);
     }

@@ -13,7 +13,7 @@ bool is_stall(const Config& config, Duration pause) {
     return config.stall_min > Duration{} && pause >= config.stall_min;
 }
 
-// A follower ticks this often, so that it can tell its own stall from the leader's silence.
+// A follower ticks this often, so that it can distinguish its own stall from the leader's silence.
 Duration tick_interval(const Config& config) {
     return config.stall_min / 2;
 }
@@ -43,7 +43,7 @@ void end_silence(State& state) {
         silence.steady_from = state.now + timeouts_until_steady * config.election_timeout_max;
     silence.term = state.term;
 
-    // Voters take turns, so that two do not split the vote.
+    // Voters are staggered, so that two do not split the vote.
     const auto rank = std::ranges::count_if(state.membership().voters, [&](NodeId voter) {
         return voter < config.self && voter != state.leader;
     });

@@ -1,7 +1,7 @@
-// Judges the silence of other nodes. It serves liveness only.
+// Detects a failed leader by its silence. Only liveness depends on it.
 //
-// A *stall* is a pause of Config::stall_min or more. A node that was stalled itself could hear nothing, so it
-// does not hold that time against the others.
+// A *stall* is a pause of Config::stall_min or more. A node that was stalled itself could receive nothing, so
+// that time does not count as silence.
 //
 // A leader is *steady* when a follower has seen no stall between its messages for ten long election timeouts.
 // The silence of a steady leader most likely means failure, so PreVotes begin early, after
@@ -13,13 +13,13 @@
 
 namespace kvbus::raft {
 
-// To be called before State::now moves on to `time`.
+// Call it before State::now moves on to `time`.
 void excuse_own_stall(State& state, Instant time);
 
-// To be called for each message of the leader, before Election::leader_heard moves on.
+// Call it for each message of the leader, before Election::leader_heard moves on.
 void end_silence(State& state);
 
-// To be called when a node that has stepped down gets a reply to one of its heartbeats. Its followers were
+// Call it when a node that has stepped down gets a reply to one of its heartbeats. Its followers were
 // stalled and still take it for their leader, so it campaigns at once.
 void hear_former_follower(State& state);
 
@@ -32,7 +32,7 @@ void hear_former_follower(State& state);
 // Leaves another node's campaign the time to finish.
 void postpone_early_pre_vote(State& state);
 
-// When a node that does not lead needs its next tick for all of this.
+// Returns when a follower or candidate needs its next tick.
 [[nodiscard]] Instant silence_deadline(const State& state);
 
 }  // namespace kvbus::raft

@@ -20,7 +20,7 @@ std::uint32_t hardware_crc32c(std::uint32_t crc, const char* bytes, std::size_t 
 }
 
 Crc32c verified_crc32c(Crc32c fast, Crc32c reference) {
-    constexpr std::size_t size_max = 40'000;  // more than a block of the write-ahead log
+    constexpr std::size_t size_max = 40'000;  // Exceeds a block of the write-ahead log.
     constexpr std::size_t alignments = 16;
     Random random(1);
     std::string sample(size_max + alignments, '\0');

@@ -1,4 +1,4 @@
-// CRC32C by the processor, for RocksDB. Debian's build computes it in software, for each byte of the log.
+// Hardware CRC32C for RocksDB, whose Debian build checksums every byte of the log in software.
 //
 // crc32c.cc defines RocksDB's own function, and the dynamic linker prefers a program's definition. A RocksDB
 // that calls another function keeps its own. The checksums are the same either way.
@@ -12,13 +12,13 @@ namespace kvbus::storage {
 // Extends the checksum of the bytes so far by further bytes.
 using Crc32c = std::uint32_t (*)(std::uint32_t crc, const char* bytes, std::size_t size);
 
-// By ISA-L, which picks the instructions that this processor has.
+// Uses ISA-L, which picks the instructions that this processor has.
 [[nodiscard]] std::uint32_t hardware_crc32c(std::uint32_t crc, const char* bytes, std::size_t size);
 
-// `fast` if it agrees with `reference` on many sizes and alignments; else `reference`, with a warning.
+// Returns `fast` if it agrees with `reference` on many sizes and alignments. Otherwise warns and falls back.
 [[nodiscard]] Crc32c verified_crc32c(Crc32c fast, Crc32c reference);
 
-// The one that RocksDB gets. The first call verifies it. Any thread.
+// Returns the implementation that RocksDB uses. The first call verifies it. Any thread.
 Crc32c crc32c_for_rocksdb();
 
 }  // namespace kvbus::storage

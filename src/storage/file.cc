@@ -61,7 +61,7 @@ Result<void> File::sync() const {
 }
 
 void File::prefetch() const {
-    constexpr off_t step = 1 << 20;  // the kernel takes no more at once than the disk's largest request
+    constexpr off_t step = 1 << 20;  // The kernel takes no more at once than the disk's largest request.
     const auto bytes = size();
     for (off_t at = 0; bytes.ok() && at < static_cast<off_t>(*bytes); at += step)
         posix_fadvise(fd_, at, step, POSIX_FADV_WILLNEED);

@@ -22,17 +22,17 @@ class File {
     File& operator=(File&&) = delete;
     ~File();
 
-    // Fewer bytes only at the end of the file.
+    // Returns fewer bytes only at the end of the file.
     [[nodiscard]] Result<std::size_t> read(std::span<char> to, std::uint64_t offset) const;
     [[nodiscard]] Result<void> write(std::string_view bytes, std::uint64_t offset) const;
     [[nodiscard]] Result<void> truncate(std::uint64_t size) const;
     [[nodiscard]] Result<void> sync() const;
     [[nodiscard]] Result<std::uint64_t> size() const;
 
-    // Has the kernel begin to read it all into the page cache.
+    // Starts reading the whole file into the page cache.
     void prefetch() const;
 
-    // Whether the kernel vouches that aligned pages can be written past the page cache.
+    // Whether the kernel supports O_DIRECT with page alignment for this file.
     [[nodiscard]] bool takes_direct_io() const;
 
     [[nodiscard]] const std::filesystem::path& path() const { return path_; }
@@ -40,7 +40,7 @@ class File {
 
   private:
     explicit File(std::filesystem::path path) : path_(std::move(path)) {}
-    [[nodiscard]] Error error(std::string_view verb) const;  // of errno
+    [[nodiscard]] Error error(std::string_view verb) const;  // Reads errno.
 
     std::filesystem::path path_;
     int fd_ = -1;

@@ -1,5 +1,5 @@
-// Reads the log from one entry on, wherever its entries stand: in the table `log`, or in runs of the
-// write-ahead log. The caller checks that each entry is the one that it expects. Owned by one thread.
+// Reads the log from one entry on, whether entries are in the table `log` or in the write-ahead log. The
+// caller checks each entry's index. Owned by one thread.
 #pragma once
 
 #include <memory>
@@ -22,7 +22,7 @@ class LogCursor {
     LogCursor(const LogCursor&) = delete;
     LogCursor& operator=(const LogCursor&) = delete;
 
-    // Nothing after the last one. Errors: damaged, io.
+    // Returns nothing after the last entry. Errors: damaged, io.
     [[nodiscard]] Result<std::optional<StoredEntry>> next();
 
   private:

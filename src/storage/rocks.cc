@@ -18,7 +18,7 @@
 #include "storage/format/pinned_options.h"
 #include "storage/rocks_errors.h"
 #include "storage/rocks_logger.h"
-#include "storage/space/room_ahead.h"
+#include "storage/space/preallocation.h"
 #include "storage/wal/file_system.h"
 #include "wire/big_endian.h"
 #include "wire/limits.h"
@@ -73,7 +73,7 @@ rocksdb::DBOptions database_options(bool create) {
     // `meta` is so small that it would never be flushed by itself, and would hold back every WAL since the
     // start.
     options.max_total_wal_size = 3 * memtable_bytes;
-    options.manifest_preallocation_size = room_of(FileSize::small);
+    options.manifest_preallocation_size = preallocated_bytes(FileSize::small);
     options.advise_random_on_open = false;  // tables are read from end to end
     options.max_background_jobs = 2;
     options.max_file_opening_threads = 1;  // or a start makes a hundred threads for a handful of tables
@@ -238,7 +238,7 @@ void Rocks::destroy(const std::filesystem::path& dir) {
 
 Rocks::Rocks(const std::filesystem::path& dir, std::uint64_t disk_free_min)
     : dir(dir), reserve(dir, disk_free_min), segments(dir) {
-    const auto base = reserve.is_wanted() ? make_room_ahead(reserve) : rocksdb::FileSystem::Default();
+    const auto base = reserve.is_wanted() ? with_preallocation(reserve) : rocksdb::FileSystem::Default();
     env = rocksdb::NewCompositeEnv(with_segments(base, segments));
 }
 Rocks::~Rocks() = default;

@@ -12,8 +12,7 @@
 namespace kvbus::wire {
 namespace {
 
-// The size of the record, its complement, and the hash of the record. So a damaged size is not taken for an
-// end.
+// The head has the record's size, its complement and a hash, so a damaged size is not mistaken for the end.
 constexpr std::size_t archived_head_bytes = 16;
 constexpr std::size_t archived_bytes_max = limits::peer_frame_bytes_max;
 

@@ -16,12 +16,12 @@
 
 namespace kvbus::wire {
 
-constexpr std::chrono::seconds archive_lag_max{10};  // beyond it, the log and doctor warn
+constexpr std::chrono::seconds archive_lag_max{10};  // Beyond this lag, the log and doctor warn.
 
 struct ArchivedEntry {
     raft::Entry entry;
     std::chrono::milliseconds written{};  // since 1970
-    std::uint64_t state_hash = 0;  // of the node's machine after it; so no replay goes astray unnoticed
+    std::uint64_t state_hash = 0;         // A replay verifies its state against this hash after the entry.
 };
 
 struct SegmentName {
@@ -39,8 +39,8 @@ class SegmentReader {
   public:
     SegmentReader(std::istream& in, SegmentName name) : in_(in), cluster_(name.cluster), next_(name.first) {}
 
-    // Nothing at the end, also when the last entry is cut off: the node may be writing it. Errors, with the
-    // place: damaged, unsupported, io.
+    // Returns nothing at the end, or at a partial entry that the member may still be writing. Errors name the
+    // offset: damaged, unsupported, io.
     [[nodiscard]] Result<std::optional<ArchivedEntry>> next();
 
   private:

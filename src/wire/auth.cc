@@ -119,7 +119,7 @@ bool has_password(const User& user) {
     return user.password_id && user.password.salt != locked_password().salt;
 }
 
-// The bounds keep whoever logs in from computing for ever.
+// The bounds keep whoever logs in from computing forever.
 std::optional<Error> check_password_recipe(const PasswordHash& password) {
     const bool is_right = password.salt.size() == password_salt_bytes && password.memory_kib >= 8 &&
                           password.memory_kib <= 1 << 20 && password.passes >= 1 && password.passes <= 16;
@@ -146,7 +146,7 @@ std::optional<Error> check_auth_change(const AuthChange& change) {
         return impossible("public_key: must be the 40 characters of Z85 that a key file has");
     if (!change.root_key.empty() && !is_key_text(change.root_key))
         return impossible("root_key: must be the 40 characters of Z85 that a key file has");
-    if (auto flaw = check_password_recipe(change.password)) return flaw;
+    if (auto error = check_password_recipe(change.password)) return error;
     const std::size_t verifier_bytes =
         machine::is_bcrypt(change.password) ? bcrypt_verifier_bytes : password_proof_bytes;
     if (!change.password.salt.empty() && change.password.verifier.size() != verifier_bytes)

@@ -11,17 +11,17 @@
 
 namespace kvbus::wire {
 
-constexpr std::size_t key_text_bytes = 40;  // a key of CURVE, in Z85
+constexpr std::size_t key_text_bytes = 40;  // A CURVE key has this length in Z85.
 constexpr std::size_t password_salt_bytes = 16;
-constexpr std::size_t password_proof_bytes = 32;  // and its verifier
+constexpr std::size_t password_proof_bytes = 32;  // A verifier has the same size.
 constexpr std::size_t token_bytes_max = 256;
 constexpr std::size_t token_key_bytes = 32;
 
-// Of Argon2id, as OWASP's "Password Storage Cheat Sheet" recommends.
+// These Argon2id parameters follow OWASP's "Password Storage Cheat Sheet".
 constexpr std::uint32_t password_memory_kib = 19 << 10;
 constexpr std::uint32_t password_passes = 2;
 
-// Of a password that came from etcd (machine::is_bcrypt). At the highest cost a login takes seconds.
+// Passwords from etcd use bcrypt (machine::is_bcrypt). At the highest cost a login takes seconds.
 constexpr std::uint32_t bcrypt_cost_min = 4;
 constexpr std::uint32_t bcrypt_cost_max = 17;
 constexpr std::size_t bcrypt_verifier_bytes = 31;
@@ -35,7 +35,8 @@ constexpr std::size_t bcrypt_verifier_bytes = 31;
 [[nodiscard]] PasswordHash locked_password();
 [[nodiscard]] bool has_password(const User& user);
 
-[[nodiscard]] std::optional<Error> check_password_recipe(const PasswordHash& password);  // unless it is none
+// Validates the parameters of a password's hash. An absent password is valid.
+[[nodiscard]] std::optional<Error> check_password_recipe(const PasswordHash& password);
 [[nodiscard]] std::optional<Error> check_auth_change(const AuthChange& change);
 
 [[nodiscard]] std::string_view name_of(AuthChangeKind kind);  // "user grant-role", as kvctl has it

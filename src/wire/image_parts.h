@@ -1,4 +1,4 @@
-// Reads the parts that stand in one chunk of a snapshot. Pure; the bytes may be anybody's.
+// Decodes the parts in one chunk of a snapshot. Pure; the bytes are untrusted.
 #pragma once
 
 #include <string_view>

@@ -129,7 +129,7 @@ bool is_number(std::string_view digits, std::uint64_t& number) {
     return error == std::errc{} && end == digits.end();
 }
 
-// What the value must be, when it is not.
+// Returns "" on success, and otherwise a description of the expected value.
 std::string_view take_value(KeyText& text, std::string_view name, KeyFile& file) {
     if (const auto* line = std::ranges::find(key_lines, name, &KeyLine::name); line != std::end(key_lines)) {
         file.*line->value = text.string().value_or("");

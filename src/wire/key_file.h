@@ -17,16 +17,16 @@ struct KeyFile {
     std::string name;
     std::string public_key{};
     std::string secret_key{};
-    std::string server_key{};       // the cluster's, public
-    std::string next_server_key{};  // the same, while it is renewed
+    std::string server_key{};       // This is the cluster's public key.
+    std::string next_server_key{};  // Set during a rotation.
     std::vector<std::string> endpoints{};
 
-    // Of a node only.
+    // Only a member's file has the following fields.
     std::string server_secret_key{};
-    std::vector<NamedKey> nodes{};    // which it lets in, until its state has reached `auth_revision`
+    std::vector<NamedKey> nodes{};    // These peers are admitted until the state reaches `auth_revision`.
     std::uint64_t auth_revision = 0;  // 0: until its state has this cluster key
-    std::string root_key{};           // public, for the first start
-    ClusterId cluster{};              // whose revision that is: a restored cluster counts anew
+    std::string root_key{};           // The first start gives root this public key.
+    ClusterId cluster{};              // `auth_revision` applies to this cluster only, not to a restored one.
 
     [[nodiscard]] bool is_of_node() const { return !server_secret_key.empty(); }
     friend bool operator==(const KeyFile&, const KeyFile&) = default;

@@ -1,5 +1,5 @@
-// Where the entries stand in the write-ahead log, as a node stores it from level 5 on. That log is only ever
-// appended to, so a truncation leaves the old entries there, and begins a new run behind them.
+// Locates entries in the write-ahead log, from level 5 on. That log is append-only, so a truncation leaves
+// the old entries in place, and begins a new *run* after them.
 #pragma once
 
 #include <compare>
@@ -15,20 +15,19 @@
 namespace kvbus::wire {
 
 struct WalPosition {
-    std::uint64_t segment = 0;                                                  // its number; 0: none
-    std::uint64_t offset = 0;                                                   // in its content
+    std::uint64_t segment = 0;                                                  // 0 means none.
+    std::uint64_t offset = 0;                                                   // Excludes trailers.
     friend auto operator<=>(const WalPosition&, const WalPosition&) = default;  // NOLINT(*-use-nullptr)
 };
 
-// The next batch with entries behind `position` holds `first`. The entries that follow are the log, up to the
-// next run.
+// The first batch with entries after `position` holds `first`. The run lasts until the next one begins.
 struct LogRun {
     Index first;
     WalPosition position;
     friend bool operator==(const LogRun&, const LogRun&) = default;
 };
 
-void encode_log_runs(std::string& out, const std::vector<LogRun>& runs);  // replaces `out`
+void encode_log_runs(std::string& out, const std::vector<LogRun>& runs);  // Replaces `out`.
 [[nodiscard]] Result<std::vector<LogRun>> decode_log_runs(std::string_view bytes);
 
 }  // namespace kvbus::wire

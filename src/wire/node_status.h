@@ -18,14 +18,14 @@ struct LinkStatus {
     NodeId peer;
     std::uint64_t sent_bytes = 0;
     std::uint64_t received_bytes = 0;
-    std::uint64_t send_failures = 0;  // frames that the connection did not take
-    Latencies round_trips{};          // of greetings
-    std::vector<Alarm> alarms{};      // of the peer, by its last greeting
+    std::uint64_t send_failures = 0;  // Counts the frames that the connection did not accept.
+    Latencies round_trips{};          // Greetings measure these.
+    std::vector<Alarm> alarms{};      // The peer's last greeting has listed these.
 };
 
 struct NodeStatus : EndpointStatus {
-    std::uint64_t peer_frames_dropped = 0;  // although the peer was connected
-    std::uint64_t archive_lag_ms = 0;       // the age of the oldest entry that the archive has not synced
+    std::uint64_t peer_frames_dropped = 0;  // Counts only frames for connected peers.
+    std::uint64_t archive_lag_ms = 0;       // The oldest unsynced archive entry has this age.
     std::string filesystem_warning{};       // why the data directory's filesystem is unsuitable
     // See wire/schema/status.h.
     std::uint64_t memory_budget_bytes = 0;
@@ -36,11 +36,11 @@ struct NodeStatus : EndpointStatus {
     std::uint64_t watch_cache_bytes = 0;
     std::uint64_t snapshot_queue_bytes = 0;
     std::uint64_t network_buffer_bytes = 0;
-    Latencies applies{};  // of the event-loop iterations that applied writes
+    Latencies applies{};  // Measures the iterations that applied writes.
     std::vector<LinkStatus> links{};
     std::uint64_t migration_phase = 0;
     std::uint64_t migration_source = 0;
-    std::vector<Member> members{};  // for the status page; not on the wire
+    std::vector<Member> members{};  // Only the status page uses it. It is not sent.
 
     [[nodiscard]] machine::MigrationPhase migration() const {
         return static_cast<machine::MigrationPhase>(migration_phase);

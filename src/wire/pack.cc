@@ -22,7 +22,11 @@ void Packer::nil() {
     Msgpack(*this).pack_nil();
 }
 void Packer::boolean(bool value) {
-    value ? Msgpack(*this).pack_true() : Msgpack(*this).pack_false();
+    if (value) {
+        Msgpack(*this).pack_true();
+    } else {
+        Msgpack(*this).pack_false();
+    }
 }
 // flatten: once inlined, the size of each write is a constant.
 [[gnu::flatten]] void Packer::wide_uint(std::uint64_t number) {

@@ -1,4 +1,4 @@
-// For a pass over many records in memory that is not in the cache. The processor's own prefetch fails there:
+// Prefetches for a pass over many records that are not cached. The processor's own prefetch fails there:
 // a reader skips the values, and a writer turns to other memory between two records.
 #pragma once
 
@@ -8,7 +8,7 @@
 
 namespace kvbus::wire {
 
-// After a record of `taken` bytes: asks for as many more, some records ahead.
+// Call it after a record of `taken` bytes. Prefetches as many bytes, a few records ahead.
 [[gnu::always_inline]] inline void prefetch_ahead(std::string_view rest, std::size_t taken) {
     constexpr std::size_t line = 64, distance = 1024;
     const std::size_t end = std::min(rest.size(), distance + std::min(taken, distance));

@@ -1,8 +1,7 @@
 // The visitor that reads a definition (schema.h) from bytes that anyone may have sent. Pure.
 //
-// Releases can mix because of two rules: an optional field that is missing keeps its default, and fields
-// behind the known ones are skipped. The first error ends the reading, so a caller asks ok() once, at the
-// end.
+// Releases can mix because a missing optional field keeps its default, and unknown trailing fields are
+// skipped. The first error stops the reader, so a caller checks ok() only once, at the end.
 #pragma once
 
 #include <algorithm>
@@ -17,7 +16,7 @@
 
 namespace kvbus::wire {
 
-// A list and its items for each level; a frame of commands around, and records inside of answers.
+// Each level of a transaction nests a list and its items. The frame and the records of answers add the rest.
 static_assert(2 * limits::txn_depth_max + 8 <= Cursor::depth_max, "a refused request can still be skipped");
 
 // Source is Cursor for data that is read once for each operation, and Unpacker for all other data.
@@ -35,7 +34,10 @@ class Reader : public Checker {
     [[nodiscard]] bool rare(bool /*is_needed*/) const { return array_.position < array_.count; }
 
     void operator()(const char* name, auto&& value, const auto&... rule) {
-        if (++array_.position > array_.count) return array_.has_defaults ? void() : refuse_field(name);
+        if (++array_.position > array_.count) {
+            if (!array_.has_defaults) refuse_field(name);
+            return;
+        }
         read(name, value);
         if (!source_.ok()) return refuse_field(name);
         (Checker::operator()(name, value, rule), ...);
@@ -55,7 +57,7 @@ class Reader : public Checker {
   private:
     struct Array {
         std::size_t count = 0;
-        std::size_t position = 0;  // of the field that was visited last, from 1
+        std::size_t position = 0;  // Counts the fields visited so far.
         bool is_exact = false;
         bool has_defaults = false;
         int depth = 0;
@@ -71,11 +73,11 @@ class Reader : public Checker {
             if (value != number) source_.fail();
         } else if constexpr (Of<T, std::int64_t>) {
             value = source_.integer();
-        } else if constexpr (Of<T, Code>) {  // a code of a later release is an error still
+        } else if constexpr (Of<T, Code>) {  // A code of a later release is an error still.
             const std::uint64_t number = source_.uint();
             value = number <= static_cast<std::uint64_t>(Code::still_needed) ? static_cast<Code>(number)
                                                                              : Code::internal;
-        } else if constexpr (std::is_enum_v<T>) {  // the field's rule refuses an unknown number
+        } else if constexpr (std::is_enum_v<T>) {  // The field's rule refuses an unknown number.
             value = static_cast<T>(std::min<std::uint64_t>(source_.uint(), 0xff));
         } else if constexpr (Of<T, std::string, std::string_view>) {
             value = source_.bytes();
@@ -114,7 +116,7 @@ class Reader : public Checker {
         });
     }
 
-    // A count may be a lie, so it reserves only so much.
+    // The count is untrusted, so the reservation is capped.
     template <class Items>
     void read_list(const char* name, const List<Items>& list) {
         const std::size_t count = source_.array();

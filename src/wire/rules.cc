@@ -54,7 +54,7 @@ Error Checker::too_many_parts() {
                                  " comparisons and operations, nested ones included"};
 }
 
-// The innermost places only, or the reason would be cut off the message of a deep transaction.
+// Keeps only the innermost path, since the reason would otherwise be cut off in a deep transaction.
 void Checker::add_place(const char* list, std::size_t index) {
     if (error_->message.starts_with("...")) return;
     if (error_->message.size() > limits::message_bytes_max / 4)

@@ -1,4 +1,4 @@
-// Rules for the values of fields, whatever the state of the map, and the visitor that applies them. An error
+// Rules for the values of fields, whatever the stored data, and the visitor that applies them. An error
 // is one line with the field, its value and the rule. Inside a list it begins with the place:
 // "success[2].key: empty, must have at least one byte". Pure.
 #pragma once
@@ -14,7 +14,7 @@
 namespace kvbus::wire {
 
 [[nodiscard]] Error too_large(std::string_view field, std::size_t bytes, std::size_t bytes_max);
-// The same of a node's max-request-bytes, which another node may have higher.
+// Reports a request above this member's max-request-bytes. Another member may have a higher limit.
 [[nodiscard]] Error beyond_setting(std::string_view field, std::size_t bytes, std::size_t bytes_max);
 [[nodiscard]] bool is_beyond_setting(const Error& error);
 // "FIELD: FOUND, must RULE"

@@ -1,4 +1,4 @@
-// The words in which schema/ defines each message and record, once. Pure.
+// The vocabulary with which schema/ defines each message and record exactly once. Pure.
 //
 // A definition is a function that hands each field, with its name, to a visitor:
 //

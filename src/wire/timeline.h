@@ -14,7 +14,7 @@ struct TimelineRequest {};
 // `last` when its timeline began.
 struct RevisionSpan {
     Revision last;
-    std::chrono::milliseconds first_age{};  // at the time of the reply
+    std::chrono::milliseconds first_age{};  // Ages count back from the reply.
     std::chrono::milliseconds last_age{};
 
     friend bool operator==(const RevisionSpan&, const RevisionSpan&) = default;
@@ -22,7 +22,7 @@ struct RevisionSpan {
 
 struct Timeline {
     Header header{};
-    std::vector<RevisionSpan> spans{};  // the oldest first; none while the node has not caught up
+    std::vector<RevisionSpan> spans{};  // Sorted oldest first, and empty while the node has not caught up.
 };
 
 }  // namespace kvbus::wire

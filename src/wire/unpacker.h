@@ -1,6 +1,5 @@
-// Reads one msgpack value with msgpack-c, and hands out its parts in order, with the interface of Cursor.
-// Strings are views into the bytes. Memory grows with the values that are there, never with an announced
-// count.
+// Parses one msgpack value with msgpack-c, and returns its parts in order, with the interface of Cursor.
+// Strings are views into the input. Memory grows with the actual values, never with an announced count.
 #pragma once
 
 #include <cstdint>
@@ -13,12 +12,11 @@ namespace kvbus::wire {
 
 class Unpacker {
   public:
-    // Parsing stops at an error, at Cursor::depth_max or at `values_max`. The values before
-    // that place can be read.
+    // Parsing stops at an error, at Cursor::depth_max or at `values_max`. Earlier values stay readable.
     explicit Unpacker(std::string_view bytes, std::size_t values_max = limits::unpacked_values_max);
 
     [[nodiscard]] bool ok() const { return ok_; }
-    [[nodiscard]] std::string_view rest() const { return rest_; }  // behind the whole value
+    [[nodiscard]] std::string_view rest() const { return rest_; }  // Returns the bytes after the whole value.
     [[nodiscard]] std::size_t remaining() const { return values_.size() - next_; }
 
     std::uint64_t uint() { return take(Type::uint).number; }
@@ -33,7 +31,7 @@ class Unpacker {
     enum class Type : std::uint8_t { uint, negative, boolean, bytes, array, map, other };
     struct Value {
         Type type = Type::other;
-        std::uint64_t number = 0;  // or the size of the bytes, or the count of the values inside
+        std::uint64_t number = 0;  // For bytes, arrays and maps this is their size.
         const char* data = nullptr;
     };
     struct Collector;

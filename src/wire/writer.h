@@ -110,7 +110,7 @@ void append_array(std::string& out, const auto& visit) {
     Writer(packer).array(visit);
 }
 
-// No less than append_array() appends.
+// Returns an upper bound on what append_array() appends.
 [[nodiscard]] std::size_t array_bytes_max(const auto& visit) {
     SizeBound bound;
     Sizer(bound).array(visit);

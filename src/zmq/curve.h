@@ -12,7 +12,7 @@ struct KeyPair {
 };
 
 [[nodiscard]] KeyPair make_key_pair();
-[[nodiscard]] std::string public_key_of(const std::string& secret_key);  // empty when it is no key
-[[nodiscard]] std::string key_text(std::string_view bytes);              // of 32; empty for any other number
+[[nodiscard]] std::string public_key_of(const std::string& secret_key);  // Empty for an invalid key.
+[[nodiscard]] std::string key_text(std::string_view bytes);              // Empty unless there are 32 bytes.
 
 }  // namespace kvbus::zmq

@@ -34,7 +34,7 @@ constexpr std::pair<int, Event::Kind> event_kinds[] = {
     {ZMQ_EVENT_DISCONNECTED, Event::Kind::ended},
 };
 
-constexpr int zap_enforce_domain = 93;  // only zmq_draft.h names this option, but every build takes it
+constexpr int zap_enforce_domain = 93;  // Only zmq_draft.h names this option, but every build takes it.
 
 Event::Failure failure_of(int event, int value) {
     if (event == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH && value == 400) return Event::Failure::refused;
@@ -136,10 +136,10 @@ struct Socket::State {
         for (const auto& [event, kind] : event_kinds)
             events |= event;
         monitor.set(option::linger, 0);
-        monitor.set(option::rcvhwm, 0);  // a full queue would block the I/O thread, too
+        monitor.set(option::rcvhwm, 0);  // A full queue would block the I/O thread, too.
         if (zmq_socket_monitor(socket.handle(), url.c_str(), events) != 0) throw error_t();
         uninterrupted([&] { monitor.connect(url); });
-        KV_CHECK(!receive_from(monitor, received));  // only from now on does its descriptor signal events
+        KV_CHECK(!receive_from(monitor, received));  // Only from now on does its descriptor signal events.
     }
 
     bool is_ready_for(int event) {
@@ -157,7 +157,7 @@ struct Socket::State {
             const int error = zmq_errno();
             if (error == EINTR) continue;
             KV_CHECK(error == EAGAIN || error == EHOSTUNREACH, zmq_strerror(error));
-            // A send looks only now and then whether its queue has room again; asking for events always does.
+            // A send rechecks a full queue only occasionally, but asking for events always does.
             if (error != EAGAIN || std::exchange(asked, true) || !is_ready_for(ZMQ_POLLOUT)) return false;
         }
     }
@@ -203,7 +203,7 @@ Result<Socket> Socket::listen(const Context& context, const std::string& url, co
     if (shared_port >= 0) {
         const int copy = fcntl(shared_port, F_DUPFD_CLOEXEC, 0);
         if (copy < 0) throw error_t();
-        fcntl(copy, F_SETFL, O_NONBLOCK);  // both sockets wake for a connection, and only one gets it
+        fcntl(copy, F_SETFL, O_NONBLOCK);  // Both sockets wake for a connection, and only one gets it.
         socket.set(option::use_fd, copy);
     }
     // The listener copies its options, and applies its linger to connections that have ended. Each would get
@@ -220,8 +220,7 @@ Result<Socket> Socket::connect(const Context& context, const std::string& url, c
     auto state = std::make_unique<State>(context, url, options);
     socket_t& socket = state->socket;
     if (!options.routing_id.empty()) socket.set(option::routing_id, options.routing_id);
-    socket.set(option::immediate,
-               true);  // without a connection a send fails, rather than queue a stale frame
+    socket.set(option::immediate, true);  // Without a connection, a send fails and queues no stale frame.
     if (!options.curve.secret_key.empty()) {
         socket.set(option::curve_serverkey, options.curve.server_key);
         socket.set(option::curve_publickey, options.curve.public_key);

@@ -1,7 +1,7 @@
 // ZeroMQ sockets for nodes and clients, on cppzmq. Only this folder calls libzmq, and socket.cc explains each
 // of its traps at the line that avoids it. A Context may be shared; a Socket belongs to one thread.
 //
-// Always: nothing blocks but the destruction of a Context; an operating error is a Result; EINTR is retried.
+// Invariant: only the destruction of a Context blocks; an operating error is a Result; EINTR is retried.
 #pragma once
 
 #include <atomic>
@@ -31,7 +31,7 @@ enum class Type : std::uint8_t { dealer, router, push, pull };
 // The ZAP domain of a listener without keys.
 inline constexpr std::string_view plain_domain = "kvbus";
 
-// In Z85. A listener has the secret key alone, and its context must have a ZAP handler: else nobody gets in.
+// Keys are in Z85. A listener has only the secret key, and admits nobody without a ZAP handler.
 struct Curve {
     std::string secret_key{};  // empty: nothing is encrypted
     std::string public_key{};
@@ -40,11 +40,11 @@ struct Curve {
 
 struct Options {
     Type type = Type::dealer;
-    std::size_t frame_bytes_max = 0;  // a larger frame from outside ends its connection
+    std::size_t frame_bytes_max = 0;  // A larger frame from outside ends its connection.
     int received_max = 0;             // messages queued per connection; 0: any number, as listen() requires
     int sent_max = 0;
     int linger_ms = 0;
-    int io_thread = 0;  // of the context, from 0
+    int io_thread = 0;  // Indexes the context's I/O threads.
     int reconnect_ms_max = 200;
     std::string routing_id{};  // empty: the ROUTER assigns one
     Curve curve{};
@@ -55,26 +55,26 @@ struct Options {
 // One part of a received message, valid until the next receive().
 struct Part {
     std::string_view bytes;
-    bool more = false;  // further parts of the message follow
+    bool more = false;  // Further parts of the message follow.
 };
 
 struct Event {
     enum class Kind : std::uint8_t {
         listening,
-        accepted,          // the handshake is still to come
+        accepted,          // The handshake is still to come.
         connect_failed,    // refused or unanswered; libzmq tries again
-        established,       // the handshake succeeded
+        established,       // The handshake succeeded.
         handshake_failed,  // `ended` follows. Two socket types that do not match may show as `ended` alone
-        ended,             // established or not. After a protocol error libzmq never connects again
+        ended,  // Also follows a failed handshake. After a protocol error libzmq never connects again
     };
     enum class Failure : std::uint8_t {
-        other,      // so it looks when the listener has another key than the one that was named for it
-        refused,    // by the listener's ZAP handler, for good; libzmq never connects again
-        mechanism,  // one side has keys, and the other has none
+        other,      // A wrong server key shows as this.
+        refused,    // The listener's ZAP handler has refused, and libzmq never connects again.
+        mechanism,  // One side has keys, and the other has none.
     };
     Kind kind;
     int descriptor = -1;               // meaningful for listening, accepted and ended
-    Failure failure = Failure::other;  // of a handshake
+    Failure failure = Failure::other;  // Set for handshake_failed.
 };
 
 // Counts the bytes of large messages that libzmq has taken over and not sent yet. Any thread.
@@ -98,11 +98,11 @@ class Socket {
     ~Socket();
 
     [[nodiscard]] std::optional<Part> receive();
-    void release_received();           // frees the last part before the next receive()
-    [[nodiscard]] int source() const;  // the descriptor that the last part came through; -1 when unknown
-    [[nodiscard]] std::string_view user_id() const;  // that the ZAP handler gave its connection; or empty
+    void release_received();           // Frees the last part before the next receive().
+    [[nodiscard]] int source() const;  // Returns the descriptor that the last part came through, or -1.
+    [[nodiscard]] std::string_view user_id() const;  // The ZAP handler assigns it. May be empty.
 
-    // False, and the bytes are dropped: the queue is full, or the addressee is not connected.
+    // These drop the bytes and return false if the queue is full, or the recipient is not connected.
     [[nodiscard]] bool send_copy(std::string_view bytes, bool more = false);
     [[nodiscard]] bool send(std::string bytes, const std::shared_ptr<Unsent>& unsent = {});
     // As send(), but a small message counts as `unsent` too, with 1 KiB at least.
@@ -116,7 +116,7 @@ class Socket {
     [[nodiscard]] int fd() const;
     [[nodiscard]] bool may_have_input();
 
-    [[nodiscard]] int events_fd() const;  // once it was readable, call next_event() until there is none
+    [[nodiscard]] int events_fd() const;  // Once it was readable, call next_event() until there is none.
     [[nodiscard]] std::optional<Event> next_event();
 
   private:

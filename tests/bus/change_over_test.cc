@@ -1,5 +1,4 @@
-// From PUSH and PULL to DEALER and ROUTER, and the troubles with routing ids that libzmq's users have
-// reported.
+// Tests the change from PUSH and PULL to DEALER and ROUTER, and libzmq's known problems with routing ids.
 #include <set>
 #include <string>
 #include <vector>

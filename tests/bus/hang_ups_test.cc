@@ -16,7 +16,7 @@ namespace {
 
 class HangUpsTest : public testing::Test {
   protected:
-    static constexpr std::size_t crowd = 100;
+    static constexpr std::size_t clients = 100;
     struct Pair {
         int near = -1, far = -1;
         std::size_t bytes_read = 0;
@@ -51,8 +51,8 @@ class HangUpsTest : public testing::Test {
     static void say_a_byte(const Pair& pair) { EXPECT_EQ(write(pair.far, "x", 1), 1); }
 
     // Half of them as by a FIN, and half as by a reset, which epoll reports unasked.
-    void crowd_leaves() {
-        for (std::size_t i = 0; i < crowd; ++i) {
+    void clients_leave() {
+        for (std::size_t i = 0; i < clients; ++i) {
             Pair& pair = add();
             say_a_byte(pair);
             i % 2 == 0 ? shutdown(pair.far, SHUT_WR) : close(std::exchange(pair.far, -1));
@@ -72,8 +72,8 @@ class HangUpsTest : public testing::Test {
             if (got == 0) end(pair);
         }
     }
-    void rounds_until_the_crowd_is_gone() {
-        while (ended_ < crowd && !HasFailure()) {
+    void rounds_until_all_are_closed() {
+        while (ended_ < clients && !HasFailure()) {
             const std::size_t before = ended_;
             round();
             ASSERT_LE(ended_ - before, hang_ups_per_round);
@@ -86,7 +86,7 @@ class HangUpsTest : public testing::Test {
 };
 
 TEST_F(HangUpsTest, ARequestAndTheEndOfAPeerPassACrowdThatLeaves) {
-    crowd_leaves();
+    clients_leave();
     Pair &client = add(), &peer = add(/*is_accepted=*/false);
     say_a_byte(client);
     shutdown(peer.far, SHUT_WR);
@@ -97,29 +97,29 @@ TEST_F(HangUpsTest, ARequestAndTheEndOfAPeerPassACrowdThatLeaves) {
 }
 
 TEST_F(HangUpsTest, AllAreShownInTheEndBehindTheirLastBytes) {
-    crowd_leaves();
-    rounds_until_the_crowd_is_gone();
+    clients_leave();
+    rounds_until_all_are_closed();
     for (const Pair& pair : pairs_)
         EXPECT_EQ(pair.bytes_read, 1U);
 }
 
 TEST_F(HangUpsTest, APostponedConnectionMayBeChangedOrClosed) {
-    crowd_leaves();
+    clients_leave();
     round();
-    for (std::size_t i = 0; i < crowd; ++i) {
+    for (std::size_t i = 0; i < clients; ++i) {
         if (pairs_[i].near < 0) continue;
         i % 3 == 0 ? end(pairs_[i]) : control(EPOLL_CTL_MOD, pairs_[i], EPOLLIN | EPOLLOUT);
     }
-    rounds_until_the_crowd_is_gone();
+    rounds_until_all_are_closed();
 }
 
 TEST_F(HangUpsTest, ConnectionsAreClosedAsFastAsOthersCome) {
-    crowd_leaves();
-    for (std::size_t i = 0; i < 2 * crowd && ended_ < crowd; ++i) {
+    clients_leave();
+    for (std::size_t i = 0; i < 2 * clients && ended_ < clients; ++i) {
         say_a_byte(add());
         round();
     }
-    EXPECT_EQ(ended_, crowd);
+    EXPECT_EQ(ended_, clients);
 }
 
 }  // namespace

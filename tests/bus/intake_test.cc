@@ -14,7 +14,7 @@ std::string take(Intake& intake) {
     return frame ? frame->body : "(none)";
 }
 
-// A turn that has no time left.
+// An iteration that has no time left.
 Intake busy(const Intake::Limits& limits) {
     Intake intake(limits);
     intake.begin_turn();

@@ -34,7 +34,7 @@ std::string zmtp_bytes_of(const Messages& messages) {
     return bytes;
 }
 
-// Nothing after a protocol error.
+// Returns nothing after a protocol error.
 std::optional<Messages> decoded_in_pieces(std::string_view bytes, std::size_t piece) {
     ZmtpDecoder decoder(longest_zmtp_message);
     Messages all;

@@ -69,7 +69,7 @@ struct Act {
     Duration at{};     // a whole microsecond; the act comes after all that is due by then
     std::string text;  // as it was written
     Verb verb = Verb::crash;
-    NodeId node;  // of a call: the only node that is asked, or none
+    NodeId node;  // A call goes only to this node, unless it is zero.
     NodeId successor;
     Links links;
     std::string message_kind;  // as raft::kind_of(); empty: any but heartbeats and their replies

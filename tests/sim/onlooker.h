@@ -1,5 +1,5 @@
-// Somebody who watches a simulation, and changes nothing in it (Agenda::watch). Nodes and links are not told
-// of: the onlooker looks at them after each step. One thread.
+// Observes a simulation without changing it (Agenda::watch). There are no callbacks for nodes and links,
+// which the observer inspects after each step. One thread.
 #pragma once
 
 #include <cstdint>
@@ -19,7 +19,7 @@ struct PeerMessage {
     NodeId from, to;
     std::string_view frame;
     std::span<const Instant> arrivals;  // none: it is lost, or held; several: it is repeated
-    bool is_held = false;               // the act `release` sends it anew
+    bool is_held = false;               // the act `release` sends it again
     std::uint64_t resumes = 0;          // the number under which it was held
 };
 

@@ -1,4 +1,4 @@
-// What acts have in store for single messages between nodes. One thread.
+// Faults that acts have scheduled for single messages between nodes. One thread.
 #pragma once
 
 #include <cstdint>

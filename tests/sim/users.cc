@@ -27,7 +27,7 @@ Users::Users(Cluster& cluster)
 void Users::start() {
     if (cluster_.plan().users == 0) return;
     cluster_.listen_for_users([this](std::string frame) {
-        // Later than the turn, at whose end the checker sees what the node has applied.
+        // Later than the iteration, at whose end the checker sees what the node has applied.
         cluster_.agenda().after(std::chrono::microseconds{1}, [this, frame = std::move(frame)] {
             for (wire::ReplyReader reader(frame); !reader.done();)
                 judge(*reader.next());
@@ -90,7 +90,7 @@ void Users::judge(const wire::Reply& reply) {
     std::size_t first_state = read.mapped().first_state;
     // A node that is behind goes by the key that it knows, which may be another user's by now.
     if (error != nullptr && error->message.find("was removed") != std::string::npos) return;
-    // A watch is as far behind as its node, but no event is newer than the permission by which it was told.
+    // A watch may lag with its node, but no event is newer than the permission under which it was sent.
     if (reply.head.type == wire::RequestType::watch) {
         const auto* watch = std::get_if<wire::WatchReply>(&reply.body);
         const Revision last =

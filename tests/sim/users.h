@@ -18,7 +18,7 @@ namespace kvbus::sim {
 
 class Users {
   public:
-    explicit Users(Cluster& cluster);  // which outlives it
+    explicit Users(Cluster& cluster);  // `cluster` must outlive this object.
 
     void start();
     [[nodiscard]] std::uint64_t allowed() const { return allowed_; }
@@ -28,7 +28,7 @@ class Users {
     struct Read {
         std::string public_key;
         std::string key, range_end;
-        std::size_t first_state = 0;  // of Committed::auth_states(), when it was sent
+        std::size_t first_state = 0;  // Indexes Committed::auth_states() at the time of sending.
     };
 
     void act();

@@ -20,13 +20,13 @@ namespace fs = std::filesystem;
 constexpr std::size_t mebibyte = 1 << 20;
 
 // Somebody else's file, which takes whatever is free.
-class Crowd {
+class DiskFiller {
   public:
-    explicit Crowd(const fs::path& file)
+    explicit DiskFiller(const fs::path& file)
         : fd_(open(file.c_str(), O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0600)) {}
-    ~Crowd() { close(fd_); }
-    Crowd(const Crowd&) = delete;
-    Crowd& operator=(const Crowd&) = delete;
+    ~DiskFiller() { close(fd_); }
+    DiskFiller(const DiskFiller&) = delete;
+    DiskFiller& operator=(const DiskFiller&) = delete;
 
     void take_all() const {
         const std::string lines(256 << 10, 'x');
@@ -77,15 +77,15 @@ int write_beside_a_crowd(const fs::path& dir, const std::function<void(const std
     // Three memtables wait for their flush, and a fourth is all but full: more, and RocksDB has writes wait.
     sync_gate::hold(".sst");
     bool stands = log->write(60, mebibyte);
-    const Crowd crowd(dir / "crowd");
-    crowd.take_all();
+    const DiskFiller filler(dir / "crowd");
+    filler.take_all();
     sync_gate::release();
-    // What may be under way: raft::Config::uncommitted_bytes_max, and one entry more. Then votes, for days.
+    // What may be in flight: raft::Config::uncommitted_bytes_max, and one entry more. Then votes, for days.
     stands = stands && log->write(18, mebibyte) && log->write(2000, 10);
     say(stands ? "stands" : log->error());
     const std::uint64_t last = log->last();
     for (int start = 0; start < 3; ++start) {
-        crowd.take_all();  // what came back meanwhile
+        filler.take_all();  // what came back meanwhile
         log.emplace(dir / "data");
         say(log->write(1, 10) ? "starts" : log->error());
     }

@@ -1,4 +1,4 @@
-// A disk that somebody else fills up, and goes on filling, while the log's flushes are late.
+// Another program keeps filling the disk, while the log's flushes are late.
 #pragma once
 
 #include <filesystem>
@@ -7,7 +7,7 @@
 
 namespace kvbus::storage {
 
-// Says what becomes of a log in `dir`, the root of a filesystem of half a GiB. Zero when all went well.
+// Exercises a log in `dir`, the root of a filesystem of half a GiB. Returns zero on success.
 int write_beside_a_crowd(const std::filesystem::path& dir,
                          const std::function<void(const std::string&)>& say);
 

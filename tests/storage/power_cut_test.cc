@@ -1,6 +1,5 @@
-// What a power cut leaves of a write that was under way is no damage, whatever part of it is there; and
-// nothing else is taken for it. A filesystem keeps any of the pages that were not synced, and zeros in place
-// of the others.
+// Any remainder of a write that a power cut interrupted counts as torn, and nothing else does. A filesystem
+// keeps any subset of the unsynced pages, and zeros in place of the others.
 
 #include <algorithm>
 #include <cstdint>
@@ -31,7 +30,7 @@ class PowerCutTest : public testing::Test {
   protected:
     static constexpr std::uint64_t before = 5;  // entries
 
-    // Begins anew; `data` is what the last entry holds.
+    // Begins again; `data` is what the last entry holds.
     void write_last(const std::string& data) {
         store_.reset();
         fs::remove_all(dir_.data());
@@ -83,7 +82,7 @@ class PowerCutTest : public testing::Test {
         return copy;
     }
 
-    // The last record without what `is_lost` tells of each of its pieces of `unit` bytes.
+    // Drops those pieces of the last record, of `unit` bytes each, for which `is_lost` is true.
     template <class IsLost>
     std::string without(std::size_t unit, IsLost is_lost) const {
         std::string bytes = whole_;
@@ -121,9 +120,9 @@ class PowerCutTest : public testing::Test {
     TempDir dir_;
     std::unique_ptr<LogStore> store_;
     fs::path wal_;
-    std::uintmax_t begin_ = 0;  // of the last record
+    std::uintmax_t begin_ = 0;  // The last record begins here.
     std::string whole_;
-    std::string mark_;  // before it
+    std::string mark_;  // The durable mark had these bytes before the last write.
 };
 
 TEST_F(PowerCutTest, AnyPartOfTheLastWriteMayBeThere) {

@@ -18,7 +18,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr std::uint64_t mebibyte = 1 << 20;
-const std::uint64_t large = room_of(FileSize::large);
+const std::uint64_t large = preallocated_bytes(FileSize::large);
 
 class ReserveTest : public testing::Test {
   protected:
@@ -84,8 +84,8 @@ TEST_F(ReserveTest, GivesFilesThatHaveTheirRoomAndTakesItBack) {
 
     Reserve next(dir_.data(), 16 * mebibyte);
     EXPECT_EQ(free_beside(next, 64 * mebibyte), 64 * mebibyte - large) << "the next process knows";
-    EXPECT_TRUE(next.give_up_room());
-    EXPECT_FALSE(next.give_up_room()) << "there were two";
+    EXPECT_TRUE(next.release_space());
+    EXPECT_FALSE(next.release_space()) << "there were two";
     EXPECT_FALSE(next.give(FileSize::large, path("2.log")));
     EXPECT_EQ(free_beside(Reserve(dir_.data(), 16 * mebibyte), 64 * mebibyte), 64 * mebibyte - 2 * large)
         << "also when all of it went";
@@ -122,7 +122,7 @@ TEST_F(ReserveTest, HoldsSmallFilesTooWithTheirInodes) {
     EXPECT_EQ(free_files(next), 100U);
     EXPECT_TRUE(next.give(FileSize::small, path("name")));
     EXPECT_EQ(free_files(next), 99U) << "one is missing";
-    EXPECT_GE(blocks_of(path("name")), room_of(FileSize::small));
+    EXPECT_GE(blocks_of(path("name")), preallocated_bytes(FileSize::small));
     int left = 0;
     while (next.give(FileSize::small, path("name")))
         ++left;
@@ -156,7 +156,7 @@ TEST_F(ReserveTest, IsNeitherKeptWithoutAFloorNorWhereThereIsNoRoomForBoth) {
     Reserve none(dir_.data(), 0);
     EXPECT_TRUE(fs::is_empty(dir_.data())) << "it is given back";
     none.keep();
-    EXPECT_FALSE(none.give_up_room());
+    EXPECT_FALSE(none.release_space());
     EXPECT_TRUE(fs::is_empty(dir_.data()));
 }
 

@@ -1,6 +1,6 @@
 // A connection between a client and a server in one process. Each end belongs to one thread.
 //
-// Always: frames arrive whole, once and in order. The pipe has no limit, so each writer checks bytes().
+// Invariant: frames arrive whole, once and in order. The pipe has no limit, so each writer checks bytes().
 #pragma once
 
 #include <atomic>

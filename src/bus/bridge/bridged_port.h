@@ -1,6 +1,6 @@
 // The ROUTER that receives from all peers, bridged to the streams that a Network accepts. Loop thread.
 //
-// Always: a turn handles all that it has read, so a peer that sends too much waits in its own socket.
+// Invariant: an iteration handles all that it has read, so excess input waits in the peer's socket.
 #pragma once
 
 #include <list>

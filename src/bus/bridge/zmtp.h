@@ -16,7 +16,7 @@ enum class ZmtpRole : std::uint8_t { dealer, router };
 [[nodiscard]] std::string zmtp_handshake(ZmtpRole role);
 void append_zmtp_header(std::string& out, std::size_t message_bytes);
 
-// Always: it holds only bytes that have arrived, and at most one frame of them.
+// Invariant: it holds only bytes that have arrived, and at most one frame of them.
 class ZmtpDecoder {
   public:
     using OnMessage = std::function<void(std::string)>;

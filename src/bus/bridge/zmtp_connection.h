@@ -1,6 +1,6 @@
 // ZMTP on a Stream. Owned by one thread, and never blocks.
 //
-// Always: one call moves a bounded number of bytes, so that a snapshot's encryption delays no heartbeat.
+// Invariant: one call moves a bounded number of bytes, so that a snapshot's encryption delays no heartbeat.
 #pragma once
 
 #include <functional>
@@ -38,12 +38,12 @@ class ZmtpConnection {
 
     std::unique_ptr<Stream> stream_;
     ZmtpDecoder decoder_;
-    Instant next_check_;  // It is first the handshake's deadline, and then the next revocation check.
+    Instant next_check_;  // Applies to the handshake, and later to the certificate.
     bool may_have_input_ = true;
     bool has_protocol_error_ = false;
     std::string output_;
-    std::size_t written_ = 0;  // This is an offset into `output_`.
-    std::string_view rest_;    // This part of the current message is not yet in `output_`.
+    std::size_t written_ = 0;  // This much of output_ is sent.
+    std::string_view rest_;    // This part of the current message is not in output_ yet.
 };
 
 }  // namespace kvbus::bus

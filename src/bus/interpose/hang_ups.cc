@@ -20,7 +20,7 @@ namespace {
 // A thread that never rests is the last to get a core when a request comes.
 constexpr std::chrono::milliseconds hang_up_interval{2};
 
-// Of one thread, which has one epoll instance. libzmq names a connection by the same pointer in each call.
+// Each thread has one epoll instance. libzmq identifies a connection by the same pointer in each call.
 class HangUps {
   public:
     void accepted(int descriptor) {
@@ -66,7 +66,7 @@ class HangUps {
   private:
     struct Paced {
         int descriptor = -1;
-        std::uint32_t wanted = 0;  // the events that libzmq has asked for
+        std::uint32_t wanted = 0;  // libzmq has asked for these events.
         bool is_postponed = false;
     };
 
@@ -102,10 +102,10 @@ class HangUps {
         KV_CHECK(control_deferring_writes(epoll, EPOLL_CTL_MOD, descriptor, event) == 0);
     }
 
-    std::unordered_set<int> accepted_;  // and not added yet
+    std::unordered_set<int> accepted_;  // These descriptors are not in the epoll instance yet.
     std::unordered_map<void*, Paced> paced_;
     std::deque<void*> postponed_;
-    std::size_t allowed_ = 0;  // hang-ups that libzmq may be shown now
+    std::size_t allowed_ = 0;  // libzmq may be shown this many more hang-ups.
     Instant next_refill_ = at_once;
 };
 
@@ -119,7 +119,7 @@ void pace_hang_up_of(int descriptor) {
 
 }  // namespace kvbus::bus
 
-// These two stand in place of the C library's, for all of this process.
+// These two override the C library's functions for the whole process.
 extern "C" int epoll_ctl(int epoll, int operation, int descriptor, epoll_event* event) noexcept {
     if (event == nullptr) return kvbus::bus::system_epoll_ctl(epoll, operation, descriptor, event);
     return kvbus::bus::hang_ups.control(epoll, operation, descriptor, *event);

@@ -1,11 +1,11 @@
-// Lets live connections pass those that have ended. Owned by an I/O thread of libzmq.
+// Lets requests overtake mass disconnects. Owned by an I/O thread of libzmq.
 //
 // libzmq serves connections in the order in which they became ready, and takes tens of microseconds to close
-// one. When thousands of clients leave together, each request would wait for all of that. So hang_ups.cc
-// takes the place of epoll_ctl() and epoll_wait(), and shows libzmq a few hang-ups at a time. The others are
-// *postponed*: the kernel reports nothing of such a connection until its turn has come.
+// one. When thousands of clients left together, a put waited 11 times as long as it does with pacing.
+// hang_ups.cc overrides epoll_ctl() and epoll_wait(), and shows libzmq a few hang-ups at a time. The others
+// are *postponed*: the kernel reports no events for them until they are released.
 //
-// Always: libzmq gets all bytes that came before a hang-up; connections are closed as fast as others are
+// Invariant: libzmq gets all bytes that came before a hang-up; connections are closed as fast as others are
 // accepted, and some thousands a second faster. Connections between nodes are never postponed.
 #pragma once
 
@@ -13,9 +13,9 @@
 
 namespace kvbus::bus {
 
-constexpr std::size_t hang_ups_per_round = 16;  // at most, of one epoll_wait()
+constexpr std::size_t hang_ups_per_round = 16;  // One epoll_wait() reports at most this many.
 
-// For a client's connection that this thread has just accepted, and will add to its epoll instance.
+// Call it for a client connection that this thread has accepted, before adding it to the epoll instance.
 void pace_hang_up_of(int descriptor);
 
 }  // namespace kvbus::bus

@@ -15,12 +15,12 @@
 namespace kvbus::bus {
 namespace {
 
-constexpr std::string_view identity_property = "\x08Identity";  // a name, behind its length
+constexpr std::string_view identity_property = "\x08Identity";  // The first byte is the length.
 constexpr unsigned long_frame_flag = 0x02;
-constexpr std::uint64_t greeting_behind_mechanism = 52;  // bytes from its first letter on: C for CURVE
+constexpr std::uint64_t greeting_behind_mechanism = 52;  // Counts from the mechanism's first letter.
 constexpr std::uint64_t curve_frame_bytes_max = 4 << 10;
 
-// CurveZMQ's command INITIATE: its nonce, and what stands before the properties in its box.
+// CurveZMQ's command INITIATE: its nonce, and the bytes before the properties in its box.
 constexpr std::string_view initiate_nonce = "CurveZMQINITIATE";
 constexpr std::size_t initiate_properties_at = crypto_box_ZEROBYTES + 128;
 
@@ -36,11 +36,11 @@ struct Inspection {
     PartCounter parts;
 };
 
-// By descriptor. A connection that ends leaves its entry behind. The next accepted one replaces that entry,
-// and an outgoing one of the bus receives nothing but a handshake.
+// Indexed by descriptor. A closed connection leaves a stale entry, which is harmless: the next accepted
+// connection replaces it, and an outgoing connection of the bus receives only a handshake.
 thread_local std::unordered_map<int, Inspection> inspections;
 
-// False: the connection is to end.
+// Returns false if the connection must be closed.
 bool filter_received(int descriptor, std::span<char> bytes) {
     const auto found = inspections.find(descriptor);
     if (found == inspections.end()) return true;
@@ -101,8 +101,8 @@ void filter_identity_of(int descriptor) {
 
 }  // namespace kvbus::bus
 
-// In place of the C library's, for all of this process. ThreadSanitizer would take a call of recvfrom() for
-// ours, though it does not see libzmq open and close the descriptor.
+// Overrides the C library's function for the whole process. The raw system call bypasses ThreadSanitizer,
+// which does not see libzmq open and close the descriptor.
 extern "C" ssize_t recv(int descriptor, void* buffer, std::size_t size, int flags) {
     const ssize_t received = syscall(SYS_recvfrom, descriptor, buffer, size, flags, nullptr, nullptr);
     if (received <= 0 || kvbus::bus::filter_received(
@@ -112,7 +112,7 @@ extern "C" ssize_t recv(int descriptor, void* buffer, std::size_t size, int flag
     return -1;
 }
 
-// In place of libsodium's, for all of this process. libzmq calls it in handshakes only.
+// Overrides libsodium's function for the whole process. libzmq calls it only in handshakes.
 extern "C" int crypto_box_open(unsigned char* plain, const unsigned char* box, unsigned long long bytes,
                                const unsigned char* nonce, const unsigned char* public_key,
                                const unsigned char* secret_key) {

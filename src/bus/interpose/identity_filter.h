@@ -5,10 +5,10 @@
 // identity_filter.cc takes the place of recv(), and renames the property "Identity" in the handshake.
 //
 // Under CURVE the property is encrypted. So identity_filter.cc also takes the place of the function of
-// libsodium that decrypts it. Else a user could claim the identity of another that has just gone, and get its
-// replies. The two frames of that handshake come from anybody, so a large one ends its connection.
+// libsodium that decrypts it. Otherwise a user could claim the identity of another that has just gone, and
+// get its replies. The two frames of that handshake come from anybody, so a large one ends its connection.
 //
-// Always: no byte after the handshake of a connection is changed.
+// Invariant: no byte after the handshake of a connection is changed.
 #pragma once
 
 #include <cstddef>
@@ -25,21 +25,21 @@ class IdentityFilter {
     [[nodiscard]] bool is_oversized() const { return is_oversized_; }
 
   private:
-    enum class Field : std::uint8_t { greeting, flags, size, body, rest };  // of ZMTP 3, in their order
+    enum class Field : std::uint8_t { greeting, flags, size, body, rest };  // ZMTP 3 has this order.
 
     void take(char& byte);
     void end_frame();
 
     Field field_ = Field::greeting;
-    std::uint64_t left_ = 64;  // bytes of the field
+    std::uint64_t left_ = 64;  // The field has this many bytes left.
     std::uint64_t body_bytes_ = 0;
-    bool is_curve_ = false;  // and its first frame has not ended
+    bool is_curve_ = false;  // Cleared after the first frame.
     bool bounds_frames_ = false;
     bool is_oversized_ = false;
-    std::size_t matched_ = 0;  // bytes of the property's name
+    std::size_t matched_ = 0;  // This much of the property's name has matched.
 };
 
-// For a connection that this thread has just accepted, and will read.
+// Call it for a connection that this thread has just accepted, and will read.
 void filter_identity_of(int descriptor);
 
 }  // namespace kvbus::bus

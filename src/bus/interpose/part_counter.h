@@ -15,13 +15,17 @@ class PartCounter {
   public:
     static constexpr std::size_t parts_max = 16'384;
 
-    // Takes the next bytes of a ZMTP 3 connection, in pieces of any size. False: a message has too many
-    // parts.
+    // Consumes the next bytes of a ZMTP 3 connection. Returns false if a message has too many parts.
     [[nodiscard]] bool take(std::string_view bytes) {
         while (bytes.size() > skipped_) {
             const auto byte = static_cast<unsigned char>(bytes[skipped_]);
             bytes.remove_prefix(std::exchange(skipped_, 0) + 1);
-            size_bytes_left_ == 0 ? take_flags(byte) : take_size(byte);
+            if (size_bytes_left_ == 0) {
+                take_flags(byte);
+            } else {
+                size_ = size_ << 8 | byte;
+                if (--size_bytes_left_ == 0) skipped_ = std::exchange(size_, 0);
+            }
             if (parts_ > parts_max) return false;
         }
         skipped_ -= bytes.size();
@@ -37,12 +41,7 @@ class PartCounter {
         size_bytes_left_ = (flags & long_flag) != 0 ? 8 : 1;
     }
 
-    void take_size(unsigned byte) {
-        size_ = size_ << 8 | byte;
-        if (--size_bytes_left_ == 0) skipped_ = std::exchange(size_, 0);
-    }
-
-    std::uint64_t skipped_ = 64;  // the greeting, and later the rest of a frame's body
+    std::uint64_t skipped_ = 64;  // Skips the greeting, and later the rest of a frame's body.
     std::uint64_t size_ = 0;
     int size_bytes_left_ = 0;
     std::size_t parts_ = 0;

@@ -8,7 +8,7 @@
 #include "base/clock.h"
 #include "base/polling/poll_set.h"
 #include "base/random.h"
-#include "bus/interpose/door.h"
+#include "bus/interpose/accept_limiter.h"
 #include "zmq/curve.h"
 #include "zmq/socket.h"
 
@@ -49,7 +49,7 @@ Result<std::string> routing_id_of_claim(const zmq::KeyPair& keys) {
     if (!server) return server.error();
     const auto listening = server->next_event();
     KV_CHECK(listening && listening->kind == zmq::Event::Kind::listening);
-    const Door door(listening->descriptor, /*kept=*/0, /*is_for_clients=*/false);
+    const AcceptLimiter limiter(listening->descriptor, /*kept=*/0, /*is_for_clients=*/false);
 
     options.type = zmq::Type::dealer;
     options.routing_id = claimed_identity;
@@ -58,7 +58,7 @@ Result<std::string> routing_id_of_claim(const zmq::KeyPair& keys) {
 
     for (const Instant deadline = monotonic_now() + self_test_timeout; monotonic_now() < deadline;) {
         admit_connection(*zap);
-        (void)client->send_copy("probe");  // fails until the handshake is complete
+        (void)client->send_copy("probe");  // Fails until the handshake is complete.
         if (const auto routing_id = server->receive()) return std::string(routing_id->bytes);
         PollSet().wait(std::chrono::microseconds{200});
     }

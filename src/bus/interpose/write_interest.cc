@@ -55,7 +55,7 @@ class WriteInterest {
 
   private:
     struct Registration {
-        std::uint32_t events = 0;  // as the kernel has them
+        std::uint32_t events = 0;  // The kernel has this mask.
         bool is_deferred = false;  // EPOLLOUT is wanted too
         bool is_listed = false;
         epoll_data_t name{};
@@ -81,8 +81,8 @@ class WriteInterest {
     }
 
     std::vector<Registration> by_descriptor_;
-    std::vector<int> listed_;   // were deferred since the last real wait
-    std::size_t reported_ = 0;  // of those
+    std::vector<int> listed_;   // These descriptors were deferred since the last real wait.
+    std::size_t reported_ = 0;  // Indexes listed_.
 };
 
 thread_local WriteInterest write_interest;

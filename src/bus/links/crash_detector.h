@@ -19,13 +19,13 @@ class CrashDetector {
           probed_(probes_ ? socket_address(address) : std::nullopt),
           connect_timeout_(connect_timeout) {}
 
-    void probe_peer_of(int socket);  // for a peer that may be reached at several addresses
+    void probe_peer_of(int socket);  // Probes the address in use, since a peer may have several.
     void connected();
     void disconnected(Instant now);
 
     void poll_for(PollSet& polled) const;
     [[nodiscard]] Instant deadline() const { return next_probe_; }
-    [[nodiscard]] bool has_found_crash(Instant now);  // To be asked in each turn; true once for each crash.
+    [[nodiscard]] bool has_found_crash(Instant now);  // Returns true once for each crash.
 
   private:
     bool probes_;

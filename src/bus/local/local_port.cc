@@ -9,7 +9,7 @@ namespace {
 
 // The envelope of a ZeroMQ client begins with the length of its routing id, which is never 0.
 constexpr char local_envelope_mark = '\0';
-// More of one client would hold up the heartbeats, and the other clients.
+// More from one client would delay the heartbeats and the other clients.
 constexpr std::size_t request_bytes_per_turn = 1 << 20;
 // With more, the node makes replies faster than the clients take them.
 constexpr std::uint64_t unread_bytes_ahead_above = 2 << 20;

@@ -19,7 +19,7 @@ struct LoopStats;
 class LocalListener {
   public:
     // The node takes `key` for the caller's Route::key() without any proof. Null once the port has closed.
-    // `address` stands in the list of clients. `reader` is woken for replies.
+    // `address` appears in the list of clients. `reader` is woken for replies.
     [[nodiscard]] std::shared_ptr<FramePipe> connect(std::string_view key, std::string address = "in-process",
                                                      std::shared_ptr<Wake> reader = std::make_shared<Wake>());
 
@@ -52,7 +52,7 @@ class LocalPort final : public node::Replies {
     void poll_for(PollSet& polled) const { polled.add(listener_->wake_->fd()); }
     [[nodiscard]] Instant deadline() const;
     void turn(Instant now, const PollSet& polled, Handler& handler);
-    void flush();  // wakes the clients that have got replies
+    void flush();  // Wakes the clients that have replies.
     void shut_down();
 
     void send(const node::Route& route, std::string body) override;
@@ -77,9 +77,9 @@ class LocalPort final : public node::Replies {
     void accept(Instant now);
 
     LoopStats& stats_;
-    std::uint64_t queue_bytes_max_;  // of unread replies
+    std::uint64_t queue_bytes_max_;  // Bounds the unread replies.
     std::shared_ptr<LocalListener> listener_ = std::make_shared<LocalListener>();
-    std::map<std::uint32_t, Client> clients_;  // by Route::connection
+    std::map<std::uint32_t, Client> clients_;  // Indexed by Route::connection.
 };
 
 }  // namespace kvbus::bus

@@ -1,4 +1,4 @@
-// Asks the tunnel of kvbus-etcd to listen at the socket of a route. Any thread.
+// Asks the tunnel that serves --socket-dir to listen at the socket of a route. Any thread.
 #pragma once
 
 #include "wire/local/socket_directory.h"

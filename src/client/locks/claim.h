@@ -4,8 +4,8 @@
 // after those of its repeat. So each call writes the key by compare-and-swap, and each removal compares the
 // key's mod_revision. The state machine thus decides, at the time when a request is applied.
 //
-// Always: no request changes a key that another call has claimed since the request was made, and a withdrawal
-// removes no key for which any call has reported success.
+// Invariant: no request changes a key that another call has claimed since the request was made, and a
+// withdrawal removes no key for which any call has reported success.
 #pragma once
 
 #include <optional>

@@ -1,7 +1,7 @@
 // Reads a range in key order, page by page. A node limits pages by keys and not by bytes, and how large a
 // reply may be depends on its memory, so the page size is learned on the way. Pure: the caller does the I/O.
 //
-// Always: all pages are of one revision.
+// Invariant: all pages are of one revision.
 #pragma once
 
 #include <cstddef>

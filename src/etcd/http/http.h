@@ -1,7 +1,7 @@
 // What HTTP/1 and HTTP/2 have in common: a request's head and body come in, and a response goes out. No I/O
 // and no clock. Owned by the loop thread.
 //
-// Always: a Responder only buffers its output, and never calls its Receiver from within these functions.
+// Invariant: a Responder only buffers its output, and never calls its Receiver from within these functions.
 #pragma once
 
 #include <chrono>

@@ -1,6 +1,6 @@
 // The read behind a health check. Owned by the loop thread.
 //
-// Always: a check gets the result of a read that began after the check arrived, and one read at most is in
+// Invariant: a check gets the result of a read that began after the check arrived, and one read at most is in
 // flight, however many checks arrive.
 #pragma once
 

@@ -1,7 +1,7 @@
 // The calls of Native/Connect, which carry the native protocol over etcd's port. Each has its own pipe to the
 // node, so a client's session keeps its guarantees across members. Owned by the loop thread.
 //
-// Always: every turn empties the pipes, so a client that does not read holds none of the node's memory.
+// Invariant: every turn empties the pipes, so a client that does not read holds none of the node's memory.
 #pragma once
 
 #include <cstddef>

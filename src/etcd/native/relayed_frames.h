@@ -1,7 +1,7 @@
 // Rewrites a client's frame of the native protocol for a connection that has the gateway's key, so that the
 // client has exactly its rights of etcd's API. Pure; the bytes are not trusted.
 //
-// Always: every request that is passed on was decoded, and follows a bearer that this code has written.
+// Invariant: every request that is passed on was decoded, and follows a bearer that this code has written.
 #pragma once
 
 #include <functional>

@@ -1,7 +1,7 @@
 // Serves requests whose records are more than one answer of a node holds. The node has refused them as
 // too_large, and applied nothing. Called on the loop thread; workers read the pages.
 //
-// Always: once a write is applied, the call ends with its reply, a timeout, or an error that says so.
+// Invariant: once a write is applied, the call ends with its reply, a timeout, or an error that says so.
 #pragma once
 
 #include <memory>

@@ -1,7 +1,7 @@
 // One message, encoded for gRPC or as JSON part by part, so that its records are in memory only once. It is
 // built from the inside out, since gRPC puts each length before its content. One thread at a time.
 //
-// Always: its memory is claimed from the budget, and is freed as the bytes are taken.
+// Invariant: its memory is claimed from the budget, and is freed as the bytes are taken.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 // The memory that all large replies of a kvetcd share. Any thread; a Claim belongs to one at a time.
 //
-// Always: at most one claim waits for memory, so replies that are half built never wait for each other.
+// Invariant: at most one claim waits for memory, so replies that are half built never wait for each other.
 // Spare mappings take only what is not claimed.
 #pragma once
 

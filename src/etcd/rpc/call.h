@@ -1,7 +1,7 @@
 // One call of a method, by gRPC or by JSON: messages in, messages out, and an end with a status. Owned by the
 // loop thread, through its HTTP stream and through whatever it waits for.
 //
-// Always: a call that has ended sends nothing more, and runs no more callbacks of its method.
+// Invariant: a call that has ended sends nothing more, and runs no more callbacks of its method.
 #pragma once
 
 #include <atomic>

@@ -1,6 +1,6 @@
 // One thread of etcd's API, which serves its connections and drives their Gateway.
 //
-// Always: a connection stays on one thread, and so do its calls.
+// Invariant: a connection stays on one thread, and so do its calls.
 #pragma once
 
 #include <atomic>

@@ -2,7 +2,7 @@
 // with a feed of its own, so that a node checks its permission. Once that feed has caught up, its subscribers
 // move to an equal feed of the same credential, if there is one. Owned by the loop thread.
 //
-// Always: a subscriber gets each event from its start on, in order. After a move, events may be repeated.
+// Invariant: a subscriber gets each event from its start on, in order. After a move, events may be repeated.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,6 @@
 // One call's subscription to a feed (feeds.h), whose batches arrive on the loop thread.
 //
-// Always: after stop(), another start() or the destructor, no batch of the earlier watch arrives.
+// Invariant: after stop(), another start() or the destructor, no batch of the earlier watch arrives.
 #pragma once
 
 #include <functional>

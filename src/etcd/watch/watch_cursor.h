@@ -1,6 +1,6 @@
 // Tracks how far the events of one watch have been sent, and builds its next replies. Pure.
 //
-// Always: each event before next() was given out once, and a revision is given out whole, since clients
+// Invariant: each event before next() was given out once, and a revision is given out whole, since clients
 // resume behind the revision of the last event that they have.
 #pragma once
 

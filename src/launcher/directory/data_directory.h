@@ -10,7 +10,7 @@
 // Releases before 0.21 keep their files beside kvbus.run, and refuse a directory that has `member`. Such
 // files therefore move only once the cluster's level rules out a rollback.
 //
-// Always: a directory on which etcd has run is refused before anything is written. After a crash, the next
+// Invariant: a directory on which etcd has run is refused before anything is written. After a crash, the next
 // start completes or repeats each change.
 #pragma once
 

@@ -3,7 +3,7 @@
 // The side that connects completes the TLS handshake, if there is TLS, and sends the line "kvbus SOCKET". The
 // other side answers "kvbus ok", or "kvbus starting". All further bytes are ZeroMQ's.
 //
-// Always: no byte reaches a node before the other side's certificate was accepted.
+// Invariant: no byte reaches a node before the other side's certificate was accepted.
 #pragma once
 
 #include <map>

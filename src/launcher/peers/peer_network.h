@@ -1,7 +1,7 @@
 // The peer port of kvbus-etcd, and its connections to other members. One thread accepts, and each handshake
 // gets another (handshake.h).
 //
-// Always: connections that never finish a handshake cannot keep a member out, since the oldest is evicted.
+// Invariant: connections that never finish a handshake cannot keep a member out, since the oldest is evicted.
 #pragma once
 
 #include <memory>

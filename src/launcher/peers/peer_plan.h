@@ -1,6 +1,6 @@
 // The cluster's part of a Plan: the member's name and addresses, the other members, and the peer port.
 //
-// Always: after a restore, a member founds a cluster of its own only if its settings ask for that.
+// Invariant: after a restore, a member founds a cluster of its own only if its settings ask for that.
 #pragma once
 
 #include "launcher/plan.h"

@@ -11,7 +11,7 @@ namespace kvbus::machine {
 namespace {
 
 constexpr std::size_t events_per_release_step = 4;
-// What one entry releases of a backlog, in about a millisecond.
+// One entry releases this much of a backlog, in about a millisecond.
 constexpr std::size_t release_steps_per_entry = 512;
 constexpr std::uint64_t release_bytes_per_entry = 4 << 20;
 constexpr std::uint64_t large_delete_keys = 1024;
@@ -23,7 +23,7 @@ constexpr Duration answer_scan_interval = std::chrono::seconds{1};
 
 }  // namespace
 
-// The oldest revision, if a limit on bytes asks for its compaction.
+// Returns the oldest revision if a byte limit requires its compaction, or else zero.
 inline Revision Machine::State::excess_revision(const HistoryLimits& history,
                                                 const MemoryLimits& memory) const {
     const Keys& keys = contents.keys;
@@ -39,7 +39,7 @@ inline Revision Machine::State::excess_revision(const HistoryLimits& history,
     return keys.oldest_event();
 }
 
-// False: nothing is left to release.
+// Returns false if nothing is left to release.
 inline bool Machine::State::release_step() {
     Keys& keys = contents.keys;
     if (!keys.has_compacted_events()) {

@@ -13,7 +13,7 @@ namespace {
 
 constexpr std::size_t block_bytes_max = 64 << 10;
 constexpr std::size_t slab_bytes_max = 256 << 10;
-constexpr std::size_t slab_share = 32;  // a class grows by this fraction, which bounds its unused end
+constexpr std::size_t slab_share = 32;  // A class grows by this fraction, which bounds its unused end.
 
 // Blocks grow in steps of 16 bytes up to 1 KiB, and then in 32 steps for each doubling.
 constexpr std::size_t size_class_of(std::size_t bytes) {

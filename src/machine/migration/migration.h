@@ -1,5 +1,4 @@
-// What the steps of a live migration do to a machine: first a check in which nothing changes, then the
-// change.
+// Validates and applies the steps of a live migration. check() changes nothing.
 //
 // Always true while a migration is in progress: no lease expires, and a lease whose TTL is not known yet has
 // a TTL of 0 and at least one key.

@@ -1,5 +1,4 @@
-// The state and the commands of a live migration from etcd. Plain data; src/migration/README.md explains how
-// they are used.
+// The state and the commands of a live migration from etcd (src/migration/README.md). Plain data.
 #pragma once
 
 #include <chrono>
@@ -14,7 +13,7 @@ namespace kvbus::machine {
 enum class MigrationPhase : std::uint8_t {
     none = 0,
     following = 1,
-    verified = 2,  // the contents equal those of etcd, which takes no writes
+    verified = 2,  // The contents equal those of etcd, which takes no writes.
     finished = 3,
 };
 
@@ -25,19 +24,19 @@ enum class MigrationPhase : std::uint8_t {
 struct Migration {
     MigrationPhase phase = MigrationPhase::none;
     std::uint64_t source = 0;  // etcd's cluster id
-    std::uint64_t run = 0;     // of the last begin; steps of other runs are refused
-    std::uint64_t events = 0;  // that were replayed at the current revision
+    std::uint64_t run = 0;     // Set by the last `begin`. Steps of other runs are refused.
+    std::uint64_t events = 0;  // Counts the events replayed at the current revision.
 
     friend bool operator==(const Migration&, const Migration&) = default;
 };
 
 enum class MigrationStepKind : std::uint8_t {
-    begin = 0,       // in an empty store, or again for the same source
-    load = 1,        // sets records as they are; then the store is at `revision`, and compacted up to it
-    replay = 2,      // records are the next events; those that the store has already are skipped
-    set_leases = 3,  // a TTL of 0 revokes a lease that has no keys
-    verify = 4,      // the store is at `revision`, and each lease has a TTL
-    finish = 5,      // gives each lease its full TTL, and admits other writers; also for run 0
+    begin = 0,       // Needs an empty store, or a migration from the same source.
+    load = 1,        // Sets records as they are; then the store is at `revision`, and compacted up to it.
+    replay = 2,      // Records are the next events; those that the store has already are skipped.
+    set_leases = 3,  // A TTL of 0 revokes a lease that has no keys.
+    verify = 4,      // The store is at `revision`, and each lease has a TTL.
+    finish = 5,      // Gives each lease its full TTL, and admits other writers; also for run 0.
 };
 
 struct MigratedLease {
@@ -52,8 +51,8 @@ struct MigrationStep {
     std::uint64_t source = 0;
     std::uint64_t run = 0;
     Revision revision{};
-    std::uint64_t offset = 0;       // the number of events of the first record's revision before it
-    std::vector<Record> records{};  // in the order of their revisions
+    std::uint64_t offset = 0;       // This many events of the same revision precede the first record.
+    std::vector<Record> records{};  // Sorted by revision.
     std::vector<MigratedLease> leases{};
 };
 

@@ -15,7 +15,7 @@ namespace kvbus::machine {
     return query.sort_target == SortTarget::key && query.sort_order != SortOrder::descend;
 }
 
-// Less than zero: a comes first.
+// The result is negative if `a` comes first.
 template <class T>
 int order_of(const T& a, const T& b) {
     return a < b ? -1 : b < a ? 1 : 0;

@@ -19,17 +19,17 @@ namespace kvbus::machine {
 
 class RetainedEvents {
   public:
-    static constexpr std::size_t bytes_max = 32 << 20;  // beyond it, the oldest copies are dropped
+    static constexpr std::size_t bytes_max = 32 << 20;  // Beyond this size, the oldest copies are dropped.
 
     [[nodiscard]] EventPosition first() const { return first_; }
-    [[nodiscard]] EventPosition end() const { return end_; }  // the History has all events from here on
+    [[nodiscard]] EventPosition end() const { return end_; }  // The History has all events from here on.
 
     // A snapshot may hold only a part of its compacted revisions.
     void begin_at(EventPosition position) { first_ = position; }
 
     // Events before `position` are no longer needed.
     void retain_from(EventPosition position);
-    void limit(std::size_t bytes);  // in place of bytes_max
+    void limit(std::size_t bytes);  // Overrides bytes_max.
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
     // The History releases its oldest event. `event` is called only when a copy is needed.
@@ -42,7 +42,7 @@ class RetainedEvents {
         first_ = end_;
     }
 
-    // False when `visit` has returned false.
+    // Returns false if `visit` has returned false.
     [[nodiscard]] bool visit(EventPosition from, const std::function<bool(const Event&)>& visit) const;
 
   private:
@@ -60,7 +60,7 @@ class RetainedEvents {
 
     std::deque<Copy> copies_;
     std::size_t bytes_ = 0;
-    std::size_t trimmed_ = 0;  // So many of the oldest copies have no large value.
+    std::size_t trimmed_ = 0;  // This many of the oldest copies have no large value.
     std::size_t trimmed_bytes_ = 0;
     std::size_t limit_ = bytes_max;
     EventPosition first_;

@@ -5,8 +5,7 @@
 
 namespace kvbus::machine {
 
-// The record with this digest, which no token has, holds the time of the last enabling. It is never
-// forgotten.
+// This digest belongs to no token. Its record has the time of the last enabling, and is never evicted.
 inline constexpr TokenDigest enable_mark{};
 
 }  // namespace kvbus::machine

@@ -21,7 +21,8 @@ struct TokenUse {
 
 class TokensInUse {
   public:
-    static constexpr std::size_t count_max = 32'768;  // beyond it, the least recently used one is forgotten
+    // Beyond this count, the least recently used is evicted.
+    static constexpr std::size_t count_max = 32'768;
 
     void record(const TokenUse& use);
     [[nodiscard]] const TokenUse* find(const TokenDigest& digest) const;

@@ -13,14 +13,14 @@ namespace kvbus::machine {
 class DigestedRecord {
   public:
     explicit DigestedRecord(const Record& record);
-    [[nodiscard]] Record view() const;  // valid as long as this object and the key
+    [[nodiscard]] Record view() const;  // Points into this object and the key.
 
   private:
     Record record_;
     std::array<char, sizeof(std::uint64_t)> digest_;
 };
 
-// Without its answer, which may hold values, unless having an answer makes it invalid.
+// Drops the answer, which may hold values. A failed outcome keeps it, so that validation still rejects it.
 [[nodiscard]] Outcome digested(Outcome outcome);
 
 struct StateSummary {

@@ -35,7 +35,7 @@ std::string target_of(const AuthChange& change) {
     return target;
 }
 
-// The keys that a command wrote, or its lease.
+// Lists the keys that a command wrote, or its lease.
 struct WrittenKeys {
     std::string list;
 
@@ -69,42 +69,42 @@ std::string_view Audit::name_of(CredentialId by) const {
     return who == nullptr ? std::string_view{} : who->name;
 }
 
-void Audit::tell(const AuditRecord& record) const {
+void Audit::emit(const AuditRecord& record) const {
     if (config_.audit) config_.audit(record);
 }
 
-void Audit::tell_refusal(AuditRecord record) {
+void Audit::emit_refusal(AuditRecord record) {
     if (now_ - second_begun_ >= std::chrono::seconds{1}) {
         second_begun_ = now_;
         refusals_in_second_ = 0;
     }
     if (++refusals_in_second_ > refusals_per_second) {
-        ++left_out_;
+        ++suppressed_;
         return;
     }
-    record.left_out = std::exchange(left_out_, 0);
-    tell(record);
+    record.left_out = std::exchange(suppressed_, 0);
+    emit(record);
 }
 
 void Audit::refused(const Asker& asker, Code code, std::string_view message) {
     ++counters_.refused_requests;
-    tell_refusal({.user = user_of(asker),
+    emit_refusal({.user = user_of(asker),
                   .host = asker.host(),
                   .action = wire::name_of(asker.type),
-                  .target = std::string(message.substr(0, message.rfind(';'))),  // without the way out
+                  .target = std::string(message.substr(0, message.rfind(';'))),  // Drops the advice.
                   .result = code});
 }
 
 void Audit::refused_connection(std::string_view key, std::string_view host, bool is_of_node) {
     ++counters_.refused_connections;
-    tell_refusal({.host = host,
+    emit_refusal({.host = host,
                   .action = is_of_node ? "connect as a node" : "connect",
                   .target = "public key " + std::string(key),
                   .result = Code::unauthenticated});
 }
 
 void Audit::applied(const machine::ChangeAuth& command) {
-    tell({command.user, command.host, wire::name_of(command.change->kind), target_of(*command.change)});
+    emit({command.user, command.host, wire::name_of(command.change->kind), target_of(*command.change)});
 }
 
 void Audit::answered(const Asker& asker, const machine::Command& command, const machine::Outcome& outcome) {
@@ -127,11 +127,11 @@ void Audit::answered(const Asker& asker, const MemberChange& change, Code result
     for (const std::string& detail : {change.name, change.peer_url})
         if (!detail.empty()) add_item(target, detail);
     const std::string_view action = actions.at(static_cast<std::size_t>(change.kind) - 1);
-    tell({user_of(asker), asker.host(), action, std::move(target), result});
+    emit({user_of(asker), asker.host(), action, std::move(target), result});
 }
 
 void Audit::answered(const Asker& asker, std::string_view action, std::string target) {
-    tell({user_of(asker), asker.host(), action, std::move(target)});
+    emit({user_of(asker), asker.host(), action, std::move(target)});
 }
 
 }  // namespace kvbus::node

@@ -18,7 +18,7 @@ std::string_view name_with(const std::vector<NamedKey>& nodes, std::string_view 
 
 }  // namespace
 
-bool Gate::has_taken_up_keys() const {
+bool Gate::has_adopted_keys() const {
     if (config_.is_behind_tunnel) return replica_.machine.level() >= machine::level_local_callers;
     const std::vector<std::string>& known = auth().state().cluster_keys;
     return config_.keys && std::ranges::find(known, config_.keys->server_key) != known.end();
@@ -27,7 +27,7 @@ bool Gate::has_taken_up_keys() const {
 CredentialId Gate::client_with(std::string_view key) const {
     if (config_.is_behind_tunnel)
         return key == wire::root_socket ? machine::local_root : machine::local_gateway;
-    return has_taken_up_keys() ? auth().credential_of(key) : CredentialId{};
+    return has_adopted_keys() ? auth().credential_of(key) : CredentialId{};
 }
 
 bool Gate::is_gateway(std::string_view key) const {
@@ -45,10 +45,10 @@ std::string_view Gate::known_node_with(std::string_view key) const {
     const machine::Principal* known =
         auth().find(lacks_only_the_renewal ? auth().credential_of(key) : client_with(key));
     if (known != nullptr && known->is_node()) return known->name;
-    return file_is_newer || !has_taken_up_keys() ? name_with(file.nodes, key) : std::string_view{};
+    return file_is_newer || !has_adopted_keys() ? name_with(file.nodes, key) : std::string_view{};
 }
 
-// A word counts only while the key that gave it does, so a stolen key leaves nothing behind.
+// Vouching counts only while the voucher's own key is valid, so revoking a stolen key undoes it.
 std::string_view Gate::node_with(std::string_view key) const {
     if (const std::string_view name = known_node_with(key); !name.empty()) return name;
     for (const auto& [voucher, vouched] : vouched_) {
@@ -73,7 +73,7 @@ ClientId Gate::session_of(CredentialId by, ClientId chosen) {
 
 void Gate::add_to(wire::Greeting& greeting) const {
     greeting.plain_url = config_.plain_url;
-    if (!has_taken_up_keys()) return;
+    if (!has_adopted_keys()) return;
     greeting.auth_revision = auth().state().revision;
     for (const NodeKeys& node : auth().state().nodes) {
         for (const PublicKey& key : node.keys)
@@ -89,7 +89,7 @@ void Gate::on_greeting(std::string_view key, const wire::Greeting& greeting) {
     used_.emplace(key);
 }
 
-// An entry that changes the members takes the keys along. A restore and a recovery have no such entry.
+// A membership entry also updates the members' keys, but a restore or a recovery has no such entry.
 std::optional<AuthChange> Gate::match_due(const Members& members) const {
     const auto is_member = [&](const std::string& name) {
         return std::ranges::count(members.list(), name, &Member::name) > 0;
@@ -108,7 +108,7 @@ std::optional<AuthChange> Gate::change_due(const Members& members) const {
     if (!config_.keys || !replica_.leads() || replica_.machine.level() < machine::level_auth)
         return std::nullopt;
     const wire::KeyFile& own = *config_.keys;
-    if (!has_taken_up_keys()) {
+    if (!has_adopted_keys()) {
         return AuthChange{.kind = AuthChangeKind::found,
                           .public_key = own.server_key,
                           .nodes = own.nodes,
@@ -127,7 +127,7 @@ std::optional<AuthChange> Gate::take_change(Instant now, const Members& members)
     if (now < next_change_) return std::nullopt;
     std::optional<AuthChange> change = change_due(members);
     if (!change) return change;
-    next_change_ = now + config_.resend_interval();  // longer than most commits take
+    next_change_ = now + config_.resend_interval();  // Most commits take less time.
     const std::vector<std::string>& present = auth().state().cluster_keys;
     if (change->kind != AuthChangeKind::found || present.empty()) return change;
     const std::string fingerprint = to_hex(secure_hash(present.back(), 16)).substr(0, 8);

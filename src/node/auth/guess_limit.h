@@ -1,7 +1,6 @@
-// Slows down the guessing of passwords, for each sender and user name apart. Owned by the loop thread.
+// Rate-limits wrong passwords for each sender and user name. Owned by the loop thread.
 //
-// A password that the sender has tried before is no guess. So programs that repeat an outdated password slow
-// down nobody, even on their own host.
+// Repeating a password does not count, so a program with an outdated password locks nobody out.
 #pragma once
 
 #include <algorithm>
@@ -17,7 +16,7 @@ namespace kvbus::node {
 class GuessLimit {
   public:
     static constexpr std::size_t free_guesses = 5;
-    static constexpr Duration interval = std::chrono::seconds{1};  // between further guesses
+    static constexpr Duration interval = std::chrono::seconds{1};  // Applies after the free guesses.
 
     [[nodiscard]] bool allows(Instant now, std::uint64_t sender, std::uint64_t password) {
         const Guesses& guesses = of(sender);

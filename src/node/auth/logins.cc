@@ -14,7 +14,7 @@
 namespace kvbus::node {
 namespace {
 
-constexpr std::size_t claim_bytes = 16;  // of a token: credential and time
+constexpr std::size_t claim_bytes = 16;  // The claim is the credential and the issue time.
 constexpr std::size_t seal_bytes = 16;
 constexpr Duration token_record_interval = std::chrono::minutes{5};
 static_assert(seal_bytes == wire::password_salt_bytes);
@@ -27,7 +27,7 @@ Error token_has_ended() {
     return {Code::unauthenticated, "the token has ended, by its age or with its password; log in again"};
 }
 
-// Of a token that is valid.
+// The token must be valid.
 machine::ClusterTime issue_time_of(std::string_view token) {
     return machine::ClusterTime(wire::load_big_endian<std::uint64_t>(from_hex(token)->data() + 8));
 }
@@ -37,7 +37,7 @@ bool predates_enabling(const machine::Machine& machine, std::string_view token) 
     return enabled != nullptr && issue_time_of(token) < enabled->time;
 }
 
-// Without the verifier. Released clients refuse a reply with any recipe but one of Argon2id.
+// Returns the hash parameters without the verifier. Released clients accept only those of Argon2id.
 PasswordHash recipe_of(const PasswordHash& password) {
     if (machine::is_bcrypt(password))
         return {password.salt, wire::password_memory_kib, wire::password_passes};
@@ -51,7 +51,7 @@ bool proves(const std::string& proof, const PasswordHash& password, bool is_of_g
     return is_same_secret(secure_hash(proof, wire::password_proof_bytes), password.verifier);
 }
 
-// Without the verifiers. A user that is not root sees itself and its roles.
+// Omits the verifiers. A user other than root sees only itself and its roles.
 AuthState as_seen_by(const machine::Auth& auth, const machine::Principal& who) {
     AuthState seen{.revision = auth.state().revision, .is_enabled = auth.state().is_enabled};
     if (who.is_root) {
@@ -78,7 +78,7 @@ Logins::Logins(const Config& config, const Replica& replica, const Gate& gate, A
       audit_(audit),
       sealing_key_(config.token_key) {
     if (!config.keys) return;
-    // A restored cluster gives the numbers of credentials again, and has another id.
+    // A restored cluster reuses credential ids, but has another cluster id.
     sealing_key_ =
         secure_hash("tokens of " + std::to_string(config.cluster.value), 32, config.keys->server_secret_key);
 }
@@ -105,7 +105,7 @@ void Logins::forget_seals_except(std::span<const Member> members) {
     });
 }
 
-// A name without a password gets a salt too, always the same, so the answer tells nobody which names exist.
+// An unknown name gets a stable salt too, so that the reply does not reveal which users exist.
 wire::LoginReply Logins::recipe_for(const Asker& asker, const std::string& name) const {
     const User* user = replica_.machine.auth().user(name);
     if (user == nullptr || !wire::has_password(*user))
@@ -166,7 +166,7 @@ void Logins::answer(Instant now, const Asker& asker, const wire::LoginRequest& r
     answers_.reply(asker, wire::append_login_reply, wire::LoginReply{token});
 }
 
-// With the cluster's id, so that a restored cluster knows no token.
+// The digest includes the cluster id, so that a restored cluster accepts no old token.
 machine::TokenDigest Logins::digest_of(std::string_view token) const {
     const std::string hash = secure_hash(std::to_string(config_.cluster.value).append(":").append(token), 16);
     return {wire::load_big_endian<std::uint64_t>(hash.data()),
@@ -228,11 +228,11 @@ Result<CredentialId> Logins::bearer_at_gateway(CredentialId gateway, const wire:
     } else {
         return auth.state().is_enabled || current.error().code != Code::unauthenticated ? current : gateway;
     }
-    const bool is_login_by_name = token.credential == token.user;  // which must not follow its user to root
-    const CredentialId lasting = is_login_by_name ? token.user : machine::stream_credential_of(token.user);
-    if (auth.find(lasting) == nullptr) return token_has_ended();
+    const bool is_login_by_name = token.credential == token.user;  // Such a login must never gain root.
+    const CredentialId for_stream = is_login_by_name ? token.user : machine::stream_credential_of(token.user);
+    if (auth.find(for_stream) == nullptr) return token_has_ended();
     note_use(token);
-    return lasting;
+    return for_stream;
 }
 
 Result<CredentialId> Logins::unseal(std::string_view token) const {

@@ -1,13 +1,11 @@
-// Passwords and tokens, and what a client is told of users and roles. Owned by the loop thread.
+// Checks passwords, issues tokens, and answers queries about users and roles. Owned by the loop thread.
 //
-// A token is a credential, the cluster time of its issue, and a keyed hash of both. Every node can check it.
-// It names the password rather than the user, so it ends with the password.
+// A token consists of a credential, its issue time in cluster time, and a MAC of both (the *seal*). The
+// credential identifies the password, so changing the password revokes the token. Members with key files
+// share the MAC key. Under kvbus-etcd each process has its own key, and sends it to the other members.
 //
-// Nodes with keys share the key of that hash. Behind a tunnel each process has its own, and tells the
-// members.
-//
-// Nodes also record the use of a token in the replicated state (machine/tokens/tokens_in_use.h). A recorded
-// token is valid for token_life after its last use, whichever cluster key it was sealed with.
+// The use of a token is also recorded in the replicated state (machine/tokens/tokens_in_use.h). A recorded
+// token is valid for token_life after its last use, whichever key sealed it.
 #pragma once
 
 #include <chrono>
@@ -33,7 +31,7 @@ class Logins {
 
     Logins(const Config& config, const Replica& replica, const Gate& gate, Answers& answers, Audit& audit);
 
-    // Of a client with a key, once the state is as recent as a linearizable read needs it.
+    // The client must have a key. Reads calls these once the state is recent enough.
     void answer(Instant now, const Asker& asker, const wire::LoginRequest& request);
     void answer(const Asker& asker, const wire::AuthRequest& request);
 
@@ -41,12 +39,11 @@ class Logins {
     [[nodiscard]] Result<CredentialId> bearer_of(std::string_view token);
     [[nodiscard]] Result<CredentialId> bearer_at_gateway(CredentialId gateway, const wire::Bearer& bearer);
 
-    // Behind a tunnel.
+    // Only kvbus-etcd exchanges MAC keys.
     [[nodiscard]] const std::string& sealing_key() const { return sealing_key_; }
     void accept_seals_of(NodeId member, const std::string& key);
     void forget_seals_except(std::span<const Member> members);
 
-    // The uses of tokens that are to be recorded.
     [[nodiscard]] std::vector<machine::UseToken> take_uses(Instant now);
     [[nodiscard]] Instant deadline() const { return uses_.empty() ? never : at_once; }
 
@@ -72,7 +69,7 @@ class Logins {
     GuessLimit guesses_;
     TokenHorizon horizon_{config_.token_lifetime};
     std::vector<machine::UseToken> uses_;
-    std::set<machine::TokenDigest> proposed_;  // lately, and perhaps not applied yet
+    std::set<machine::TokenDigest> proposed_;  // These uses may not be applied yet.
     Instant proposed_until_{};
 };
 

@@ -1,5 +1,4 @@
-// Keeps one user from taking all of something that a node has for all: a quarter stays for the others. Each
-// key and each password counts by itself. Owned by the loop thread.
+// Limits each credential to three quarters of a shared resource. Owned by the loop thread.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +13,7 @@ class Shares {
     Shares(std::uint64_t requests_of_all, std::uint64_t bytes_of_all)
         : most_{requests_of_all - requests_of_all / 4, bytes_of_all - bytes_of_all / 4} {}
 
-    // False: the user has its share already. Requests without a credential are not counted.
+    // Returns false if the quota is used up. Requests without a credential are not counted.
     [[nodiscard]] bool take(CredentialId by, std::uint64_t bytes) {
         if (!by) return true;
         Share& share = of(by);
@@ -42,7 +41,7 @@ class Shares {
         std::uint64_t bytes = 0;
     };
 
-    // Requests of one user mostly come in a row.
+    // Caches the latest user, because one user's requests mostly arrive together.
     Share& of(CredentialId by) {
         if (by == latest_) return latest_share_;
         if (latest_share_.requests > 0) others_[latest_] = latest_share_;

@@ -11,8 +11,8 @@ namespace kvbus::node {
 struct TokenLifetime {
     static constexpr Duration idle_max = std::chrono::hours{12};
 
-    Duration idle = idle_max;          // after its last use
-    Duration total = Duration::max();  // after the login
+    Duration idle = idle_max;          // Counts from the last use.
+    Duration total = Duration::max();  // Counts from the login.
 
     [[nodiscard]] bool is_limited() const { return std::min(idle, total) < idle_max; }
 

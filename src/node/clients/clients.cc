@@ -8,7 +8,7 @@
 
 namespace kvbus::node {
 
-// A list looks at all connections, so a turn makes one at most.
+// Listing visits all connections, so it runs at most once in an iteration.
 void Clients::serve(Instant now, const Asker& asker, const wire::ConnectionsRequest& request) {
     if (request.to_close != 0) return close(asker, request.to_close);
     if (std::exchange(listed_, now) == now)

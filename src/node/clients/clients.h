@@ -1,5 +1,4 @@
-// Tells an operator about this node's clients: lists and closes their connections, and logs their slow
-// requests. Owned by the loop thread.
+// Lists and closes client connections for an operator, and logs slow requests. Owned by the loop thread.
 #pragma once
 
 #include "base/log.h"

@@ -1,9 +1,8 @@
-// What clients have under way, and how long it took. Owned by the loop thread.
+// Tracks the requests in flight and their latencies. Owned by the loop thread.
 //
-// Requests of one type that follow each other in a frame are one *burst*, unless they may visit many keys.
-// Each request holds a ticket of its burst for as long as the node keeps its Asker. The burst ends with its
-// last ticket, and all its requests count as having taken that long. So a request costs some additions, and
-// no clock.
+// Consecutive requests of one type in a frame form a *burst*, unless they may visit many keys. Each Asker
+// holds a Ticket, a counted reference to its burst. The burst ends with its last ticket, and all its requests
+// get that latency, so no request has to read the clock.
 #pragma once
 
 #include <array>
@@ -35,7 +34,7 @@ struct Burst {
     std::uint32_t requests = 0;
     std::uint32_t bytes = 0;
     CredentialId by{};
-    machine::OwnedSpan keys{};  // of its first request, cut short
+    machine::OwnedSpan keys{};  // Holds the first request's keys, truncated.
 };
 
 class Ticket {
@@ -56,7 +55,7 @@ class Ticket {
     Burst* burst_ = nullptr;
 };
 
-// It outlives all tickets.
+// Traffic must outlive all tickets.
 class Traffic {
   public:
     // Hands out the tickets of one frame.
@@ -89,8 +88,8 @@ class Traffic {
         Traffic& traffic_;
         Instant now_;
         std::uint32_t connection_;
-        Burst* burst_ = nullptr;  // that takes further requests
-        Ticket held_;             // so that it does not end before the frame does
+        Burst* burst_ = nullptr;  // Further requests may join this burst.
+        Ticket held_;             // Keeps burst_ alive until the end of the frame.
     };
 
     // Counts the bursts that have ended since the last call as ending now.
@@ -98,9 +97,7 @@ class Traffic {
     void settle(Instant now, const OnSlow& on_slow);
     [[nodiscard]] bool is_settled() const { return ended_.empty(); }
 
-    [[nodiscard]] const std::deque<Burst>& bursts() const {
-        return bursts_;
-    }  // those without tickets are over
+    [[nodiscard]] const std::deque<Burst>& bursts() const { return bursts_; }
     [[nodiscard]] std::vector<RequestLatencies> latencies() const;
     [[nodiscard]] std::uint64_t slow_requests() const { return slow_requests_; }
 
@@ -108,7 +105,7 @@ class Traffic {
     friend class Ticket;
     [[nodiscard]] Burst& take_unused();
 
-    std::deque<Burst> bursts_;  // each is used again and again
+    std::deque<Burst> bursts_;  // A burst without tickets has ended, and will be reused.
     std::vector<Burst*> unused_;
     std::vector<Burst*> ended_;
     std::array<Latencies, static_cast<std::size_t>(wire::RequestType::timeline) + 1> by_type_;

@@ -11,9 +11,11 @@
 namespace kvbus::node {
 namespace {
 
-constexpr std::uint64_t slack = 20;        // a twentieth: between raising and clearing
-constexpr std::uint64_t last_reserve = 4;  // a quarter of the floor, for what does not grow
-constexpr std::uint64_t last_entries = 8;  // an eighth of it: no more entries, until there is a quarter again
+constexpr std::uint64_t hysteresis_divisor =
+    20;  // An alarm clears 5 % past its threshold, so it does not flap.
+constexpr std::uint64_t no_writes_divisor =
+    4;  // Deletes need log space too. They stop at 1/4 of the minimum.
+constexpr std::uint64_t no_entries_divisor = 8;  // Entries stop at 1/8 of the minimum, and resume at 1/4.
 
 constexpr std::array<std::string_view, 4> names{"NOSPACE", "MEMORY", "CORRUPT", "SPLIT"};
 
@@ -30,18 +32,18 @@ void Alarms::measure(Instant now, const Disk::Usage& disk, std::uint64_t memory)
     memory_ = memory;
     if (disk_free < limits_.disk_free_min) {
         if (!is_raised(AlarmType::no_space)) raise(now, AlarmType::no_space, lack_of_space());
-    } else if (disk_free >= limits_.disk_free_min + limits_.disk_free_min / slack) {
+    } else if (disk_free >= limits_.disk_free_min + limits_.disk_free_min / hysteresis_divisor) {
         clear(AlarmType::no_space);
     }
-    if (disk_free < limits_.disk_free_min / last_entries) {
+    if (disk_free < limits_.disk_free_min / no_entries_divisor) {
         takes_entries_ = false;
-    } else if (disk_free >= limits_.disk_free_min / last_reserve) {
+    } else if (disk_free >= limits_.disk_free_min / no_writes_divisor) {
         takes_entries_ = true;
     }
     const std::uint64_t limit = memory_max();
     if (exhaustion_ || (limit > 0 && memory > limit)) {
         if (!is_raised(AlarmType::memory)) raise(now, AlarmType::memory, lack_of_memory());
-    } else if (limit == 0 || memory <= limit - limit / slack) {
+    } else if (limit == 0 || memory <= limit - limit / hysteresis_divisor) {
         clear(AlarmType::memory);
     }
 }
@@ -51,7 +53,7 @@ std::uint64_t Alarms::memory_max() const {
     return lower != 0 ? lower : higher;
 }
 
-// What the bytes would be if there were as few of them: half the files that are wanted are half the floor.
+// Scales free inodes to bytes, so that Disk::free_files_min corresponds to disk-free-min.
 std::uint64_t Alarms::as_bytes(std::uint64_t files) const {
     constexpr std::uint64_t plenty = 2 * Disk::free_files_min;
     if (files >= plenty) return std::numeric_limits<std::uint64_t>::max();
@@ -97,14 +99,15 @@ std::string Alarms::lack_of_memory() const {
                mebibytes(exhaustion_->resident) + " of heap for a state of " + mebibytes(memory_) +
                "; remove keys or close connections until the heap is below " +
                mebibytes(exhaustion_->ends_below) + ", or give the node more memory" + until_then;
-    const std::uint64_t limit = memory_max(), excess = memory_ - std::min(memory_, limit - limit / slack);
+    const std::uint64_t limit = memory_max(),
+                        excess = memory_ - std::min(memory_, limit - limit / hysteresis_divisor);
     return "node " + (limit == limits_.memory_max ? name_ : smallest_peer_) + " holds " + mebibytes(memory_) +
            " and may hold " + mebibytes(limit) + " (--memory-limit); remove keys of " +
            std::to_string((excess >> 10) + 1) + " KiB to get 5% below that, or raise the limit" + until_then;
 }
 
 std::optional<Error> Alarms::refusal_by_disk(const machine::Change& change) const {
-    const bool is_last_reserve = disk_free_ < limits_.disk_free_min / last_reserve;
+    const bool is_last_reserve = disk_free_ < limits_.disk_free_min / no_writes_divisor;
     if (!is_raised(AlarmType::no_space) || !(machine::may_grow(change) || is_last_reserve))
         return std::nullopt;
     sometimes(Sometimes::write_refused_for_lack_of_space);

@@ -1,11 +1,9 @@
-// The reasons for which a node refuses work: its disk or its memory is at its limit (NOSPACE, MEMORY), its
-// state differs from the other nodes' (CORRUPT), or another cluster takes it for a member (SPLIT). An alarm
-// is logged, and listed in the status while it lasts. Owned by the loop thread.
+// The alarms that make a member refuse work: its disk or memory is full (NOSPACE, MEMORY), its state differs
+// from the cluster's (CORRUPT), or another cluster counts it as a member (SPLIT). An alarm is logged, and is
+// listed in the status while it lasts. Owned by the loop thread.
 //
-// At a limit only what cannot grow is taken: removals, compactions, and what is about leases that are there.
-// Each of these takes room in the log, so at a quarter of the floor of free disk space they are refused too,
-// and at an eighth the node takes up no more entries: what is left is for itself. A filesystem that takes few
-// more files is as full as one that takes few more bytes.
+// NOSPACE and MEMORY still admit deletes, compactions and operations on existing leases. full_disk.h has the
+// further stages of a full disk. A lack of inodes counts as a lack of space.
 #pragma once
 
 #include <array>
@@ -31,12 +29,11 @@ class Alarms {
   public:
     struct Limits {
         std::uint64_t disk_free_min = 0;
-        std::uint64_t memory_max = 0;  // 0: none
+        std::uint64_t memory_max = 0;  // 0 means no limit.
     };
     Alarms(std::string name, const Limits& limits) : name_(std::move(name)), limits_(limits) {}
 
     void change_limits(const Limits& limits) { limits_ = limits; }
-    // An alarm goes when there is a twentieth more room than raises it, so that it does not flap.
     void measure(Instant now, const Disk::Usage& disk, std::uint64_t memory);
     void raise(Instant now, AlarmType type, std::string message);
     void clear(AlarmType type);
@@ -51,17 +48,17 @@ class Alarms {
         std::uint64_t ends_below = 0;
     };
     void set_exhausted(std::optional<Exhaustion> exhaustion) { exhaustion_ = exhaustion; }
-    void set_state_dropped(bool is_dropped) { is_state_dropped_ = is_dropped; }  // for a snapshot
+    void set_state_dropped(bool is_dropped) { is_state_dropped_ = is_dropped; }
     // SPLIT is raised because a node of another founding runs.
     void set_founded_twice(bool is_founded_twice) { is_founded_twice_ = is_founded_twice; }
     [[nodiscard]] bool is_founded_twice() const { return is_founded_twice_; }
 
-    // Why a change must not be proposed, if so: the first is for a leader, the second for any node.
+    // Each returns the error for a change that must not be proposed. Only a leader checks its disk.
     [[nodiscard]] std::optional<Error> refusal_by_disk(const machine::Change& change) const;
     [[nodiscard]] std::optional<Error> refusal_by_memory(const machine::Change& change) const;
 
-    [[nodiscard]] raft::Room room() const;  // on the disk
-    [[nodiscard]] Error refusal_of_entries() const { return {Code::no_space, lack_of_space()}; }  // at none
+    [[nodiscard]] raft::Room room() const;
+    [[nodiscard]] Error refusal_of_entries() const { return {Code::no_space, lack_of_space()}; }
 
     [[nodiscard]] bool is_raised(AlarmType type) const { return at(type).has_value(); }
     // Whether the node's state may be served.
@@ -84,13 +81,13 @@ class Alarms {
         return raised_[static_cast<std::size_t>(type)];
     }
     [[nodiscard]] std::uint64_t as_bytes(std::uint64_t files) const;
-    [[nodiscard]] std::uint64_t memory_max() const;  // of this node and its peers
+    [[nodiscard]] std::uint64_t memory_max() const;
     [[nodiscard]] std::string lack_of_space() const;
     [[nodiscard]] std::string lack_of_memory() const;
 
     std::string name_;
     Limits limits_;
-    std::uint64_t disk_free_ = 0;  // when last measured, as the next two
+    std::uint64_t disk_free_ = 0;
     std::uint64_t free_files_ = 0;
     std::uint64_t memory_ = 0;
     std::string smallest_peer_;

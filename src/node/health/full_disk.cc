@@ -10,7 +10,7 @@ namespace kvbus::node {
 
 void FullDisk::turn(Instant now) {
     measure(now);
-    measured_for_writes_ = never;  // entries may be applied now; new settings also count from here
+    measured_for_writes_ = never;  // Applied entries or new settings may change the result.
     most_have_room_ = replica_.core.most_have_room();
     if (replica_.leads()) hand_over_if_full(now);
 }
@@ -40,7 +40,7 @@ std::optional<Error> FullDisk::refusal_of_write(Instant now, const machine::Chan
 std::optional<Error> FullDisk::refusal_by_disks(Instant now, const machine::Change& change) {
     if (auto refusal = alarms_.refusal_by_disk(change)) {
         hand_over_if_full(now);
-        if (!succession_.is_under_way(now)) return refusal;
+        if (!succession_.is_in_progress(now)) return refusal;
         return Error{Code::unavailable,
                      "node " + config_.name +
                          " lacks room on its disk, and hands over its leadership to one that "
@@ -48,11 +48,11 @@ std::optional<Error> FullDisk::refusal_by_disks(Instant now, const machine::Chan
     }
     if (most_have_room_ || !machine::may_grow(change) || replica_.core.most_have_room()) return std::nullopt;
     sometimes(Sometimes::write_refused_since_most_lack_room);
-    return Error{Code::no_space, "most nodes lack room on their disks: " + names_without_room() +
+    return Error{Code::no_space, "most nodes lack room on their disks: " + full_member_names() +
                                      "; make room there: until then only removals and compactions are taken"};
 }
 
-std::string FullDisk::names_without_room() const {
+std::string FullDisk::full_member_names() const {
     std::string names = alarms_.room() == raft::Room::enough ? "" : config_.name;
     for (const auto& follower : replica_.core.status().followers) {
         if (follower.room == raft::Room::scarce || follower.room == raft::Room::none)
@@ -61,13 +61,13 @@ std::string FullDisk::names_without_room() const {
     return names;
 }
 
-// During a handover the writes wait: its end answers them.
+// During a leadership transfer the writes wait, and are answered when it ends.
 std::optional<Error> FullDisk::refusal_of_unproposed_writes(Instant now) const {
-    if (alarms_.room() != raft::Room::none || succession_.is_under_way(now)) return std::nullopt;
+    if (alarms_.room() != raft::Room::none || succession_.is_in_progress(now)) return std::nullopt;
     return alarms_.refusal_of_entries();
 }
 
-// New entries arrive only when there is room again, so another node can answer sooner.
+// This member gets no entries until it has free space, so another member can answer sooner.
 std::optional<Error> FullDisk::refusal_of_waiting_reads() const {
     if (alarms_.room() != raft::Room::none || replica_.leads()) return std::nullopt;
     return Error{Code::unavailable,

@@ -1,13 +1,11 @@
-// A node's reaction to a full disk, by the free space that alarms.h measures against --disk-free-min. Owned
-// by the loop thread.
+// Reacts to a full disk. Owned by the loop thread.
 //
-// - Below that floor a leader hands over to a voter with room (Succession). If there is none, or most
-// voters are below their floors, it refuses writes that may grow.
-// - Below a quarter of it a leader refuses all writes.
-// - Below an eighth a node takes no more entries (raft::Core::set_room), and sends readers to other nodes.
+// - Below --disk-free-min, a leader transfers leadership to a voter with free space. If there is none, or a
+//   majority is below its minimum, the leader rejects writes that add data.
+// - Below 1/4 of the minimum, a leader rejects all writes.
+// - Below 1/8, a member accepts no entries (raft::Core::set_room), and sends readers to other members.
 //
-// Entries under way go into the log's reserve (storage/space/reserve.h). A write to the log that fails all
-// the same ends the process (kvd/server.cc).
+// Entries in flight use the log's reserve (storage/space/reserve.h). A failed log write ends the process.
 #pragma once
 
 #include <optional>
@@ -29,7 +27,7 @@ class FullDisk {
     void turn(Instant now);
     [[nodiscard]] bool leads_full_majority() const { return replica_.leads() && !most_have_room_; }
 
-    // Each is the error to answer with, or nothing. A new write is also refused at the limit of memory.
+    // Each returns the error to reply with, if any. A new write is also refused at the memory limit.
     [[nodiscard]] std::optional<Error> refusal_of_write(Instant now, const machine::Change& change);
     [[nodiscard]] std::optional<Error> refusal_of_unproposed_writes(Instant now) const;
     [[nodiscard]] std::optional<Error> refusal_of_waiting_reads() const;
@@ -38,7 +36,7 @@ class FullDisk {
     void measure(Instant now);
     void hand_over_if_full(Instant now);
     [[nodiscard]] std::optional<Error> refusal_by_disks(Instant now, const machine::Change& change);
-    [[nodiscard]] std::string names_without_room() const;
+    [[nodiscard]] std::string full_member_names() const;
 
     const Config& config_;
     Replica& replica_;
@@ -47,8 +45,8 @@ class FullDisk {
     Alarms& alarms_;
 
     Succession succession_{config_.raft.election_timeout_min};
-    Instant measured_for_writes_ = never;  // the writes that come in together share one measurement
-    bool most_have_room_ = true;  // as of the last turn, since it asks about all voters; only a leader knows
+    Instant measured_for_writes_ = never;  // Writes that arrive together share one measurement.
+    bool most_have_room_ = true;           // Cached in each iteration. Only a leader knows it.
 };
 
 }  // namespace kvbus::node

@@ -10,9 +10,9 @@ namespace kvbus::node {
 namespace {
 
 // Members greet a node within a second. A later greeting is no reason to stop a cluster that is in use.
-constexpr Duration just_begun = std::chrono::minutes{1};
+constexpr Duration startup_window = std::chrono::minutes{1};
 
-constexpr std::string_view way_out =
+constexpr std::string_view corruption_advice =
     "it serves nothing. Start it again: it builds its state anew from its disk, and serves once that "
     "compares equal. If the alarm stays, its disk holds the difference: rebuild it from the others, with an "
     "empty data directory, as the runbook says under 'A state that differs'. Keep the old directory: if "
@@ -66,7 +66,7 @@ std::string hex(std::uint64_t number) {
 std::string describe(const std::string& name, const Verifier::Difference& difference) {
     return "the state of node " + name + " differs from the cluster's at log index " +
            std::to_string(difference.index.value) + " (hash " + hex(difference.own) + ", not " +
-           hex(difference.agreed) + "); " + std::string(way_out);
+           hex(difference.agreed) + "); " + std::string(corruption_advice);
 }
 
 }  // namespace
@@ -90,11 +90,10 @@ HealthMonitor::HealthMonitor(const Config& config, Replica& replica, Disk& disk,
 
 Instant HealthMonitor::deadline() const {
     return std::min(
-        {verifier_.deadline(), outage_.deadline(), strangers_.deadline(), other_foundings_.deadline()});
+        {verifier_.deadline(), outage_.deadline(), foreign_peers_.deadline(), other_foundings_.deadline()});
 }
 
-// A node whose state is not good still votes and acknowledges, since its log is good. It neither serves nor
-// stores that state.
+// A corrupt member still votes and acknowledges, as its log is intact, but never serves or saves its state.
 bool HealthMonitor::verify(Instant now) {
     const std::span<const NodeId> voters = replica_.core.membership().voters;
     if (replica_.leads()) verifier_.set_round_trip(members_.round_trip());
@@ -109,7 +108,7 @@ bool HealthMonitor::verify(Instant now) {
         disk_.mark_corrupt(std::nullopt);
         alarms_.clear(AlarmType::corrupt);
     } else if (standing_ == Verifier::Standing::differs || !alarms_.is_raised(AlarmType::corrupt)) {
-        // Also when a snapshot replaced the state in the very turn in which it was found to differ.
+        // The second case is a snapshot that replaced the state in the iteration that found the difference.
         const std::string why = describe(config_.name, *verifier_.difference());
         alarms_.raise(now, AlarmType::corrupt, why);
         disk_.mark_corrupt(why);
@@ -135,8 +134,8 @@ void HealthMonitor::on_other_founding(Instant now, const wire::PeerFrame& frame)
 }
 
 // A majority stops too: it is usually the side that lost its data, and every further write would be lost.
-bool HealthMonitor::look_for_other_foundings(Instant now) {
-    if (!other_foundings_.has_news(now)) return false;
+bool HealthMonitor::check_other_foundings(Instant now) {
+    if (!other_foundings_.take_changed(now)) return false;
     const std::string others = other_foundings_.names();
     if (others.empty()) {
         alarms_.clear(AlarmType::split);
@@ -149,15 +148,15 @@ bool HealthMonitor::look_for_other_foundings(Instant now) {
     return true;
 }
 
-// A node that is alone in its cluster began it. Its settings may lack the members that wait for it in theirs.
-void HealthMonitor::look_for_strangers(Instant now) {
-    if (!strangers_.has_news(now) && !alarms_.is_raised(AlarmType::split)) return;
+// A single member has founded its own cluster, perhaps because its settings omit the other members.
+void HealthMonitor::check_foreign_peers(Instant now) {
+    if (!foreign_peers_.take_changed(now) && !alarms_.is_raised(AlarmType::split)) return;
     if (alarms_.is_founded_twice()) return;
-    const std::string others = strangers_.names();
+    const std::string others = foreign_peers_.names();
     if (others.empty() || members_.list().size() != 1) return alarms_.clear(AlarmType::split);
     if (!alarms_.is_raised(AlarmType::split))
         began_by_mistake_ =
-            !had_data_ && (now - started_ < just_begun || replica_.machine.revision() <= Revision{1});
+            !had_data_ && (now - started_ < startup_window || replica_.machine.revision() <= Revision{1});
     alarms_.raise(now, AlarmType::split,
                   "node " + config_.name +
                       " began a cluster of its own, and is taken for a member of another one by " + others +
@@ -186,7 +185,7 @@ void HealthMonitor::log_outage(Instant now, bool disk_is_empty, bool is_old_copy
     const std::string advice = is_old_copy
                                    ? advice_for_old_copy(config_.is_behind_tunnel)
                                    : std::string(advice_in_outage(disk_is_empty, config_.is_behind_tunnel));
-    const std::string others = strangers_.names();
+    const std::string others = foreign_peers_.names();
     const std::string calls = others.empty()
                                   ? ""
                                   : "; it is greeted by " + others +

@@ -1,14 +1,13 @@
-// Finds out whether this node is fit to serve. Raises CORRUPT when its state differs from the other nodes'
-// (verifier.h) and SPLIT when another cluster claims it (strangers.h), and logs why it has no leader
-// (outage.h). The other two alarms are measured by full_disk.h. Owned by the loop thread.
+// Decides whether this member may serve. Raises CORRUPT (verifier.h) and SPLIT (foreign_peers.h), and logs
+// why there is no leader (outage.h). full_disk.h measures the other alarms. Owned by the loop thread.
 #pragma once
 
 #include <optional>
 #include <string>
 
 #include "node/health/alarms.h"
+#include "node/health/foreign_peers.h"
 #include "node/health/outage.h"
-#include "node/health/strangers.h"
 #include "node/health/verifier.h"
 #include "node/membership/members.h"
 #include "node/peers.h"
@@ -18,7 +17,6 @@ namespace kvbus::node {
 
 class HealthMonitor {
   public:
-    // `corrupt`: Boot::corrupt.
     HealthMonitor(const Config& config, Replica& replica, Disk& disk, Peers& peers, const Members& members,
                   Alarms& alarms, const std::optional<std::string>& corrupt, Instant now);
 
@@ -30,13 +28,13 @@ class HealthMonitor {
     void on_other_founding(Instant now, const wire::PeerFrame& frame);
     [[nodiscard]] Instant last_heard(NodeId from) const { return outage_.last_heard(from); }
     void on_foreign_greeting(Instant now, NodeId from, const wire::Greeting& greeting) {
-        strangers_.greeted(now, from, greeting);
+        foreign_peers_.greeted(now, from, greeting);
     }
-    [[nodiscard]] Verifier& verifier() { return verifier_; }  // for its inputs
+    [[nodiscard]] Verifier& verifier() { return verifier_; }
 
-    // Once in each turn. True means that the standing of the state has changed: see Alarms::is_trusted().
-    [[nodiscard]] bool look_for_other_foundings(Instant now);
-    void look_for_strangers(Instant now);
+    // Call these once in each iteration. They return true if Alarms::is_trusted() may have changed.
+    [[nodiscard]] bool check_other_foundings(Instant now);
+    void check_foreign_peers(Instant now);
     void log_outage(Instant now, bool disk_is_empty, bool is_old_copy, bool fetches_snapshot);
     [[nodiscard]] bool verify(Instant now);
     [[nodiscard]] Instant deadline() const;
@@ -53,13 +51,13 @@ class HealthMonitor {
     Alarms& alarms_;
 
     Verifier verifier_;
-    Verifier::Standing standing_ = verifier_.standing();  // as of verify(); CORRUPT is raised unless good
+    Verifier::Standing standing_ = verifier_.standing();  // CORRUPT is raised unless this is `good`.
     Outage outage_;
-    Strangers strangers_;
-    Strangers other_foundings_;  // nodes with this cluster's id and another history
+    ForeignPeers foreign_peers_;
+    ForeignPeers other_foundings_;  // These peers have this cluster's id, but another history.
     Instant started_;
-    bool had_data_ = replica_.machine.revision() > Revision{1};  // at the start
-    bool began_by_mistake_ = false;                              // its cluster, while SPLIT is raised
+    bool had_data_ = replica_.machine.revision() > Revision{1};
+    bool began_by_mistake_ = false;
 };
 
 }  // namespace kvbus::node

@@ -10,9 +10,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration report_after = 5s;  // elections take less
+constexpr Duration report_after = 5s;  // An election takes less time.
 constexpr Duration report_again_after = 30s;
-constexpr Duration silence_max = 5s;  // members greet each other every second
+constexpr Duration silence_max = 5s;  // Members greet each other every second.
 
 void add(std::string& list, const std::string& item) {
     if (!list.empty()) list += ", ";

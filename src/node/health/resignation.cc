@@ -18,7 +18,7 @@ bool DiskLag::is_slow(Instant now, Index commit, Index durable) {
         awaited_ = commit;
         since_ = now;
     } else if (!awaited_ && has_risen && !was_awaiting) {
-        sum_ = {};  // this disk was among the first
+        sum_ = {};  // This disk was part of the quorum.
     }
     return awaited_ && now - since_ >= lag_min_ && sum_ + (now - since_) >= sum_max_;
 }

@@ -1,7 +1,4 @@
-// A leader hands over when its process is to stop, and when its disk holds it back. Owned by the loop thread.
-//
-// A leader's disk is slow when entries are committed long before it has them itself: a majority of the others
-// is faster then. Disks that are all slow, or a machine that stalls, move nothing.
+// Transfers leadership when the process is stopping, or when its disk is slow. Owned by the loop thread.
 #pragma once
 
 #include <optional>
@@ -13,11 +10,11 @@
 
 namespace kvbus::node {
 
-// Pure.
+// Detects that entries commit long before the leader's own disk has them, which means that a majority is
+// faster. Equally slow disks, or a stalled machine, do not count. Pure.
 class DiskLag {
   public:
-    // A lag counts from `lag_min` on. The disk is slow once such lags add up to `sum_max`, with no quick
-    // sync between.
+    // The disk is slow once consecutive lags of at least `lag_min` add up to `sum_max`.
     DiskLag(Duration lag_min, Duration sum_max) : lag_min_(lag_min), sum_max_(sum_max) {}
 
     [[nodiscard]] bool is_slow(Instant now, Index commit, Index durable);
@@ -26,8 +23,8 @@ class DiskLag {
   private:
     Duration lag_min_;
     Duration sum_max_;
-    Index commit_;   // at the last call
-    Index awaited_;  // none: the disk has all that is committed
+    Index commit_;
+    Index awaited_;  // Zero while all committed entries are durable here.
     Instant since_{};
     Duration sum_{};
 };
@@ -40,7 +37,7 @@ class Resignation {
     void turn(Instant now);
 
     void begin_to_stop(Instant now);
-    // Another node leads, or there is no use in waiting for that.
+    // True once another member leads, or waiting for one is pointless.
     [[nodiscard]] bool may_stop(Instant now) const;
     [[nodiscard]] Instant deadline() const { return stop_at_; }
 

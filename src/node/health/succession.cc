@@ -5,8 +5,8 @@
 namespace kvbus::node {
 namespace {
 
-constexpr int attempts_paused = 3;     // after one that failed
-constexpr std::uint64_t lag_max = 64;  // entries that a successor may lack
+constexpr int attempts_paused = 3;     // After a failed transfer, writes pass for this many attempts' time.
+constexpr std::uint64_t lag_max = 64;  // A successor may lack this many entries.
 
 bool can_lead(const raft::FollowerStatus& follower, const raft::Status& status,
               const raft::Membership& membership) {

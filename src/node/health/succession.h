@@ -1,8 +1,7 @@
-// Chooses the voter that is to lead in the place of a node that stops, or whose disk is full or slow. Pure.
+// Chooses the target of a leadership transfer. Pure.
 //
-// Leadership does not flap. A successor must report enough room, and a node that fell below its floor reports
-// that only when it has clearly more (alarms.h): each change of leader takes a disk that filled up by as
-// much. A voter that is far behind is not chosen, since all writes would wait for it.
+// The target must report enough disk space, which has hysteresis (alarms.cc), so leadership does not flap. A
+// voter that is far behind is not chosen, since all writes would wait for it.
 #pragma once
 
 #include <optional>
@@ -13,14 +12,13 @@ namespace kvbus::node {
 
 class Succession {
   public:
-    // `attempt`: how long one may take. After one that failed writes are let through for some time.
+    // `attempt` is the time that one transfer may take.
     explicit Succession(Duration attempt) : attempt_(attempt) {}
 
-    // Whom to hand over to now, if anybody.
     [[nodiscard]] std::optional<NodeId> next(Instant now, const raft::Status& status,
                                              const raft::Membership& membership);
 
-    [[nodiscard]] bool is_under_way(Instant now) const { return now < until_; }
+    [[nodiscard]] bool is_in_progress(Instant now) const { return now < until_; }
 
   private:
     Duration attempt_;

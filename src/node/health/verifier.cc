@@ -10,7 +10,7 @@ namespace kvbus::node {
 namespace {
 
 constexpr Duration interval_min = std::chrono::seconds{1};
-// Where hashes differ and some node is silent, a majority may show when it is back.
+// If hashes differ, the leader waits this long for a silent member, which may complete a majority.
 constexpr int split_intervals = 5;
 constexpr std::uint64_t form = machine::Machine::replica_hash_form;
 
@@ -43,7 +43,7 @@ std::optional<std::uint64_t> Verifier::hash_at(Index index) const {
 }
 
 void Verifier::checked(NodeId from, const wire::StateCheck& check) {
-    if (check.form != form) return;  // of another version
+    if (check.form != form) return;  // The sender's release computes another hash.
     if (check.index > applied_) {
         sometimes(Sometimes::state_check_waits_for_the_map);
         waiting_.emplace(from, check);
@@ -60,7 +60,7 @@ void Verifier::answer(NodeId from, const wire::StateCheck& check) {
     messages_.emplace_back(from, wire::StateReport{check.index, form, *own, !is_good()});
 }
 
-// What was wrong stays so until it is built anew, though one index may have nothing to show of it.
+// A state that has differed stays corrupt until it is rebuilt, even if a later hash matches.
 void Verifier::compare(Index index, std::uint64_t own, std::uint64_t agreed) {
     if (own != agreed) {
         standing_ = Standing::differs;
@@ -91,7 +91,7 @@ void Verifier::turn(Instant now, std::span<const NodeId> voters, bool has_applie
     if (!all_settled || !round_ || applied_ > round_->own.index) deadline_ = due_;
 }
 
-// Whoever has not told yet, or is not as the others: it may be built anew at any time.
+// Also asks the members that differ, since they may be rebuilt at any time.
 void Verifier::ask(Instant now, std::span<const NodeId> voters) {
     due_ = now + interval();
     if (!round_) return;
@@ -116,14 +116,14 @@ void Verifier::reported(Instant now, NodeId from, const wire::StateReport& repor
 }
 
 void Verifier::decide(Instant now, std::span<const NodeId> voters) {
-    std::map<std::uint64_t, std::size_t> nodes;  // by what they have
+    std::map<std::uint64_t, std::size_t> nodes;  // Counts the members with each hash.
     ++nodes[round_->own.hash];
     for (const auto& [node, report] : round_->reports)
         ++nodes[report.hash];
     for (const auto& [hash, count] : nodes)
         if (2 * count > voters.size()) round_->agreed = hash;
-    const bool all_told = round_->reports.size() + 1 >= voters.size();
-    if (!round_->agreed && (all_told || now - *round_->split_since >= split_intervals * interval()))
+    const bool all_reported = round_->reports.size() + 1 >= voters.size();
+    if (!round_->agreed && (all_reported || now - *round_->split_since >= split_intervals * interval()))
         round_->agreed = round_->own.hash;
     if (!round_->agreed) return;
     compare(round_->own.index, round_->own.hash, *round_->agreed);

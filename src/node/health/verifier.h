@@ -1,9 +1,8 @@
-// Continuous verification: all replicas must have the same state at the same index of the log. About once a
-// second the leader asks everybody for the hash of theirs at an index that it has applied itself. What most
-// nodes have is right; where there is no majority, what the leader has. Who differs is told, and knows by
-// itself that it does, the leader too. Owned by the loop thread.
+// Verifies that all replicas have the same state. About once a second, the leader collects the voters' hashes
+// at an index that it has applied. The majority's hash is correct or, without a majority, the leader's. A
+// member that differs gets that hash, and marks itself; so does the leader. Owned by the loop thread.
 //
-// Always true: hashes are compared at equal indexes only; a hash is that of the state right after the entry.
+// Invariant: hashes are compared only at equal indexes, and describe the state right after that entry.
 #pragma once
 
 #include <array>
@@ -25,26 +24,24 @@ namespace kvbus::node {
 class Verifier {
   public:
     enum class Standing : std::uint8_t {
-        good,      // nobody has found a difference
-        differs,   // from the others: the state is not to be used
-        unproven,  // it differed, and was built anew since: from the disk, or from another node's snapshot
+        good,      // No difference was found.
+        differs,   // The state must not be used.
+        unproven,  // The state differed, and has since been rebuilt from the disk or from a snapshot.
     };
     Verifier(NodeId self, Standing standing) : self_(self), standing_(standing) {}
 
     [[nodiscard]] Standing standing() const { return standing_; }
     [[nodiscard]] bool is_good() const { return standing_ == Standing::good; }
 
-    // The state after an entry, or before any.
     void applied(Index index, std::uint64_t hash);
-    // A snapshot took its place.
+    // A snapshot has replaced the state.
     void installed(Index index, std::uint64_t hash);
 
     void checked(NodeId from, const wire::StateCheck& check);
     void reported(Instant now, NodeId from, const wire::StateReport& report);
 
-    // At the end of a turn; `voters` of the cluster, if this node leads, else none.
-    // A round begins only once the leader has applied an entry of its own term. Before that it may be behind
-    // a restarted node, which has no earlier hash to give.
+    // `voters` is empty unless this node leads. A round begins only once the leader has applied an entry of
+    // its own term. Until then the leader may be behind a restarted member, which has no earlier hash.
     void turn(Instant now, std::span<const NodeId> voters, bool has_applied_own_term = true);
     void set_round_trip(Duration round_trip) { round_trip_ = round_trip; }
     [[nodiscard]] Instant deadline() const { return deadline_; }
@@ -52,7 +49,6 @@ class Verifier {
     using Message = std::pair<NodeId, wire::PeerBody>;
     [[nodiscard]] std::vector<Message> take_messages() { return std::exchange(messages_, {}); }
 
-    // Where this state and the others' were found to differ last.
     struct Difference {
         Index index;
         std::uint64_t own = 0;
@@ -65,11 +61,11 @@ class Verifier {
         Index index;
         std::uint64_t hash = 0;
     };
-    struct Round {  // of questions about one index
+    struct Round {
         Known own;
         std::map<NodeId, wire::StateReport> reports{};
-        std::optional<Instant> split_since{};   // that somebody needs to be told who is right
-        std::optional<std::uint64_t> agreed{};  // what is right, once it is known then
+        std::optional<Instant> split_since{};   // Set once a member needs a verdict.
+        std::optional<std::uint64_t> agreed{};  // Holds the verdict.
     };
 
     [[nodiscard]] std::optional<std::uint64_t> hash_at(Index index) const;
@@ -88,13 +84,13 @@ class Verifier {
     std::optional<Difference> difference_;
 
     Index applied_;
-    std::array<Known, recent_max> recent_{};  // of the last entries, each at its index modulo the size
-    Known answered_;                          // last, since a verdict about it may follow
-    std::optional<std::pair<NodeId, wire::StateCheck>> waiting_;  // until the map is as far
+    std::array<Known, recent_max> recent_{};  // A ring buffer, by log index.
+    Known answered_;                          // A verdict on the last report may still arrive.
+    std::optional<std::pair<NodeId, wire::StateCheck>> waiting_;  // Its index is not applied yet.
 
-    std::optional<Round> round_;  // while this node leads
+    std::optional<Round> round_;  // Only a leader has a round.
     Duration round_trip_{};
-    Instant due_{};  // to ask again
+    Instant due_{};
     Instant deadline_ = never;
     std::vector<Message> messages_;
 };

@@ -1,7 +1,6 @@
-// When this node has applied which revisions, since it caught up. Local to the node, and not stored. Pure.
+// Records when this node applied each revision since it caught up. The times are local, and not stored. Pure.
 //
-// Always true: a span is at most 100 ms long, or a hundredth of its age; so their number grows with the
-// logarithm of the uptime.
+// Invariant: a span covers at most 100 ms or 1 % of its age, so the number of spans grows logarithmically.
 #pragma once
 
 #include <cstddef>
@@ -14,7 +13,7 @@ namespace kvbus::node {
 
 class RevisionTimes {
   public:
-    static constexpr std::size_t spans_max = 4096;  // holds for ten years
+    static constexpr std::size_t spans_max = 4096;  // This suffices for ten years.
 
     void note(Instant now, Revision current) {
         if (spans_.empty() || current > spans_.back().last) add(now, current);

@@ -1,5 +1,5 @@
-// Entries record cluster time only now and then. While something is to expire, the leader also tells its
-// followers the time, so that a successor loses next to none of it. Owned by the loop thread.
+// Entries record cluster time only occasionally. While an expiry is pending, the leader also sends the time
+// to its followers, so that a successor loses almost none of it. Owned by the loop thread.
 #pragma once
 
 #include <utility>
@@ -15,7 +15,7 @@ class ClockNotices {
     ClockNotices(const Config& config, const Replica& replica, Peers& peers)
         : config_(config), replica_(replica), peers_(peers) {}
 
-    // In each turn of a leader that has applied all entries of earlier leaders.
+    // The leader must have applied all entries of earlier terms.
     void send_when_due(Instant now, machine::ClusterTime time) {
         const machine::Machine& machine = replica_.machine;
         if (now < due_ || machine.level() < machine::level_delegated_leases) return;
@@ -29,8 +29,8 @@ class ClockNotices {
         if (std::pair(notice.term, notice.time) > std::pair(latest_.term, latest_.time)) latest_ = notice;
     }
 
-    // Where the clock of this new leader starts. A leader in between may have started from an earlier time,
-    // and the leases that it granted would end early.
+    // Returns the time at which a new leader's clock starts. Only a notice of the previous term counts: a
+    // leader in between may have started from an earlier time, and its leases would expire early.
     [[nodiscard]] machine::ClusterTime start_time() const {
         const bool is_of_predecessor = latest_.term.value + 1 == replica_.role.term.value;
         if (!is_of_predecessor || latest_.time <= replica_.machine.time()) return replica_.machine.time();

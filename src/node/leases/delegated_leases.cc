@@ -27,7 +27,7 @@ void DelegatedLeases::clear() {
     has_unproposed_ = false;
 }
 
-// A command may have been refused, or answered from its session, so the machine tells what became of it.
+// The command may have been refused or deduplicated, so its effect is read from the state machine.
 void DelegatedLeases::applied(const machine::Change& change) {
     if (const auto* keep_alive = std::get_if<machine::LeaseKeepAlive>(&change)) {
         const auto lease = machine_.lease(keep_alive->lease, false);

@@ -1,5 +1,4 @@
-// Requests for the status of a delegated lease, while the leader is asked how long that lease has left. Owned
-// by the loop thread.
+// Asks the leader for the remaining TTL of delegated leases. Owned by the loop thread.
 #pragma once
 
 #include <chrono>
@@ -33,15 +32,14 @@ class LeaseTimes {
         Instant asked{};
     };
 
-    // Nothing: this node does not know, and the request has to wait.
+    // Returns nothing if the leader has to be asked.
     [[nodiscard]] std::optional<std::chrono::milliseconds> known(Instant now, LeaseId lease) const {
         return delegated_.time_left(now, lease);
     }
     void ask_leader(Instant now, Waiting waiting);
-    // The request that a reply is for; nothing if that request has ended.
+    // Returns nothing if the request has already ended.
     [[nodiscard]] std::optional<Waiting> take(const wire::LeaseTimeReply& reply);
-    // Asks again where a reply is overdue. Returns the requests that are out of time, or that no other node
-    // has to answer any more.
+    // Repeats overdue questions. Returns the requests that have timed out, or no longer need the leader.
     [[nodiscard]] std::vector<Waiting> take_overdue(Instant now);
     [[nodiscard]] bool empty() const { return waiting_.empty(); }
 
@@ -55,8 +53,8 @@ class LeaseTimes {
     const DelegatedLeases& delegated_;
     Peers& peers_;
     Answers& answers_;
-    std::map<std::uint64_t, Waiting> waiting_;  // by id
-    std::uint64_t next_id_;  // random at first: a reply to the process before must not match
+    std::map<std::uint64_t, Waiting> waiting_;
+    std::uint64_t next_id_;  // Starts at random, so that a reply to the previous process does not match.
 };
 
 }  // namespace kvbus::node

@@ -39,19 +39,19 @@ bool Bootstrap::needs_cluster(const wire::Request& request) {
            !std::holds_alternative<wire::ConnectionsRequest>(request.body);
 }
 
-void Bootstrap::hold(Instant now, Asker asker, Instant deadline, std::string_view encoded_request) {
+void Bootstrap::defer(Instant now, Asker asker, Instant deadline, std::string_view encoded_request) {
     if (!answers_.admit_request(asker, encoded_request.size())) return;
     const Instant release_at = needs_higher_level(encoded_request) ? deadline : now + (deadline - now) / 2;
-    held_.push_back({std::move(asker), release_at, deadline, std::string(encoded_request)});
+    deferred_.push_back({std::move(asker), release_at, deadline, std::string(encoded_request)});
 }
 
 bool Bootstrap::has_final_level(Instant now) const {
-    const machine::Level common = members_.read_by_all(now);
+    const machine::Level common = members_.common_level(now);
     return replica_.machine.level() >= (common ? common : config_.reads);
 }
 
 bool Bootstrap::waits_for_absent_member(Instant now) const {
-    return replica_.role.leader && !members_.read_by_all(now) && !has_final_level(now);
+    return replica_.role.leader && !members_.common_level(now) && !has_final_level(now);
 }
 
 void Bootstrap::warn_of_absent_members(Instant now) const {
@@ -62,36 +62,36 @@ void Bootstrap::warn_of_absent_members(Instant now) const {
 }
 
 void Bootstrap::turn(Instant now, const Serve& serve) {
-    last_turn_ = now;
+    now_ = now;
     if (replica_.role.leader && give_up_at_ == never) give_up_at_ = now + config_.bootstrap_wait;
     is_complete_ = has_final_level(now) || now >= give_up_at_;
     const bool misses_member = waits_for_absent_member(now);
     if (is_complete_ && misses_member) warn_of_absent_members(now);
 
-    for (Held& held : std::exchange(held_, {})) {
-        if (now >= held.deadline) {
-            answers_.release(held.asker, held.request.size());
-            answers_.error(held.asker, Code::unavailable,
+    for (Deferred& entry : std::exchange(deferred_, {})) {
+        if (now >= entry.deadline) {
+            answers_.release(entry.asker, entry.request.size());
+            answers_.error(entry.asker, Code::unavailable,
                            replica_.role.leader ? "the new cluster is still starting; nothing was applied"
                                                 : "there is no leader; nothing was applied");
-        } else if (is_complete_ || (misses_member && now >= held.release_at)) {
-            answers_.release(held.asker, held.request.size());
-            auto decoded = wire::RequestReader(held.request).next();
-            serve(std::move(held.asker), held.deadline, std::get<wire::Request>(decoded));
+        } else if (is_complete_ || (misses_member && now >= entry.release_at)) {
+            answers_.release(entry.asker, entry.request.size());
+            auto decoded = wire::RequestReader(entry.request).next();
+            serve(std::move(entry.asker), entry.deadline, std::get<wire::Request>(decoded));
         } else {
-            held_.push_back(std::move(held));
+            deferred_.push_back(std::move(entry));
         }
     }
 }
 
-// The level and the leader change after turn(), later in the node's turn.
+// The level and the leader may change later in the iteration than turn() runs.
 Instant Bootstrap::deadline() const {
     if (is_complete_) return never;
-    if (has_final_level(last_turn_) || (replica_.role.leader && give_up_at_ == never)) return at_once;
-    const bool misses_member = waits_for_absent_member(last_turn_);
+    if (has_final_level(now_) || (replica_.role.leader && give_up_at_ == never)) return at_once;
+    const bool misses_member = waits_for_absent_member(now_);
     Instant next = give_up_at_;
-    for (const Held& held : held_)
-        next = std::min(next, misses_member ? held.release_at : held.deadline);
+    for (const Deferred& entry : deferred_)
+        next = std::min(next, misses_member ? entry.release_at : entry.deadline);
     return next;
 }
 

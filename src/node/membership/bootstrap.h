@@ -1,9 +1,9 @@
-// Holds back the first requests to a new cluster until the cluster has reached the highest level that all its
-// members read. Every log begins at the first level, where large values would be refused. Loop thread.
+// Defers the first requests to a new cluster until it has reached the highest level that all members support.
+// Every log begins at the first level, which refuses large values. Owned by the loop thread.
 //
-// Always: a held request counts as in flight, has had no effect, and is released or refused by its deadline.
-// A founding member that does not start delays service by at most Config::bootstrap_wait, and a request by
-// at most half of its timeout, unless the first level would refuse that request.
+// Invariant: a deferred request counts as in flight, has had no effect, and is released or refused by its
+// deadline. A founding member that does not start delays service by at most Config::bootstrap_wait, and a
+// request by at most half of its timeout, unless the first level would refuse that request.
 #pragma once
 
 #include <functional>
@@ -24,10 +24,10 @@ class Bootstrap {
               Answers& answers);
 
     [[nodiscard]] bool is_complete() const { return is_complete_; }
-    [[nodiscard]] bool must_hold(const wire::Request& request) const {
+    [[nodiscard]] bool must_defer(const wire::Request& request) const {
         return !is_complete_ && needs_cluster(request);
     }
-    void hold(Instant now, Asker asker, Instant deadline, std::string_view encoded_request);
+    void defer(Instant now, Asker asker, Instant deadline, std::string_view encoded_request);
 
     // Passes the requests that wait no longer to `serve`, in their order of arrival.
     using Serve = std::function<void(Asker, Instant deadline, wire::Request&)>;
@@ -35,9 +35,9 @@ class Bootstrap {
     [[nodiscard]] Instant deadline() const;
 
   private:
-    struct Held {
+    struct Deferred {
         Asker asker;
-        Instant release_at;  // if a member is absent
+        Instant release_at;  // Applies only while a member is absent.
         Instant deadline;
         std::string request;
     };
@@ -53,9 +53,9 @@ class Bootstrap {
     Answers& answers_;
 
     bool is_complete_;
-    Instant last_turn_{};
-    Instant give_up_at_ = never;  // set when the first leader is known
-    std::vector<Held> held_;
+    Instant now_{};
+    Instant give_up_at_ = never;  // Set when the first leader is known.
+    std::vector<Deferred> deferred_;
 };
 
 }  // namespace kvbus::node

@@ -6,18 +6,18 @@
 
 namespace kvbus::node {
 
-void CatchUp::look(Instant now, const raft::Core& core, const raft::Status& status) {
+void CatchUp::update(Instant now, const raft::Core& core, const raft::Status& status) {
     const auto is_learner = [&](NodeId id) {
         return std::ranges::binary_search(core.membership().learners, id);
     };
     std::erase_if(learners_, [&](const auto& known) { return !is_learner(known.first); });
     for (const raft::FollowerStatus& follower : status.followers) {
-        if (is_learner(follower.id)) look(now, follower, status.last, core.bytes_after(follower.match));
+        if (is_learner(follower.id)) update(now, follower, status.last, core.bytes_after(follower.match));
     }
 }
 
-void CatchUp::look(Instant now, const raft::FollowerStatus& learner, Index last,
-                   std::optional<std::uint64_t> lag_bytes) {
+void CatchUp::update(Instant now, const raft::FollowerStatus& learner, Index last,
+                     std::optional<std::uint64_t> lag_bytes) {
     Learner& known = learners_[learner.id];
     if (!learner.heard_lately || learner.needs_snapshot) {
         known = {};

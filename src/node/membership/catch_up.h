@@ -1,7 +1,6 @@
-// Which learners keep up with the leader, so that nothing waits for them once they vote. By time and bytes,
-// in rounds (Raft's thesis, 4.2.1): a round ends when a learner has on its disk what the log held when the
-// round began. A learner that keeps up takes no longer for one than an election does, and lacks no more than
-// may be under way. Owned by the loop thread.
+// Decides whether a learner can vote without delaying commits (Raft thesis, 4.2.1). A round ends when the
+// learner has synced what the log held at the round's start. A learner keeps up if a round takes less than an
+// election timeout, and its lag in bytes is within a limit. Owned by the loop thread.
 #pragma once
 
 #include <cstdint>
@@ -20,19 +19,18 @@ class CatchUp {
     CatchUp(Duration round_max, std::uint64_t lag_bytes_max)
         : round_max_(round_max), lag_bytes_max_(lag_bytes_max) {}
 
-    // To be called in each turn of a leader that has learners.
-    void look(Instant now, const raft::Core& core, const raft::Status& status);
-    // Of one of them: the leader's log ends at `last`, and what the learner lacks of it takes so many bytes;
-    // more than the leader has in memory when none are given.
-    void look(Instant now, const raft::FollowerStatus& learner, Index last,
-              std::optional<std::uint64_t> lag_bytes);
-    void leads_anew() { learners_.clear(); }
+    // A leader with learners calls this in each iteration.
+    void update(Instant now, const raft::Core& core, const raft::Status& status);
+    // `last` is the end of the leader's log. `lag_bytes` is empty if the lag exceeds the log in memory.
+    void update(Instant now, const raft::FollowerStatus& learner, Index last,
+                std::optional<std::uint64_t> lag_bytes);
+    void reset() { learners_.clear(); }
 
     [[nodiscard]] bool keeps_up(NodeId learner) const;
 
   private:
     struct Learner {
-        Index round_end{};  // none: there is no round, since it lacked nothing
+        Index round_end{};  // Zero while the learner lacks nothing.
         Instant round_began{};
         bool is_quick = false;
         bool is_near = false;

@@ -1,8 +1,7 @@
-// Keeps the log of this node apart from logs with other epochs (wire/founding/founding.h). Raft takes
-// entries with the same term and index for equal, which holds only while no majority has lost or turned back
-// its data. Loop thread.
+// Keeps this log apart from logs with other epochs (wire/founding/founding.h). Raft assumes that equal terms
+// and indexes mean equal entries, which fails if a majority loses or rolls back its data. Loop thread.
 //
-// Always: after a start of the cluster, a leader proposes no write before it has committed a new epoch. An
+// Invariant: after a start of the cluster, a leader proposes no write before it has committed a new epoch. An
 // epoch that may still be replaced therefore has no write behind it, and nodes of one history never judge
 // each other foreign.
 #pragma once
@@ -21,7 +20,6 @@ class FoundingGuard {
     void turn(Instant now);
     [[nodiscard]] bool allows_proposals() const;
 
-    // For the frames that this node sends.
     [[nodiscard]] std::optional<wire::LogIdentity> identity() const;
 
     enum class Verdict : std::uint8_t {
@@ -37,8 +35,8 @@ class FoundingGuard {
 
     const Config& config_;
     Replica& replica_;
-    bool is_current_ = false;  // as in wire::LogIdentity
-    mutable Blob directory_;   // from which epochs_ was decoded
+    bool is_current_ = false;  // See wire::LogIdentity.
+    mutable Blob directory_;   // epochs_ caches the decoded form of these bytes.
     mutable std::vector<wire::Epoch> epochs_;
 };
 

@@ -1,6 +1,5 @@
-// Notices that this node lacks committed entries which it may have acknowledged: its data directory is empty,
-// or an old copy. Until it has them again, it helps no node without them to become the leader, itself
-// included. Owned by the loop thread.
+// Detects that an empty or outdated data directory lacks committed entries that this member may have
+// acknowledged. The member then helps no candidate without them, including itself. Owned by the loop thread.
 #pragma once
 
 #include <algorithm>

@@ -13,8 +13,8 @@ namespace kvbus::node {
 namespace {
 
 constexpr std::size_t pending_max = 64;
-constexpr Duration try_again_after = std::chrono::milliseconds{100};  // while something is in the way
-constexpr Duration ask_leader_again_after = std::chrono::seconds{1};  // the frame may be lost
+constexpr Duration try_again_after = std::chrono::milliseconds{100};
+constexpr Duration ask_leader_again_after = std::chrono::seconds{1};  // The frame may be lost.
 
 StandingOf standing_by(const raft::Status& status, const CatchUp& catch_up, NodeId self) {
     return [&status, &catch_up, self](NodeId node) -> Standing {
@@ -35,7 +35,7 @@ void MemberChanges::serve(const Asker& asker, Instant deadline, const MemberChan
     pending_.push_back({asker, deadline, change, next_id_++});
 }
 
-// The sender repeats the change until it has a reply, so one that finds no room needs none.
+// The sender repeats the change until it has a reply, so a full queue may drop it.
 void MemberChanges::on_forwarded_change(Instant now, NodeId from, const wire::ForwardedChange& forwarded) {
     const auto is_known = [&](const Pending& pending) {
         return pending.asker.forwarded_by == from && pending.asker.id == forwarded.id;
@@ -62,7 +62,7 @@ void MemberChanges::on_change_reply(Instant now, const wire::ChangeReply& reply)
 }
 
 void MemberChanges::leader_changed() {
-    catch_up_.leads_anew();
+    catch_up_.reset();
     for (Pending& pending : pending_) {
         pending.stage = Stage::here;
         pending.next_try = {};
@@ -143,7 +143,7 @@ Result<void> MemberChanges::reconfigure(Instant now, Pending& pending) {
 void MemberChanges::promote_learners(Instant now) {
     if (replica_.core.membership().learners.empty()) return;
     const raft::Status status = replica_.core.status();
-    catch_up_.look(now, replica_.core, status);
+    catch_up_.update(now, replica_.core, status);
     if (!replica_.core.may_reconfigure().ok()) return;
     auto wanted =
         with_ready_learners(replica_.core.membership(), standing_by(status, catch_up_, config_.self));
@@ -157,7 +157,7 @@ void MemberChanges::record_moves(Instant now) {
     const std::vector<Member> moved = membership_.members().moved(replica_.machine.level());
     if (moved.empty() || !replica_.core.may_reconfigure().ok()) return;
     auto wanted = with_new_addresses(replica_.core.membership(), moved);
-    if (!wanted) return;  // until the member that had one of the addresses has named its new one
+    if (!wanted) return;  // An address is taken until its previous owner announces a new one.
     for (const Member& member : moved)
         log_info("node " + config_.name + ": " + member.name + " is at " + member.peer_url + " now");
     (void)replica_.core.reconfigure(now, std::move(*wanted));
@@ -181,7 +181,7 @@ void MemberChanges::answer(Instant now) {
     });
 }
 
-// Nothing while the change goes on.
+// Returns nothing while the change is in progress.
 std::optional<Error> MemberChanges::result_of(Instant now, const Pending& pending) const {
     const bool leads_now =
         pending.change.kind == MemberChangeKind::lead && replica_.role.leader == pending.change.member;

@@ -1,6 +1,5 @@
-// Changes of members: those that clients request, kept until they are answered, and those that a leader makes
-// by itself. A change can be tried any number of times (kvbus/members.h), so none is lost when the leader
-// changes. Owned by the loop thread.
+// Runs the membership changes that clients request, and those that a leader makes itself. Changes are
+// idempotent (kvbus/members.h), so they are retried when the leader changes. Owned by the loop thread.
 #pragma once
 
 #include <cstdint>
@@ -27,27 +26,27 @@ class MemberChanges {
     void serve(const Asker& asker, Instant deadline, const MemberChange& change);
     void on_forwarded_change(Instant now, NodeId from, const wire::ForwardedChange& forwarded);
     void on_change_reply(Instant now, const wire::ChangeReply& reply);
-    void leader_changed();  // all changes are tried again
+    void leader_changed();  // Retries all changes.
 
-    void submit(Instant now);  // the changes that are due: to the core, or to the leader
-    void answer(Instant now);  // the changes that are complete, refused, or out of time
+    void submit(Instant now);  // Proposes or forwards the changes that are due.
+    void answer(Instant now);  // Answers the changes that are complete, refused or timed out.
     [[nodiscard]] Instant deadline() const;
 
   private:
     enum class Stage : std::uint8_t {
-        here,       // to be tried, here or at the leader, from `next_try` on
-        at_leader,  // which was asked, and is asked again at `next_try`
-        in_log      // done once everything up to `index` is applied
+        here,       // The change is proposed or forwarded at `next_try`.
+        at_leader,  // The change was forwarded, and is repeated at `next_try`.
+        in_log      // The change is complete once `index` is applied.
     };
     struct Pending {
         Asker asker;
         Instant deadline;
         MemberChange change;
-        std::uint64_t id = 0;  // under which it is forwarded
+        std::uint64_t id = 0;  // Identifies the change when it is forwarded.
         Stage stage = Stage::here;
         Instant next_try{};
         Index index{};
-        Error obstacle{Code::unavailable, "there is no leader to change the members"};  // so far
+        Error obstacle{Code::unavailable, "there is no leader to change the members"};
     };
     [[nodiscard]] std::optional<Error> result_of(Instant now, const Pending& pending) const;
     void try_change(Instant now, Pending& pending);
@@ -64,7 +63,7 @@ class MemberChanges {
     Audit& audit_;
 
     std::vector<Pending> pending_;
-    std::uint64_t next_id_ = config_.session.value >> 1;  // a reply to the previous process must not match
+    std::uint64_t next_id_ = config_.session.value >> 1;  // A reply to the previous process must not match.
     CatchUp catch_up_{config_.raft.election_timeout_min, config_.vote_lag_bytes_max};
 };
 

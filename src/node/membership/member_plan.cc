@@ -49,7 +49,7 @@ class Draft {
         return Error{Code::internal, "a change of leader is no change of members"};
     }
 
-    // The old and the new voters must agree from here on; that would never be if too few of them are there.
+    // Joint consensus needs a quorum of the new voters, so enough of them must be reachable.
     [[nodiscard]] Result<void> check_quorum() const {
         const auto& voters = membership_.voters;
         if (voters.empty()) return Error{Code::invalid_argument, "the last voting member cannot be removed"};
@@ -75,7 +75,7 @@ class Draft {
                          "those that are gone; --force does it all the same"};
     }
 
-    // False: there is none.
+    // Returns whether a learner was promoted.
     [[nodiscard]] bool promote_ready() {
         const std::size_t voters = membership_.voters.size();
         for (const MemberRecord& record : directory_) {
@@ -93,7 +93,7 @@ class Draft {
         directory_.push_back(wire::record_of(epoch));
     }
 
-    // The directory remembers who was removed, the last ones at least, to tell them.
+    // The directory keeps the most recently removed members, so that they can be notified.
     [[nodiscard]] raft::Membership take() {
         const auto is_gone = [&](const MemberRecord& record) {
             return !raft::is_member(membership_, record.id);
@@ -113,7 +113,7 @@ class Draft {
     }
     [[nodiscard]] bool is_voter(NodeId node) const { return raft::is_voter(membership_, node); }
 
-    // "member n4 (1f3a)": as kvctl lists it.
+    // Returns "member n4 (1f3a)", as kvctl lists it.
     [[nodiscard]] std::string describe(NodeId node) const {
         char id[17];
         std::snprintf(id, sizeof id, "%llx", static_cast<unsigned long long>(node.value));
@@ -125,8 +125,7 @@ class Draft {
         const std::string why = was_removed(membership_, node) ? " was removed" : " is not in the cluster";
         return {Code::member_not_found, describe(node) + why + "; 'kvctl member list' shows who is"};
     }
-    // Who was announced, or came here and lost its disk, under the name and the address of somebody who comes
-    // now. Who votes may not be forgotten like that.
+    // Finds a learner with this name and address, which was announced or lost its disk. Voters never match.
     [[nodiscard]] MemberRecord* predecessor_of(const MemberChange& change) {
         const auto found = std::ranges::find_if(directory_, [&](const MemberRecord& record) {
             return record.id != change.member && is_learner(record.id) && record.name == change.name &&
@@ -134,7 +133,7 @@ class Draft {
         });
         return found == directory_.end() ? nullptr : &*found;
     }
-    // Whom the name or the address would be taken from.
+    // Finds another member that has the name or the address.
     [[nodiscard]] const MemberRecord* other_with(const MemberChange& change) const {
         const auto found = std::ranges::find_if(directory_, [&](const MemberRecord& record) {
             return record.id != change.member && raft::is_member(membership_, record.id) &&
@@ -162,7 +161,7 @@ class Draft {
         // An announcement that comes again must not take the name from the node that has joined.
         if (raft::is_member(membership_, change.member))
             return change.name == wire::announced_name(change.member) ? Result<void>{}
-                                                                      : describe_anew(change);
+                                                                      : update_record(change);
         if (raft::members_of(membership_).size() >= limits::members_max)
             return Error{Code::too_large, "the cluster has " + std::to_string(limits::members_max) +
                                               " members, and takes no more"};
@@ -171,7 +170,7 @@ class Draft {
         return {};
     }
 
-    Result<void> describe_anew(const MemberChange& change) {
+    Result<void> update_record(const MemberChange& change) {
         const auto record = std::ranges::find(directory_, change.member, &MemberRecord::id);
         if (record == directory_.end()) return {};
         if (!change.name.empty()) record->name = change.name;
@@ -208,7 +207,7 @@ class Draft {
     Result<void> update(const MemberChange& change) {
         if (!raft::is_member(membership_, change.member)) return not_found(change.member);
         if (const auto* other = other_with(change)) return taken(*other, change);
-        return describe_anew(change);
+        return update_record(change);
     }
 
     Result<void> replace(const MemberChange& change) {
@@ -243,7 +242,7 @@ Result<std::optional<raft::Membership>> plan(const raft::Membership& membership,
 
 std::optional<raft::Membership> with_ready_learners(const raft::Membership& membership,
                                                     const StandingOf& standing_of) {
-    // A leader asks in each turn, and most learners are not ready for most of the time.
+    // A leader asks in each iteration, and most learners are not ready for most of the time.
     const auto is_ready = [&](NodeId learner) { return standing_of(learner).has_caught_up; };
     if (std::ranges::none_of(membership.learners, is_ready)) return std::nullopt;
     Draft draft(membership, standing_of);

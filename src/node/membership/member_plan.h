@@ -1,5 +1,4 @@
-// What a change of members makes of the membership there is, and whether it may. Pure: the leader decides
-// with it, and whoever asks twice gets the same answer.
+// Validates a membership change, and computes the resulting membership. Pure and idempotent.
 #pragma once
 
 #include <functional>
@@ -16,32 +15,28 @@ namespace kvbus::node {
 
 // What the leader knows of a member.
 struct Standing {
-    bool is_heard = false;       // lately
-    bool has_caught_up = false;  // nearly: what it lacks is under way
-    bool has_nothing =
-        false;  // as far as this leader knows: it may not vote yet (node/membership/newcomer.h)
+    bool is_heard = false;       // The member has replied recently.
+    bool has_caught_up = false;  // The entries that it lacks are in flight.
+    bool has_nothing = false;    // Its log seems empty, so it may not vote yet (newcomer.h).
 };
 using StandingOf = std::function<Standing(NodeId)>;
 
-// The membership that is wanted; nothing when it is so already. Errors: member_not_found, member_exists,
-// quorum_at_risk, unavailable (for a moment), not_caught_up, invalid_argument (there would be no voter),
-// too_large (too many members).
+// Returns the new membership, or nothing if it is unchanged. Errors: member_not_found, member_exists,
+// quorum_at_risk, unavailable (temporary), not_caught_up, invalid_argument (no voter is left), too_large.
 [[nodiscard]] Result<std::optional<raft::Membership>> plan(const raft::Membership& membership,
                                                            const MemberChange& change,
                                                            const StandingOf& standing_of);
 
-// With the votes of the learners that have caught up and were not told to wait; nothing when there are none.
+// Promotes the learners that have caught up, except permanent ones. Returns nothing if there are none.
 [[nodiscard]] std::optional<raft::Membership> with_ready_learners(const raft::Membership& membership,
                                                                   const StandingOf& standing_of);
 
-// With the peer URLs of members that have moved, all at once, since one may be where another was; nothing
-// when two would be at one address.
+// Updates all peer URLs at once, since members may swap addresses. Returns nothing if two would collide.
 [[nodiscard]] std::optional<raft::Membership> with_new_addresses(const raft::Membership& membership,
                                                                  const std::vector<Member>& moved);
 
 [[nodiscard]] raft::Membership with_epoch(const raft::Membership& membership, const wire::Epoch& epoch);
 
-// Whether the node was a member, and is none any more.
 [[nodiscard]] bool was_removed(const raft::Membership& membership, NodeId node);
 
 }  // namespace kvbus::node

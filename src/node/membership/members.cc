@@ -14,8 +14,8 @@ namespace kvbus::node {
 namespace {
 
 constexpr Duration greeting_interval_max = std::chrono::milliseconds{500};
-constexpr Duration guest_stays = std::chrono::seconds{30};    // without another greeting
-constexpr Duration greeted_lately = std::chrono::seconds{3};  // all greet each other every second
+constexpr Duration guest_lifetime = std::chrono::seconds{30};   // Each greeting restarts this time.
+constexpr Duration greeting_age_max = std::chrono::seconds{3};  // Members greet every second.
 constexpr std::size_t guests_max = wire::limits::members_max;
 
 std::vector<Member> members_in(const raft::Membership& membership) {
@@ -67,7 +67,7 @@ void Members::changed(Instant now, const raft::Membership& membership) {
         member.client_url = known->client_url;
         member.etcd_urls = known->etcd_urls;
         if (known->peer_url.empty()) continue;
-        // What it said of itself counts until the log says something new.
+        // The address that a member has announced counts until the log changes it.
         const Member* record = find_in(recorded, member.id);
         const bool is_news = known != &self_ && (record == nullptr || record->peer_url != member.peer_url);
         if (member.peer_url.empty() || !is_news) member.peer_url = known->peer_url;
@@ -75,9 +75,9 @@ void Members::changed(Instant now, const raft::Membership& membership) {
     std::erase_if(guests_, [&](const Guest& guest) { return find(guest.node.id) != nullptr; });
     forget_recorded_addresses();
     std::erase_if(round_trips_, [&](const auto& each) { return find(each.first) == nullptr; });
-    std::erase_if(readers_, [&](const auto& reader) { return find(reader.first) == nullptr; });
+    std::erase_if(capabilities_, [&](const auto& peer) { return find(peer.first) == nullptr; });
     for (Member& member : before) {
-        if (member.id != self_.id && find(member.id) == nullptr) welcome(now, std::move(member));
+        if (member.id != self_.id && find(member.id) == nullptr) add_guest(now, std::move(member));
     }
     links_changed_ = true;
     next_ = {};
@@ -88,16 +88,16 @@ void Members::greeted(Instant now, NodeId from, const wire::Greeting& greeting) 
     if (member != members_.end()) {
         member->client_url = greeting.client_url;
         member->etcd_urls = greeting.etcd_urls;
-        readers_[from] = {greeting.reads, now, greeting.state_bytes_max, greeting.memory_limit_bytes};
+        capabilities_[from] = {greeting.reads, now, greeting.state_bytes_max, greeting.memory_limit_bytes};
         if (member->peer_url == greeting.peer_url || !is_reachable(greeting.peer_url)) return;
         member->peer_url = greeting.peer_url;
         links_changed_ = true;
     } else {
-        welcome(now, {.id = from,
-                      .name = greeting.name,
-                      .peer_url = greeting.peer_url,
-                      .client_url = greeting.client_url,
-                      .etcd_urls = greeting.etcd_urls});
+        add_guest(now, {.id = from,
+                        .name = greeting.name,
+                        .peer_url = greeting.peer_url,
+                        .client_url = greeting.client_url,
+                        .etcd_urls = greeting.etcd_urls});
     }
 }
 
@@ -132,76 +132,75 @@ Duration Members::round_trip() const {
 }
 
 std::vector<std::string> Members::expect_at(const std::vector<Member>& moved) {
-    std::vector<std::string> strangers;
+    std::vector<std::string> unknown;
     for (const Member& expected : moved) {
         const auto member = std::ranges::find(members_, expected.name, &Member::name);
-        if (member == members_.end()) strangers.push_back(expected.name);
+        if (member == members_.end()) unknown.push_back(expected.name);
         if (member == members_.end() || member->id == self_.id) continue;
         member->peer_url = expected.peer_url;
         links_changed_ = true;
     }
-    return strangers;
+    return unknown;
 }
 
-machine::Level Members::read_by(Instant now, const Member& member) const {
+machine::Level Members::level_of_member(Instant now, const Member& member) const {
     if (member.id == self_.id) return self_reads_;
-    const auto reader = readers_.find(member.id);
-    const bool is_known = reader != readers_.end() && now - reader->second.greeted < greeted_lately;
-    return is_known ? reader->second.reads : machine::Level{};
+    const auto peer = capabilities_.find(member.id);
+    const bool is_known = peer != capabilities_.end() && now - peer->second.greeted < greeting_age_max;
+    return is_known ? peer->second.reads : machine::Level{};
 }
 
-machine::Level Members::read_by_all(Instant now) const {
+machine::Level Members::common_level(Instant now) const {
     machine::Level common = self_reads_;
     for (const Member& member : members_)
-        common = std::min(common, read_by(now, member));
+        common = std::min(common, level_of_member(now, member));
     return common;
 }
 
 std::uint64_t Members::lowest_state_bytes_max() const {
     std::uint64_t lowest = own_state_bytes_max_;
-    for (const auto& [node, reader] : readers_)
-        if (reader.state_bytes_max != 0 && (lowest == 0 || reader.state_bytes_max < lowest))
-            lowest = reader.state_bytes_max;
+    for (const auto& [node, peer] : capabilities_)
+        if (peer.state_bytes_max != 0 && (lowest == 0 || peer.state_bytes_max < lowest))
+            lowest = peer.state_bytes_max;
     return lowest;
 }
 
 std::pair<NodeId, std::uint64_t> Members::lowest_memory_limit() const {
     std::pair<NodeId, std::uint64_t> lowest;
-    for (const auto& [node, reader] : readers_)
-        if (reader.memory_limit_bytes != 0 &&
-            (lowest.second == 0 || reader.memory_limit_bytes < lowest.second))
-            lowest = {node, reader.memory_limit_bytes};
+    for (const auto& [node, peer] : capabilities_)
+        if (peer.memory_limit_bytes != 0 && (lowest.second == 0 || peer.memory_limit_bytes < lowest.second))
+            lowest = {node, peer.memory_limit_bytes};
     return lowest;
 }
 
 std::string Members::names_below(Instant now, machine::Level level) const {
     std::string names;
     for (const Member& member : members_) {
-        if (read_by(now, member) < level) names.append(names.empty() ? "" : ", ").append(member.name);
+        if (level_of_member(now, member) < level) names.append(names.empty() ? "" : ", ").append(member.name);
     }
     return names;
 }
 
 bool Members::may_read(NodeId node, machine::Level level) const {
     if (level <= machine::level_first) return true;
-    const auto reader = readers_.find(node);
-    if (reader != readers_.end()) return reader->second.reads >= level;
+    const auto peer = capabilities_.find(node);
+    if (peer != capabilities_.end()) return peer->second.reads >= level;
     const Member* member = find(node);
     return member == nullptr || !member->learner;
 }
 
-void Members::welcome(Instant now, Member node) {
+void Members::add_guest(Instant now, Member node) {
     if (node.peer_url.empty()) return;
     const auto known = std::ranges::find(guests_, node.id, &Guest::id);
     if (known != guests_.end()) {
-        known->until = now + guest_stays;
+        known->until = now + guest_lifetime;
         links_changed_ = links_changed_ || known->node.peer_url != node.peer_url;
         known->node = std::move(node);
     } else if (guests_.size() < guests_max) {
-        guests_.push_back({std::move(node), now + guest_stays});
+        guests_.push_back({std::move(node), now + guest_lifetime});
         links_changed_ = true;
     }
-    next_ = std::min(next_, now + guest_stays);
+    next_ = std::min(next_, now + guest_lifetime);
 }
 
 std::vector<NodeId> Members::due(Instant now) {
@@ -217,7 +216,7 @@ std::vector<NodeId> Members::due(Instant now) {
         nodes.push_back(member.id);
         if (member.client_url.empty()) next_ = std::min(all_again_, now + greeting_interval_);
     }
-    if (members_.size() <= 1 && guests_.empty()) next_ = never;  // alone; whoever comes changes that
+    if (members_.size() <= 1 && guests_.empty()) next_ = never;  // A new peer resets the deadline.
     return nodes;
 }
 

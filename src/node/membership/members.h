@@ -1,6 +1,5 @@
-// The nodes that this node knows: the members by the membership in effect, with the contents of their
-// greetings, and guests. A guest is no member but speaks to this node: the log here does not name it yet, or
-// it was removed. Owned by the loop thread.
+// The peers that this node knows: the current members with the contents of their greetings, and guests. A
+// guest is a peer that the local log does not list yet, or that was removed. Owned by the loop thread.
 #pragma once
 
 #include <map>
@@ -25,55 +24,53 @@ class Members {
     Members(const Member& self, machine::Level self_reads, const raft::Membership& membership,
             Duration election_timeout_min);
 
-    // Another membership is in effect. A member that it leaves out stays a guest for a while.
+    // A member that the new membership omits stays a guest for a while.
     void changed(Instant now, const raft::Membership& membership);
 
     void greeted(Instant now, NodeId from, const wire::Greeting& greeting);
-    // The operator says that these members are at these peer URLs. That holds until they greet, or the log
-    // names a new address.
-    // Returns the names that are no member's.
+    // Applies --new-addresses, until a greeting or the log has a newer address. Returns the unknown names.
     std::vector<std::string> expect_at(const std::vector<Member>& moved);
-    // The round trip to the farthest member, by the greetings. One late reply does not raise it.
+    // round_trip() is the time to the farthest member, as greetings measure it. One late reply is ignored.
     void measured(NodeId node, Duration round_trip);
     [[nodiscard]] Duration round_trip() const;
 
-    void lost(NodeId node) { readers_.erase(node); }  // it may come back as another release
+    void lost(NodeId node) { capabilities_.erase(node); }  // The peer may return with another release.
 
-    // The highest level that all members say they read; none while somebody has not said so lately.
-    [[nodiscard]] machine::Level read_by_all(Instant now) const;
+    // Returns the highest level that all members support, or zero if one of them has not greeted recently.
+    [[nodiscard]] machine::Level common_level(Instant now) const;
 
-    // Those that have not said lately that they read this level: "n1, n3".
+    // Lists the members that have not recently announced this level, as in "n1, n3".
     [[nodiscard]] std::string names_below(Instant now, machine::Level level) const;
 
-    // Whether a node may be sent the log of a cluster at this level: an older one would end at it. A learner
-    // has to say first what it reads; a voter has done so, since the level was raised.
+    // Whether a peer may get the log of a cluster at this level, at which an older release would exit. A
+    // learner must announce its level first. A voter did so before the level was raised.
     [[nodiscard]] bool may_read(NodeId node, machine::Level level) const;
 
-    // Of wire::Greeting::state_bytes_max, so that the history fits the smallest member.
+    // Members exchange wire::Greeting::state_bytes_max, so that the history fits the smallest of them.
     void set_own_state_bytes_max(std::uint64_t bytes) { own_state_bytes_max_ = bytes; }
     [[nodiscard]] std::uint64_t own_state_bytes_max() const { return own_state_bytes_max_; }
     [[nodiscard]] std::uint64_t lowest_state_bytes_max() const;
     // The other connected member with the lowest memory-limit, and that limit; 0: none has a limit.
     [[nodiscard]] std::pair<NodeId, std::uint64_t> lowest_memory_limit() const;
 
-    // The members that by their own word, which counts, are reached elsewhere than the log says.
+    // Returns the members that have announced another address than the log has.
     [[nodiscard]] std::vector<Member> moved(machine::Level level) const;
 
     // Once after each start, a member of kvbus-etcd may refine its address by its settings (wire::refines).
     void advertise(NodeId node, const std::string& peer_address);
-    [[nodiscard]] std::string own_advertisement() const;  // empty: the log has had it
+    [[nodiscard]] std::string own_advertisement() const;  // Empty once the log has recorded it.
 
-    // The nodes to greet now: at each interval those that have not greeted yet, at each second one all, since
-    // somebody may have forgotten where this node is, or never known.
+    // Returns the members to greet now: silent ones at each interval, and all at every second interval, in
+    // case one does not know this member's address.
     [[nodiscard]] std::vector<NodeId> due(Instant now);
     [[nodiscard]] Instant deadline() const { return next_; }
 
-    [[nodiscard]] const std::vector<Member>& list() const { return members_; }  // this node included
-    [[nodiscard]] const Member* find(NodeId node) const;                        // a member; none for others
+    [[nodiscard]] const std::vector<Member>& list() const { return members_; }  // Includes this member.
+    [[nodiscard]] const Member* find(NodeId node) const;                        // Returns null for a guest.
 
-    [[nodiscard]] std::string name_of(NodeId node) const;  // empty for others
+    [[nodiscard]] std::string name_of(NodeId node) const;
 
-    // Those that must be reachable from now on, when they are others than at the last call.
+    // Returns the peers to connect to, if they have changed since the last call.
     [[nodiscard]] std::optional<std::vector<Member>> take_links();
     [[nodiscard]] bool can_reach(NodeId node) const;
 
@@ -83,11 +80,11 @@ class Members {
         Instant until;
         [[nodiscard]] NodeId id() const { return node.id; }
     };
-    [[nodiscard]] machine::Level read_by(Instant now, const Member& member) const;  // by its own word
-    void welcome(Instant now, Member node);
+    [[nodiscard]] machine::Level level_of_member(Instant now, const Member& member) const;
+    void add_guest(Instant now, Member node);
     void forget_recorded_addresses();
 
-    struct Reader {
+    struct Capabilities {
         machine::Level reads;
         Instant greeted;
         std::uint64_t state_bytes_max = 0;
@@ -95,13 +92,13 @@ class Members {
     };
 
     Member self_;
-    std::map<NodeId, std::pair<Duration, Duration>> round_trips_;  // the last two of each member
+    std::map<NodeId, std::pair<Duration, Duration>> round_trips_;  // Keeps each member's last two samples.
     machine::Level self_reads_;
     std::uint64_t own_state_bytes_max_ = 0;
-    std::map<NodeId, Reader> readers_;  // the other members that have greeted
+    std::map<NodeId, Capabilities> capabilities_;  // Has the other members that have greeted.
     Duration greeting_interval_;
     std::vector<Member> members_;
-    std::vector<Member> recorded_;  // the same ones, as the log describes them
+    std::vector<Member> recorded_;  // Parallels members_, with the addresses from the log.
     std::vector<Guest> guests_;
     std::map<NodeId, std::string> advertised_;
     bool links_changed_ = true;

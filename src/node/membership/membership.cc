@@ -47,7 +47,7 @@ void Membership::serve(const Asker& asker) const {
     std::vector<std::string> cluster_keys;
     if (config_.is_behind_tunnel) {
         for (Member& member : members) {
-            member.client_url.clear();  // a client reaches only the node on its own machine
+            member.client_url.clear();  // A client reaches only the node on its own machine.
             if (!asker.route.is_in_process) member.peer_url = wire::primary_url_in(member.peer_url);
         }
     } else if (!asker.route.key().empty()) {
@@ -84,7 +84,7 @@ void Membership::greet(Instant now, NodeId to, const wire::Greeting* in_reply_to
     if (const Member* self = members_.find(config_.self); self != nullptr && !self->peer_url.empty())
         greeting.peer_url = self->peer_url;
     greeting.etcd_urls = config_.etcd_urls;
-    // The leader looks at an advertisement in each turn, so a stale setting stays here.
+    // The leader looks at an advertisement in each iteration, so a stale setting stays here.
     if (wire::refines(members_.own_advertisement(), greeting.peer_url))
         greeting.advertised_peer = members_.own_advertisement();
     greeting.state_bytes_max = members_.own_state_bytes_max();
@@ -105,12 +105,12 @@ void Membership::note_health(Instant now, NodeId from, const wire::Greeting& gre
     if (greeting.reply_wanted || greeting.stamp_us == 0 || greeting.stamp_us > stamp_of(now)) return;
     const std::chrono::microseconds round_trip{stamp_of(now) - greeting.stamp_us};
     record(link->round_trips, round_trip);
-    // No cluster works with a longer one, so the member was stalled.
+    // No cluster works with a longer round trip, so such a sample means that the member was stalled.
     if (round_trip < config_.raft.election_timeout_min) members_.measured(from, round_trip);
 }
 
 void Membership::on_greeting(Instant now, NodeId from, const wire::Greeting& greeting) {
-    twins_.greeted(now, from, greeting);
+    clones_.greeted(now, from, greeting);
     warn_of(now, from, greeting);
     note_health(now, from, greeting);
     if (config_.is_behind_tunnel && members_.find(from) != nullptr)
@@ -120,7 +120,7 @@ void Membership::on_greeting(Instant now, NodeId from, const wire::Greeting& gre
     wire::Greeting believed = greeting;
     if (config_.is_behind_tunnel && members_.find(from) != nullptr && from != replica_.role.leader)
         believed.peer_url.clear();
-    if (!twins_.runs_twice(now, from)) members_.greeted(now, from, believed);
+    if (!clones_.runs_twice(now, from)) members_.greeted(now, from, believed);
     members_.advertise(from, greeting.advertised_peer);
     connect();
     if (!greeting.reply_wanted) {
@@ -132,7 +132,7 @@ void Membership::on_greeting(Instant now, NodeId from, const wire::Greeting& gre
 }
 
 void Membership::warn_of(Instant now, NodeId from, const wire::Greeting& greeting) {
-    if (const auto warning = twins_.warning(now, from)) log_warn("node " + config_.name + ": " + *warning);
+    if (const auto warning = clones_.warning(now, from)) log_warn("node " + config_.name + ": " + *warning);
     if (greeting.reads >= replica_.machine.level() || !older_release_gate_.pass(now)) return;
     log_warn("node " + config_.name + ": " + greeting.name + " runs kvbus " + greeting.version +
              ", which cannot follow: the cluster is at level " +
@@ -165,17 +165,17 @@ void Membership::on_members_applied() {
     check_own_removal();
 }
 
-// By the applied membership, which no leader can take back.
+// Uses the applied membership, which no leader can roll back.
 void Membership::check_own_removal() {
     if (was_removed(replica_.core.applied_membership(), config_.self)) on_dismissal();
 }
 
-// A leader first hands over, or steps down since it hears too few voters.
+// A leader first transfers leadership, or steps down for lack of a quorum.
 void Membership::on_dismissal() {
     if (!replica_.leads()) is_removed_ = true;
 }
 
-// A removed leader is followed until it has handed over.
+// A removed leader is followed until it has transferred leadership.
 bool Membership::dismiss(Instant now, NodeId from, const wire::PeerBody& body) {
     if (from == replica_.role.leader) return false;
     if (members_.find(from) != nullptr || !was_removed(replica_.core.applied_membership(), from))

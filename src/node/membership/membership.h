@@ -1,5 +1,5 @@
-// Keeps this node in touch with the members of its cluster: greets them, connects to them, dismisses removed
-// ones, and notices its own removal. Changing the members is member_changes.h. Owned by the loop thread.
+// Greets and connects to the other members, dismisses removed ones, and detects this member's own removal.
+// See member_changes.h for changing the membership. Owned by the loop thread.
 #pragma once
 
 #include <map>
@@ -11,9 +11,9 @@
 #include "node/auth/gate.h"
 #include "node/auth/logins.h"
 #include "node/health/alarms.h"
+#include "node/membership/clone_detector.h"
 #include "node/membership/members.h"
 #include "node/membership/subscribers.h"
-#include "node/membership/twins.h"
 #include "node/peers.h"
 #include "node/replica.h"
 
@@ -24,24 +24,24 @@ class Membership {
     Membership(const Config& config, const Replica& replica, const Gate& gate, Logins& logins,
                const Alarms& alarms, Peers& peers, Transport& transport, Answers& answers);
 
-    void serve(const Asker& asker) const;  // answers with the list of members
+    void serve(const Asker& asker) const;  // Replies with the member list.
     void subscribe(const Route& route) { subscribers_.add(route); }
 
-    // True: the sender was removed, and its frame gets no other answer than the dismissal that was just sent.
+    // If the sender was removed, notifies it and returns true. The caller then drops the frame.
     [[nodiscard]] bool dismiss(Instant now, NodeId from, const wire::PeerBody& body);
     void on_greeting(Instant now, NodeId from, const wire::Greeting& greeting);
     void on_dismissal();
     void on_peer_lost(NodeId peer) { members_.lost(peer); }
-    void on_new_members(Instant now);  // in the log; perhaps not committed
-    void on_members_applied();         // by the last entry or snapshot
+    void on_new_members(Instant now);  // The membership may be uncommitted.
+    void on_members_applied();
     void set_state_bytes_max(std::uint64_t bytes) { members_.set_own_state_bytes_max(bytes); }
-    void on_cluster_keys_changed() { announce(); }  // clients learn them with the members
+    void on_cluster_keys_changed() { announce(); }  // The member list carries the keys.
     void check_own_removal();
     void turn(Instant now);
 
     [[nodiscard]] const Members& members() const { return members_; }
-    [[nodiscard]] Index as_of() const { return as_of_; }  // grows with each applied change of members
-    [[nodiscard]] bool runs_twice(Instant now, NodeId node) const { return twins_.runs_twice(now, node); }
+    [[nodiscard]] Index as_of() const { return as_of_; }  // Grows with each applied change of members.
+    [[nodiscard]] bool runs_twice(Instant now, NodeId node) const { return clones_.runs_twice(now, node); }
     [[nodiscard]] bool is_removed() const { return is_removed_; }
 
   private:
@@ -61,11 +61,11 @@ class Membership {
     Answers& answers_;
 
     Members members_;
-    std::set<NodeId> unanswered_;               // members that have not replied to the last greeting
-    std::map<NodeId, std::string> plain_urls_;  // of the other members
+    std::set<NodeId> unanswered_;  // These members have not replied to the last greeting.
+    std::map<NodeId, std::string> plain_urls_;
     Index as_of_;
     Subscribers subscribers_;
-    Twins twins_;
+    CloneDetector clones_;
     LogGate older_release_gate_{std::chrono::minutes{1}};
     bool is_removed_ = false;
 };

@@ -19,7 +19,7 @@ bool is_no_later(raft::EntryId last, raft::EntryId than) {
 Newcomer::Newcomer(const raft::Config& config, const raft::Boot& boot)
     : self_(config.self),
       is_new_(!boot.base.index && boot.entries.empty() && !boot.hard_state.vote),
-      lately_(10 * config.election_timeout_max) {}
+      request_age_max_(10 * config.election_timeout_max) {}
 
 bool Newcomer::passes_over(Instant now, NodeId from, const raft::Message& message,
                            const raft::Membership& membership) {
@@ -31,7 +31,7 @@ bool Newcomer::passes_over(Instant now, NodeId from, const raft::Message& messag
     const bool has_the_last_log = std::ranges::all_of(voters, [&](NodeId voter) {
         if (voter == self_) return true;
         const auto known = requests_.find(voter);
-        return known != requests_.end() && now - known->second.at < lately_ &&
+        return known != requests_.end() && now - known->second.at < request_age_max_ &&
                is_no_later(known->second.last, request->last);
     });
     return !has_the_last_log;

@@ -18,7 +18,7 @@ class Newcomer {
 
     [[nodiscard]] bool has_nothing() const { return is_new_; }
 
-    // Whether it must not answer. `membership`: the one that it knows.
+    // Whether the message is a vote request that must stay unanswered.
     [[nodiscard]] bool passes_over(Instant now, NodeId from, const raft::Message& message,
                                    const raft::Membership& membership);
 
@@ -27,13 +27,13 @@ class Newcomer {
 
   private:
     struct Request {
-        raft::EntryId last;  // in the candidate's log
+        raft::EntryId last;  // The candidate's log ends here.
         Instant at;
     };
     NodeId self_;
     bool is_new_;
-    Duration lately_;                     // whoever has no leader asks for votes several times in it
-    std::map<NodeId, Request> requests_;  // the last one of each voter
+    Duration request_age_max_;  // A voter without a leader campaigns several times within this time.
+    std::map<NodeId, Request> requests_;  // Keeps each voter's latest request.
 };
 
 }  // namespace kvbus::node

@@ -1,5 +1,5 @@
-// The clients that are told when the members change. Without that, an idle client could miss the replacement
-// of every node that it knows. Owned by the loop thread.
+// The clients that are notified when the members change. Without that, an idle client could miss the
+// replacement of every node that it knows. Owned by the loop thread.
 #pragma once
 
 #include <map>
@@ -13,7 +13,7 @@ namespace kvbus::node {
 
 class Subscribers {
   public:
-    static constexpr Duration period = std::chrono::minutes{2};  // a subscription lasts one to two of these
+    static constexpr Duration period = std::chrono::minutes{2};  // A subscription lasts one or two.
     static constexpr std::size_t per_period_max = 16'384;
 
     void add(const Route& route) {
@@ -33,7 +33,7 @@ class Subscribers {
     }
 
   private:
-    using Routes = std::map<std::string_view, Route>;  // the key views the route's shared bytes
+    using Routes = std::map<std::string_view, Route>;  // The key views the route's shared bytes.
 
     Routes current_, former_;
     Instant period_end_{};

@@ -7,26 +7,26 @@
 namespace kvbus::node {
 
 struct MemoryBudget {
-    std::uint64_t total = 0;     // of the process; 0: not known
-    std::uint64_t ceiling = 0;   // of anonymous memory; 0: none
-    std::uint64_t headroom = 0;  // between the quota and the ceiling
+    std::uint64_t total = 0;     // The process may use this much; 0 means unknown.
+    std::uint64_t ceiling = 0;   // Limits anonymous memory; 0 means no limit.
+    std::uint64_t headroom = 0;  // Lies between the quota and the ceiling.
 
     // Limits at which requests are rejected, or something is dropped.
-    std::uint64_t requests = 64 << 20;      // in flight; also the unsent frames for one peer
-    std::uint64_t socket_queue = 96 << 20;  // unread replies, and received messages of one port
+    std::uint64_t requests = 64 << 20;      // Bounds requests in flight, and one peer's unsent frames.
+    std::uint64_t socket_queue = 96 << 20;  // Bounds unread replies, and one port's received messages.
     std::uint64_t range_reply = 16 << 20;
     std::uint64_t watch_cache = 32 << 20;
     std::uint64_t archive_queue = 64 << 20;
-    std::uint64_t saved_replies = 0;  // within the quota; 0: no limit
+    std::uint64_t saved_replies = 0;  // Counts toward the quota; 0 means no limit.
 
     // Limits that only cost speed.
     std::uint64_t log_cache = 32 << 20;
     std::uint64_t uncommitted = 16 << 20;
-    std::uint64_t freed = 64 << 20;  // kept by malloc for reuse
-    std::uint64_t holes = 16 << 20;  // between values
+    std::uint64_t freed = 64 << 20;  // malloc keeps this much for reuse.
+    std::uint64_t holes = 16 << 20;  // Bounds the fragmentation of the value heap.
     struct SnapshotQueue {
-        std::uint64_t pause = 8 << 20;       // above it, the snapshot waits for the disk
-        std::uint64_t throttle = 256 << 20;  // the log waits too
+        std::uint64_t pause = 8 << 20;       // Above this size, the snapshot waits for the disk.
+        std::uint64_t throttle = 256 << 20;  // Above this size, the log waits too.
         std::uint64_t abandon = 512 << 20;
     } snapshot_queue;
 };

@@ -6,27 +6,27 @@
 namespace kvbus::node {
 namespace {
 
-constexpr std::uint64_t defragmented_per_turn = 256 << 10;
+constexpr std::uint64_t defragment_step_bytes = 256 << 10;
 constexpr Duration measurement_interval_min = std::chrono::milliseconds{5};
 constexpr Duration measurement_interval_max = std::chrono::milliseconds{100};
 constexpr Duration idle_measurement_interval = std::chrono::seconds{1};
-constexpr Duration exhaustion_patience = std::chrono::seconds{1};  // for the earlier stages to work
-constexpr std::uint64_t recovery_share =
-    16;  // of the headroom, which must be free again for writes to resume
+constexpr Duration exhaustion_grace = std::chrono::seconds{1};  // The earlier stages need time to work.
+constexpr std::uint64_t recovery_share = 16;        // Writes resume once 1/16 of the headroom is free.
+constexpr std::uint64_t history_min_divisor = 32;   // Paged reads and watch failovers need some history.
+constexpr std::uint64_t quota_margin_divisor = 10;  // History alone must not raise or sustain the alarm.
 
 }  // namespace
 
 machine::MemoryLimits memory_limits_for(const Config& config, std::uint64_t state_bytes_max) {
-    // A little history stays under any pressure, for reads in pages and for watches that change their node.
     return {.history_age_min = config.history_age_min,
             .state_bytes_max = state_bytes_max,
-            .history_bytes_min = state_bytes_max / 32,
+            .history_bytes_min = state_bytes_max / history_min_divisor,
             .saved_replies_bytes_max = config.memory.saved_replies};
 }
 
 bool MemoryGovernor::turn(Instant now) {
     // Holes close faster than writes allocate, even when the holes are of another size.
-    const std::uint64_t bytes = defragmented_per_turn + 2 * std::exchange(applied_bytes_, 0);
+    const std::uint64_t bytes = defragment_step_bytes + 2 * std::exchange(applied_bytes_, 0);
     if (should_defragment()) {
         reads_.on_values_moved();
         replica_.machine.defragment(bytes);
@@ -92,16 +92,15 @@ Pressure MemoryGovernor::pressure_at(Instant now, std::uint64_t resident) {
     exhausted_since_ = is_exhausted ? std::min(exhausted_since_, now) : never;
     // With a quota close to the budget, the state itself fills the process, and waiting only lets it grow.
     const bool is_filled_by_state = replica_.machine.memory_bytes() + budget.headroom / 2 > budget.ceiling;
-    if (is_exhausted && (is_filled_by_state || now - exhausted_since_ >= exhaustion_patience))
+    if (is_exhausted && (is_filled_by_state || now - exhausted_since_ >= exhaustion_grace))
         return Pressure::rejects_writes;
     if (left > budget.headroom * 3 / 8) return Pressure::none;
     if (left > budget.headroom / 4 || pressure_ == Pressure::none) return Pressure::shrinks_caches;
     return left > budget.headroom / 8 ? Pressure::drops_history : Pressure::slows_writers;
 }
 
-// A tenth below the quota, so that history alone neither raises the alarm nor keeps it raised.
 std::uint64_t MemoryGovernor::state_bytes_max(bool is_catching_up) const {
-    const std::uint64_t by_quota = config_.memory_limit_bytes - config_.memory_limit_bytes / 10;
+    const std::uint64_t quota = config_.memory_limit_bytes, by_quota = quota - quota / quota_margin_divisor;
     if (pressure_ < Pressure::drops_history || is_catching_up) return by_quota;
     return std::min(by_quota, state_that_fits_ + 1);
 }

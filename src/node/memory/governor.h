@@ -1,6 +1,5 @@
-// Keeps a node within its MemoryBudget. It measures the process, defragments values, and responds to
-// pressure. It changes no replicated state itself: the leader puts state_bytes_max() into the log. Owned by
-// the loop thread.
+// Keeps a member within its MemoryBudget: measures the process, defragments values, and responds to pressure.
+// Replicated state changes only when the leader logs state_bytes_max(). Owned by the loop thread.
 #pragma once
 
 #include <cstdint>
@@ -30,17 +29,16 @@ class MemoryGovernor {
           answers_(answers) {}
 
     void applied(const raft::Entry& entry) { applied_bytes_ += entry.data.size(); }
-    [[nodiscard]] bool turn(Instant now);  // true: it has measured, so state_bytes_max() may have changed
+    [[nodiscard]] bool turn(Instant now);  // Returns true if state_bytes_max() may have changed.
     [[nodiscard]] Instant deadline() const;
 
     void serve_defragment(Asker asker, Instant deadline);
-    // Those whose request is complete, for the caller to answer.
+    // Returns the completed requests, which the caller answers.
     [[nodiscard]] std::vector<Asker> take_defragmented(Instant now);
 
     // The size of the state above which this node needs history to be compacted; 0: no limit.
     [[nodiscard]] std::uint64_t state_bytes_max(bool is_catching_up) const;
-    // A sweep allocates a tombstone for each deleted key. Near the quota it only keeps pace with the release
-    // of those keys.
+    // A sweep allocates a tombstone for each deleted key, so near the quota it waits for their release.
     [[nodiscard]] bool should_sweep() const;
     void add_figures(wire::NodeStatus& status) const;
 
@@ -63,8 +61,8 @@ class MemoryGovernor {
     Reads& reads_;
     Answers& answers_;
     Pressure pressure_ = Pressure::none;
-    std::uint64_t state_that_fits_ = 0;  // from drops_history on
-    std::uint64_t applied_bytes_ = 0;    // in this turn
+    std::uint64_t state_that_fits_ = 0;  // Applies from Pressure::drops_history on.
+    std::uint64_t applied_bytes_ = 0;    // Reset in each iteration.
     Instant next_measurement_{};
     Instant exhausted_since_ = never;
     std::vector<Waiting> waiting_;
@@ -72,7 +70,7 @@ class MemoryGovernor {
     LogGate early_compaction_gate_{std::chrono::minutes{1}};
 };
 
-// What a leader puts into its entries. `state_bytes_max` is the lowest of all members.
+// Returns the limits that a leader logs. `state_bytes_max` is the lowest of all members.
 [[nodiscard]] machine::MemoryLimits memory_limits_for(const Config& config, std::uint64_t state_bytes_max);
 
 }  // namespace kvbus::node

@@ -1,5 +1,5 @@
-// The positions of watches that were answered and have not asked again yet. A watch that asks again within
-// `patience` keeps up, so compaction must not take its next events. Owned by the loop thread.
+// Tracks the cursors of watches that are between a reply and their next request. A watch that resumes within
+// `patience` is keeping up, so its next events must survive compaction. Owned by the loop thread.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ class AwaitedWatches {
         awaited.last_period = period_ + periods;
     }
 
-    void asked_again(WatchPosition from) {
+    void resumed(WatchPosition from) {
         const auto found = by_position_.find(from);
         if (found != by_position_.end() && --found->second.watches == 0) by_position_.erase(found);
     }
@@ -35,7 +35,7 @@ class AwaitedWatches {
     }
 
   private:
-    static constexpr int periods = 10;  // of the patience; a stall of this node counts as one
+    static constexpr int periods = 10;  // Counting periods lets a stall of this node use up only one.
 
     struct Awaited {
         std::size_t watches = 0;

@@ -14,16 +14,16 @@ void HistoryScan::add(WatchGroups& from, WatchGroups::iterator group) {
 
 void HistoryScan::advance(const machine::Machine& machine, WatchBudget budget, WatchSet& caught_up) {
     budget_ = budget;
-    while (may_go_on() && seek()) {
+    while (may_continue() && seek()) {
         if (position_ < machine.first_held_event()) {
-            give_up_one();  // a group with events gets them, and its next request is refused
+            retire_one();  // A group gets the events that it has collected, and its next request is refused.
         } else if (scan(machine)) {
             finish(caught_up);
         }
     }
 }
 
-// Skips the history that no group needs. False: there is no group.
+// Skips the history that no group needs. Returns false if no group is left.
 bool HistoryScan::seek() {
     if (!active_.empty()) return true;
     if (this_pass_.empty()) this_pass_.swap(next_pass_);
@@ -33,20 +33,20 @@ bool HistoryScan::seek() {
     return true;
 }
 
-// True at the end of the history. It stops only before a change, so no reply names an offset that its
-// revision lacks.
+// Returns true at the end of the history. The scan pauses only before a change, so no reply has an offset
+// that its revision lacks.
 bool HistoryScan::scan(const machine::Machine& machine) {
-    bool goes_on = true;
+    bool continues = true;
     const auto visit = [&](const machine::Event& event) {
         if (event.record.mod_revision != position_.revision) position_ = {event.record.mod_revision};
-        goes_on = update_active();
-        if (!goes_on) return false;
+        continues = update_active();
+        if (!continues) return false;
         const WatchSet::Match& match = active_.match(event);
         budget_.spend(watch_cost::change + match.work);
         if (event.has_values) {
             budget_.spend(active_.deliver(event, match.groups));
         } else {
-            give_up(match.groups);
+            retire(match.groups);
         }
         ++position_.offset;
         ++scanned_;
@@ -56,17 +56,17 @@ bool HistoryScan::scan(const machine::Machine& machine) {
         sometimes(Sometimes::watch_waits_for_the_sweep);
         if (gap.revision != position_.revision) position_ = {gap.revision};
         budget_ = WatchBudget(0);
-        return goes_on = false;
+        return continues = false;
     };
     machine.visit_held_events(position_, visit, wait_for_sweep);
-    if (goes_on) position_ = WatchPosition::after(machine.revision());
-    return goes_on;
+    if (continues) position_ = WatchPosition::after(machine.revision());
+    return continues;
 }
 
-// Lets groups leave and join at position_. True when that is done, and the active groups can take a change.
+// Retires and activates groups at position_. Returns true if the active groups are ready for the next change.
 bool HistoryScan::update_active() {
-    for (; may_go_on(); budget_.spend(watch_cost::move)) {
-        if (active_.has_full() || active_.bytes() >= pace_.held_bytes_max ||
+    for (; may_continue(); budget_.spend(watch_cost::move)) {
+        if (active_.has_full() || active_.bytes() >= pace_.unsent_bytes_max ||
             scanned_ >= pace_.changes_per_request) {
             if (active_.empty()) return false;
             outbox_.add(active_.take_any(position_));
@@ -93,12 +93,12 @@ void HistoryScan::finish(WatchSet& caught_up) {
     }
 }
 
-void HistoryScan::give_up_one() {
+void HistoryScan::retire_one() {
     outbox_.add(active_.empty() ? take_next() : active_.take_any(position_));
     budget_.spend(watch_cost::move);
 }
 
-void HistoryScan::give_up(std::span<const WatchSet::Group> groups) {
+void HistoryScan::retire(std::span<const WatchSet::Group> groups) {
     budget_.spend(watch_cost::move * groups.size());
     WatchGroups taken = active_.take(groups, position_);
     for (WatchGroup& group : taken)
@@ -123,7 +123,7 @@ WatchPosition HistoryScan::oldest_position() const {
 
 void HistoryScan::abandon() {
     while (seek())
-        give_up_one();
+        retire_one();
 }
 
 }  // namespace kvbus::node

@@ -1,8 +1,8 @@
-// One scan of the history for many watches that are behind. A pass begins at the oldest of their positions,
-// and each group joins when the pass reaches its own. A group that is added meanwhile waits for the next
-// pass, so every pass ends and no group starves. Owned by the loop thread.
+// One scan of the history, shared by all watches that are behind. A pass starts at the oldest cursor, and
+// each group joins when the pass reaches the group's cursor. A group that is added during a pass waits for
+// the next one, so every pass ends and no group starves. Owned by the loop thread.
 //
-// Always true: the active groups have seen every change before position_, and no later one.
+// Invariant: the active groups have seen every change before position_, and no later one.
 #pragma once
 
 #include <cstdint>
@@ -17,17 +17,17 @@ class HistoryScan {
   public:
     explicit HistoryScan(const WatchPace& pace) : pace_(pace) {}
 
-    // Takes a group without events out of `from`.
+    // Moves `group`, which has no events yet, out of `from`.
     void add(WatchGroups& from, WatchGroups::iterator group);
 
-    // Goes on within the budget. A group that reaches the end of the history without an event moves to
-    // `caught_up`, if it may wait. All others end in the outbox.
+    // Scans until the budget is spent. A group that reaches the end of the history without an event moves to
+    // `caught_up`, unless it has the option no_wait. All other groups move to the outbox.
     void advance(const machine::Machine& machine, WatchBudget budget, WatchSet& caught_up);
 
     // Moves all groups to the outbox.
     void abandon();
 
-    [[nodiscard]] WatchPosition oldest_position() const;  // of the groups that are not in the outbox
+    [[nodiscard]] WatchPosition oldest_position() const;  // Ignores the groups in the outbox.
     [[nodiscard]] WatchOutbox& outbox() { return outbox_; }
     [[nodiscard]] bool has_work() const {
         return !active_.empty() || !this_pass_.empty() || !next_pass_.empty() || !outbox_.groups.empty();
@@ -38,19 +38,19 @@ class HistoryScan {
     [[nodiscard]] bool scan(const machine::Machine& machine);
     [[nodiscard]] bool update_active();
     void finish(WatchSet& caught_up);
-    void give_up_one();
-    void give_up(std::span<const WatchSet::Group> groups);
+    void retire_one();
+    void retire(std::span<const WatchSet::Group> groups);
     [[nodiscard]] WatchGroups take_next();
-    [[nodiscard]] bool may_go_on() const {
-        return !budget_.is_spent() && outbox_.bytes < pace_.held_bytes_max;
+    [[nodiscard]] bool may_continue() const {
+        return !budget_.is_spent() && outbox_.bytes < pace_.unsent_bytes_max;
     }
 
     WatchPace pace_;
     WatchBudget budget_{0};
-    std::map<WatchPosition, WatchGroups> this_pass_, next_pass_;  // not active yet
+    std::map<WatchPosition, WatchGroups> this_pass_, next_pass_;  // These groups are not active yet.
     WatchSet active_;
     WatchPosition position_;
-    std::uint64_t scanned_ = 0;  // changes since active_ was empty
+    std::uint64_t scanned_ = 0;  // Counts the changes since active_ was last empty.
     WatchOutbox outbox_;
 };
 

@@ -1,7 +1,7 @@
 // A map from ranges of keys to values, which finds the ranges that contain a key. It is a treap in the order
 // of the ranges' first keys (Cormen et al., "Introduction to Algorithms", interval trees). Not thread-safe.
 //
-// Always true: a node knows the range of its subtree that ends last; no child has a higher priority than its
+// Invariant: a node knows the range of its subtree that ends last; no child has a higher priority than its
 // parent; a value keeps its address until it is erased.
 #pragma once
 
@@ -23,12 +23,12 @@ class IntervalTree {
   public:
     // Adds the range if it is new. It must have a range end.
     Value& operator[](machine::KeySpan range) { return insert(root_, range); }
-    // The range must be there.
+    // The range must be in the tree.
     void erase(machine::KeySpan range) {
         extract(root_, range);
         --size_;
     }
-    // One pass over all ranges, which compares no keys on its way down.
+    // Visits every range once, without comparing keys on the way down.
     void erase_if(const auto& is_unwanted) { size_ -= erase_if(root_, is_unwanted); }
     [[nodiscard]] std::size_t size() const { return size_; }
 
@@ -141,7 +141,7 @@ class IntervalTree {
 
     Link root_;
     std::size_t size_ = 0;
-    Random priorities_{1};  // a fixed seed keeps the simulator deterministic
+    Random priorities_{1};  // A fixed seed keeps the simulator deterministic.
 };
 
 }  // namespace kvbus::node

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "base/sometimes.h"
 #include "machine/line.h"
@@ -11,13 +12,13 @@
 namespace kvbus::node {
 namespace {
 
-// What stands before the last slash; the rest is the lease's.
+// A key has the form NAME/LEASE.
 std::string_view queue_of(std::string_view key) {
     const auto slash = key.rfind('/');
     return key.substr(0, slash == std::string_view::npos ? 0 : slash);
 }
 
-bool holds_place(const machine::Machine& machine, const machine::CampaignAnswer& place) {
+bool key_exists(const machine::Machine& machine, const machine::CampaignAnswer& place) {
     const auto found = machine.range({.key = place.key});
     return !found.records.empty() && found.records[0].create_revision == place.token;
 }
@@ -56,10 +57,10 @@ void LockQueues::on_gap(const machine::Gap& gap) {
         const machine::LineRange line = machine::range_of_line(queue.first);
         return gap.touches({line.key, line.range_end});
     };
-    if (std::ranges::any_of(queues_, is_touched)) lost_changes();
+    if (std::ranges::any_of(queues_, is_touched)) restart();
 }
 
-void LockQueues::lost_changes() {
+void LockQueues::restart() {
     for (auto& [name, queue] : queues_) {
         queue.first.clear();
         for (auto& [key, waiter] : queue.waiting) {
@@ -115,7 +116,7 @@ void LockQueues::enter(Waiters::iterator waiter, const machine::Machine& machine
             return forget(waiter);
         }
     }
-    if (!holds_place(machine, place)) return lose(waiter, answers);
+    if (!key_exists(machine, place)) return lose(waiter, answers);
     const std::string name(queue_of(place.key));
     Queue& queue = queues_[name];
     queue.name = name;
@@ -126,12 +127,13 @@ void LockQueues::enter(Waiters::iterator waiter, const machine::Machine& machine
 }
 
 void LockQueues::look_up(Queue& queue, const machine::Machine& machine) {
+    KV_CHECK(!queue.waiting.empty(), "an empty queue is dropped");
     const auto first = machine.first_of_line(queue.name);
     queue.first = first ? std::string(first->key) : queue.waiting.begin()->first;
     by_first_.emplace(queue.first, &queue);
 }
 
-// All requests of the waiter whose key is first.
+// Retries may have left several requests for the same key.
 void LockQueues::win_first(Queue& queue, Answers& answers) {
     auto winning = queue.waiting.equal_range(queue.first);
     if (mutated(Mutant::campaign_ignores_the_line)) winning = {queue.waiting.begin(), queue.waiting.end()};
@@ -140,7 +142,7 @@ void LockQueues::win_first(Queue& queue, Answers& answers) {
         winners.push_back(waiting->second);
     for (const auto winner : winners) {
         answers.outcome(winner->asker, winner->outcome);
-        forget(winner);  // the queue with the last of it
+        forget(winner);  // The last call may destroy the queue.
     }
 }
 

@@ -1,11 +1,9 @@
-// Requests for a lock or an election (machine::Campaign) that have their key in the queue of a name, and wait
-// until it is first. Owned by the loop thread.
+// Lock and election requests (machine::Campaign) that wait until their key is the first of its queue. A new
+// key never precedes an existing one, so a queue caches its first key, and is only examined again when that
+// key is deleted. Owned by the loop thread.
 //
-// A queue moves only when a key goes: no key of it can come before one that is there. So each queue remembers
-// the key that is first, and is not looked at again before that one is removed, however many wait in it.
-//
-// Always true, but within a turn: a waiter in a queue has its key in the map, created at the revision of its
-// token; the key that is first in a queue is in the map, and is no waiter's that waits.
+// Invariant, between iterations: the key of each queued waiter exists, and was created at the revision of the
+// waiter's token. The first key of each queue exists, and belongs to no waiter.
 #pragma once
 
 #include <cstddef>
@@ -27,29 +25,26 @@ class LockQueues {
   public:
     explicit LockQueues(std::uint64_t requests_max) : requests_max_(requests_max) {}
 
-    [[nodiscard]] bool has_room() const { return waiters_.size() < requests_max_; }
+    [[nodiscard]] bool can_admit() const { return waiters_.size() < requests_max_; }
 
-    // A request came to this outcome, which is ok and has its place: here, or at the leader, whose map may
-    // be ahead of this one.
+    // `outcome` is a successful campaign. It may come from the leader, and so be ahead of the local state.
     void add(Asker asker, Instant deadline, machine::Outcome outcome);
 
     void on_change(const machine::Event& event);
     void on_gap(const machine::Gap& gap);
-    // Changes were applied that the history no longer holds.
-    void lost_changes();
+    // Makes every waiter look up its key and its permission again.
+    void restart();
 
-    // The map is not to be believed any more.
     void refuse_all(const Error& error, Answers& answers);
 
-    // At the end of a turn, when on_change() has seen all changes: answers the waiters that are first, have
-    // lost their key, or are out of time.
+    // Answers the waiters that are first, lost their key or timed out. Call it after on_change().
     void answer(Instant now, const machine::Machine& machine, Answers& answers);
 
     [[nodiscard]] Instant deadline() const {
         return by_deadline_.empty() ? never : by_deadline_.begin()->first;
     }
     [[nodiscard]] std::size_t size() const { return waiters_.size(); }
-    [[nodiscard]] bool anyone_waits() const { return !waiters_.empty(); }
+    [[nodiscard]] bool has_waiters() const { return !waiters_.empty(); }
 
   private:
     struct Waiter;
@@ -57,16 +52,16 @@ class LockQueues {
     using Deadlines = std::multimap<Instant, Waiters::iterator>;
     struct Queue {
         std::string name;
-        std::string first;  // its key; empty: to be looked up
-        std::multimap<std::string, Waiters::iterator, std::less<>> waiting;  // by their keys
+        std::string first;  // Empty while the first key has to be looked up.
+        std::multimap<std::string, Waiters::iterator, std::less<>> waiting;  // Indexed by key.
     };
-    // In order, since all of them may be answered in one turn, and the same must always come of the same.
+    // The map is ordered, so that the order of replies is deterministic.
     using Queues = std::map<std::string, Queue, std::less<>>;
     struct Waiter {
         Asker asker;
         machine::Outcome outcome;
         Deadlines::iterator by_deadline{};
-        Queue* queue = nullptr;  // none: the map is not as far as the outcome, or the key is gone
+        Queue* queue = nullptr;  // Null if the outcome is not applied here yet, or the key is deleted.
 
         [[nodiscard]] const machine::CampaignAnswer& place() const {
             return std::get<machine::CampaignAnswer>(outcome.answer->body);
@@ -84,10 +79,10 @@ class LockQueues {
     Waiters waiters_;
     Deadlines by_deadline_;
     std::list<Waiters::iterator> arrived_;
-    Queues queues_;  // in which somebody waits
+    Queues queues_;  // No queue is empty.
     std::multimap<std::string, Queue*, std::less<>> by_first_;
-    std::vector<std::string> moved_;       // names of queues whose first key went
-    std::vector<Waiters::iterator> lost_;  // whose key went
+    std::vector<std::string> moved_;       // Names the queues whose first key was deleted.
+    std::vector<Waiters::iterator> lost_;  // The keys of these waiters were deleted.
 };
 
 }  // namespace kvbus::node

@@ -1,7 +1,7 @@
 // A map from watched ranges to values, which finds the ranges that contain a key. Single keys and prefixes
 // are hashed, which is faster than the interval tree that holds all other ranges. Not thread-safe.
 //
-// Always true: a value keeps its address until it is erased.
+// Invariant: a value keeps its address until it is erased.
 #pragma once
 
 #include <cstddef>
@@ -32,7 +32,7 @@ class RangeIndex {
         return find_or_add(prefixes_, range.key);
     }
 
-    // The range must be there.
+    // The range must be in the index.
     void erase(machine::KeySpan range) {
         if (range.is_point()) {
             points_.erase(range.key);
@@ -45,9 +45,9 @@ class RangeIndex {
         }
     }
 
-    // The same for several ranges. `is_one_of_them` must hold for their values, and for no other.
+    // `is_one_of_them` must be true for the values of `ranges`, and for no other value.
     void erase(std::span<const machine::KeySpan> ranges, const auto& is_one_of_them) {
-        constexpr std::size_t visits_per_erase = 16;  // in the same time
+        constexpr std::size_t visits_per_erase = 16;  // One erase takes as long as this many visits.
         const bool in_one_pass = ranges.size() * visits_per_erase > intervals_.size();
         if (in_one_pass) intervals_.erase_if(is_one_of_them);
         for (const machine::KeySpan range : ranges)
@@ -77,8 +77,8 @@ class RangeIndex {
         std::string key;
         Value value{};
     };
-    // Most changed keys have no watch. The table stores hashes, so that it can tell without reading an entry.
-    using Slot = std::pair<std::string_view, std::unique_ptr<Entry>>;  // the view is of the entry's key
+    // Most changed keys have no watch. The table stores hashes, so that a miss reads no entry.
+    using Slot = std::pair<std::string_view, std::unique_ptr<Entry>>;  // The view points into the entry.
     using ByKey = tsl::robin_map<std::string_view, std::unique_ptr<Entry>, Hash, std::equal_to<>,
                                  std::allocator<Slot>, /*StoreHash=*/true>;
 
@@ -91,7 +91,7 @@ class RangeIndex {
 
     ByKey points_;
     ByKey prefixes_;
-    std::map<std::size_t, std::size_t> prefix_lengths_;  // and how many prefixes have each
+    std::map<std::size_t, std::size_t> prefix_lengths_;  // Counts the prefixes of each length.
     IntervalTree<Value> intervals_;
 };
 

@@ -17,9 +17,9 @@ std::size_t content_bytes(const machine::RangeResult& result) {
     return bytes;
 }
 
-// The records that one part encodes: at least one, if there is any.
+// Returns how many records the next part encodes. Every part makes progress.
 std::size_t records_of_part(std::span<const machine::Record> records, std::uint64_t keys_per_part) {
-    constexpr std::uint64_t encoding_cost = 2;  // in visits of a key
+    constexpr std::uint64_t encoding_cost = 2;  // Encoding a record costs as much as visiting two keys.
     std::size_t count = 0;
     for (std::uint64_t cost = 0; count < records.size() && cost < keys_per_part; ++count)
         cost += encoding_cost +
@@ -32,7 +32,7 @@ std::vector<wire::RecordWithTtl> with_ttl(const machine::Machine& machine, const
     std::vector<wire::RecordWithTtl> extended;
     extended.reserve(records.size());
     for (const machine::Record& record : records)
-        extended.push_back({record, time_left.now_of(machine.time_to_live(record.key, read_at))});
+        extended.push_back({record, time_left.adjust(machine.time_to_live(record.key, read_at))});
     return extended;
 }
 
@@ -108,7 +108,7 @@ bool RangeReads::encode_part(Read& read) {
     return true;
 }
 
-// A small node has a lower limit than the machine's. One record always passes.
+// A small memory budget lowers the state machine's limit. A single record always passes.
 bool RangeReads::refuse_if_too_large(const Asker& asker, const machine::RangeQuery& query,
                                      const machine::RangeResult& result) {
     if (result.code != Code::too_large &&
@@ -136,7 +136,7 @@ void RangeReads::answer(const Asker& asker, const wire::RangeRequest& request,
                          request.query.keys_only);
 }
 
-void RangeReads::on_map_replaced() {
+void RangeReads::invalidate_scans() {
     for (Read& read : reads_)
         read.scan.reset();
 }

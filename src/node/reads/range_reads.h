@@ -1,8 +1,8 @@
-// Reads of keys and ranges that may be answered now. A large one is read, sorted and encoded in parts, at the
-// revision at which it began. Large reads take turns, one part in each turn. Owned by the loop thread.
+// Executes reads of keys and ranges. A large range is scanned, sorted and encoded in parts, at the revision
+// at which the read began. Each iteration runs one part, round robin. Owned by the loop thread.
 //
-// When that revision is compacted meanwhile, the read begins again and ends within one turn. So a read of the
-// present never fails as compacted.
+// If that revision is compacted meanwhile, the read restarts and completes in one iteration. A read of the
+// current revision therefore never fails as compacted.
 #pragma once
 
 #include <cstddef>
@@ -21,7 +21,8 @@ namespace kvbus::node {
 
 class RangeReads {
   public:
-    static constexpr std::uint64_t bytes_per_key = 256;  // of a reply, that cost as much as visiting a key
+    // Encoding this much costs as much as visiting a key.
+    static constexpr std::uint64_t bytes_per_key = 256;
 
     RangeReads(const machine::Machine& machine, const TimeLeft& time_left, Answers& answers,
                std::uint64_t keys_per_part, const std::uint64_t& reply_bytes_max)
@@ -31,32 +32,30 @@ class RangeReads {
           keys_per_part_(keys_per_part),
           reply_bytes_max_(reply_bytes_max) {}
 
-    // Answers, or does the first part. Returns the bytes of a range's records that were sent.
+    // Answers the request or runs its first part. Returns the bytes sent for a range, or else 0.
     std::size_t serve(const Asker& asker, Instant deadline, const wire::RangeRequest& request);
     void advance(Instant now);
 
-    void on_map_replaced();
+    void invalidate_scans();
     void refuse_all(const Error& why);
 
     [[nodiscard]] bool empty() const { return reads_.empty(); }
-    [[nodiscard]] bool is_full() const {
-        return reads_.size() >= reads_max;
-    }  // no further range may be served
+    [[nodiscard]] bool is_full() const { return reads_.size() >= reads_max; }
 
   private:
-    static constexpr std::size_t reads_max = 4;  // each may hold a reply of the largest size
+    static constexpr std::size_t reads_max = 4;  // Each read may hold a reply of the maximum size.
 
     struct Read {
         Asker asker;
         Instant deadline;
-        wire::ReplyHead head;  // names the map's revision at the start, from which the client may watch
+        wire::ReplyHead head;  // Has the revision at the start of the read, from which the client may watch.
         machine::OwnedSpan span;
-        wire::RangeRequest request;                  // views `span`
-        std::unique_ptr<machine::RangeScan> scan{};  // none: the map was replaced, or its values have moved
+        wire::RangeRequest request;                  // Points into `span`.
+        std::unique_ptr<machine::RangeScan> scan{};  // Null after invalidate_scans().
         std::string reply{};
-        std::size_t encoded = 0;  // records in `reply`
+        std::size_t encoded = 0;  // Counts the records in `reply`.
     };
-    // Both are true when the read is answered.
+    // Both return true once the read is answered.
     bool do_part(Read& read, Instant now);
     bool encode_part(Read& read);
     [[nodiscard]] bool refuse_if_too_large(const Asker& asker, const machine::RangeQuery& query,
@@ -67,7 +66,7 @@ class RangeReads {
     const TimeLeft& time_left_;
     Answers& answers_;
     std::uint64_t keys_per_part_;
-    const std::uint64_t& reply_bytes_max_;  // follows the memory budget
+    const std::uint64_t& reply_bytes_max_;  // Changes with the memory budget.
     std::list<Read> reads_;
 };
 

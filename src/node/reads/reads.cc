@@ -15,10 +15,10 @@
 namespace kvbus::node {
 namespace {
 
-constexpr std::uint64_t number_bytes_max = 9;       // of any integer in msgpack
-constexpr std::uint64_t scan_cost_per_turn = 4096;  // keys: one part of a large read
-constexpr std::uint64_t reads_per_removal = 4;      // of keys, in the same time
-constexpr std::size_t reads_per_prefetch = 32;      // more would leave the cache before their use
+constexpr std::uint64_t number_bytes_max = 9;   // No msgpack integer is longer.
+constexpr std::uint64_t scan_budget = 4096;     // One part of a large read visits this many keys.
+constexpr std::uint64_t reads_per_removal = 4;  // Removing a key takes as long as this many reads.
+constexpr std::size_t reads_per_prefetch = 32;  // More keys would leave the cache before their use.
 
 bool is_scan(const Reads::Query& query) {
     const auto* range = std::get_if<wire::RangeRequest>(&query);
@@ -32,7 +32,7 @@ bool asks_serializable(const Reads::Query& query) {
     return auth != nullptr && auth->serializable;
 }
 
-// The key and the range end of a query; null when it has none.
+// Returns the key and the range end of a query, or null pointers.
 std::pair<std::string_view*, std::string_view*> views_of(Reads::Query& query) {
     if (auto* range = std::get_if<wire::RangeRequest>(&query))
         return {&range->query.key, &range->query.range_end};
@@ -55,8 +55,9 @@ Reads::Reads(const Config& config, Replica& replica, const Alarms& alarms, Snaps
       time_left_(replica.machine),
       ranges_(replica.machine, time_left_, answers, reads_per_removal * config.machine.keys_per_part,
               config.memory.range_reply),
-      watches_(
-          {config.watches_max, config.watches_bytes_max, {.held_bytes_max = config.memory.watch_cache / 2}}),
+      watches_({config.watches_max,
+                config.watches_bytes_max,
+                {.unsent_bytes_max = config.memory.watch_cache / 2}}),
       lock_queues_(config.campaigns_max) {}
 
 void Reads::serve_read(Asker asker, Instant deadline, const Query& query) {
@@ -76,21 +77,20 @@ void Reads::serve_txn(Asker asker, Instant deadline, const machine::Command& txn
     group.add({std::move(asker), deadline, std::make_shared<const wire::OwnedCommand>(txn), bytes});
 }
 
-// A node that is ahead may have served a revision that this map lacks, so such a watch waits for a ReadIndex.
+// A watch waits for a ReadIndex if the local state may be too old to have its revision or its permission.
 void Reads::serve_watch(Asker asker, Instant deadline, const wire::WatchRequest& request) {
-    // Neither is a watch refused by a state that may lack the grant.
     if (!Watches::is_ahead(request, replica_.machine.revision()) &&
         (!asker.by || check_permission(asker.by, request)))
         return begin_watch(asker, deadline, request);
     serve_read(std::move(asker), deadline, request);
 }
 
-// Without a leader this node may be cut off. The replies to its watches tell the client so.
+// A node without a leader may be partitioned. Ending the hold answers the watches, which informs the client.
 void Reads::serve_hold(Instant now, const Asker& asker, const wire::HoldWatchesRequest& request) {
     const bool has_leader = replica_.role.leader.value != 0;
     if (answers_.take_loss(asker.route) || request.restarts || !has_leader) watches_.end_hold(asker.route);
-    const bool goes_on = has_leader && watches_.hold(now, asker.route, replica_.machine);
-    answers_.reply(asker, wire::append_hold_watches_reply, wire::HoldWatchesReply{goes_on});
+    const bool continues = has_leader && watches_.hold(now, asker.route, replica_.machine);
+    answers_.reply(asker, wire::append_hold_watches_reply, wire::HoldWatchesReply{continues});
 }
 
 // A client's first request names no index: the ReadIndex says how recent the snapshot must be.
@@ -231,7 +231,7 @@ void Reads::refuse_waiting_for_entries(const Error& why) {
     }
     std::erase_if(groups_, std::mem_fn(&Group::empty));
     watches_.refuse_all(why, answers_);
-    lock_queues_.refuse_all({Code::outcome_unknown, why.message}, answers_);  // their keys stay in the queue
+    lock_queues_.refuse_all({Code::outcome_unknown, why.message}, answers_);  // Their keys stay queued.
 }
 
 // --- answering ---------------------------------------------------------------------------------------------
@@ -241,12 +241,11 @@ void Reads::answer(Instant now) {
     time_left_.turn(now);
     ranges_.advance(now);
     answer_backlog();
-    answer_ready_groups();
-    scan_cost_ = 0;
+    answer_granted(now);
     if (const auto revision = replica_.machine.auth().state().revision;
         std::exchange(auth_revision_, revision) != revision) {
-        watches_.check_again(replica_.machine.revision());
-        lock_queues_.lost_changes();  // each request enters its queue anew, and is checked there
+        watches_.restart(WatchPosition::after(replica_.machine.revision()).revision);
+        lock_queues_.restart();
     }
     watches_.answer(now, replica_.machine, answers_);
     replica_.machine.retain_events_from(watches_.oldest_needed());
@@ -256,16 +255,12 @@ void Reads::answer(Instant now) {
 void Reads::answer_granted(Instant now) {
     now_ = now;
     time_left_.turn(now);
-    answer_ready_groups();
-    scan_cost_ = 0;
-}
-
-void Reads::answer_ready_groups() {
     std::erase_if(groups_, [&](Group& group) {
         if (!is_ready(group)) return false;
         answer_group(group);
         return true;
     });
+    scan_cost_ = 0;
 }
 
 void Reads::answer_group(Group& group) {
@@ -295,7 +290,7 @@ void Reads::answer_group(Group& group) {
 }
 
 bool Reads::may_scan() const {
-    return scan_cost_ < scan_cost_per_turn && !ranges_.is_full();
+    return scan_cost_ < scan_budget && !ranges_.is_full();
 }
 
 bool Reads::must_wait(const Query& query) const {
@@ -333,7 +328,7 @@ Result<void> Reads::check_permission(CredentialId by, const Query& query) const 
         },
         check_lease_status,
         [&](const TimedLeaseStatus& status) { return check_lease_status(status.request); },
-        [&](const Renewal&) { return Result<void>{}; },  // checked when it was made
+        [&](const Renewal&) { return Result<void>{}; },  // Writes has checked the permission.
         [&](const wire::UsageRequest& usage) {
             return machine::check_access(auth, by, Access::read,
                                          machine::OwnedSpan::of_prefix(usage.prefix).view());
@@ -406,7 +401,7 @@ void Reads::answer_lease_status(const Asker& asker, Instant deadline, const wire
     if (status->is_delegated && !left_at_leader)
         return lease_times_.ask_leader(now_, {asker, deadline, request});
     status->left =
-        status->is_delegated ? std::min(*left_at_leader, status->granted) : time_left_.now_of(status->left);
+        status->is_delegated ? std::min(*left_at_leader, status->granted) : time_left_.adjust(status->left);
     std::size_t bytes = 0;
     for (const std::string_view key : status->keys)
         bytes += key.size() + number_bytes_max;
@@ -421,12 +416,12 @@ void Reads::answer_leases(const Asker& asker) {
     if (bytes > wire::limits::reply_bytes_max)
         return answers_.error(asker, Code::too_large, "leases: there are too many for one answer");
     answers_.large_reply(asker, bytes, [&](std::string& out, const wire::ReplyHead& head) {
-        wire::append_leases_reply(out, head, replica_.machine.leases());  // listed only if there is room
+        wire::append_leases_reply(out, head, replica_.machine.leases());  // Runs only for an admitted reply.
     });
 }
 
 void Reads::answer_usage(const Asker& asker, const wire::UsageRequest& request) {
-    const UsagePart part = usage_of(replica_.machine, request, scan_cost_per_turn);
+    const UsagePart part = usage_of(replica_.machine, request, scan_budget);
     std::size_t bytes = 0;
     for (const PrefixUsage& usage : part.prefixes)
         bytes += sizeof usage + usage.prefix.size();
@@ -443,7 +438,7 @@ void Reads::begin_watch(const Asker& asker, Instant deadline, const wire::WatchR
                            " is not reached yet, nor can it have been told; the store is at " +
                            std::to_string(now.value));
     } else if (!watch.from) {
-        if (!watches_.has_room(asker, watch)) return answers_.overloaded(asker, wire::watch_limit_message);
+        if (!watches_.can_admit(asker, watch)) return answers_.overloaded(asker, wire::watch_limit_message);
         if (answers_.admit_reply(asker)) watches_.begin_after(now, asker, answers_);
     } else if (watch.from <= replica_.machine.compacted() && !watch.resumes && watch.offset == 0) {
         Watches::refuse_as_compacted(asker, watch.from, replica_.machine.compacted(), answers_);
@@ -457,17 +452,17 @@ void Reads::notify() {
     const Revision now = replica_.machine.revision();
     if (now == notified_through_) return;
     const Revision first{std::exchange(notified_through_, now).value + 1};
-    if (!watches_.anyone_waits() && !lock_queues_.anyone_waits()) return;
+    if (!watches_.has_waiters() && !lock_queues_.has_waiters()) return;
     if (WatchPosition{first} < replica_.machine.first_held_event()) return lose_changes(first);
     WatchPosition next;
-    const auto pass = [&next](Revision revision, std::uint64_t events) {  // returns the index of the first
+    const auto pass = [&next](Revision revision, std::uint64_t events) {  // Returns the first offset.
         if (revision != next.revision) next = {revision};
         return std::exchange(next.offset, next.offset + events);
     };
     const auto on_change = [&](const machine::Event& event) {
         watches_.on_change(event, pass(event.record.mod_revision, 1));
         lock_queues_.on_change(event);
-        return watches_.anyone_waits() || lock_queues_.anyone_waits();
+        return watches_.has_waiters() || lock_queues_.has_waiters();
     };
     const auto on_gap = [&](const machine::Gap& gap) {
         watches_.on_gap(gap, pass(gap.revision, gap.events));
@@ -477,21 +472,21 @@ void Reads::notify() {
     replica_.machine.visit_held_events({first}, on_change, on_gap);
 }
 
-void Reads::on_map_replaced() {
-    ranges_.on_map_replaced();
+void Reads::on_state_replaced() {
+    ranges_.invalidate_scans();
     const Revision first{std::exchange(notified_through_, replica_.machine.revision()).value + 1};
     if (first <= notified_through_) lose_changes(first);
 }
 
 void Reads::lose_changes(Revision first) {
-    watches_.lost_changes(first);
-    lock_queues_.lost_changes();
+    watches_.restart(first);
+    lock_queues_.restart();
 }
 
 void Reads::refuse_waiting_for_changes(const Error& why) {
     ranges_.refuse_all(why);
     watches_.refuse_all(why, answers_);
-    lock_queues_.refuse_all({Code::outcome_unknown, why.message}, answers_);  // their keys stay in the queue
+    lock_queues_.refuse_all({Code::outcome_unknown, why.message}, answers_);  // Their keys stay queued.
 }
 
 }  // namespace kvbus::node

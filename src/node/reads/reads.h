@@ -1,12 +1,11 @@
-// Requests that are answered from this node's map: reads, watches (watches.h), and the wait for a lock
-// (lock_queues.h). Owned by the loop thread.
+// Serves reads, watches (watches.h) and lock waits (lock_queues.h) from the local state machine. Owned by the
+// loop thread.
 //
-// The linearizable reads of a turn are granted together by one ReadIndex (thesis 6.4), and answered once the
-// map has reached the granted index.
+// The linearizable reads of one iteration form a group that shares one ReadIndex (Raft thesis, 6.4):
+// gathering_ -> submit() -> groups_ -> granted() -> the index is applied -> answer()
 //
-// A *scan* is a read that may visit many keys. A turn begins no further scan once it has spent its budget for
-// them. The others wait in a backlog, which writes and reads of single keys pass. A large range is read in
-// parts (range_reads.h).
+// A *scan* is a read that may visit many keys. Once an iteration has spent its budget for scans, further ones
+// wait in backlog_, where writes and point reads overtake them. See range_reads.h for large ranges.
 #pragma once
 
 #include <cstdint>
@@ -31,15 +30,15 @@ namespace kvbus::node {
 
 class Reads {
   public:
-    using Txn = std::shared_ptr<const wire::OwnedCommand>;  // that changes nothing
-    struct Renewal {  // of a delegated lease, made by this node as the leader of `term`
+    using Txn = std::shared_ptr<const wire::OwnedCommand>;  // The transaction is read-only.
+    struct Renewal {  // A keep-alive that this node served from memory as the leader of `term`.
         Term term;
         Revision revision;
         machine::LeaseAnswer answer;
     };
     struct TimedLeaseStatus {
         wire::LeaseStatusRequest request;
-        std::chrono::milliseconds left;  // as the leader has told
+        std::chrono::milliseconds left;  // The leader reported this time.
     };
     using Query = std::variant<wire::RangeRequest, wire::LeaseStatusRequest, wire::LeasesRequest,
                                wire::WatchRequest, wire::SnapshotRequest, wire::AuthRequest,
@@ -56,23 +55,24 @@ class Reads {
     void serve_renewal(Asker asker, Instant deadline, const Renewal& renewal);
     void on_lease_time(const wire::LeaseTimeReply& reply);
 
-    void submit(Instant now);  // asks the core for a ReadIndex, for each group that needs one
+    void submit(Instant now);  // Requests a ReadIndex for each group that needs one.
     void granted(const raft::ReadGrant& grant);
     void leader_changed();
-    void answer(Instant now);          // at the end of a turn
-    void answer_granted(Instant now);  // in its place: no work that earlier turns have left, and no watches
-    void expire(Instant now);          // also has an overdue ReadIndex asked for again
+    void answer(Instant now);          // Runs at the end of an iteration.
+    void answer_granted(Instant now);  // Replaces answer() while long work is paused.
+    void expire(Instant now);          // Also repeats an overdue ReadIndex request.
 
-    // Passes the map's new changes to watches and lock queues. After each command: the next may compact them.
+    // Passes new changes to watches and lock queues. Call it after each command: the next may compact them.
     void notify();
-    void on_map_replaced();
-    void on_values_moved() { ranges_.on_map_replaced(); }
-    [[nodiscard]] bool holds_records() const { return !ranges_.empty(); }  // of the machine, between turns
+    void on_state_replaced();
+    void on_values_moved() { ranges_.invalidate_scans(); }
+    [[nodiscard]] bool holds_records() const { return !ranges_.empty(); }
 
-    void refuse_waiting_for_changes(const Error& why);  // watches, lock requests and reads in parts
-    void refuse_waiting_for_entries(const Error& why);  // those, and reads granted beyond the end of the log
+    void refuse_waiting_for_changes(const Error& why);  // Fails watches, lock waits and unfinished ranges.
+    // Fails watches, lock waits, and the reads whose ReadIndex is beyond the end of the log.
+    void refuse_waiting_for_entries(const Error& why);
 
-    // Whether the map has reached the commit index as of the first contact with a leader.
+    // Whether this node has applied everything that was committed when it first reached a leader.
     [[nodiscard]] bool has_caught_up() const { return has_caught_up_; }
     // Whether a linearizable read has waited for longer than an election takes.
     [[nodiscard]] bool is_stalled() const { return now_ > probe_overdue_at_; }
@@ -91,24 +91,23 @@ class Reads {
     struct Pending {
         Asker asker;
         Instant deadline;
-        Query query;            // its views are valid only after Group::restore_views()
-        std::size_t bytes = 0;  // with which it was admitted
+        Query query;            // The views are valid only after Group::restore_views().
+        std::size_t bytes = 0;  // Admission control has counted this size.
         std::uint32_t key_bytes = 0, range_end_bytes = 0;
     };
-    struct Group {         // of reads that share one ReadIndex
-        std::string keys;  // and range ends, back to back: no read allocates
+    struct Group {
+        std::string keys;  // Stores all keys and range ends back to back, so that no read allocates.
         std::vector<Pending> reads;
-        raft::ReadId id;             // of the first request; its grant, or any later one, counts
-        std::optional<Index> index;  // once granted
-        Instant asked = never;       // last; never: to be asked at once
-        bool is_probe = false;       // asked by the node itself, to learn whether it has caught up
+        raft::ReadId id;             // The grant of this first request, or of any later one, counts.
+        std::optional<Index> index;  // Set by the grant.
+        Instant asked = never;       // `never` means that a request is due.
+        bool is_probe = false;       // The node itself reads, to learn whether it has caught up.
 
         void add(Pending&& read);
         void restore_views();
         [[nodiscard]] bool empty() const { return reads.empty() && !is_probe; }
     };
     [[nodiscard]] bool is_ready(const Group& group) const;
-    void answer_ready_groups();
     void answer_group(Group& group);
     [[nodiscard]] bool must_wait(const Query& query) const;
     [[nodiscard]] bool may_scan() const;
@@ -135,13 +134,13 @@ class Reads {
     wire::NodeStatus& counters_;
 
     Group gathering_;
-    std::size_t gathered_last_ = 0;  // reads; the next group is likely as large
+    std::size_t gathered_last_ = 0;  // Predicts the size of the next group.
     std::deque<Group> groups_;
-    std::deque<Group> backlog_;        // one scan each
-    std::uint64_t scan_cost_ = 0;      // in this turn, in keys
-    Instant now_{};                    // of this turn
-    std::uint64_t auth_revision_ = 0;  // at which the requests that wait were last checked
-    Instant next_probe_ = at_once;     // never while one waits
+    std::deque<Group> backlog_;    // Each group holds one scan.
+    std::uint64_t scan_cost_ = 0;  // Counts the keys visited in this iteration.
+    Instant now_{};
+    std::uint64_t auth_revision_ = 0;  // Waiting requests were last authorized at this revision.
+    Instant next_probe_ = at_once;     // `never` while a probe is in flight.
     Instant probe_overdue_at_ = never;
     bool has_caught_up_ = false;
     TimeLeft time_left_;

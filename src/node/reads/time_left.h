@@ -1,5 +1,5 @@
-// The machine knows the time of its last entry only, and an idle cluster has an entry every few seconds. This
-// takes off what has passed at this node since. Owned by the loop thread.
+// Corrects a remaining TTL by the local time since the last entry. The state machine only knows the time of
+// that entry, which is seconds old in an idle cluster. Owned by the loop thread.
 #pragma once
 
 #include <algorithm>
@@ -21,8 +21,8 @@ class TimeLeft {
         recorded_at_ = now;
     }
 
-    // Never less than a millisecond of what was positive, since 0 and less mean other things.
-    [[nodiscard]] std::chrono::milliseconds now_of(std::chrono::milliseconds recorded_left) const {
+    // A positive TTL stays positive, because zero and negative values have special meanings.
+    [[nodiscard]] std::chrono::milliseconds adjust(std::chrono::milliseconds recorded_left) const {
         using std::chrono::milliseconds;
         if (recorded_left <= milliseconds{0} || machine_.time() != recorded_ || recorded_at_ == never)
             return recorded_left;

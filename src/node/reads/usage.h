@@ -1,4 +1,4 @@
-// One part of the answer to "what takes the memory below this prefix". Pure.
+// Sums up the memory that the keys under a prefix use, one page at a time. Pure.
 #pragma once
 
 #include <kvbus/inspect.h>
@@ -8,7 +8,7 @@
 
 namespace kvbus::node {
 
-// It ends with the key at which so many values were looked at, or the reply has 1 MiB.
+// A page ends once `values_max` values were visited, or its prefixes take 1 MiB.
 [[nodiscard]] UsagePart usage_of(const machine::Machine& machine, const wire::UsageRequest& request,
                                  std::uint64_t values_max);
 

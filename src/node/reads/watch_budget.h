@@ -1,5 +1,5 @@
-// The bounds on the work that a turn does for watches. Work is counted and never timed, so that the simulator
-// can repeat a run. A unit is about a nanosecond.
+// Bounds the work that one iteration does for watches. Work is counted and never timed, so that the simulator
+// stays deterministic. One unit of work takes about a nanosecond.
 #pragma once
 
 #include <algorithm>
@@ -8,19 +8,19 @@
 namespace kvbus::node {
 
 struct WatchPace {
-    std::uint64_t work_per_stage = 200'000;       // a turn has eight stages: watches.cc
-    std::uint64_t held_bytes_max = 16 << 20;      // of unsent events; further changes wait in the history
-    std::uint64_t changes_per_request = 200'000;  // of the history; then the client learns its new position
-    std::uint64_t recent_revisions = 4'096;       // a request that is no further behind counts as recent
+    std::uint64_t work_per_stage = 200'000;       // Each stage of Watches::serve() has this budget.
+    std::uint64_t unsent_bytes_max = 16 << 20;    // Further events wait in the history.
+    std::uint64_t changes_per_request = 200'000;  // A longer scan replies with its new cursor.
+    std::uint64_t recent_revisions = 4'096;       // A watch within this distance uses the recent scan.
 };
 
 namespace watch_cost {
-inline constexpr std::uint64_t change = 40;    // to read it from the history
-inline constexpr std::uint64_t probe = 20;     // of the index of ranges
-inline constexpr std::uint64_t encoding = 60;  // of an event, besides its bytes
-inline constexpr std::uint64_t delivery = 30;  // of an event to a group, besides its bytes
-inline constexpr std::uint64_t move = 700;     // of a group into or out of an index
-inline constexpr std::uint64_t reply = 1'000;  // besides its bytes
+inline constexpr std::uint64_t change = 40;    // Reading one change from the history.
+inline constexpr std::uint64_t probe = 20;     // One lookup in the range index.
+inline constexpr std::uint64_t encoding = 60;  // Encoding one event, without copying its bytes.
+inline constexpr std::uint64_t delivery = 30;  // Adding one event to a group, without the copy.
+inline constexpr std::uint64_t move = 700;     // Moving one group into or out of an index.
+inline constexpr std::uint64_t reply = 1'000;  // Sending one reply, without the copy.
 [[nodiscard]] constexpr std::uint64_t copy(std::uint64_t bytes) {
     return bytes / 2;
 }

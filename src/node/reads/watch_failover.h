@@ -1,4 +1,4 @@
-// What a node does so that watches can move between nodes. Owned by the loop thread.
+// Lets watches fail over between members. Owned by the loop thread.
 #pragma once
 
 #include <algorithm>
@@ -15,7 +15,7 @@ namespace kvbus::node {
 // since that cursor prove that it has missed nothing, so every node keeps recently compacted events.
 class FailoverWindow {
   public:
-    static constexpr Duration period = std::chrono::seconds{10};  // events stay for one to two of these
+    static constexpr Duration period = std::chrono::seconds{10};  // Events stay for one to two periods.
     // A longer history is compacted without copying any event.
     static constexpr std::uint64_t revisions_max = 4096;
 
@@ -44,7 +44,7 @@ class FailoverWindow {
     Revision released_next_;
 };
 
-// A node without a leader may be cut off. It then answers its waiting watches once, so that they move.
+// A node that loses its leader may be partitioned. It answers its waiting watches once, so they fail over.
 class LeaderLoss {
   public:
     [[nodiscard]] bool is_due(Instant now, bool has_leader) {
@@ -55,7 +55,7 @@ class LeaderLoss {
     }
 
   private:
-    // Spares a quick election the load of all watches asking again.
+    // The delay keeps a quick election from making every watch poll again.
     static constexpr Duration delay = std::chrono::milliseconds{500};
 
     bool had_leader_ = false;

@@ -1,8 +1,7 @@
-// Watch requests that get the same reply: they have the same range, options and position. The node collects
-// their events once. Owned by the loop thread.
+// Watch requests with the same range, options and position, which share one reply. Owned by the loop thread.
 //
-// Always true: a group has at least one request; it holds all wanted changes from the position of each
-// request to its own.
+// Invariant: a group has at least one request, and holds all matching events from the cursor of each request
+// up to the group's position.
 #pragma once
 
 #include <compare>
@@ -38,7 +37,7 @@ class WatchEvents {
         parts_.push_back(std::move(encoded));
     }
 
-    // All events in one piece. `scratch` holds them if they have to be copied for that.
+    // Returns all events in one buffer, which is `scratch` if they have to be copied.
     [[nodiscard]] const wire::WatchReplyBuilder& joined(wire::WatchReplyBuilder& scratch) const {
         if (parts_.empty()) return tail_;
         scratch.clear();
@@ -53,25 +52,25 @@ class WatchEvents {
   private:
     std::vector<Shared> parts_;
     std::size_t parts_bytes_ = 0;
-    wire::WatchReplyBuilder tail_;  // follows the parts
+    wire::WatchReplyBuilder tail_;  // These events follow parts_.
 };
 
 struct WatchGroup;
-using WatchGroups = std::list<WatchGroup>;  // a group changes its owner by splice()
+using WatchGroups = std::list<WatchGroup>;  // A group moves between its owners by splice().
 
 struct WatchGroup {
     std::string key, range_end;
-    wire::WatchRequest options;  // without range and position; bytes_max is above 0
+    wire::WatchRequest options;  // Range and position are cleared, and bytes_max is positive.
     WatchEvents events{};
     Revision last_event{};
-    std::multimap<Instant, Asker> askers{};  // by deadline
-    WatchPosition position{};                // outdated while the group is in a WatchSet
-    bool has_lost_event = false;             // It wants the event at `position`, whose values are gone.
+    std::multimap<Instant, Asker> askers{};  // Ordered by deadline.
+    WatchPosition position{};                // Stale while the group is in a WatchSet.
+    bool has_lost_event = false;             // The event at `position` matches, but its values were dropped.
 
-    // Its entries in a WatchSet.
+    // These fields locate the group in its WatchSet.
     std::vector<WatchGroups::iterator>* bucket = nullptr;
     std::size_t index_in_bucket = 0;
-    std::multimap<Instant, WatchGroups::iterator>::iterator by_deadline{};  // while it has no events
+    std::multimap<Instant, WatchGroups::iterator>::iterator by_deadline{};  // Valid only without events.
 
     [[nodiscard]] machine::KeySpan range() const { return {key, range_end}; }
     [[nodiscard]] bool is_full() const { return events.bytes() >= options.bytes_max; }
@@ -80,7 +79,7 @@ struct WatchGroup {
 // Groups whose replies are complete, and wait to be sent.
 struct WatchOutbox {
     WatchGroups groups;
-    std::uint64_t bytes = 0;  // of their events
+    std::uint64_t bytes = 0;
 
     void add(WatchGroups complete) {
         for (const WatchGroup& group : complete)

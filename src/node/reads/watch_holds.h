@@ -1,7 +1,7 @@
-// The connections whose idle watches wait beyond their timeouts (PROTOCOL.md, 8). One renewal for each
-// connection takes the place of one for each watch. Owned by the loop thread.
+// A *hold* (the request hold_watches; PROTOCOL.md, 8) is a keep-alive for all idle watches of a connection.
+// While the client renews it, those watches wait beyond their timeouts. Owned by the loop thread.
 //
-// Always true: a held watch is counted once, by its hold or as an orphan.
+// Invariant: a held watch is counted exactly once, in its hold or as an orphan.
 #pragma once
 
 #include <algorithm>
@@ -20,7 +20,7 @@ class WatchHolds {
   public:
     static constexpr Duration hold_life = std::chrono::seconds{15};
 
-    // False: the route had no hold, and begins one if there is room.
+    // Returns false if the route had no hold. A new hold then begins, unless there are holds_max.
     bool renew(Instant now, const Route& route) {
         if (Hold* hold = find(route)) {
             hold->until = now + hold_life;
@@ -56,7 +56,9 @@ class WatchHolds {
         hold->oldest_cursor = std::min(hold->oldest_cursor, cursor);
     }
     void remove(const Asker& asker) {
-        if (asker.hold != 0) --(is_orphan(asker) ? orphans_ : find(asker.route)->watches);
+        if (asker.hold == 0) return;
+        std::size_t& count = is_orphan(asker) ? orphans_ : find(asker.route)->watches;
+        --count;
     }
     void clear() {
         holds_.clear();
@@ -80,7 +82,7 @@ class WatchHolds {
         std::size_t watches = 0;
         Revision oldest_cursor{UINT64_MAX};
     };
-    using Holds = std::map<std::string, Hold, std::less<>>;  // by the route's address
+    using Holds = std::map<std::string, Hold, std::less<>>;  // Indexed by Route::address.
 
     Hold* find(const Route& route) {
         const auto found = holds_.find(route.address.view());

@@ -10,7 +10,7 @@
 namespace kvbus::node {
 namespace {
 
-constexpr std::size_t shared_bytes_min = 256;  // a smaller event is cheaper to copy
+constexpr std::size_t shared_bytes_min = 256;  // A smaller event is cheaper to copy.
 // Merging only saves work, so the search for an equal group may give up.
 constexpr std::size_t merge_candidates_max = 8;
 
@@ -22,7 +22,7 @@ bool have_same_options(const wire::WatchRequest& a, const wire::WatchRequest& b)
 }  // namespace
 
 void WatchSet::add(WatchGroups& from, Group group) {
-    KV_CHECK(group->events.empty());
+    KV_CHECK(group->events.empty() && !group->askers.empty());
     std::vector<Group>& bucket = by_range_[group->range()];
     for (const Group other : std::span(bucket).last(std::min(bucket.size(), merge_candidates_max))) {
         if (!other->events.empty() || !have_same_options(other->options, group->options)) continue;
@@ -103,7 +103,7 @@ std::uint64_t WatchSet::add_encoded(const machine::Event& event, WatchGroup& gro
         group.events.share(encoding.shared);
         return work;
     }
-    // Buffers of one size would all double at the same event, and take megabytes of fresh memory in one turn.
+    // Buffers of one size would all double at the same event, and take megabytes of fresh memory at once.
     if (const std::size_t bytes = encoding.event.bytes(); group.events.empty())
         group.events.reserve(2 * (bytes + woken_.size() % bytes));
     group.events.add(encoding.event);
@@ -126,7 +126,7 @@ WatchGroups WatchSet::take(std::span<const Group> groups, WatchPosition position
     return taken;
 }
 
-// True when it was the last group of its range, which the caller then erases from the index.
+// Returns true if no other group has this range. The caller then erases the range from the index.
 bool WatchSet::move_out(Group group, WatchPosition position, WatchGroups& to) {
     std::vector<Group>& bucket = *std::exchange(group->bucket, nullptr);
     bucket.back()->index_in_bucket = group->index_in_bucket;
@@ -155,11 +155,11 @@ WatchGroups WatchSet::take_expired(WatchPosition position) {
     return taken;
 }
 
-std::size_t WatchSet::expire_held(const std::function<bool(const Asker&)>& is_over) {
+std::size_t WatchSet::expire_held(const std::function<bool(const Asker&)>& should_expire) {
     if (idle_.empty()) return 0;
     const Group group = idle_.begin();
     idle_.splice(idle_.end(), idle_, group);
-    make_due(group, never, is_over);
+    make_due(group, never, should_expire);
     return group->askers.size();
 }
 
@@ -179,11 +179,11 @@ std::uint64_t WatchSet::expire(machine::KeySpan range, const Route& route) {
     return (probes + requests) * watch_cost::probe;
 }
 
-// Looks at the requests whose deadline is `from` or later.
-void WatchSet::make_due(Group group, Instant from, const std::function<bool(const Asker&)>& is_over) {
+// Considers only the requests whose deadline is `from` or later.
+void WatchSet::make_due(Group group, Instant from, const std::function<bool(const Asker&)>& should_expire) {
     for (auto next = group->askers.lower_bound(from); next != group->askers.end();) {
         const auto waiting = next++;
-        if (waiting->first == at_once || !is_over(waiting->second)) continue;
+        if (waiting->first == at_once || !should_expire(waiting->second)) continue;
         auto moved = group->askers.extract(waiting);
         moved.key() = at_once;
         group->askers.insert(std::move(moved));

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 
+#include "base/check.h"
 #include "base/mutant.h"
 #include "base/sometimes.h"
 #include "machine/permissions.h"
@@ -13,12 +14,17 @@
 namespace kvbus::node {
 namespace {
 
+// A scan must outrun the writes, so its budget grows with them, up to a bound on the iteration's latency.
+constexpr std::uint64_t revisions_per_extra_stage = 400;
+constexpr std::uint64_t extra_stages_max = 7;
+constexpr std::uint64_t delivery_stages = 3;  // Delivering an event at once saves a later scan.
 constexpr Duration hold_check_interval = std::chrono::seconds{1};
 
-// New watches with long keys can fill the limit. A reserve above it keeps running watches going, and a
-// second one admits ordinary keys.
+// New watches with long keys can fill the limit. One reserve above the limit admits resuming watches, and a
+// second one admits short keys.
 std::uint64_t reserve_for(std::uint64_t key_bytes, bool resumes, std::uint64_t limit) {
-    const std::uint64_t reserve = limit / 8;
+    constexpr std::uint64_t reserve_divisor = 8;  // Both reserves add a quarter to the limit.
+    const std::uint64_t reserve = limit / reserve_divisor;
     if (reserve < wire::short_watch_bytes) return 0;
     if (key_bytes <= wire::short_watch_bytes) return 2 * reserve;
     return resumes ? reserve : 0;
@@ -39,8 +45,7 @@ wire::WatchRequest options_of(wire::WatchRequest request) {
 
 }  // namespace
 
-// A user's share is three quarters of the limit plus the reserve, since all clients of a kvetcd may be one
-// user.
+// All clients of a gateway may be one user, so the reserve is scaled to fit wholly into a user's 3/4 share.
 Watches::Watches(const Limits& limits)
     : limits_(limits), shares_(limits.requests, limits.bytes + whole_reserve(limits.bytes) * 4 / 3) {}
 
@@ -64,7 +69,7 @@ bool Watches::is_ahead(const wire::WatchRequest& request, Revision revision) {
     return WatchPosition{request.from, request.offset} > WatchPosition::after(revision);
 }
 
-bool Watches::has_room(const Asker& asker, const wire::WatchRequest& request) {
+bool Watches::can_admit(const Asker& asker, const wire::WatchRequest& request) {
     const std::uint64_t bytes = request.key.size() + request.range_end.size();
     const std::uint64_t reserve = reserve_for(bytes, request.resumes, limits_.bytes);
     if (size_ >= limits_.requests || bytes_ + bytes > limits_.bytes + reserve) return false;
@@ -76,7 +81,7 @@ bool Watches::has_room(const Asker& asker, const wire::WatchRequest& request) {
 
 bool Watches::add(Asker asker, Instant deadline, const wire::WatchRequest& request) {
     const std::uint64_t bytes = request.key.size() + request.range_end.size();
-    if (!has_room(asker, request) || !shares_.take(asker.by, bytes)) return false;
+    if (!can_admit(asker, request) || !shares_.take(asker.by, bytes)) return false;
     ++size_;
     bytes_ += bytes;
     arrivals_.push_back({.key = std::string(request.key),
@@ -86,12 +91,12 @@ bool Watches::add(Asker asker, Instant deadline, const wire::WatchRequest& reque
     if (request.may_be_held) holds_.add(asker, request.from);
     if (asker.hold != 0) deadline = never;
     arrivals_.back().askers.emplace(deadline, std::move(asker));
-    if (request.resumes) awaited_.asked_again(arrivals_.back().position);
+    if (request.resumes) awaited_.resumed(arrivals_.back().position);
     oldest_needed_ = std::min(oldest_needed_, arrivals_.back().position);
     return true;
 }
 
-// A client continues at another node from the cursors that it was last told, so those must not be compacted.
+// After a failover a client resumes from the cursors that it last received, so those must not be compacted.
 bool Watches::hold(Instant now, const Route& route, const machine::Machine& machine) {
     if (holds_.is_stale(route, machine.compacted(), machine.revision())) holds_.end(route);
     return holds_.renew(now, route);
@@ -99,15 +104,14 @@ bool Watches::hold(Instant now, const Route& route, const machine::Machine& mach
 
 // --- while changes are applied -----------------------------------------------------------------------------
 
-// The lookup cannot wait for a later turn: the next command may compact the change, and that must not end the
-// watches of other keys. Beyond the budget a group still gets its first event, which is cheaper than moving
-// it.
+// Matching cannot be deferred: the next command may compact the change, which must not cancel the watches of
+// other keys. Over budget, a group still gets its first event, which is cheaper than moving the group.
 void Watches::on_change(const machine::Event& event, std::uint64_t index) {
     auto& groups = caught_up_.match(event).groups;
     if (groups.empty()) return;
     const Revision revision = event.record.mod_revision;
     const bool can_deliver =
-        event.has_values && caught_up_.bytes() + outbox_.bytes < limits_.pace.held_bytes_max;
+        event.has_values && caught_up_.bytes() + outbox_.bytes < limits_.pace.unsent_bytes_max;
     std::vector<WatchSet::Group> behind;
     std::erase_if(groups, [&](WatchSet::Group group) {
         const bool is_idle = group->events.empty();
@@ -125,26 +129,24 @@ void Watches::on_gap(const machine::Gap& gap, std::uint64_t index) {
 
 // A reply names an offset only if it holds a part of that revision.
 void Watches::fall_behind(std::span<const WatchSet::Group> groups, WatchPosition position) {
-    for (WatchGroups taken = caught_up_.take(groups, position); !taken.empty();) {
-        WatchGroup& group = taken.front();
+    WatchGroups taken = caught_up_.take(groups, position);
+    for (WatchGroup& group : taken)
         if (!group.events.empty() && group.last_event != position.revision) group.position.offset = 0;
-        WatchGroups one;
-        one.splice(one.end(), taken, taken.begin());
-        fall_behind(std::move(one));
-    }
+    fall_behind(std::move(taken));
 }
 
-void Watches::lost_changes(Revision first) {
+void Watches::restart(Revision first) {
     while (!caught_up_.empty())
         fall_behind(caught_up_.take_any({first}));
 }
 
 void Watches::fall_behind(WatchGroups taken) {
-    if (taken.front().events.empty()) return arrivals_.splice(arrivals_.end(), taken);
+    for (auto next = taken.begin(); next != taken.end();)
+        if (const auto group = next++; group->events.empty()) arrivals_.splice(arrivals_.end(), taken, group);
     outbox_.add(std::move(taken));
 }
 
-// --- at the end of a turn ----------------------------------------------------------------------------------
+// --- at the end of an iteration ----------------------------------------------------------------------------
 
 void Watches::answer(Instant now, const machine::Machine& machine, Answers& answers) {
     if (!holds_.empty() || groups_to_check_ > 0) expire_orphans(now);
@@ -171,7 +173,7 @@ void Watches::expire_orphans(Instant now) {
         left.spend(watch_cost::move * caught_up_.expire_held(is_orphan));
 }
 
-// Queued groups are not sorted by position. While there are some, the former bound still holds.
+// Queued groups are not sorted by position, so the previous bound stays until the queues are empty.
 void Watches::update_oldest_needed(Instant now, Revision revision) {
     const WatchPosition awaited = awaited_.oldest(now);
     if (size_ == 0) {
@@ -188,19 +190,18 @@ void Watches::update_oldest_needed(Instant now, Revision revision) {
 void Watches::serve(Instant now, const machine::Machine& machine, Answers& answers) {
     const Revision revision = machine.revision();
     const std::uint64_t written =
-        revision.value - std::min(revision, std::exchange(last_turn_, revision)).value;
+        revision.value - std::min(revision, std::exchange(previous_revision_, revision)).value;
     if (size_ == 0) return;
-    sort_arrivals(machine, answers);
+    dispatch_arrivals(machine, answers);
     complete_caught_up(now, revision);
     send(outbox_, machine, answers);
 
-    // A scan has to be faster than the writes, so a turn that applied many gives it more.
-    const std::uint64_t stages = 1 + std::min<std::uint64_t>(written / 400, 7);
+    const std::uint64_t stages = 1 + std::min(written / revisions_per_extra_stage, extra_stages_max);
     for (HistoryScan* scan : {&recent_, &distant_}) {
         scan->advance(machine, budget(stages), caught_up_);
         send(scan->outbox(), machine, answers);
     }
-    on_change_budget_ = budget(3);
+    on_change_budget_ = budget(delivery_stages);
 }
 
 bool Watches::refuse_unless_allowed(const WatchGroup& group, const Asker& asker,
@@ -213,13 +214,14 @@ bool Watches::refuse_unless_allowed(const WatchGroup& group, const Asker& asker,
 
 void Watches::forget(const WatchGroup& group, const Asker& asker) {
     const std::uint64_t bytes = group.key.size() + group.range_end.size();
+    KV_CHECK(size_ > 0, "each request is answered once");
     --size_;
     bytes_ -= bytes;
     shares_.give_back(asker.by, bytes);
     holds_.remove(asker);
 }
 
-void Watches::sort_arrivals(const machine::Machine& machine, Answers& answers) {
+void Watches::dispatch_arrivals(const machine::Machine& machine, Answers& answers) {
     const Revision unswept_through = machine.unswept_through();
     const WatchPosition end = WatchPosition::after(machine.revision());
     for (WatchBudget left = budget(); !left.is_spent() && !arrivals_.empty(); left.spend(watch_cost::move)) {
@@ -251,7 +253,7 @@ void Watches::sort_arrivals(const machine::Machine& machine, Answers& answers) {
     }
 }
 
-// The three kinds take turns. A group that the budget leaves in the set goes on collecting events.
+// Woken, full and expired groups alternate. A group that stays in the set keeps collecting events.
 void Watches::complete_caught_up(Instant now, Revision revision) {
     const WatchPosition end = WatchPosition::after(revision);
     WatchBudget left = budget();
@@ -266,8 +268,8 @@ void Watches::complete_caught_up(Instant now, Revision revision) {
     }
 }
 
-// Round robin, so that a group of thousands does not hold up the others. A refusal costs no bytes: spread
-// over many turns, refusals would take a frame each and overflow the queue of a client that is slow already.
+// Sends round robin, so that a large group does not delay the others. A refusal is charged no bytes: spread
+// over many iterations, refusals would take a frame each, and overflow the queue of a slow client.
 void Watches::send(WatchOutbox& outbox, const machine::Machine& machine, Answers& answers) {
     const Revision compacted = machine.compacted();
     wire::WatchReplyBuilder scratch;
@@ -276,11 +278,11 @@ void Watches::send(WatchOutbox& outbox, const machine::Machine& machine, Answers
         const auto [next, offset] = group.position;
         const Asker& asker = group.askers.begin()->second;
         if (refuse_unless_allowed(group, asker, machine, answers)) {
-            // It gets none of the events, not even those from before it lost the permission.
+            // The client gets no events, not even those from before it lost the permission.
         } else if (group.events.empty() &&
                    (group.has_lost_event || group.position < machine.first_held_event())) {
             refuse_as_compacted(asker, next, compacted, answers);
-            // Only its waiting request can still tell the client that it has missed no event.
+            // Only a request that is still waiting can prove to the client that it has missed no event.
             left.spend(caught_up_.expire(group.range(), asker.route));
         } else if (answers.admit_reply(asker, group.events.bytes())) {
             if (offset > 0) sometimes(Sometimes::watch_reply_split_a_revision);

@@ -1,9 +1,11 @@
-// Requests to watch. Those that are caught up wait until a change comes that they want, or their time is
-// over. Those that are behind share a scan of the history. Each stage of a turn has a budget of its own, so
-// none starves another, and the rest of its work waits for the next turn. Owned by the loop thread.
+// Serves watch requests, which are long polls. Owned by the loop thread.
 //
-// Always true: a request that is caught up has seen all changes that were applied; every request is answered
-// once, with the position from which to ask on.
+// A new request waits in arrivals_. If its cursor is current, it moves to caught_up_ until an event matches
+// or it times out. Otherwise it joins a scan of the history. Complete replies wait in an outbox. Each of
+// these stages has its own budget in every iteration, so that no stage starves another.
+//
+// Invariant: a request in caught_up_ has seen all applied changes. Every request is answered exactly once,
+// with the cursor from which to resume.
 #pragma once
 
 #include <algorithm>
@@ -27,55 +29,47 @@ class Watches {
   public:
     struct Limits {
         std::uint64_t requests = 0;
-        std::uint64_t bytes = 0;  // of their keys
+        std::uint64_t bytes = 0;  // Bounds the keys and range ends of all requests.
         WatchPace pace{};
     };
     explicit Watches(const Limits& limits);
 
-    // Whether the map is not as far as the position that is asked for.
     [[nodiscard]] static bool is_ahead(const wire::WatchRequest& request, Revision revision);
 
-    [[nodiscard]] bool has_room(const Asker& asker, const wire::WatchRequest& request);
-    // The position must not be ahead of the map. False when there are too many already.
+    [[nodiscard]] bool can_admit(const Asker& asker, const wire::WatchRequest& request);
+    // The request must not be ahead of the state machine. Returns false if a limit is reached.
     [[nodiscard]] bool add(Asker asker, Instant deadline, const wire::WatchRequest& request);
 
-    // Begins or renews the hold of a route. False: the watches that it held so far are about to be answered.
+    // Begins or renews a hold (watch_holds.h). Returns false if the watches held so far will be answered.
     [[nodiscard]] bool hold(Instant now, const Route& route, const machine::Machine& machine);
     void end_hold(const Route& route) { holds_.end(route); }
 
-    // A change was applied, with so many before it in its revision.
+    // `index` is the offset of the event within its revision.
     void on_change(const machine::Event& event, std::uint64_t index);
-    // The same for a large removal. The watches that it concerns read its events from the history.
+    // A gap stands for a large delete. The affected watches read its events from the history.
     void on_gap(const machine::Gap& gap, std::uint64_t index);
-    // Changes were applied and are compacted already, those of revision `first` among them.
-    void lost_changes(Revision first);
-
-    // Permissions have changed, and the map is at this revision. Each request is checked when it arrives and
-    // before it is answered, so those that wait arrive again.
-    void check_again(Revision revision) { lost_changes(WatchPosition::after(revision).revision); }
-    // The map is not to be believed any more.
+    // Makes all caught-up requests start again at revision `first`, which also checks their permissions.
+    void restart(Revision first);
     void refuse_all(const Error& error, Answers& answers);
 
-    // At the end of a turn, when on_change() has seen all changes: answers the requests that have an event or
-    // are out of time, and serves those that are behind, as far as the budgets allow.
+    // Runs all stages, at the end of an iteration. Call it after on_change().
     void answer(Instant now, const machine::Machine& machine, Answers& answers);
 
-    // Answers a request that names no position with the one after `revision`.
+    // Answers a request without a cursor. The reply has the position after `revision`.
     void begin_after(Revision revision, const Asker& asker, Answers& answers);
     static void refuse_as_compacted(const Asker& asker, Revision from, Revision compacted, Answers& answers);
     // No watch needs an earlier event, whether it is at this node or about to move here.
     [[nodiscard]] WatchPosition oldest_needed() const {
         return std::min(oldest_needed_, oldest_for_failover_);
     }
-    // When answer() has something to do, though nothing was applied.
     [[nodiscard]] Instant deadline() const;
     [[nodiscard]] std::size_t size() const { return size_; }
-    [[nodiscard]] bool anyone_waits() const { return !caught_up_.empty(); }
+    [[nodiscard]] bool has_waiters() const { return !caught_up_.empty(); }
 
   private:
     void fall_behind(WatchGroups taken);
     void fall_behind(std::span<const WatchSet::Group> groups, WatchPosition position);
-    void sort_arrivals(const machine::Machine& machine, Answers& answers);
+    void dispatch_arrivals(const machine::Machine& machine, Answers& answers);
     [[nodiscard]] static bool refuse_unless_allowed(const WatchGroup& group, const Asker& asker,
                                                     const machine::Machine& machine, Answers& answers);
     void forget(const WatchGroup& group, const Asker& asker);
@@ -91,14 +85,13 @@ class Watches {
     Limits limits_;
     Shares shares_;
     std::size_t size_ = 0;
-    std::uint64_t bytes_ = 0;  // of the keys of all
+    std::uint64_t bytes_ = 0;
 
-    WatchGroups arrivals_;  // first come, first served
+    WatchGroups arrivals_;
     WatchSet caught_up_;
-    WatchOutbox outbox_;               // of groups that were caught up
-    WatchBudget on_change_budget_{0};  // renewed at the end of each turn
-    // Under steady writes a client is a little behind whenever it asks again. It must not wait for a long
-    // scan.
+    WatchOutbox outbox_;               // Each scan has an outbox of its own.
+    WatchBudget on_change_budget_{0};  // Renewed at the end of each iteration.
+    // Under steady writes, a watch is slightly behind whenever it resumes, and must not wait for a long scan.
     HistoryScan recent_{limits_.pace};
     HistoryScan distant_{limits_.pace};
     AwaitedWatches awaited_;
@@ -107,9 +100,9 @@ class Watches {
     LeaderLoss leader_loss_;
     WatchHolds holds_;
     Instant next_hold_check_{};
-    std::size_t groups_to_check_ = 0;  // for orphans
+    std::size_t groups_to_check_ = 0;  // The search for orphans has this many groups left.
     WatchPosition oldest_needed_ = WatchPosition::none();
-    Revision last_turn_;  // the map's revision then
+    Revision previous_revision_;
 };
 
 }  // namespace kvbus::node

@@ -1,15 +1,14 @@
-// When the next part of long work runs: of a sweep, a large read, the watches and lock queues, or a snapshot.
-// Pure; owned by the loop thread.
+// Schedules long work: sweeps, large reads, watches, lock queues and snapshots. Pure; loop thread.
 //
-// Each turn does one part, which is bounded by counted work. Its time is not bounded: the first touch of a
-// huge page takes milliseconds on a virtual machine. So between two parts the loop gives way:
-// - to waiting writes, after a slow turn. A write takes two or three turns, and would wait for a part in
-// each;
-// - to a client whose replies pile up. More replies would only take fresh memory, and the reader's core;
-// - otherwise to the threads that the kernel has queued on this core, by a yield.
+// Each iteration runs one part, which is bounded in work but not in time: the first touch of a huge page
+// takes milliseconds on a virtual machine. Between two parts the loop therefore gives way to:
+// - waiting writes, after a slow iteration, since a write would wait for a part in each of its two or three
+//   iterations. Without this pause, a put beside large watch events waited 3 times as long.
+// - a client whose replies pile up. Without this pause, the same load added 4 times as much memory.
+// - other threads on this core, by a yield. Without the yield, a put waited 1.4 times as long.
 //
-// Always true: the pause for writes takes at most half of the time that the slow turn took, and slow yields
-// take at most a quarter of all time.
+// Invariant: the pause for writes is at most half as long as the slow iteration, and slow yields take at most
+// a quarter of all time.
 #pragma once
 
 #include <algorithm>
@@ -40,8 +39,8 @@ class LongWork {
         reader_rest_until_ = replies_pile_up ? now + reader_rest : at_once;
     }
 
-    [[nodiscard]] bool is_paused() const { return is_paused_; }  // in this turn
-    // When to begin a turn for the next part. Input may begin one earlier.
+    [[nodiscard]] bool is_paused() const { return is_paused_; }
+    // Returns when the next part is due. Input may start an iteration earlier.
     [[nodiscard]] Instant next_part(bool has_pending_writes) const {
         return std::max(has_pending_writes ? writes_pass_until_ : at_once, reader_rest_until_);
     }
@@ -57,21 +56,20 @@ class LongWork {
     }
 
   private:
-    static constexpr Duration slow = std::chrono::milliseconds{2};  // a turn or a yield
+    static constexpr Duration slow = std::chrono::milliseconds{2};  // Applies to iterations and to yields.
     static constexpr Duration pause_max = std::chrono::milliseconds{5};
     static constexpr Duration reader_rest = std::chrono::milliseconds{1};
-    // After a turn with more writes nothing pauses for a while: watches then need each turn to keep up.
+    // More writes in one iteration suspend the pauses, because watches then need every iteration to keep up.
     static constexpr std::uint64_t few_writes = 8;
     static constexpr Duration busy_time = std::chrono::milliseconds{100};
-    static constexpr Duration yield_burst =
-        std::chrono::milliseconds{20};  // also bounds what a SIGSTOP costs
+    static constexpr Duration yield_burst = std::chrono::milliseconds{20};  // Also caps a SIGSTOP's cost.
     static constexpr int time_per_yielded = 4;
 
     Instant began_{};
     Instant writes_pass_until_ = at_once;
     Instant reader_rest_until_ = at_once;
     Instant busy_until_ = at_once;
-    Instant refilled_{};  // the token bucket of slow yields, in the form of one time
+    Instant refilled_{};  // The token bucket for slow yields is full again at this time.
     std::uint64_t applied_before_ = 0;
     bool is_paused_ = false;
 };

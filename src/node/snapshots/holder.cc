@@ -9,12 +9,11 @@
 namespace kvbus::node {
 namespace {
 
-constexpr std::size_t waiting_max = 64;  // of all who ask; what is above is asked for again
+constexpr std::size_t waiting_max = 64;
 
 }  // namespace
 
-SnapshotHolder::SnapshotHolder(Duration patience, const wire::SnapshotManifest* manifest)
-    : patience_(patience) {
+SnapshotHolder::SnapshotHolder(Duration timeout, const wire::SnapshotManifest* manifest) : timeout_(timeout) {
     if (manifest != nullptr) make_current(*manifest);
 }
 
@@ -39,26 +38,26 @@ SnapshotHolder::Asked SnapshotHolder::asked(Instant now, const Fetcher& from, co
         sometimes(Sometimes::chunk_of_a_snapshot_that_is_gone);
         return Asked::gone;
     }
-    put_off(now, from, chunk);
+    postpone_next(now, from, chunk);
     const auto is_same = [&](const Waiting& waiting) {
         const auto* asking = std::get_if<NodeId>(&from);
         const auto* waits = std::get_if<NodeId>(&waiting.fetcher);
         return asking != nullptr && waits != nullptr && *asking == *waits && waiting.chunk == chunk;
     };
     if (std::ranges::any_of(waiting_, is_same)) return Asked::waits;
-    if (waiting_.size() >= waiting_max) return Asked::no_room;
+    if (waiting_.size() >= waiting_max) return Asked::queue_full;
     const bool is_read = std::ranges::find(waiting_, chunk, &Waiting::chunk) != waiting_.end();
     waiting_.push_back({from, chunk});
     if (!is_read) disk.read(chunk);
     return Asked::waits;
 }
 
-// The next snapshot. A client asks in order, so it is done when it has asked for the last chunk.
-void SnapshotHolder::put_off(Instant now, const Fetcher& from, const wire::ChunkName& chunk) {
+// Postpones the next snapshot. A client fetches in order, so it is done after the last chunk.
+void SnapshotHolder::postpone_next(Instant now, const Fetcher& from, const wire::ChunkName& chunk) {
     if (std::holds_alternative<NodeId>(from)) {
-        fetched_until_ = now + patience_;
+        fetched_until_ = now + timeout_;
     } else {
-        backed_up_until_ = chunk == last_ ? now : now + client_patience;
+        backed_up_until_ = chunk == last_ ? now : now + client_timeout;
     }
 }
 

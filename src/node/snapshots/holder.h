@@ -1,5 +1,4 @@
-// Hands out the chunks of this node's snapshot to whoever asks: nodes that are behind, and clients that make
-// a backup. Owned by the loop thread.
+// Serves the chunks of the current snapshot to lagging members and backup clients. Owned by the loop thread.
 #pragma once
 
 #include <array>
@@ -20,26 +19,26 @@ namespace kvbus::node {
 
 class SnapshotHolder {
   public:
-    // `patience`: how long after a request its sender counts as one that still fetches.
-    SnapshotHolder(Duration patience, const wire::SnapshotManifest* manifest);
+    // A member counts as fetching for `timeout` after each of its requests.
+    SnapshotHolder(Duration timeout, const wire::SnapshotManifest* manifest);
 
     void make_current(const wire::SnapshotManifest& manifest);
 
-    using Fetcher = std::variant<NodeId, Asker>;  // another node, or a client of this one
+    using Fetcher = std::variant<NodeId, Asker>;
 
     enum class Asked : std::uint8_t {
-        waits,   // for the disk; chunk_read() brings the answer
-        gone,    // the snapshot; to be answered at once
-        no_room  // too many wait; whoever asked will ask again
+        waits,      // The disk is reading the chunk, and Snapshots::chunk_read() will reply.
+        gone,       // The snapshot was replaced. The caller replies at once.
+        queue_full  // The queue is full. The fetcher will retry.
     };
     [[nodiscard]] Asked asked(Instant now, const Fetcher& from, const wire::ChunkName& chunk, Disk& disk);
-    // To whom the chunk is to be sent; reply_with() says what.
+    // Removes and returns the fetchers that wait for this chunk.
     [[nodiscard]] std::vector<Fetcher> waiting_for(const wire::ChunkName& chunk);
-    [[nodiscard]] wire::ChunkReply reply_with(const wire::SnapshotChunk& chunk) const;  // views into both
+    [[nodiscard]] wire::ChunkReply reply_with(const wire::SnapshotChunk& chunk) const;  // Copies no bytes.
 
     // The manifest has been given to a client, which will fetch the chunks.
-    void promised(Instant now) { backed_up_until_ = now + client_patience; }
-    [[nodiscard]] const std::string& manifest_for(machine::Level client_reads) const;  // encoded
+    void promised(Instant now) { backed_up_until_ = now + client_timeout; }
+    [[nodiscard]] const std::string& manifest_for(machine::Level client_reads) const;
     [[nodiscard]] bool is_guard(const wire::ChunkName& chunk) const {
         return guards_[0] == chunk || guards_[1] == chunk;
     }
@@ -49,31 +48,29 @@ class SnapshotHolder {
         return now < fetched_until_ || now < backed_up_until_;
     }
 
-    // Longer than that of nodes, since the way to a client may be slow and a person may have to start it
-    // again.
-    static constexpr Duration client_patience = std::chrono::seconds{15};
+    // Clients get more time than members, since their link may be slow, or an operator may restart them.
+    static constexpr Duration client_timeout = std::chrono::seconds{15};
 
   private:
     [[nodiscard]] bool holds(std::uint64_t snapshot) const { return snapshot != 0 && snapshot == id_; }
 
-    void put_off(Instant now, const Fetcher& from, const wire::ChunkName& chunk);
+    void postpone_next(Instant now, const Fetcher& from, const wire::ChunkName& chunk);
 
     struct Waiting {
         Fetcher fetcher;
         wire::ChunkName chunk;
     };
-    Duration patience_;
+    Duration timeout_;
     std::uint64_t id_ = 0;
-    wire::ChunkName last_;  // of its chunks
+    wire::ChunkName last_;
     std::string manifest_;
     machine::Level level_;
     std::string portable_manifest_;  // wire/compatibility/portable_manifest.h
-    // Also of the snapshot before: a client asks for the guard after the last chunk, which releases the
-    // snapshot.
+    // Also keeps the previous guard, which clients fetch after the last chunk has released the snapshot.
     std::array<std::optional<wire::ChunkName>, 2> guards_;
     std::vector<Waiting> waiting_;
-    Instant fetched_until_{};    // by nodes
-    Instant backed_up_until_{};  // by clients
+    Instant fetched_until_{};    // Members extend this time.
+    Instant backed_up_until_{};  // Clients extend this time.
 };
 
 }  // namespace kvbus::node

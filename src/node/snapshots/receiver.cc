@@ -12,7 +12,7 @@
 namespace kvbus::node {
 namespace {
 
-constexpr std::size_t chunks_under_way_max = 4;
+constexpr std::size_t chunks_in_flight_max = 4;
 
 }  // namespace
 
@@ -33,9 +33,9 @@ std::optional<std::uint32_t> SnapshotReceiver::Target::place_of(const wire::Chun
 
 void SnapshotReceiver::offered(Instant now, const raft::SnapshotMeta& offer, Disk& disk) {
     if (target_) {
-        // Who installed a snapshot has the same bytes as the node that took it.
+        // A member that installed a snapshot has the same bytes as the member that took it.
         if (target_->meta.id == offer.id) target_->meta.holder = offer.holder;
-        if (target_->meta.id == offer.id || target_->is_loading || now - target_->heard < patience_.holder)
+        if (target_->meta.id == offer.id || target_->is_loading || now - target_->heard < timeouts_.holder)
             return;
         sometimes(Sometimes::snapshot_holder_given_up);
         give_up(disk);
@@ -58,12 +58,12 @@ SnapshotReceiver::Requests SnapshotReceiver::due(Instant now, const Disk& disk,
     if (!target_ || target_->is_loading) return {};
     Requests requests{target_->meta.holder, {}};
     for (auto& [place, asked] : target_->asked) {
-        if (now - asked < patience_.chunk) continue;
+        if (now - asked < timeouts_.chunk) continue;
         sometimes(Sometimes::chunk_asked_for_again);
         requests.chunks.push_back(target_->name_of(place));
         asked = now;
     }
-    while (target_->next < target_->chunks() && target_->asked.size() < chunks_under_way_max) {
+    while (target_->next < target_->chunks() && target_->asked.size() < chunks_in_flight_max) {
         if (disk.usage().chunk_bytes_waiting > queue_bytes_max) {
             disk_tried_again_ = now + disk_pause;
             break;
@@ -82,8 +82,8 @@ const wire::SnapshotManifest* SnapshotReceiver::replied(Instant now, const wire:
 }
 
 void SnapshotReceiver::take(Instant now, const wire::ChunkReply& reply, Disk& disk) {
-    if (!reply.found) return give_up(disk);  // the leader will offer another
-    if (!target_->manifest && !learn(reply, disk)) return;
+    if (!reply.found) return give_up(disk);  // The leader will offer another.
+    if (!target_->manifest && !accept_manifest(reply, disk)) return;
     const auto place = target_->place_of(reply.chunk);
     if (place && target_->asked.contains(*place)) {
         if (wire::hash_of(reply.chunk, reply.bytes) != reply.hash) return;
@@ -96,8 +96,8 @@ void SnapshotReceiver::take(Instant now, const wire::ChunkReply& reply, Disk& di
     target_->is_loading = target_->stored >= target_->chunks();
 }
 
-// What all replies say: of how many chunks the snapshot is.
-bool SnapshotReceiver::learn(const wire::ChunkReply& reply, const Disk& disk) {
+// Validates and keeps the manifest, which every reply carries.
+bool SnapshotReceiver::accept_manifest(const wire::ChunkReply& reply, const Disk& disk) {
     auto manifest = wire::decode_manifest(reply.manifest);
     if (!manifest.ok() && manifest.error().code == Code::unsupported)
         log_warn("cannot fetch a snapshot, and stays behind: " + manifest.error().message);
@@ -110,11 +110,11 @@ bool SnapshotReceiver::learn(const wire::ChunkReply& reply, const Disk& disk) {
     if (disk.usage().free_bytes < needed) {
         log_warn("cannot fetch a snapshot, and stays behind: that would take " +
                  std::to_string(needed >> 20) + " MiB of free disk space");
-        return false;  // asked for again after a while
+        return false;  // The chunk is requested again later.
     }
     target_->manifest = std::move(*manifest);
     if (target_->manifest->chunks[0] > 0) return true;
-    target_->asked.clear();  // there is no first chunk of the state
+    target_->asked.clear();  // The state section is empty, so the requested chunk does not exist.
     target_->next = 0;
     return true;
 }
@@ -123,7 +123,7 @@ Instant SnapshotReceiver::deadline() const {
     Instant deadline = disk_tried_again_;
     if (!target_ || target_->is_loading) return deadline;
     for (const auto& [place, asked] : target_->asked)
-        deadline = std::min(deadline, asked + patience_.chunk);
+        deadline = std::min(deadline, asked + timeouts_.chunk);
     return deadline;
 }
 

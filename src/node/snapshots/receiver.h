@@ -1,7 +1,6 @@
-// Fetches a snapshot that the leader offers from the node that holds it, chunk by chunk, and has the disk
-// store it: until it is whole nothing else changes. Goes on when leaders change, since the holder is still
-// there; begins anew with another offer only when the holder is silent for long, or has the snapshot no more.
-// Owned by the loop thread.
+// Fetches an offered snapshot to the disk, chunk by chunk. Nothing else changes until the snapshot is
+// complete. The transfer survives leader changes, and restarts with another offer only if the holder stays
+// silent or has dropped the snapshot. Owned by the loop thread.
 #pragma once
 
 #include <cstdint>
@@ -18,27 +17,26 @@ namespace kvbus::node {
 
 class SnapshotReceiver {
   public:
-    struct Patience {
-        Duration chunk;   // then it is asked for again
-        Duration holder;  // without any answer: then another offer is taken, if there is one
+    struct Timeouts {
+        Duration chunk;   // After this time, a chunk is requested again.
+        Duration holder;  // After this much silence, another offer is accepted.
     };
-    explicit SnapshotReceiver(const Patience& patience) : patience_(patience) {}
+    explicit SnapshotReceiver(const Timeouts& timeouts) : timeouts_(timeouts) {}
 
     void offered(Instant now, const raft::SnapshotMeta& offer, Disk& disk);
-    // Returns the manifest once the last chunk is with the disk. The caller has the snapshot loaded.
+    // Returns the manifest once the disk has the last chunk. The caller then loads the snapshot.
     [[nodiscard]] const wire::SnapshotManifest* replied(Instant now, const wire::ChunkReply& reply,
                                                         Disk& disk);
 
-    // Whom to ask now, and for what.
     struct Requests {
         NodeId holder;
         std::vector<wire::ChunkName> chunks;
     };
     [[nodiscard]] Requests due(Instant now, const Disk& disk, std::uint64_t queue_bytes_max);
 
-    // The disk has built its machine, or could not; another may be fetched.
+    // Ends the transfer, whether or not loading has succeeded.
     void loaded() { target_.reset(); }
-    // The node has got as far by itself: what was fetched is of no use.
+    // Cancels the transfer if the log has caught up with the snapshot.
     void reached(Index commit, Disk& disk);
 
     [[nodiscard]] bool is_fetching() const { return target_.has_value(); }
@@ -47,11 +45,11 @@ class SnapshotReceiver {
   private:
     struct Target {
         raft::SnapshotMeta meta;
-        std::optional<wire::SnapshotManifest> manifest;  // once the holder said it
-        std::map<std::uint32_t, Instant> asked{};  // chunks under way, by their place among all, and when
-        std::uint32_t next = 0;                    // to be asked for; all before are under way or stored
+        std::optional<wire::SnapshotManifest> manifest;  // Arrives with the first reply.
+        std::map<std::uint32_t, Instant> asked{};        // Has the request time of each chunk in flight.
+        std::uint32_t next = 0;                          // All earlier chunks are in flight or stored.
         std::uint32_t stored = 0;
-        Instant heard;  // of the holder
+        Instant heard;  // The holder last replied at this time.
         bool is_loading = false;
 
         [[nodiscard]] std::uint32_t chunks() const;
@@ -60,11 +58,11 @@ class SnapshotReceiver {
     };
     void take(Instant now, const wire::ChunkReply& reply, Disk& disk);
     void give_up(Disk& disk);
-    [[nodiscard]] bool learn(const wire::ChunkReply& reply, const Disk& disk);
+    [[nodiscard]] bool accept_manifest(const wire::ChunkReply& reply, const Disk& disk);
 
-    Patience patience_;
+    Timeouts timeouts_;
     std::optional<Target> target_;
-    Instant disk_tried_again_ = never;  // when chunks wait for the disk, and no more are asked for
+    Instant disk_tried_again_ = never;  // Set while the disk's queue is full.
 };
 
 }  // namespace kvbus::node

@@ -14,8 +14,8 @@ namespace {
 
 constexpr std::size_t backups_max = 64;
 
-// Longer than a killed process takes to be back.
-Duration fetch_patience(const Config& config) {
+// The timeout outlasts the restart of a killed process.
+Duration fetch_timeout(const Config& config) {
     return 5 * config.raft.election_timeout_max;
 }
 
@@ -36,8 +36,8 @@ Snapshots::Snapshots(const Config& config, Replica& replica, Disk& disk, Peers& 
       answers_(answers),
       taker_(config.snapshots, config.self, config.session.value, current, replica.applied.index, log_bytes,
              replica.machine.keys_visited()),
-      holder_(fetch_patience(config), current),
-      receiver_({.chunk = 2 * config.raft.election_timeout_max, .holder = fetch_patience(config)}) {}
+      holder_(fetch_timeout(config), current),
+      receiver_({.chunk = 2 * config.raft.election_timeout_max, .holder = fetch_timeout(config)}) {}
 
 void Snapshots::turn(Instant now, bool is_trusted) {
     if (is_trusted) take(now);
@@ -113,7 +113,7 @@ void Snapshots::serve_chunk(Instant now, const Asker& asker, const wire::ChunkNa
     const auto asked = holder_.asked(now, asker, chunk, disk_);
     if (asked == SnapshotHolder::Asked::gone)
         answers_.large_reply(asker, 0, wire::append_snapshot_chunk_reply, wire::ChunkReply{.chunk = chunk});
-    if (asked == SnapshotHolder::Asked::no_room)
+    if (asked == SnapshotHolder::Asked::queue_full)
         answers_.error(asker, Code::overloaded, "too many fetch the snapshot of this node; try again later");
 }
 
@@ -148,8 +148,7 @@ void Snapshots::on_chunk_reply(Instant now, const wire::ChunkReply& reply) {
     disk_.verify(*complete);
 }
 
-// The manifest does not count the changes of the history, and the smallest take four times their encoded
-// size.
+// The manifest does not count the history's changes, which take up to four times their encoded size.
 bool Snapshots::fits_beside_state(const wire::SnapshotManifest& manifest) const {
     const std::uint64_t changes =
         std::min(manifest.bytes, manifest.chunks[1] * config_.snapshots.chunk_bytes);

@@ -1,6 +1,5 @@
-// A node's snapshots: it takes its own (taker.h), hands out the current one to other nodes and to clients
-// that make a backup (holder.h), and fetches one that the leader offers (receiver.h). Owned by the loop
-// thread.
+// Coordinates taking snapshots (taker.h), serving them to members and backup clients (holder.h), and fetching
+// one that the leader offers (receiver.h). Owned by the loop thread.
 #pragma once
 
 #include <vector>
@@ -16,21 +15,20 @@ namespace kvbus::node {
 
 class Snapshots {
   public:
-    // `current`: the snapshot on disk, if any. `log_bytes`: of the applied entries after it.
+    // `current` is the snapshot on disk, or null. `log_bytes` is the size of the applied entries after it.
     Snapshots(const Config& config, Replica& replica, Disk& disk, Peers& peers, Answers& answers,
               const wire::SnapshotManifest* current, std::uint64_t log_bytes);
 
-    // From clients. At its deadline a request for a manifest is answered without one, and the client asks
-    // again.
+    // A request that reaches its deadline gets an empty manifest, and the client asks again.
     void serve_manifest(const Asker& asker, Instant deadline, const wire::SnapshotRequest& request);
     void serve_chunk(Instant now, const Asker& asker, const wire::ChunkName& chunk);
 
-    // From other nodes. A node whose state is not trusted takes and hands out no snapshot.
+    // A member whose state is not trusted neither takes nor serves snapshots.
     void on_offer(Instant now, const raft::SnapshotMeta& offer) { receiver_.offered(now, offer, disk_); }
     void on_chunk_request(Instant now, NodeId from, const wire::ChunkRequest& request, bool is_trusted);
     void on_chunk_reply(Instant now, const wire::ChunkReply& reply);
 
-    // From the disk. install() is true when the received snapshot has replaced the replica's machine.
+    // These are disk completions. install() returns true if the snapshot has replaced the state machine.
     void published(Instant now, const wire::SnapshotManifest& manifest, raft::EntryId log_start);
     void unpublished(std::uint64_t snapshot) { taker_.unpublished(snapshot); }
     void chunk_read(const wire::SnapshotChunk& chunk);
@@ -52,19 +50,19 @@ class Snapshots {
     void applied(const raft::Entry& entry, std::uint64_t visited) { taker_.applied(entry, visited); }
     void on_new_settings() { taker_.change_policy(config_.snapshots); }
     void turn(Instant now, bool is_trusted);
-    void abandon(const Error& why);  // the snapshot that is being taken; waiting clients are refused
+    void abandon(const Error& why);  // Cancels the snapshot in progress, and fails the waiting backups.
 
     [[nodiscard]] Instant deadline() const;
     [[nodiscard]] bool is_fetching() const { return receiver_.is_fetching(); }
     [[nodiscard]] std::uint64_t current_bytes() const { return taker_.last_bytes(); }
 
   private:
-    struct Backup {  // a client that waits for a manifest
+    struct Backup {  // A client waits for a manifest.
         Asker asker;
         Instant deadline;
         Index at_least;
         machine::Level client_reads;
-        bool is_new = true;  // no turn has looked at it yet
+        bool is_new = true;  // answer_backups() has not seen it yet.
     };
     enum class Replacement : std::uint8_t { none, verifying, verified, loading, failed };
 

@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 
+#include "base/check.h"
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/sometimes.h"
@@ -12,14 +13,13 @@
 namespace kvbus::node {
 namespace {
 
-constexpr std::uint64_t entry_overhead = 64;  // in the log, for those that hold little
-// To look at a key of a range takes as long as to apply so many bytes of puts: a start has to do both again.
+constexpr std::uint64_t entry_overhead = 64;  // Makes small entries count too.
+// A restart replays the log, where visiting one key of a range takes as long as this many bytes of puts.
 constexpr std::uint64_t bytes_per_key_visited = 16;
-constexpr std::uint64_t samples_max = 16;  // in what is kept of the log
-// While somebody fetches the last snapshot, the log may grow to so many times what it is cut at.
+constexpr std::uint64_t samples_max = 16;  // The retained log is sampled this often.
+// While the current snapshot is being fetched, the log may grow to this multiple of its threshold.
 constexpr std::uint64_t growth_while_fetched = 4;
-// A state that has shrunk by half and this much gets a new snapshot, which frees the disk and shortens a
-// restart.
+// A state that has shrunk by half plus this much gets a new snapshot, to free disk and shorten a restart.
 constexpr std::uint64_t shrinkage_min = 64 << 20;
 constexpr Duration backup_pause = std::chrono::milliseconds{100};
 
@@ -56,34 +56,34 @@ void SnapshotTaker::applied(const raft::Entry& entry, std::uint64_t keys_visited
 std::uint64_t SnapshotTaker::head_start(const raft::Membership& membership, std::uint64_t interval) const {
     if (!in_step_with_) return 0;
     const auto& voters = membership.voters;
-    const auto rank = [&](NodeId node) {  // a node that is no voter counts as the first
+    const auto rank = [&](NodeId node) {  // A node that is no voter counts as the first.
         return static_cast<std::size_t>(std::ranges::find(voters, node) - voters.begin());
     };
     return interval / voters.size() * ((voters.size() + rank(self_) - rank(*in_step_with_)) % voters.size());
 }
 
-bool SnapshotTaker::is_due(const Wishes& wishes, Index applied, const raft::Membership& membership,
+bool SnapshotTaker::is_due(const Demand& demand, Index applied, const raft::Membership& membership,
                            const machine::Machine& machine) const {
     if (publishing_ != 0 || applied <= last_index_) return false;
-    const bool is_wanted = wishes.wanted > last_index_ && wishes.wanted <= applied;
-    if (is_wanted && !wishes.last_is_fetched) return true;
+    const bool is_wanted = demand.wanted > last_index_ && demand.wanted <= applied;
+    if (is_wanted && !demand.last_is_fetched) return true;
     if (policy_.log_bytes_min == 0) return false;
     const bool has_shrunk =
         last_bytes_ > shrinkage_min && last_bytes_ - shrinkage_min > 2 * machine.memory_bytes();
-    if (has_shrunk && !wishes.last_is_fetched && !machine.has_release_backlog()) return true;
+    if (has_shrunk && !demand.last_is_fetched && !machine.has_release_backlog()) return true;
     const std::uint64_t limit = std::max(policy_.log_bytes_min, last_bytes_ / 100 * policy_.log_percent);
     const std::uint64_t grown = cost_ - cost_at_last_;
     if (grown + head_start(membership, limit) < limit) return false;
-    if (wishes.last_is_fetched) sometimes(Sometimes::snapshot_put_off_while_fetched);
-    return !wishes.last_is_fetched || grown >= growth_while_fetched * limit;
+    if (demand.last_is_fetched) sometimes(Sometimes::snapshot_put_off_while_fetched);
+    return !demand.last_is_fetched || grown >= growth_while_fetched * limit;
 }
 
-// A snapshot must not take the room that the log needs.
-bool SnapshotTaker::has_room(const machine::Machine& machine, const Disk& disk) {
+// A snapshot must not take the space that the log needs.
+bool SnapshotTaker::has_disk_space(const machine::Machine& machine, const Disk& disk) {
     const std::uint64_t content = machine.bytes() + machine.history_bytes();
     const std::uint64_t needed = content + content / 4 + bytes_left_to_log;
-    const bool lacked_room = std::exchange(lacked_bytes_, disk.usage().free_bytes < needed ? needed : 0) > 0;
-    if (lacked_bytes_ > 0 && !lacked_room) {
+    const bool was_blocked = std::exchange(lacked_bytes_, disk.usage().free_bytes < needed ? needed : 0) > 0;
+    if (lacked_bytes_ > 0 && !was_blocked) {
         log_warn("no snapshot is taken, and the log grows: that would take " + std::to_string(needed >> 20) +
                  " MiB of free disk space");
     }
@@ -92,6 +92,7 @@ bool SnapshotTaker::has_room(const machine::Machine& machine, const Disk& disk) 
 
 void SnapshotTaker::begin(raft::EntryId applied, const raft::Membership& membership,
                           machine::Machine& machine, Disk& disk) {
+    KV_CHECK(walk_ == nullptr && publishing_ == 0, "at most one snapshot is in progress");
     if (mutated(Mutant::snapshot_at_later_index_than_said) && applied.index.value > 1) --applied.index.value;
     const raft::SnapshotMeta meta{applied, membership, self_, draw_id()};
     const auto store = [this, &disk](wire::SnapshotChunk chunk) {
@@ -105,20 +106,21 @@ void SnapshotTaker::begin(raft::EntryId applied, const raft::Membership& members
 }
 
 void SnapshotTaker::turn(Instant now, raft::EntryId applied, const raft::Membership& membership,
-                         const Wishes& wishes, machine::Machine& machine, Disk& disk) {
+                         const Demand& demand, machine::Machine& machine, Disk& disk) {
     if (has_overflowed_) yield_to_memory(machine, disk);
     due_ = never;
-    queue_bytes_max_ = wishes.queue.abandon;
+    queue_bytes_max_ = demand.queue.abandon;
     if (walk_ == nullptr) {
         has_yielded_ = has_yielded_ && machine.has_release_backlog();
         if (has_yielded_) return;
-        if (machine.unswept_through()) return;  // an image would first sweep it all, in this turn
-        const bool knows_members = !membership.voters.empty();  // a node that joins learns them from the log
-        if (!knows_members || !is_due(wishes, applied.index, membership, machine) || !has_room(machine, disk))
+        if (machine.unswept_through()) return;  // An image would have to finish the sweep at once.
+        const bool knows_members = !membership.voters.empty();  // A node that joins learns them from the log.
+        if (!knows_members || !is_due(demand, applied.index, membership, machine) ||
+            !has_disk_space(machine, disk))
             return;
     }
     const Disk::Usage usage = disk.usage();
-    if (usage.chunk_bytes_waiting > wishes.queue.pause) {
+    if (usage.chunk_bytes_waiting > demand.queue.pause) {
         due_ = now + disk_pause;
         return;
     }
@@ -126,11 +128,11 @@ void SnapshotTaker::turn(Instant now, raft::EntryId applied, const raft::Members
     queue_bytes_max_ = std::numeric_limits<std::uint64_t>::max();
     if (walk_ == nullptr) begin(applied, membership, machine, disk);
     if (!machine.continue_image(policy_.parts_per_turn)) {
-        queue_bytes_max_ = wishes.queue.abandon;
+        queue_bytes_max_ = demand.queue.abandon;
         due_ = now;
         return;
     }
-    if (wishes.last_is_backed_up && usage.free_bytes > usage.bytes + 4 * bytes_left_to_log) {
+    if (demand.last_is_backed_up && usage.free_bytes > usage.bytes + 4 * bytes_left_to_log) {
         due_ = now + backup_pause;
         return;
     }
@@ -141,7 +143,7 @@ void SnapshotTaker::turn(Instant now, raft::EntryId applied, const raft::Members
     walk_.reset();
 }
 
-// Everything that the snapshot before replaced may go by now.
+// The entries that the previous snapshot covered can always be dropped.
 Index SnapshotTaker::drop_through(Index last) const {
     const bool is_enough = log_bytes_ - samples_.front().bytes >= policy_.log_bytes_kept;
     return std::min(last, std::max(last_index_, is_enough ? samples_.front().index : Index{}));

@@ -1,8 +1,7 @@
-// Takes snapshots of this node's own machine, so that the log does not grow for ever: walks the machine a
-// part in each turn, while commands go on, and lets the log go that the snapshot replaces. Owned by the loop
-// thread.
+// Takes snapshots of the local state machine, one part in each iteration while commands continue, and then
+// compacts the log. Owned by the loop thread.
 //
-// Always true: one snapshot at most is under way, of the moment after an entry that was applied.
+// Invariant: at most one snapshot is in progress, and it shows the state right after an applied entry.
 #pragma once
 
 #include <cstdint>
@@ -21,8 +20,7 @@ namespace kvbus::node {
 
 class SnapshotTaker {
   public:
-    // Of the log since the snapshot `last`, up to the entry `applied`: its bytes, and the keys of ranges that
-    // were looked at to apply it.
+    // `log_bytes` and `keys_visited` measure the entries after the snapshot `last`, up to `applied`.
     SnapshotTaker(const SnapshotPolicy& policy, NodeId self, std::uint64_t seed,
                   const wire::SnapshotManifest* last, Index applied, std::uint64_t log_bytes,
                   std::uint64_t keys_visited);
@@ -30,36 +28,33 @@ class SnapshotTaker {
     void change_policy(const SnapshotPolicy& policy) { policy_ = policy; }
     void applied(const raft::Entry& entry, std::uint64_t keys_visited);
 
-    struct Wishes {
-        Index wanted;                    // a client waits for a snapshot that reaches it; zero: none does
-        bool last_is_fetched = false;    // then the next one is put off, within limits
-        bool last_is_backed_up = false;  // then it stays current while the disk has space for the log
+    struct Demand {
+        Index wanted;  // A backup waits for a snapshot of at least this index, unless it is zero.
+        bool last_is_fetched = false;    // Postpones the next snapshot, within limits.
+        bool last_is_backed_up = false;  // Keeps the snapshot current while the log has disk space.
         MemoryBudget::SnapshotQueue queue{};
     };
-    // Once per turn, between entries: begins a snapshot when it is time, or goes on with the one under way.
-    // `machine` is that after the entry `applied`, and `membership` as of it.
-    void turn(Instant now, raft::EntryId applied, const raft::Membership& membership, const Wishes& wishes,
+    // Starts or continues a snapshot, between entries. `machine` and `membership` are as of `applied`.
+    void turn(Instant now, raft::EntryId applied, const raft::Membership& membership, const Demand& demand,
               machine::Machine& machine, Disk& disk);
 
-    // Of free disk space, without which none is begun; 0: there is enough.
+    // Returns the free disk space that a blocked snapshot needs, or 0.
     [[nodiscard]] std::uint64_t lacked_bytes() const { return lacked_bytes_; }
 
-    // The snapshot that was finished last is durable. Whether it becomes current: not when a newer one was
-    // installed meanwhile.
+    // The snapshot is durable. Returns false if a newer one was installed meanwhile.
     [[nodiscard]] bool published(const wire::SnapshotManifest& manifest);
-    // There was no room for it; another one is taken when there is.
+    // The snapshot ran out of disk space, and will be retried.
     void unpublished(std::uint64_t snapshot);
-    // Gives up the snapshot that is under way.
     void abandon(machine::Machine& machine, Disk& disk);
-    // The same; the next one waits until the machine has released its backlog.
+    // Abandons the snapshot, and delays the next one until the state machine has released its backlog.
     void yield_to_memory(machine::Machine& machine, Disk& disk);
-    // One that was received is about to take the place of machine and log.
+    // A received snapshot is about to replace the state machine and the log.
     void superseded(const wire::SnapshotManifest& manifest, machine::Machine& machine, Disk& disk);
 
     [[nodiscard]] bool is_walking() const { return walk_ != nullptr; }
     [[nodiscard]] bool is_publishing() const { return publishing_ != 0; }
     [[nodiscard]] Instant deadline() const { return due_; }
-    // Of the current snapshot; zero while there is none.
+    // These describe the current snapshot, and are zero without one.
     [[nodiscard]] Index last_index() const { return last_index_; }
     [[nodiscard]] std::uint64_t last_bytes() const { return last_bytes_; }
 
@@ -68,16 +63,16 @@ class SnapshotTaker {
         wire::SnapshotManifest manifest;
         wire::ImageWriter writer;
     };
-    struct Sample {  // of the log, every now and then
+    struct Sample {
         Index index;
-        std::uint64_t bytes = 0;  // up to it
+        std::uint64_t bytes = 0;  // The log had this size at `index`.
     };
     void begin(raft::EntryId applied, const raft::Membership& membership, machine::Machine& machine,
                Disk& disk);
     [[nodiscard]] std::uint64_t head_start(const raft::Membership& membership, std::uint64_t interval) const;
-    [[nodiscard]] bool is_due(const Wishes& wishes, Index applied, const raft::Membership& membership,
+    [[nodiscard]] bool is_due(const Demand& demand, Index applied, const raft::Membership& membership,
                               const machine::Machine& machine) const;
-    [[nodiscard]] bool has_room(const machine::Machine& machine, const Disk& disk);
+    [[nodiscard]] bool has_disk_space(const machine::Machine& machine, const Disk& disk);
     [[nodiscard]] std::uint64_t draw_id();
     [[nodiscard]] Index drop_through(Index last) const;
 
@@ -85,18 +80,18 @@ class SnapshotTaker {
     NodeId self_;
     Random random_;
     std::unique_ptr<Walk> walk_;
-    bool has_overflowed_ = false;  // chunks of the walk were dropped
+    bool has_overflowed_ = false;  // Chunks of the walk were dropped.
     bool has_yielded_ = false;
     std::uint64_t queue_bytes_max_ = 0;
-    std::uint64_t publishing_ = 0;    // the id of the snapshot that the disk has whole
-    std::uint64_t lacked_bytes_ = 0;  // and said so
-    Index last_index_;                // of the current snapshot
-    std::uint64_t last_bytes_ = 0;    // of it
-    std::uint64_t log_bytes_ = 0;     // in the log since this process began, and before as far as known
-    std::uint64_t cost_ = 0;          // of applying all that, in bytes of log that take as long
-    std::uint64_t cost_at_last_ = 0;  // up to the current snapshot
+    std::uint64_t publishing_ = 0;  // The disk is making the snapshot with this id durable.
+    std::uint64_t lacked_bytes_ = 0;
+    Index last_index_;
+    std::uint64_t last_bytes_ = 0;
+    std::uint64_t log_bytes_ = 0;     // Counts all entries since the snapshot that this process started from.
+    std::uint64_t cost_ = 0;          // Estimates the time to replay those entries, in bytes of log.
+    std::uint64_t cost_at_last_ = 0;  // The current snapshot covers this much of cost_.
     std::uint64_t cost_at_walk_ = 0;
-    // The node that counts its interval from the same entry; zero: all do, as at the beginning.
+    // This member counts its interval from the same entry as we do. Zero means all members, as at the start.
     std::optional<NodeId> in_step_with_ = NodeId{};
     std::deque<Sample> samples_;
     Instant due_ = never;

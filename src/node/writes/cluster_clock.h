@@ -1,6 +1,6 @@
-// Cluster time at a leader: the last committed time plus the monotonic time that passed since this node took
-// over. It pauses while there is no leader, knows nothing of the wall clock, and nothing of what this node
-// measured when it led before: others may have kept leases alive by less.
+// A leader's cluster time: the last committed time, plus the monotonic time since it took over. The clock
+// pauses without a leader, and ignores the wall clock. It also ignores what this node measured in earlier
+// terms, since other leaders may have renewed leases by an earlier time.
 #pragma once
 
 #include <algorithm>
@@ -13,7 +13,7 @@ namespace kvbus::node {
 
 class ClusterClock {
   public:
-    // This node leads, and it is `time`: the last that it knows to be committed.
+    // `time` is the last time that this new leader knows to be committed.
     void start(Instant now, machine::ClusterTime time) {
         started_ = now;
         base_ = time;
@@ -28,7 +28,7 @@ class ClusterClock {
     [[nodiscard]] machine::ClusterTime at(Instant now) const {
         return base_ + (std::min(now, pause_at_) - started_);
     }
-    // When it will be `time`; in the past if it is that already.
+    // Returns the instant at which the clock shows `time`, which may have passed.
     [[nodiscard]] Instant when(machine::ClusterTime time) const {
         return time == machine::ClusterTime::max() ? never : started_ + (time - base_);
     }

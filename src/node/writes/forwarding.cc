@@ -11,9 +11,8 @@
 namespace kvbus::node {
 namespace {
 
-// A write that is longer than a batch waits so long for each batch's worth of bytes.
-// Then twice as long each time: each copy costs the leader an entry in its log.
-constexpr Duration again_after = std::chrono::seconds{1};
+// A write waits this long for each batch's worth of bytes. The wait doubles, as each copy costs a log entry.
+constexpr Duration resend_delay_min = std::chrono::seconds{1};
 constexpr std::uint32_t doublings_max = 3;
 
 }  // namespace
@@ -85,7 +84,7 @@ Forwarding::Held Forwarding::take(Entries::iterator entry) {
     return held;
 }
 
-// Before the new ones, which wait for the old when the session's window is full.
+// Resends go first, because new writes wait for them when the session's window is full.
 void Forwarding::queue_again(std::uint64_t id, Entry& entry) {
     entry.stage = Stage::here;
     unsent_.push_front(id);
@@ -140,7 +139,7 @@ std::optional<Forwarding::Held> Forwarding::refused(Instant now, std::uint64_t c
     sometimes(Sometimes::forwarded_write_refused);
     Entry& entry = found->second;
     const bool is_last = copy == entry.last_copy;
-    if (refusal.for_good) drop_copy(copy, entry);
+    if (refusal.is_final) drop_copy(copy, entry);
     bool is_without_effect = !entry.may_be_applied();
     if (mutated(Mutant::refusal_of_a_copy_believed)) is_without_effect = true;
     if (refusal.by_any_leader && entry.stage != Stage::here && is_without_effect) {
@@ -163,7 +162,7 @@ void Forwarding::leader_changed() {
 }
 
 std::vector<Forwarding::Expired> Forwarding::expire(Instant now, Duration round_trip) {
-    const Duration first_wait = std::max(again_after, 4 * round_trip);  // a forwarded write takes two
+    const Duration first_wait = std::max(resend_delay_min, 4 * round_trip);  // A forwarded write takes two.
     std::vector<Expired> expired;
     for (auto position = entries_.begin(); position != entries_.end();) {
         auto& [id, entry] = *position;
@@ -175,8 +174,8 @@ std::vector<Forwarding::Expired> Forwarding::expire(Instant now, Duration round_
             continue;
         }
         const auto shares = static_cast<int>(1 + entry.held.write.bytes / wire::limits::batch_bytes_max);
-        const auto patience = first_wait * (shares << std::min(entry.repeats, doublings_max));
-        if (entry.stage != Stage::here && now - entry.since >= patience) {
+        const auto resend_delay = first_wait * (shares << std::min(entry.repeats, doublings_max));
+        if (entry.stage != Stage::here && now - entry.since >= resend_delay) {
             ++entry.repeats;
             queue_again(id, entry);
         }

@@ -1,10 +1,8 @@
-// Writes that reached this node while another one leads, or none does: kept until the leader has answered
-// them, sent to it over the peer bus, and sent again to the next leader. Owned by the loop thread.
+// Forwards a follower's writes to the leader, and resends them until one answers. Owned by the loop thread.
 //
-// The bus may repeat a frame, and a leader may take up a command and die before it says so. So every command
-// that leaves has a session, its client's or else this node's own, and is applied once however often it
-// arrives. Each copy that is sent has an id of its own, and a refusal tells of that copy only: a write is
-// without effect once all of its copies were refused for good (repeats.h).
+// The bus may duplicate a frame, and a leader may propose a command and die before it replies. Every
+// forwarded command therefore has a session, the client's or this node's, and is applied at most once. Each
+// copy has its own id. A write has failed only once all its copies were finally refused (duplicate_filter.h).
 #pragma once
 
 #include <cstdint>
@@ -24,8 +22,7 @@ namespace kvbus::node {
 
 class Forwarding {
   public:
-    // `session`: of this process, never used before. `session_window`: how many of its sequences may be
-    // unanswered, machine::Limits::unanswered_max.
+    // `session` is unique to this process. At most `session_window` of its sequences may be unanswered.
     Forwarding(ClientId session, std::uint64_t session_window);
 
     struct Held {
@@ -35,34 +32,31 @@ class Forwarding {
 
     void hold(const machine::Command& command, PendingWrite write);
 
-    // What has not been sent to the leader yet, as much as fits one frame; empty when nothing is left. The
-    // views in it are valid until the next call of any other member.
+    // Returns the unsent commands that fit one frame. The views are valid until another method is called.
     [[nodiscard]] wire::Forward take_unsent(Instant now);
 
-    // This node became the leader, and takes up everything itself.
+    // Returns all writes, for this node to propose as the new leader.
     [[nodiscard]] std::vector<Held> take_all();
 
-    // The leader answered. Nothing when the answer is late or repeated.
+    // Returns nothing if the leader's reply is late or a duplicate.
     [[nodiscard]] std::optional<Held> answered(std::uint64_t copy);
 
     struct Refusal {
         std::string_view reason;
-        bool for_good = false;       // this copy will never take effect
-        bool by_any_leader = false;  // another leader would say the same
+        bool is_final = false;       // This copy will never take effect.
+        bool by_any_leader = false;  // Another leader would say the same.
     };
-    // The leader did not take up this copy, or lost sight of it. The write waits for another leader, or for a
-    // while; it is given back instead when it is without effect and nothing is to be waited for.
+    // The leader rejected this copy, or lost track of it. Returns the write if it has certainly failed.
+    // Otherwise the write is resent later, or to the next leader.
     [[nodiscard]] std::optional<Held> refused(Instant now, std::uint64_t copy, const Refusal& refusal);
 
-    // There is a new leader, or none.
     void leader_changed();
 
     struct Expired {
         PendingWrite write;
-        std::string reason;  // that was last given for refusing it; may be empty
+        std::string reason;  // The last refusal gave this reason, if any.
     };
-    // Takes out the writes whose deadline has passed, and sends again what waited long: the bus may lose a
-    // frame.
+    // Removes the writes that have timed out, and resends overdue ones, since the bus may lose a frame.
     [[nodiscard]] std::vector<Expired> expire(Instant now, Duration round_trip = {});
 
     [[nodiscard]] bool empty() const { return entries_.empty(); }
@@ -72,10 +66,10 @@ class Forwarding {
     struct Entry {
         Held held;
         Stage stage = Stage::here;
-        Instant since;              // at_leader or waiting
-        Sequence own;               // in this node's session; none when it came with another
-        std::string reason;         // of the last refusal
-        std::uint32_t repeats = 0;  // to this leader
+        Instant since;  // The stage at_leader or waiting began at this time.
+        Sequence own;   // Zero if the command has its client's session.
+        std::string reason;
+        std::uint32_t repeats = 0;  // Counts the resends to the current leader.
 
         // Copies that may take effect. The first has the id of the entry.
         bool first_copy_is_out = false;
@@ -95,13 +89,13 @@ class Forwarding {
     [[nodiscard]] bool is_beyond_window(const Entry& entry) const;
 
     Entries entries_;
-    std::map<std::uint64_t, std::uint64_t> later_copies_;  // the entry of each
-    std::deque<std::uint64_t> unsent_;  // the entries that are here; ids no longer held are passed over
+    std::map<std::uint64_t, std::uint64_t> later_copies_;  // Maps the id of a copy to its entry.
+    std::deque<std::uint64_t> unsent_;                     // May contain the ids of removed entries.
     ClientId session_;
     std::uint64_t session_window_;
     Sequence last_own_;
-    std::set<Sequence> own_;  // of the entries
-    std::uint64_t origin_;    // the first id: an answer to the process before must not match
+    std::set<Sequence> own_;  // Has the unanswered sequences of session_.
+    std::uint64_t origin_;    // The first id is random, so that replies to an earlier process do not match.
     std::uint64_t next_id_ = origin_;
 };
 

@@ -31,10 +31,11 @@ void Proposals::add(const machine::Command& command, PendingWrite write, machine
 }
 
 void Proposals::seal(machine::ClusterTime time) {
+    KV_CHECK(gathered_.size() == builder_.commands(), "one pending write per command");
     time_ = std::max(time, time_);
     sealed_.push_back({{}, Blob::copy_of(builder_.finish(time_)), std::exchange(gathered_, {})});
     if (!sealed_.back().writes.empty()) backlog_bytes_ += sealed_.back().bytes.size();
-    gathered_.reserve(sealed_.back().writes.size());  // the next batch is likely to be as large
+    gathered_.reserve(sealed_.back().writes.size());  // The next batch is likely to be as large.
     builder_.clear();
 }
 
@@ -82,7 +83,7 @@ std::vector<PendingWrite> Proposals::take_applied(raft::EntryId id) {
     return writes;
 }
 
-// Entries that raise the level or tell the time have no writes, and stay.
+// Entries that raise the level or carry the time have no writes, and stay.
 std::vector<PendingWrite> Proposals::take_unproposed() {
     std::vector<PendingWrite> writes;
     std::deque<Batch> others;
@@ -109,7 +110,7 @@ Proposals::Abandoned Proposals::abandon() {
     sealed_.clear();
     std::erase_if(abandoned.proposed, &PendingWrite::answered);
     if (mutated(Mutant::old_leaders_expiry_accepted)) return abandoned;
-    // Perhaps never committed: with it the next term would end leases that others kept alive.
+    // The time may be uncommitted. In a later term it would expire leases that other leaders have renewed.
     time_ = {};
     return abandoned;
 }

@@ -1,7 +1,7 @@
 // The leader's writes: gathered into batches, proposed as log entries, and matched with their outcomes when
 // the entries are applied. Owned by the loop thread.
 //
-// Always true: proposed batches stand in the order of their log indexes, and all carry the term in which this
+// Invariant: proposed batches are in the order of their log indexes, and all carry the term in which this
 // node leads; each holds one pending write per command, in the order of the commands.
 #pragma once
 
@@ -19,59 +19,57 @@ namespace kvbus::node {
 
 class Proposals {
   public:
-    // The limits of history go into each entry, so that they are the leader's for all.
+    // Each entry carries the history limits, so that all members apply the leader's.
     explicit Proposals(const machine::HistoryLimits& limits = {}) : builder_(limits) {}
 
-    // `time` is now: from it on, what the command grants lasts.
+    // `time` is the current time, from which the command's TTLs count.
     void add(const machine::Command& command, PendingWrite write, machine::ClusterTime time);
 
-    // An entry with nothing but the time in it, for what ends by it. Not needed while anything else is on its
-    // way, since that carries the time too.
+    // Adds an empty entry that advances cluster time, unless another entry is pending and carries the time.
     void add_time(machine::ClusterTime time);
 
-    // An entry that raises the cluster's level.
     void raise_level(machine::Level level, machine::ClusterTime time);
-    void limit_history(const machine::HistoryLimits& limits, machine::ClusterTime time);  // in later entries
+    void limit_history(const machine::HistoryLimits& limits, machine::ClusterTime time);
     void limit_memory(const machine::MemoryLimits& limits, machine::ClusterTime time);
     [[nodiscard]] const machine::MemoryLimits& memory_limits() const { return builder_.memory_limits(); }
-    // Of the batches that the core has not taken yet, with the writes in them that have timed out.
+    // Returns the size of the batches that the core has not accepted yet, including timed-out writes.
     [[nodiscard]] std::uint64_t backlog_bytes() const { return backlog_bytes_; }
 
     // Proposes everything that was gathered; what the core refuses stays for the next call.
     void propose(Instant now, raft::Core& core, machine::ClusterTime time);
 
-    // The writes that wait for this entry; none when it is not ours.
+    // Returns the writes that wait for this entry, if this leader proposed it.
     [[nodiscard]] std::vector<PendingWrite> take_applied(raft::EntryId id);
 
-    // The writes that no entry was proposed for: certainly without effect.
+    // Returns the writes that were never proposed.
     [[nodiscard]] std::vector<PendingWrite> take_unproposed();
 
     struct Abandoned {
-        std::vector<PendingWrite> unproposed;  // certainly without effect
-        std::vector<PendingWrite> proposed;    // may still be committed by the next leader
+        std::vector<PendingWrite> unproposed;  // These copies have had no effect.
+        std::vector<PendingWrite> proposed;    // The next leader may still commit these.
     };
     // This node no longer leads.
     [[nodiscard]] Abandoned abandon();
 
-    // The writes whose deadline has passed; their outcome is unknown, since the command stays on its way.
+    // Returns the writes that have timed out. Their commands stay in flight, so the outcome is unknown.
     [[nodiscard]] std::vector<PendingWrite> expire(Instant now);
 
     [[nodiscard]] bool empty() const { return gathered_.empty() && sealed_.empty() && proposed_.empty(); }
 
   private:
     struct Batch {
-        raft::EntryId id;  // once proposed
-        Blob bytes;        // until proposed
+        raft::EntryId id;  // Set when the batch is proposed.
+        Blob bytes;        // Cleared when the batch is proposed.
         std::vector<PendingWrite> writes;
     };
     void seal(machine::ClusterTime time);
 
     wire::BatchBuilder builder_;
-    std::vector<PendingWrite> gathered_;  // of the commands in builder_
-    std::deque<Batch> sealed_;            // full, not proposed
+    std::vector<PendingWrite> gathered_;  // Parallels the commands in builder_.
+    std::deque<Batch> sealed_;            // These batches are complete, but not proposed yet.
     std::deque<Batch> proposed_;
     std::uint64_t backlog_bytes_ = 0;
-    machine::ClusterTime time_{};  // of the last batch that was sealed in this leadership
+    machine::ClusterTime time_{};  // The last batch of this term was sealed at this time.
 };
 
 }  // namespace kvbus::node

@@ -15,11 +15,11 @@
 namespace kvbus::node {
 namespace {
 
-constexpr int outage_heartbeats = 4;  // intervals without progress, after which cluster time pauses
+constexpr int outage_heartbeats = 4;  // Cluster time pauses after this many intervals without progress.
 constexpr Duration release_interval = std::chrono::milliseconds{1};
-constexpr Duration unrecorded_max = std::chrono::minutes{5};  // of cluster time, lost at a change of leader
+constexpr Duration unrecorded_max = std::chrono::minutes{5};  // A failover loses at most this much time.
 
-// For a change of users or keys: each node admits clients by its own state.
+// A change of users or keys is urgent, because each member admits clients by its own state.
 void suspend_all_pacing(Instant now, raft::Core& core) {
     for (const NodeId member : raft::members_of(core.membership()))
         core.suspend_pacing(now, member);
@@ -45,13 +45,13 @@ void Writes::serve(Instant now, Asker asker, Instant deadline, machine::Command&
         return;
     if (machine::answers_records(change) && !answers_.admit_reply(asker)) return;
     if (const auto* txn = std::get_if<machine::Txn>(&change)) {
-        if (const auto flaw = machine::flaw_of(*txn, config_.txn_operations_max))
-            return answers_.error(asker, flaw->code, flaw->message);
+        if (const auto error = machine::flaw_of(*txn, config_.txn_operations_max))
+            return answers_.error(asker, error->code, error->message);
         // In the log it would be read again by every node, and at every start.
         if (machine::only_reads(*txn) && !asker.forwarded_by)
             return reads_.serve_txn(std::move(asker), deadline, command);
     }
-    if (std::holds_alternative<machine::Campaign>(change) && !reads_.lock_queues().has_room())
+    if (std::holds_alternative<machine::Campaign>(change) && !reads_.lock_queues().can_admit())
         return answers_.overloaded(
             asker, "the node has too many candidates waiting; try again later, or another node");
     if (const auto* campaign = std::get_if<machine::Campaign>(&change); campaign && campaign->token)
@@ -72,7 +72,7 @@ void Writes::serve(Instant now, Asker asker, Instant deadline, machine::Command&
 }
 
 // The renewal counts from now on, and is acknowledged once a quorum has confirmed that this node leads.
-// False: the log decides, which also refuses and audits what is not allowed.
+// Returns false if the keep-alive must go through the log, which also denies and audits it.
 bool Writes::renew_in_memory(Instant now, Asker& asker, Instant deadline, const machine::Command& command) {
     if (command.by && !replica_.machine.check_permission(command)) return false;
     const LeaseId lease = std::get<machine::LeaseKeepAlive>(command.operation).lease;
@@ -88,8 +88,8 @@ void Writes::record(Instant now, const machine::UseToken& token) {
     serve(now, {.route = {}, .type = wire::RequestType::use_token}, now + config_.request_timeout, command);
 }
 
-// An older node would end at an entry that it cannot read. A forwarded write has passed this check at its
-// sender, by a log that this node has too.
+// An older release would exit at an entry that it cannot read. A forwarded write has passed this check at its
+// sender, against a prefix of the same log.
 std::optional<Error> Writes::refusal_by_level(Instant now, const Asker& asker,
                                               const machine::Change& change) const {
     if (mutated(Mutant::entry_above_the_level)) return std::nullopt;
@@ -103,7 +103,7 @@ std::optional<Error> Writes::refusal_by_level(Instant now, const Asker& asker,
                                         " do not, or were not heard lately; start, upgrade or remove them"};
 }
 
-// Below 2^53: JavaScript and jq keep every number as a double, and would round a larger one.
+// The id is below 2^53, because JavaScript and jq would round a larger number.
 LeaseId Writes::draw_lease(Instant now) {
     Random random{config_.session.value ^ ++leases_drawn_ * 0x9e3779b97f4a7c15 ^
                   static_cast<std::uint64_t>(now.time_since_epoch().count())};
@@ -127,24 +127,24 @@ void Writes::submit(Instant now) {
 // --- at the leader -----------------------------------------------------------------------------------------
 
 void Writes::began_leading(Instant now) {
-    repeats_.leads_anew();
+    duplicates_.reset();
     uncommitted_since_ = never;
     clock_.start(now, clock_notices_.start_time());
 }
 
 // A frame that names a term is for the leader of that term alone, which decides once on each copy in it.
 void Writes::on_forward(Instant now, NodeId from, wire::Forward& forward) {
-    replica_.core.suspend_pacing(now, from);  // its clients may read there what they wrote
+    replica_.core.suspend_pacing(now, from);  // Its clients may read there what they wrote.
     const bool names_term = forward.term > Term{};
     const bool is_for_this =
         replica_.leads() && alarms_.is_trusted() && (!names_term || forward.term == replica_.role.term);
     for (auto& [id, timeout_ms, command] : forward.commands) {
-        // A former leader of that term may have taken up this very copy, so its refusal is not for good.
+        // A former leader of that term may have proposed this very copy, so its refusal is not final.
         Asker asker{.forwarded_by = from, .id = id, .asks_once = names_term && is_for_this, .by = command.by};
         if (!is_for_this) {
             sometimes(Sometimes::forward_to_no_leader);
             answers_.error(asker, Code::unavailable, "the node that it was forwarded to does not lead");
-        } else if (names_term && repeats_.has_seen(now, from, forward.origin, id)) {
+        } else if (names_term && duplicates_.has_seen(now, from, forward.origin, id)) {
             sometimes(Sometimes::repeated_forward_passed_over);
         } else {
             serve(now, std::move(asker), config_.deadline(now, std::chrono::milliseconds{timeout_ms}),
@@ -170,14 +170,13 @@ void Writes::propose(Instant now) {
         refuse_unproposed(proposals_.take_unproposed(), *refusal);
 }
 
-// From then on no member can go back to a release that reads less. Whoever can talk to a node with keys,
-// or through a tunnel, reads the level of that feature, so its leader need not wait for the word of a member
-// that is down.
+// Raising the level rules out a downgrade. Any peer of a member with keys, or of kvbus-etcd, supports the
+// level of that feature, so the leader need not wait for a member that is down.
 void Writes::raise_level(Instant now) {
     const machine::Level implied = config_.is_behind_tunnel ? machine::level_local_callers
                                    : config_.keys           ? machine::level_auth
                                                             : machine::Level{};
-    const std::pair next{replica_.role.term, std::max(implied, members_.read_by_all(now))};
+    const std::pair next{replica_.role.term, std::max(implied, members_.common_level(now))};
     const machine::Level level = next.second;
     if (level <= replica_.machine.level() || next == level_proposed_) return;
     level_proposed_ = next;
@@ -214,9 +213,8 @@ bool Writes::times_expiries() const {
                                 replica_.machine.next_expiry() != machine::ClusterTime::max());
 }
 
-// Time in which no keep-alive could succeed must not count against a lease: this process does not run,
-// entries do not commit, or the disk is too full for keep-alives. Each turn lets the clock run a little
-// further.
+// Time in which no keep-alive could succeed must not count against a lease: the process is stalled, entries
+// do not commit, or the disk is full. Each iteration therefore lets the clock run only a little further.
 void Writes::extend_clock(Instant now) {
     next_clock_tick_ = now + config_.raft.heartbeat_interval;
     if (is_settled()) clock_notices_.send_when_due(now, clock_.at(now));
@@ -245,9 +243,8 @@ Instant Writes::release_deadline() const {
     return clock_.when(std::max(next, replica_.machine.time() + release_interval));
 }
 
-// Leases and keys expire when an entry records their time. An idle leader also commits the time now and then
-// before: time that no entry records is lost at a change of leader, and many changes would keep a lease alive
-// for ever.
+// Leases and keys expire when an entry records their time. An idle leader also commits the time in between,
+// because a failover loses unrecorded time, and repeated failovers would keep a lease alive forever.
 Instant Writes::expiry_deadline() const {
     const machine::Machine& machine = replica_.machine;
     machine::ClusterTime end = machine.next_expiry();
@@ -301,12 +298,12 @@ std::size_t Writes::apply(Instant now, const raft::Entry& entry) {
     std::size_t commands = 0;
     std::uint64_t auth_revision = machine.auth().state().revision;
     const bool tracks_leases = is_settled();
-    // Replies to the commands of one entry name the revision that the map has after each of them.
+    // Replies to the commands of one entry name the revision that the store has after each of them.
     const auto on_outcome = [&](const machine::Command& command, const machine::Outcome& outcome) {
         reads_.notify();
         if (tracks_leases) delegated_leases_.applied(command.operation);
         const auto* auth = std::get_if<machine::ChangeAuth>(&command.operation);
-        if (auth != nullptr && auth_revision != machine.auth().state().revision) {  // and no retry
+        if (auth != nullptr && auth_revision != machine.auth().state().revision) {  // Skips retries.
             auth_revision = machine.auth().state().revision;
             audit_.applied(*auth);
         }
@@ -314,14 +311,14 @@ std::size_t Writes::apply(Instant now, const raft::Entry& entry) {
         if (position >= writes.size()) return;
         const PendingWrite& write = writes[position];
         if (write.answered) return sometimes(Sometimes::expired_write_applied_after_all);
-        if (audit_.tells_writes()) audit_.answered(write.asker, command, outcome);
+        if (audit_.logs_writes()) audit_.answered(write.asker, command, outcome);
         answer_applied(write, outcome, explain_write(outcome.code, machine, command));
         answers_.release(write.asker, write.bytes);
     };
     const auto result = apply_entry(machine, entry, on_outcome);
     KV_CHECK(result.ok(), result.error().message);
     KV_CHECK(commands >= writes.size(), "one outcome per pending write");
-    reads_.notify();  // of keys that expired by the time in the entry, when it held no commands
+    reads_.notify();  // Even an entry without commands may expire keys.
     replica_.applied = entry.id;
     uncommitted_since_ = never;
 
@@ -365,7 +362,7 @@ void Writes::on_forward_reply(Instant now, const wire::ForwardReply& reply) {
         if (machine::is_evaluated(outcome.code) || outcome.code == Code::stale_request) {
             const auto held = forwarding_.answered(id);
             if (!held) continue;
-            if (audit_.tells_writes()) audit_.answered(held->write.asker, held->command.view(), outcome);
+            if (audit_.logs_writes()) audit_.answered(held->write.asker, held->command.view(), outcome);
             answer_or_wait(held->write, outcome, message);
             answers_.release(held->write.asker, held->write.bytes);
             continue;
@@ -374,7 +371,7 @@ void Writes::on_forward_reply(Instant now, const wire::ForwardReply& reply) {
         const auto given_back = forwarding_.refused(
             now, id,
             {.reason = message,
-             .for_good = reply.refuses_for_good && !is_unknown,
+             .is_final = reply.refuses_for_good && !is_unknown,
              .by_any_leader = reply.refuses_for_good && !is_unknown && outcome.code != Code::unavailable});
         if (given_back) answers_.fail(given_back->write, outcome.code, message);
     }

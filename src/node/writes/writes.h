@@ -1,9 +1,8 @@
-// A write from its admission to its answer. A leader proposes it (proposals.h); any other node forwards it to
-// the leader (forwarding.h). A leader also proposes entries of its own, for the time, leases, the cluster's
-// level and keys. Commands are opaque here, but for four that need the node's help in serve(). Owned by the
-// loop thread.
+// Handles a write from its admission to its reply. A leader proposes the write (proposals.h), and other
+// members forward it (forwarding.h). A leader also proposes its own entries for cluster time, leases, the
+// level and keys. Commands are opaque here, except for the cases in serve(). Owned by the loop thread.
 //
-// Always true: an admitted write is answered once, and is refused only when no copy of it can be applied.
+// Invariant: an admitted write is answered once, and is refused only when no copy of it can be applied.
 #pragma once
 
 #include <string_view>
@@ -16,9 +15,9 @@
 #include "node/leases/delegated_leases.h"
 #include "node/reads/reads.h"
 #include "node/writes/cluster_clock.h"
+#include "node/writes/duplicate_filter.h"
 #include "node/writes/forwarding.h"
 #include "node/writes/proposals.h"
-#include "node/writes/repeats.h"
 
 namespace kvbus::node {
 
@@ -46,11 +45,11 @@ class Writes {
     void on_forward_reply(Instant now, const wire::ForwardReply& reply);
     void on_clock_notice(const wire::ClockNotice& notice) { clock_notices_.heard(notice); }
 
-    void submit(Instant now);  // the writes of this turn: to the core, or to the leader
+    void submit(Instant now);  // Proposes or forwards the writes of this iteration.
     // Applies a committed entry to the replica and answers its writes. Returns the number of its commands.
     std::size_t apply(Instant now, const raft::Entry& entry);
     void expire(Instant now);
-    void extend_clock(Instant now);  // once in each turn, after its entries were applied
+    void extend_clock(Instant now);  // Call it in each iteration, after applying the entries.
 
     void on_new_settings(Instant now) { proposals_.limit_history(config_.machine.history, clock_.at(now)); }
     void limit_memory(Instant now, const machine::MemoryLimits& limits) {
@@ -62,7 +61,7 @@ class Writes {
 
     [[nodiscard]] std::uint64_t proposed() const { return proposed_; }
     [[nodiscard]] bool any_pending() const { return !proposals_.empty() || !forwarding_.empty(); }
-    [[nodiscard]] Instant deadline() const;  // when this leader has an entry of its own to propose
+    [[nodiscard]] Instant deadline() const;  // The leader's own next entry is due at this time.
 
   private:
     [[nodiscard]] std::optional<Error> refusal_by_level(Instant now, const Asker& asker,
@@ -100,13 +99,13 @@ class Writes {
 
     Proposals proposals_{config_.machine.history};
     Forwarding forwarding_{config_.session, config_.machine.unanswered_max};
-    Repeats repeats_{config_.machine.session_idle_max};
+    DuplicateFilter duplicates_{config_.machine.session_idle_max};
     ClockNotices clock_notices_{config_, replica_, peers_};
     Instant next_clock_tick_{};
-    Instant uncommitted_since_ = never;  // proposals have waited since then, and none was applied
-    Term clock_term_;                    // in which the clock was set with all that earlier leaders committed
-    std::pair<Term, machine::Level> level_proposed_;  // by this leader, and in which term
-    std::uint64_t history_bytes_tried_ = 0;  // when the last entry was proposed to release some of them
+    Instant uncommitted_since_ = never;  // Proposals have waited since then, and none was applied.
+    Term clock_term_;                    // This leader has applied all entries from before this term.
+    std::pair<Term, machine::Level> level_proposed_;
+    std::uint64_t history_bytes_tried_ = 0;  // The history had this size at the last entry to release it.
     std::uint64_t leases_drawn_ = 0;
     std::uint64_t proposed_ = 0;
 };

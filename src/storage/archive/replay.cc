@@ -30,7 +30,7 @@ class Replay {
         return result_;
     }
 
-    // Whether that segment begins after the last entry that was read, and before the moment.
+    // Whether `segment` begins after the last entry that was read, and before ReplayOptions::until.
     [[nodiscard]] bool is_followed_by(const ArchiveSegment& segment) const {
         std::ifstream in(segment.path, std::ios::binary);
         const auto first = wire::SegmentReader(in, segment.name).next();
@@ -100,7 +100,7 @@ class Replay {
     const ReplayOptions& options_;
     Replayed result_;
     Index next_ = options_.from.index + 1;
-    std::chrono::milliseconds time_written_{};  // of the entry that gave the machine its time
+    std::chrono::milliseconds time_written_{};  // The entry that last set cluster time was written then.
     std::chrono::milliseconds last_seen_{};
     bool has_looked_ahead_ = false;
 };

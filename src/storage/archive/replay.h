@@ -1,5 +1,4 @@
-// Brings the machine of a backup forward by the entries of an archive. One thread; the node may go on
-// writing.
+// Replays an archive onto the state of a backup. One thread; the member may keep writing the archive.
 #pragma once
 
 #include <chrono>
@@ -17,23 +16,22 @@ namespace kvbus::storage {
 struct ReplayOptions {
     std::filesystem::path dir;
     ClusterId cluster;
-    raft::EntryId from;                                // the last entry in the machine
-    std::optional<std::chrono::milliseconds> until{};  // the time of day of the last entry, at the latest
-    Index through{};                                   // the last entry; none: no bound
+    raft::EntryId from;                                // The state machine ends with this entry.
+    std::optional<std::chrono::milliseconds> until{};  // No entry written after this wall time is replayed.
+    Index through{};                                   // The replay ends with this entry, unless it is zero.
     std::function<void(std::uint64_t entries)> progress = [](auto) {};
 };
 
 struct Replayed {
     raft::EntryId last;
-    std::optional<std::chrono::milliseconds> written{};  // of `last`, if it was replayed
-    bool is_at_end = true;                               // of the archive
+    std::optional<std::chrono::milliseconds> written{};  // Has the wall time of `last`, if it was replayed.
+    bool is_at_end = true;                               // The replay has reached the end of the archive.
     // By cluster time the next entry was made before `until`. The node wrote it later, as when it was down.
     bool may_lack_entries = false;
 };
 
-// Errors, with the file: name_not_found (no segment is of that cluster), compacted (entries are missing),
-// wrong_cluster (the entries are of another past, or the node was of another cluster at that moment),
-// damaged, unsupported, io.
+// Errors name the file: name_not_found (the cluster has no segment), compacted (entries are missing),
+// wrong_cluster (the entries belong to another history or cluster), damaged, unsupported, io.
 [[nodiscard]] Result<Replayed> replay_archive(machine::Machine& machine, const ReplayOptions& options);
 
 }  // namespace kvbus::storage

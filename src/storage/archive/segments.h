@@ -16,7 +16,7 @@ struct ArchiveSegment {
     std::filesystem::file_time_type modified;
 };
 
-// By cluster, and then by first entry. Other files are passed over. Errors: io.
+// Sorts by cluster and first entry, and ignores other files. Errors: io.
 [[nodiscard]] Result<std::vector<ArchiveSegment>> list_archive(const std::filesystem::path& dir);
 
 }  // namespace kvbus::storage

@@ -16,7 +16,7 @@ namespace kvbus::storage {
 namespace {
 
 constexpr Duration archive_write_interval = std::chrono::milliseconds{100};
-constexpr Duration archive_sync_interval = std::chrono::seconds{1};  // until then the log has the entries
+constexpr Duration archive_sync_interval = std::chrono::seconds{1};  // Until then the log has the entries.
 constexpr Duration archive_removal_interval = std::chrono::minutes{1};
 constexpr std::uint64_t archive_segment_bytes = 64 << 20;
 constexpr Duration segment_time_max = std::chrono::hours{1};
@@ -46,7 +46,7 @@ ArchiveWriter::~ArchiveWriter() {
     if (thread_.joinable()) thread_.join();
 }
 
-// What stands behind the last good entry stays as it is: the next segment begins with that entry's successor.
+// Bytes after the last valid entry are left alone. The next segment begins with that entry's successor.
 Result<void> ArchiveWriter::find_end() {
     const auto segments = list_archive(options_.dir);
     if (!segments) return segments.error();
@@ -115,7 +115,7 @@ void ArchiveWriter::add(const raft::Entry& entry, std::uint64_t state_hash) {
 void ArchiveWriter::run() {
     Instant next_sync{};
     Instant next_removal{};
-    bool has_failed = false;  // since the last removal
+    bool has_failed = false;  // Reset at each removal.
     for (bool is_last = false; !is_last;) {
         std::unique_lock lock(mutex_);
         is_last = wake_.wait_for(lock, archive_write_interval, [this] { return is_closing_; });
@@ -162,7 +162,7 @@ void ArchiveWriter::warn_of_lag(Instant now) {
         to_milliseconds(lag(now)) / 1000, options_.dir.native(), options_.waiting_bytes_max >> 20));
 }
 
-// Entries are only lost while the queue is full, so those of one queue follow each other, but for a snapshot.
+// Entries are dropped only while the queue is full, so only a snapshot leaves a gap within a batch.
 bool ArchiveWriter::store(const std::vector<wire::ArchivedEntry>& entries) {
     bool is_whole = true;
     const auto is_gap = [](const wire::ArchivedEntry& one, const wire::ArchivedEntry& next) {
@@ -184,7 +184,7 @@ bool ArchiveWriter::store(const std::vector<wire::ArchivedEntry>& entries) {
 }
 
 Result<void> ArchiveWriter::append(std::span<const wire::ArchivedEntry> entries) {
-    std::error_code unknown;  // then the write tells
+    std::error_code unknown;  // The write will report the error.
     if (std::filesystem::space(options_.dir, unknown).available < disk_free_min_)
         return Error{Code::no_space, fmt::format("the disk of {} has less than {} MiB free",
                                                  options_.dir.native(), disk_free_min_ >> 20)};
@@ -225,8 +225,7 @@ void ArchiveWriter::sync() {
 void ArchiveWriter::remove_old(bool has_failed) const {
     const auto segments = list_archive(options_.dir);
     if (options_.age_max == Duration{} || !segments || segments->empty()) return;
-    // By the newest entry, so that the archive of a cluster that rests stays. A full disk must come free all
-    // the same.
+    // Age counts from the newest entry, so that an idle cluster keeps its archive, unless the disk is full.
     const auto newest = has_failed
                             ? std::filesystem::file_time_type::clock::now()
                             : std::ranges::max_element(*segments, {}, &ArchiveSegment::modified)->modified;

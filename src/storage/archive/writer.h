@@ -1,8 +1,8 @@
 // Writes the entries that a node applies into an archive, on a thread of its own, and removes old segments.
 // All calls come from the loop thread.
 //
-// The node never waits for it. Entries that the archive has no time or room for are lost to it, and counted;
-// the next segment then begins behind a gap.
+// The loop never waits for the archive. Entries that find the queue or the disk full are dropped and counted,
+// and the next segment begins after a gap.
 #pragma once
 
 #include <algorithm>
@@ -24,8 +24,8 @@ namespace kvbus::storage {
 constexpr std::size_t archive_waiting_bytes_max = 64 << 20;
 
 struct ArchiveOptions {
-    std::filesystem::path dir;  // made when missing
-    Duration age_max{};         // of a segment, since its last entry; 0: they stay
+    std::filesystem::path dir;  // Created if it is missing.
+    Duration age_max{};         // A segment is removed this long after its last entry; 0 keeps it.
     std::uint64_t disk_free_min = 0;
     std::size_t waiting_bytes_max = archive_waiting_bytes_max;
 };
@@ -34,11 +34,10 @@ class ArchiveWriter {
   public:
     // Errors: in_use, no_space, io.
     [[nodiscard]] static Result<std::unique_ptr<ArchiveWriter>> open(const ArchiveOptions& options);
-    ArchiveWriter(ArchiveOptions options, File locked_dir);  // for open()
-    ~ArchiveWriter();                                        // writes what waits
+    ArchiveWriter(ArchiveOptions options, File locked_dir);
+    ~ArchiveWriter();  // Flushes the queue.
 
-    // Before start(): an entry that the node applies again from its log. A crash may have kept it from the
-    // archive.
+    // Adds an entry that startup replays, since a crash may have kept it from the archive. Precedes start().
     void replayed(const raft::Entry& entry, std::uint64_t state_hash);
     // A cluster that is founded again with the same settings has the same id, and other entries. So with a
     // data directory that is new, segments of that id are set aside.
@@ -50,7 +49,7 @@ class ArchiveWriter {
     [[nodiscard]] Duration lag(Instant now) const { return now - std::min(now, unsynced_since_.load()); }
     void warn_of_lag(Instant now);
     [[nodiscard]] Instant next_warning() const;
-    // Writes what waits. False: the disk hangs, and so would the destructor.
+    // Flushes the queue. Returns false if the disk hangs, in which case the destructor would hang too.
     [[nodiscard]] bool close_within(Duration timeout);
     [[nodiscard]] std::uint64_t entries_lost() const { return lost_; }
 
@@ -64,7 +63,7 @@ class ArchiveWriter {
     [[nodiscard]] Result<void> find_end();
     void set_aside(ClusterId cluster) const;
     void run();
-    [[nodiscard]] bool store(const std::vector<wire::ArchivedEntry>& entries);  // false: some were lost
+    [[nodiscard]] bool store(const std::vector<wire::ArchivedEntry>& entries);  // Returns false after a loss.
     [[nodiscard]] Result<void> append(std::span<const wire::ArchivedEntry> entries);
     [[nodiscard]] Result<void> begin_segment(Index first);
     void sync();
@@ -73,12 +72,12 @@ class ArchiveWriter {
     const ArchiveOptions options_;
     const File dir_;
     ClusterId cluster_;
-    Index last_;  // that was added; the loop's
+    Index last_;  // Only the loop thread uses it.
     std::atomic<std::uint64_t> lost_ = 0;
     std::atomic<std::uint64_t> disk_free_min_ = options_.disk_free_min;
 
     std::atomic<Instant> unsynced_since_ = never;
-    Instant quiet_until_{};  // after a warning of lag
+    Instant quiet_until_{};  // Rate-limits the warning about lag.
     std::mutex mutex_;
     std::condition_variable wake_;
     std::vector<wire::ArchivedEntry> waiting_;
@@ -87,7 +86,7 @@ class ArchiveWriter {
     bool is_closing_ = false;
     bool is_closed_ = false;
 
-    std::optional<Segment> segment_;  // these three are the thread's
+    std::optional<Segment> segment_;  // Only the archive thread uses these three.
     bool is_synced_ = true;
     LogGate failure_gate_{std::chrono::minutes{1}};
     std::thread thread_;

@@ -14,7 +14,7 @@ namespace kvbus::storage {
 // Gives the sink the same parts in the same order on each call, and returns their header.
 using ImageSource = std::function<Result<machine::ImageHeader>(machine::ImageSink&)>;
 
-[[nodiscard]] ImageSource image_source_of(machine::Machine& machine);  // which outlives it
+[[nodiscard]] ImageSource image_source_of(machine::Machine& machine);  // `machine` must outlive the result.
 
 [[nodiscard]] Result<wire::SnapshotManifest> encode_image(const raft::SnapshotMeta& meta,
                                                           const ImageSource& image,

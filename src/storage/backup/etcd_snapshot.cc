@@ -19,9 +19,9 @@
 namespace kvbus::storage {
 namespace {
 
-constexpr std::uint64_t bytes_per_checked_record = 256;  // beside its key
-constexpr std::uint64_t partitions_max = 64;             // each costs up to two passes over the file
-constexpr std::uint64_t partition_seed = 1;  // not that of the key index, whose slots would fill unevenly
+constexpr std::uint64_t bytes_per_checked_record = 256;  // Excludes the key's bytes.
+constexpr std::uint64_t partitions_max = 64;             // Each costs up to two passes over the file.
+constexpr std::uint64_t partition_seed = 1;  // With the key index's seed, its slots would fill unevenly.
 constexpr std::uint64_t records_per_report = 256;
 
 Error changed_meanwhile() {
@@ -37,11 +37,10 @@ class EtcdImage {
         header_.revision = std::max(Revision{1}, snapshot_.compacted);
     }
 
-    // Checks all records as a node would, and completes the header. To be called first.
+    // Checks all records as a node would, and completes the header. Call it first.
     Result<void> analyze(const ConversionOptions& options) {
-        Result<void> done = survey(options);
-        if (done) done = check_partitions(options);
-        return done;
+        if (Result<void> surveyed = survey(options); !surveyed) return surveyed;
+        return check_partitions(options);
     }
 
     // The pages differ between members on which etcdutl has restored one file, but the contents do not.
@@ -49,13 +48,18 @@ class EtcdImage {
         return hash_bytes(std::to_string(records_), header_.state_hash) | 1;
     }
 
-    Result<machine::ImageHeader> tell(machine::ImageSink& sink) const {
-        const Result<void> told =
+    Result<machine::ImageHeader> emit(machine::ImageSink& sink) const {
+        const Result<void> emitted =
             snapshot_.for_each_record([&](std::uint64_t number, const machine::Record& record) {
-                if (is_kept(number, record)) is_compacted(record) ? sink.base(record) : sink.change(record);
+                if (!is_kept(number, record)) return Result<void>{};
+                if (is_compacted(record)) {
+                    sink.base(record);
+                } else {
+                    sink.change(record);
+                }
                 return Result<void>{};
             });
-        if (!told) return told.error();
+        if (!emitted) return emitted.error();
         for (const bolt::EtcdLease& lease : snapshot_.leases)
             sink.lease(lease.id, lease.ttl, lease.deadline, {}, false);
         if (users_.revision != 0) sink.auth(users_, {});
@@ -153,7 +157,7 @@ class EtcdImage {
     bolt::EtcdSnapshot snapshot_;
     AuthState users_;
     machine::ImageHeader header_;
-    std::vector<bool> is_base_;  // of each compacted record; these come first
+    std::vector<bool> is_base_;  // Has a flag for each compacted record. Those records come first.
     std::uint64_t records_ = 0;
     std::uint64_t partitions_ = 1;
 };
@@ -176,7 +180,7 @@ Result<ConvertedSnapshot> convert_etcd_snapshot(std::string_view bytes, const Co
     const std::uint64_t id = image->id();
     ConvertedSnapshot result{
         .head = {.cluster = ClusterId{id}, .version = KVBUS_VERSION, .taken = time_of_day()},
-        .image = [image](machine::ImageSink& sink) { return image->tell(sink); },
+        .image = [image](machine::ImageSink& sink) { return image->emit(sink); },
         .had_hash = snapshot->pages.size() < bytes.size(),
         .leases = snapshot->leases.size(),
         .users = std::move(*users)};

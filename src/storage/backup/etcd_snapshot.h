@@ -1,4 +1,4 @@
-// A snapshot of etcd 3 as a backup of kvbus. Pure, but for the time at which the backup is made.
+// Converts a snapshot of etcd 3 to a backup of kvbus. Pure, except for the backup's timestamp.
 #pragma once
 
 #include <cstdint>
@@ -14,8 +14,8 @@ namespace kvbus::storage {
 
 struct ConvertedSnapshot {
     wire::BackupHead head;
-    ImageSource image;      // reads the snapshot's bytes, which outlive it
-    bool had_hash = false;  // false: a copy of member/snap/db
+    ImageSource image;      // Reads the snapshot's bytes, which must outlive it.
+    bool had_hash = false;  // A copy of member/snap/db has no hash.
     std::uint64_t leases = 0;
     AuthState users{};
 };
@@ -24,7 +24,7 @@ struct ConversionOptions {
     // `total` is 0 while it is not known.
     std::function<void(std::string_view what, std::uint64_t count, std::uint64_t total)> progress =
         [](auto...) {};
-    // About the memory for the keys that are checked together. Above 0; the result does not depend on it.
+    // Roughly bounds the memory for checking keys. It must be positive, and does not affect the result.
     std::uint64_t partition_bytes = 256 << 20;
     bool with_users = true;
 };

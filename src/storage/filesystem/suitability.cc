@@ -16,7 +16,7 @@ constexpr const char* lacks_journal = "has no journal, so a power cut can destro
 constexpr struct {
     std::uint32_t type;
     const char* name;
-    const char* flaw;
+    const char* drawback;
 } unsuitable_filesystems[] = {
     {0x9123683e, "btrfs", copies_on_write},
     {0x2fc12fc1, "ZFS", copies_on_write},
@@ -34,8 +34,8 @@ constexpr struct {
 }  // namespace
 
 std::string filesystem_warning(std::uint32_t statfs_type) {
-    for (const auto& [type, name, flaw] : unsuitable_filesystems)
-        if (type == statfs_type) return std::string(name) + ", which " + flaw;
+    for (const auto& [type, name, drawback] : unsuitable_filesystems)
+        if (type == statfs_type) return std::string(name) + ", which " + drawback;
     return {};
 }
 

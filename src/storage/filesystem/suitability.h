@@ -7,8 +7,7 @@
 
 namespace kvbus::storage {
 
-// Why the filesystem is unsuitable for a data directory, as in "tmpfs, which …". Empty when no reason is
-// known.
+// Returns why a data directory should not be on this filesystem, as in "tmpfs, which …", or else "".
 [[nodiscard]] std::string filesystem_warning(const std::filesystem::path& dir);
 [[nodiscard]] std::string filesystem_warning(std::uint32_t statfs_type);
 

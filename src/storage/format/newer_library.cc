@@ -41,7 +41,7 @@ LibraryVersion last_library_of(const std::filesystem::path& dir) {
     return {};
 }
 
-// For a newer library that was killed before it wrote its OPTIONS file.
+// Recognizes a newer library that was killed before it wrote its OPTIONS file.
 bool names_newer_table_format(std::string_view reason) {
     constexpr std::string_view complaint = "unsupported format_version: ";
     constexpr unsigned plausible_max = 12;  // RocksDB 11 writes 7; a far higher number is noise

@@ -56,7 +56,7 @@ rocksdb::BlockBasedTableOptions pinned_table_options() {
 rocksdb::ColumnFamilyOptions pinned_family_options(const rocksdb::BlockBasedTableOptions& table) {
     rocksdb::ColumnFamilyOptions options;
     options.table_factory.reset(rocksdb::NewBlockBasedTableFactory(table));
-    options.compression = rocksdb::kNoCompression;  // a library may be built without any given codec
+    options.compression = rocksdb::kNoCompression;  // A library may be built without any given codec.
     options.bottommost_compression = rocksdb::kDisableCompressionOption;
     options.enable_blob_files = false;
     options.compaction_style = rocksdb::kCompactionStyleLevel;

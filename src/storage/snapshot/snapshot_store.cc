@@ -36,7 +36,8 @@ Result<std::string> SnapshotStore::read(const wire::ChunkName& chunk) const {
 }
 
 void SnapshotStore::remove(std::uint64_t snapshot) {
-    is_in_tables(snapshot) ? tables_->remove(snapshot) : files_.remove(snapshot);
+    if (is_in_tables(snapshot)) return tables_->remove(snapshot);
+    files_.remove(snapshot);
 }
 
 void SnapshotStore::remove_all_but(std::optional<std::uint64_t> snapshot) {

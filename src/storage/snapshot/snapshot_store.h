@@ -13,8 +13,8 @@ namespace kvbus::storage {
 
 class SnapshotStore {
   public:
-    explicit SnapshotStore(std::filesystem::path dir);  // of a directory without a database: files only
-    explicit SnapshotStore(const Rocks& rocks);         // which outlives all calls
+    explicit SnapshotStore(std::filesystem::path dir);  // Without a database, only files are used.
+    explicit SnapshotStore(const Rocks& rocks);         // `rocks` must outlive all calls.
 
     [[nodiscard]] Result<void> open(std::uint64_t snapshot);
     [[nodiscard]] Result<void> store(const wire::SnapshotChunk& chunk);
@@ -22,7 +22,7 @@ class SnapshotStore {
     [[nodiscard]] Result<std::string> read(const wire::ChunkName& chunk) const;
     void remove(std::uint64_t snapshot);
     void remove_all_but(std::optional<std::uint64_t> snapshot);
-    void trim_spare(Instant now, std::uint64_t free_bytes);  // see storage/snapshot/spare_table.h
+    void trim_spare(Instant now, std::uint64_t free_bytes);  // See storage/snapshot/spare_table.h.
 
     [[nodiscard]] const std::filesystem::path& dir() const { return files_.dir(); }
 

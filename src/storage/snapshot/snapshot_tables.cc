@@ -26,7 +26,7 @@ namespace {
 constexpr std::uint64_t number_max = std::numeric_limits<std::uint64_t>::max();
 // No snapshot has this id. Every release removes the files of unknown snapshots at its start.
 constexpr std::uint64_t spare_id = 0;
-constexpr std::size_t table_write_bytes = 256 << 10;  // a sync of the log may wait behind one such write
+constexpr std::size_t table_write_bytes = 256 << 10;  // A sync of the log may wait behind one such write.
 
 Error table_error(const Rocks& rocks, std::string_view verb, const rocksdb::Status& status) {
     if (status.IsCorruption())
@@ -100,9 +100,9 @@ struct SnapshotTables::Snapshot {
 
     std::map<wire::ChunkName, Place> chunks;
     std::uint64_t next_serial = 0;
-    bool is_own = true;  // written by this process; an older table may be a hard link of somebody's copy
+    bool is_own = true;  // This process wrote it. An older table may be hard-linked to a copy.
     std::unique_ptr<rocksdb::Env> env = rocksdb::NewCompositeEnv(std::make_shared<Overwriting>());
-    std::unique_ptr<rocksdb::SstFileWriter> table;  // that is not ingested yet
+    std::unique_ptr<rocksdb::SstFileWriter> table;  // Null once the table is ingested.
 };
 
 SnapshotTables::SnapshotTables(const Rocks& rocks) : rocks_(rocks), spare_(path_of(spare_id)) {}
@@ -127,7 +127,7 @@ Result<bool> SnapshotTables::open(std::uint64_t id) {
     return true;
 }
 
-// By the default file system: a snapshot gets nothing of the log's reserve.
+// Uses the default file system, so that a snapshot cannot take the log's reserve.
 Result<void> SnapshotTables::begin_table(std::uint64_t id, Snapshot& snapshot) {
     spare_.move_to(path_of(id));
     const auto probe = File::open(path_of(id), O_WRONLY | O_CREAT);
@@ -136,7 +136,7 @@ Result<void> SnapshotTables::begin_table(std::uint64_t id, Snapshot& snapshot) {
     file.use_mmap_writes = false;
     file.use_direct_writes = probe->takes_direct_io();
     file.writable_file_max_buffer_size = table_write_bytes;
-    file.bytes_per_sync = table_write_bytes;  // where the page cache is in between
+    file.bytes_per_sync = table_write_bytes;  // Applies without direct I/O.
     rocksdb::Options options({}, rocks_.db->GetOptions(rocks_.chunks.get()));
     options.env = snapshot.env.get();
     snapshot.table = std::make_unique<rocksdb::SstFileWriter>(file, options);
@@ -195,7 +195,7 @@ Result<std::string> SnapshotTables::read(const wire::ChunkName& chunk) const {
 void SnapshotTables::remove(std::uint64_t snapshot) {
     if (!snapshots_.contains(snapshot)) return;
     const bool is_own = snapshots_.extract(snapshot).mapped().is_own;
-    std::error_code ignored;  // the next start tries again
+    std::error_code ignored;  // The next start tries again.
     std::filesystem::remove(path_of(snapshot), ignored);
     if (!is_own) return remove_tables(snapshot, snapshot);
     spare_.keep(monotonic_now(), first_table_of(rocks_, snapshot),

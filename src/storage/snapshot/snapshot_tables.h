@@ -1,5 +1,5 @@
-// The chunks of snapshots in RocksDB, from level 5 on. They pass no memtable: they are written to a table
-// file, ID.table, which RocksDB ingests when it is complete. A snapshot's tables go whole.
+// Stores snapshot chunks in RocksDB, from level 5 on. Chunks bypass the memtable: they are written to a file,
+// ID.table, which RocksDB ingests when it is complete. A snapshot is removed by deleting its tables.
 //
 // A table takes its keys in order, and chunks come in any order. So a chunk's key is the snapshot's id and a
 // serial number. The last key of a table lists the serial number and header of each chunk.
@@ -27,12 +27,12 @@ constexpr const char* snapshot_table_extension = ".table";
 
 class SnapshotTables {
   public:
-    explicit SnapshotTables(const Rocks& rocks);  // which outlives all calls
+    explicit SnapshotTables(const Rocks& rocks);  // `rocks` must outlive all calls.
     SnapshotTables(SnapshotTables&&) noexcept;
     SnapshotTables& operator=(SnapshotTables&&) = delete;
     ~SnapshotTables();
 
-    [[nodiscard]] Result<bool> open(std::uint64_t snapshot);  // false: RocksDB does not have it
+    [[nodiscard]] Result<bool> open(std::uint64_t snapshot);  // Returns whether RocksDB has the snapshot.
     [[nodiscard]] Result<void> store(const wire::SnapshotChunk& chunk);
     [[nodiscard]] Result<void> sync(std::uint64_t snapshot);
     [[nodiscard]] Result<std::string> read(const wire::ChunkName& chunk) const;

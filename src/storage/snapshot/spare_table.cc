@@ -23,7 +23,7 @@ void SpareTable::move_to(const std::filesystem::path& path) {
     if (error) drop();
 }
 
-// The next snapshot asks for its room as if there were no spare, and may be larger.
+// The next snapshot asks for its space as if there were no spare, and may be larger.
 void SpareTable::trim(Instant now, std::uint64_t free_bytes, std::uint64_t floor) {
     if (bytes_ == 0) return;
     if (free_bytes < 4 * bytes_ + 2 * floor) return drop();
@@ -32,7 +32,7 @@ void SpareTable::trim(Instant now, std::uint64_t free_bytes, std::uint64_t floor
     shorten();
 }
 
-// A further name is somebody's copy.
+// A file with another hard link belongs to somebody's copy, and must not be truncated.
 void SpareTable::shorten() {
     std::error_code error;
     const std::uint64_t left = std::filesystem::file_size(path_, error);
@@ -43,7 +43,7 @@ void SpareTable::shorten() {
 
 void SpareTable::drop() {
     bytes_ = 0;
-    std::error_code ignored;  // the next start tries again
+    std::error_code ignored;  // The next start tries again.
     std::filesystem::remove(path_, ignored);
 }
 

@@ -2,7 +2,7 @@
 // and taking new ones would hold up the syncs of the log, most of all on a disk that discards or is thinly
 // provisioned. Owned by one thread at a time.
 //
-// Always true: RocksDB has durably forgotten a spare. Only the process that kept a spare uses it, since after
+// Invariant: RocksDB has durably forgotten a spare. Only the process that kept a spare uses it, since after
 // a crash its name may be a second name of a table in use.
 #pragma once
 
@@ -18,7 +18,7 @@ namespace kvbus::storage {
 
 class SpareTable {
   public:
-    static constexpr std::uint64_t bytes_min = 1 << 20;  // a smaller file is freed quickly
+    static constexpr std::uint64_t bytes_min = 1 << 20;  // A smaller file is freed quickly.
     static constexpr std::uint64_t bytes_per_step = 4 << 20;
     static constexpr Duration idle_max = std::chrono::minutes{1};
 
@@ -30,8 +30,8 @@ class SpareTable {
     // Gives the spare this name, if there is one. It has its old content.
     void move_to(const std::filesystem::path& path);
 
-    // Frees a spare at once when its room may be needed soon. Of one that has waited for idle_max, each
-    // second frees bytes_per_step: a disk that discards holds up the log's syncs for as long as that takes.
+    // Frees the spare at once if its space may be needed soon. After idle_max, frees bytes_per_step each
+    // second, because a disk that discards blocks delays the log's syncs meanwhile.
     void trim(Instant now, std::uint64_t free_bytes, std::uint64_t floor);
 
   private:
@@ -39,7 +39,7 @@ class SpareTable {
     void drop();
 
     std::filesystem::path path_;
-    std::uint64_t bytes_ = 0;  // when it was kept; 0: there is none
+    std::uint64_t bytes_ = 0;  // Has the spare's original size, or 0 without a spare.
     Instant next_step_{};
 };
 

@@ -20,31 +20,30 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// What the log may still need when its disk is full, however late its flushes are: four memtables that wait
-// for theirs, the one that the entries fill which are under way then (raft::Config::uncommitted_bytes_max),
-// and another write-ahead log. What comes later has the room that these gave back. Less beside a small floor.
+// On a full disk the log may still need four memtables that await their flush, one for the entries in flight
+// (raft::Config::uncommitted_bytes_max), and a write-ahead log. Later files reuse the space that these free.
 constexpr std::uint64_t large_max = 6;
-// From level 5 on no entry is flushed. The entries under way may overfill a segment, the next segment
+// From level 5 on no entry is flushed. The entries in flight may overfill a segment, the next segment
 // follows, and a restart begins a third.
 constexpr std::uint64_t upgraded_large_max = 3;
+// A small floor gets a smaller reserve.
 constexpr std::uint64_t floor_per_large = 8 << 20;
-// A start makes five, which tell of what is in the log, with what options, and where.
+// Each start creates five metadata files.
 constexpr std::uint64_t small_max = 12;
-// Enough inodes that others find free beside these: the node raises no alarm because of them.
+// The reserve leaves this many inodes free, so that it raises no alarm itself.
 constexpr std::uint64_t inodes_beside = 2 * node::Disk::free_files_min;
 
 constexpr std::array sizes{FileSize::large, FileSize::small};
 constexpr std::uint64_t numbers_max = std::max(large_max, small_max);
 
-// They stand beside the log's own files, since a power cut never leaves half a change of names in one
-// directory.
+// The files share the log's directory, because a rename within one directory is atomic across a power cut.
 fs::path path_of(const fs::path& dir, FileSize size, std::uint64_t number) {
     return dir / fmt::format("{}.{}{}", reserve_name, size == FileSize::large ? "" : "small.", number);
 }
 
 }  // namespace
 
-std::uint64_t room_of(FileSize size) {
+std::uint64_t preallocated_bytes(FileSize size) {
     return size == FileSize::large ? memtable_bytes + memtable_bytes / 10 : 64 << 10;
 }
 
@@ -53,7 +52,7 @@ Reserve::Reserve(fs::path dir, std::uint64_t floor)
       floor_(floor),
       max_{std::min(floor / floor_per_large, large_max), small_max},
       kept_{} {
-    // Release 0.3 kept all room in the file RESERVE, and inodes in this directory.
+    // Release 0.3 kept all space in the file RESERVE, and inodes in this directory.
     std::error_code error;
     fs::remove_all(dir_ / fmt::format("{}.files", reserve_name), error);
     if (floor == 0) {
@@ -72,9 +71,9 @@ void Reserve::shrink_if_upgraded() {
     std::uint64_t& max = max_[static_cast<std::size_t>(FileSize::large)];
     if (max <= upgraded_large_max) return;
     if (!has_log_file(dir_, segment_extension) || has_log_file(dir_, plain_wal_extension)) return;
+    // The next start removes a file that cannot be removed now.
     for (max = upgraded_large_max; kept(FileSize::large) > max; --kept(FileSize::large))
-        (void)unlink(
-            path_of(dir_, FileSize::large, kept(FileSize::large)).c_str());  // or the next start does
+        (void)unlink(path_of(dir_, FileSize::large, kept(FileSize::large)).c_str());
 }
 
 void Reserve::find(FileSize size) {
@@ -83,7 +82,7 @@ void Reserve::find(FileSize size) {
     for (std::uint64_t number = 1; number <= numbers_max; ++number) {
         const fs::path path = path_of(dir_, size, number);
         if (!fs::exists(path, error)) continue;
-        // With content it is the log's, and a power cut took back its new name.
+        // A file with content was given to the log, and a power cut has undone the rename.
         const bool is_whole = fs::file_size(path, error) == 0 && !error;
         if (is_whole && number == kept(size) + 1 && number <= wanted) {
             ++kept(size);
@@ -106,13 +105,12 @@ FreeSpace Reserve::missing() const {
     FreeSpace missing;
     for (std::size_t i = 0; i < sizes.size(); ++i) {
         missing.files += max_[i] - kept_[i];
-        missing.bytes += (max_[i] - kept_[i]) * room_of(sizes[i]);
+        missing.bytes += (max_[i] - kept_[i]) * preallocated_bytes(sizes[i]);
     }
     return missing;
 }
 
-// The first time never so that the node lacks room because of it. Later it cannot: what is missing here is
-// not said to be free.
+// Creating the reserve must not raise NOSPACE. Refilling cannot, since the missing part never counts as free.
 void Reserve::keep() {
     const std::lock_guard lock(mutex_);
     if (floor_ == 0 || kept_ == max_) return;
@@ -131,21 +129,21 @@ void Reserve::keep() {
 }
 
 void Reserve::take(FileSize size, FreeSpace& free) {
-    const std::uint64_t room = room_of(size);
+    const std::uint64_t space = preallocated_bytes(size);
     std::uint64_t& max = max_[static_cast<std::size_t>(size)];
-    while (kept(size) < max && free.bytes >= room && free.files > 0) {
+    while (kept(size) < max && free.bytes >= space && free.files > 0) {
         const fs::path path = path_of(dir_, size, kept(size) + 1);
         const int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
         if (fd < 0) return;
-        const bool has_room = fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(room)) == 0;
+        const bool is_allocated = fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, static_cast<off_t>(space)) == 0;
         // Some filesystems cannot promise space; there the node does without.
-        const bool is_impossible = !has_room && (errno == EOPNOTSUPP || errno == ENOSYS);
+        const bool is_impossible = !is_allocated && (errno == EOPNOTSUPP || errno == ENOSYS);
         close(fd);
-        if (!has_room) (void)unlink(path.c_str());
+        if (!is_allocated) (void)unlink(path.c_str());
         if (is_impossible) max = 0;
-        if (!has_room) return;
+        if (!is_allocated) return;
         ++kept(size);
-        free.bytes -= room;
+        free.bytes -= space;
         --free.files;
     }
 }
@@ -158,7 +156,7 @@ bool Reserve::give(FileSize size, const fs::path& name) {
     return true;
 }
 
-bool Reserve::give_up_room() {
+bool Reserve::release_space() {
     const std::lock_guard lock(mutex_);
     const std::uint64_t last = kept(FileSize::large);
     if (last == 0 || unlink(path_of(dir_, FileSize::large, last).c_str()) != 0) return false;

@@ -1,10 +1,9 @@
-// Space that is kept for the log: others may fill the disk to the last byte at any time, and go on trying.
-// A node must still store its term and its vote, and the entries that are under way when that happens. So
-// there are files without content that have room. When the log needs a new file and finds no room for it, or
-// no inode (storage/space/room_ahead.h), one of these gets its name: others never find it free. What went is
-// taken back as soon as the filesystem has it. Any thread.
+// Disk space that is reserved for the log. Other programs may fill the disk at any time, but a member must
+// still store its term, its vote and the entries in flight. The reserve consists of empty, preallocated
+// files. When the log finds no space or inode for a new file (preallocation.h), a reserved file is renamed,
+// so that no other program can take its blocks. The reserve is refilled as soon as possible. Any thread.
 //
-// Always true: what is said to be free holds nothing of the reserve, whether it is kept or went.
+// Invariant: the reported free space excludes the whole reserve, including the part that has to be refilled.
 #pragma once
 
 #include <array>
@@ -17,15 +16,14 @@
 
 namespace kvbus::storage {
 
-// A write-ahead log or a flush takes a large one, all that tells of those a small one.
+// A write-ahead log or a flush takes a large file, and RocksDB's metadata takes small ones.
 enum class FileSize : std::uint8_t { large, small };
 
-// So much room a file has before anything is written to it.
-[[nodiscard]] std::uint64_t room_of(FileSize size);
+[[nodiscard]] std::uint64_t preallocated_bytes(FileSize size);
 
 class Reserve {
   public:
-    // `floor`: free space that the node wants to see beside it; 0: no reserve is kept.
+    // `floor` is the free space to leave beside the reserve. 0 disables the reserve.
     Reserve(std::filesystem::path dir, std::uint64_t floor);
 
     static void remove(const std::filesystem::path& dir);
@@ -33,15 +31,15 @@ class Reserve {
     [[nodiscard]] bool is_wanted() const { return floor_ > 0; }
     [[nodiscard]] std::uint64_t floor() const { return floor_; }
 
-    void keep();  // takes it if there is plenty, and takes back what went if there is room
-    // Frees the room for flushes of entries, once the write-ahead log consists of segments alone.
+    void keep();  // Creates the reserve if space is plentiful, and refills it whenever possible.
+    // Frees the space for flushes of entries, once the write-ahead log consists of segments alone.
     void shrink_if_upgraded();
 
-    // These are false when none is left.
-    [[nodiscard]] bool give(FileSize size, const std::filesystem::path& name);  // in the place of any other
-    [[nodiscard]] bool give_up_room();  // to the filesystem, for a file that needs more than it had
+    // Both return false if no reserved file is left.
+    [[nodiscard]] bool give(FileSize size, const std::filesystem::path& name);  // Replaces the file `name`.
+    [[nodiscard]] bool release_space();  // Deletes a large file, so that a file of the log can grow.
 
-    // Of what is free on the filesystem.
+    // Subtracts what the reserve lacks from the filesystem's free space.
     [[nodiscard]] FreeSpace free_beside(FreeSpace free) const;
 
   private:
@@ -53,9 +51,9 @@ class Reserve {
 
     std::filesystem::path dir_;
     std::uint64_t floor_;
-    std::array<std::uint64_t, 2> max_;   // files of each size that are wanted
-    std::array<std::uint64_t, 2> kept_;  // and are there
-    bool was_kept_ = false;              // by this process or one before: what is not there went
+    std::array<std::uint64_t, 2> max_;  // Both count files, by FileSize.
+    std::array<std::uint64_t, 2> kept_;
+    bool was_kept_ = false;  // This or an earlier process has created the reserve.
     mutable std::mutex mutex_;
 };
 

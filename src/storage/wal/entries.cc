@@ -14,7 +14,7 @@
 namespace kvbus::storage {
 namespace {
 
-// Passes over the keys of a batch.
+// Ignores the keys of a batch.
 struct LogDataCollector final : rocksdb::WriteBatch::Handler {
     using Slice = rocksdb::Slice;
     rocksdb::Status PutCF(std::uint32_t, const Slice&, const Slice&) override { return {}; }
@@ -89,7 +89,7 @@ Result<bool> WalEntryReader::read_record(std::string& record) {
         if (block_.size() < Fragment::header_bytes) return damage();
         const Fragment fragment(block_, 0);
         const bool fits = is_first ? fragment.begins_record() : fragment.continues_record();
-        if (!fits || fragment.end > block_.size() || !fragment.is_right()) return damage();
+        if (!fits || fragment.end > block_.size() || !fragment.has_valid_checksum()) return damage();
         record += fragment.data();
         block_.remove_prefix(fragment.end);
         at += fragment.end;

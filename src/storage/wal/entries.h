@@ -29,7 +29,7 @@ void put_wal_entry(rocksdb::WriteBatch& batch, Index index, std::string& record)
 struct StoredEntry {
     Index index;
     std::string_view record;     // valid until the next one is read
-    wire::WalPosition position;  // of its batch; none when it stands in a table
+    wire::WalPosition position;  // Locates the entry's batch. Zero for an entry in a table.
 };
 
 class WalEntryReader {
@@ -39,22 +39,21 @@ class WalEntryReader {
     WalEntryReader(const WalEntryReader&) = delete;
     WalEntryReader& operator=(const WalEntryReader&) = delete;
 
-    // In the order of writing, so also entries that were truncated later. Nothing after the last one.
-    // Errors: as of LogFile.
+    // Returns entries as written, including truncated ones, and nothing at the end. Errors: see LogFile.
     [[nodiscard]] Result<std::optional<StoredEntry>> next();
 
   private:
-    [[nodiscard]] Result<bool> read_batch();  // these two are false at the end of the segment
+    [[nodiscard]] Result<bool> read_batch();  // These two return false at the end of the segment.
     [[nodiscard]] Result<bool> read_record(std::string& record);
     [[nodiscard]] Error damage() const;
 
     const Segments& segments_;
-    wire::WalPosition position_;  // of the next fragment
+    wire::WalPosition position_;  // The next fragment begins here.
     std::unique_ptr<LogFile> file_;
     std::string buffer_;
-    std::string_view block_;  // in buffer_: the rest of the block, from position_ on
+    std::string_view block_;  // Points into buffer_, from position_ to the end of the block.
     std::unique_ptr<rocksdb::WriteBatch> batch_;
-    std::deque<StoredEntry> entries_;  // in batch_
+    std::deque<StoredEntry> entries_;  // The records point into batch_.
 };
 
 }  // namespace kvbus::storage

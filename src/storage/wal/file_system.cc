@@ -51,7 +51,7 @@ class WrittenSegment final : public rocksdb::FSWritableFile {
     Segments& segments_;
 };
 
-// Read whole, since a hole must not pass for the end.
+// The segment is read whole, so that a hole is not mistaken for its end.
 class ReplayedSegment final : public rocksdb::FSSequentialFile {
   public:
     IOStatus load(const std::filesystem::path& path) {
@@ -103,7 +103,7 @@ class SegmentFileSystem final : public rocksdb::FileSystemWrapper {
         return status_of(writer);
     }
 
-    // RocksDB would give back a log's unused room so. storage/wal/torn_end.h has done that.
+    // RocksDB reopens a log only to free its unused space, which storage/wal/torn_end.h has already done.
     IOStatus ReopenWritableFile(const std::string& name, const rocksdb::FileOptions& options,
                                 std::unique_ptr<rocksdb::FSWritableFile>* file,
                                 IODebugContext* debug) override {

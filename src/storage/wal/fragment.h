@@ -1,7 +1,7 @@
 // RocksDB's log format, of its write-ahead log and its manifest (log_format.h and log_reader.cc of
 // RocksDB 7.8): blocks of 32 KiB, in them fragments, each behind a checksum, a length and a type. A record is
 // one fragment, or a first one, middle ones and a last one; all but the last fill their blocks. Less than a
-// header's room at the end of a block is filled with zeros. Pure.
+// header's space at the end of a block is filled with zeros. Pure.
 #pragma once
 
 #include <bit>
@@ -35,14 +35,14 @@ enum class FragmentType : std::uint8_t { full = 1, first = 2, middle = 3, last =
     return at - at % block_bytes + block_bytes;
 }
 
-// What stands where a fragment should begin.
+// The unverified bytes at a position where a fragment should begin.
 struct Fragment {
     static constexpr std::size_t header_bytes = 7;
 
     std::uint32_t checksum = 0;
-    std::size_t end = 0;  // by its own length
+    std::size_t end = 0;  // Follows from the length field.
     FragmentType type{};
-    std::string_view summed;  // the type and the data, as far as they are there
+    std::string_view summed;  // The checksum covers the type and the data, which may be cut short.
 
     Fragment(std::string_view wal, std::size_t at)
         : checksum(static_cast<std::uint32_t>(little_endian(wal.substr(at, 4)))),
@@ -60,7 +60,7 @@ struct Fragment {
         return type == FragmentType::full || type == FragmentType::last;
     }
     [[nodiscard]] std::string_view data() const { return summed.substr(1); }
-    [[nodiscard]] bool is_right() const { return checksum == checksum_of(summed); }
+    [[nodiscard]] bool has_valid_checksum() const { return checksum == checksum_of(summed); }
 };
 
 }  // namespace kvbus::storage

@@ -52,7 +52,7 @@ Result<std::string_view> LogFile::read(std::uint64_t offset, std::size_t size, s
 Result<std::string_view> LogFile::read_all(std::string& buffer) const {
     const auto size = file_.size();
     if (!size.ok()) return size.error();
-    // In pieces, so that the unused room of a segment takes no memory.
+    // In pieces, so that the unused space of a segment takes no memory.
     const std::size_t piece_bytes = 256 * atomic_bytes();
     std::string piece_buffer;
     buffer.clear();

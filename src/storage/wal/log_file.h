@@ -17,7 +17,7 @@ namespace kvbus::storage {
 constexpr std::string_view segment_extension = ".wal";
 constexpr std::string_view plain_wal_extension = ".log";
 
-// 7 for "dir/000007.wal" and that extension. Nothing for a name that RocksDB would not have chosen.
+// Returns 7 for "dir/000007.wal", and nothing for a name that RocksDB would not have chosen.
 [[nodiscard]] std::optional<std::uint64_t> file_number(const std::filesystem::path& path,
                                                        std::string_view extension);
 [[nodiscard]] std::string file_name(std::uint64_t number, std::string_view extension);
@@ -28,25 +28,24 @@ class LogFile {
     // Errors, of all functions: io, and damaged, which names the file but not the directory.
     [[nodiscard]] static Result<LogFile> open(const std::filesystem::path& path);
 
-    // At most `size` bytes from `offset` on, in `buffer`. Read and not mapped: a disk that fails is an error
-    // then, and no signal.
+    // Reads up to `size` bytes into `buffer`. With mmap, a disk failure would raise a signal.
     [[nodiscard]] Result<std::string_view> read(std::uint64_t offset, std::size_t size,
                                                 std::string& buffer) const;
     [[nodiscard]] Result<std::string_view> read_all(std::string& buffer) const;
-    // By bisection, with a few small reads. Content with a hole may seem to end there.
+    // Bisects with a few small reads. Content with a hole may seem to end at the hole.
     [[nodiscard]] Result<std::uint64_t> content_size() const;
 
     // The offset in the file of the first garbled sector, among those of the content from `begin` to `end`
     // and the rest of the page behind it.
     [[nodiscard]] Result<std::optional<std::uint64_t>> find_garbled(std::uint64_t begin,
                                                                     std::uint64_t end) const;
-    // Ends the content at `size`, gives back the room behind it, and syncs the file.
+    // Ends the content at `size`, gives back the space behind it, and syncs the file.
     [[nodiscard]] Result<void> cut(std::uint64_t size) const;
 
     // Writes the content from `offset` on once more, and syncs the file.
     [[nodiscard]] Result<void> rewrite(std::uint64_t offset) const;
 
-    // So many bytes of content reach the disk whole or not at all.
+    // This many bytes of content reach the disk whole or not at all.
     [[nodiscard]] std::size_t atomic_bytes() const { return stamp_ ? sector_content_bytes : sector_bytes; }
     [[nodiscard]] const File& file() const { return file_; }
 
@@ -54,7 +53,7 @@ class LogFile {
     explicit LogFile(File file) : file_(std::move(file)) {}
 
     File file_;
-    std::optional<SectorStamp> stamp_;  // of a segment
+    std::optional<SectorStamp> stamp_;  // Only a segment has a stamp.
 };
 
 }  // namespace kvbus::storage

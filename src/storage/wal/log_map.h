@@ -1,8 +1,8 @@
 // Finds an entry in the write-ahead log. The runs (wire/log_runs.h) are stored. The seek points within them
 // are in memory only, and spare a reader the way from the start of a run. Pure.
 //
-// Always true: positions never fall as indexes rise; each run begins at a seek point; entries before the
-// first run stand in the table `log`, from before level 5.
+// Invariant: positions never fall as indexes rise; each run begins at a seek point; entries before the
+// first run are in the table `log`, from before level 5.
 #pragma once
 
 #include <map>
@@ -17,16 +17,16 @@ class LogMap {
   public:
     // Entries from run.first on are replaced by those that are written next.
     void begin_run(const wire::LogRun& run);
-    // To be called for each entry in order, with the position of its batch.
+    // Call it for each entry in order, with the position of its batch.
     void note(Index index, wire::WalPosition batch);
     // Entries before this one will not be read again.
     void drop_before(Index first);
 
-    // Where to begin for this entry; nothing when it stands in the table.
+    // Returns the position from which to search for this entry, or nothing if the entry is in the table.
     [[nodiscard]] std::optional<wire::LogRun> seek(Index index) const;
     [[nodiscard]] bool begins_run(Index index) const;
     [[nodiscard]] std::vector<wire::LogRun> runs() const;
-    [[nodiscard]] bool empty() const { return points_.empty(); }  // all entries stand in the table
+    [[nodiscard]] bool empty() const { return points_.empty(); }  // All entries are then in the table.
 
   private:
     struct Point {

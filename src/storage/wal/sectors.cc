@@ -20,7 +20,7 @@ constexpr std::uint64_t parity_bit = 1 << 15;
 SectorStamp::SectorStamp(std::uint64_t segment)
     : segment_(segment),
       stamp_((segment & 0xffffff) << 24 | (hash_bytes("kvbus segment", segment) & 0xffffff)) {
-    stamp_ = (stamp_ & ~std::uint64_t{1}) | (std::popcount(stamp_ >> 1) & 1);  // and never in just one
+    stamp_ = (stamp_ & ~std::uint64_t{1}) | (std::popcount(stamp_ >> 1) & 1);  // Parity: never in just one.
 }
 
 void SectorStamp::seal(char* sector, std::size_t used) const {

@@ -12,16 +12,16 @@
 namespace kvbus::storage {
 namespace {
 
-// False when the disk is full. Where the filesystem cannot promise space, the file grows as it is written.
+// Returns false if the disk is full. Without fallocate() support, the file grows as it is written.
 bool allocate(const File& file, std::uint64_t bytes) {
     return fallocate(file.fd(), 0, 0, static_cast<off_t>(bytes)) == 0 || (errno != ENOSPC && errno != EDQUOT);
 }
 
-Result<File> open_with_room(const std::filesystem::path& path, Reserve& reserve) {
+Result<File> open_preallocated(const std::filesystem::path& path, Reserve& reserve) {
     constexpr int flags = O_WRONLY | O_CREAT | O_DSYNC;
     auto file = File::open(path, flags);
-    const bool is_full =
-        file.ok() ? !allocate(*file, room_of(FileSize::large)) : file.error().code == Code::no_space;
+    const bool is_full = file.ok() ? !allocate(*file, preallocated_bytes(FileSize::large))
+                                   : file.error().code == Code::no_space;
     if (is_full && reserve.give(FileSize::large, path)) return File::open(path, flags);
     // A failed allocation may keep all that was free, and RocksDB needs a little for its other files.
     if (is_full && file.ok()) static_cast<void>(file->truncate(0));
@@ -32,7 +32,7 @@ Result<File> open_with_room(const std::filesystem::path& path, Reserve& reserve)
 
 Result<SegmentWriter> SegmentWriter::open(const std::filesystem::path& path, std::uint64_t segment,
                                           Reserve& reserve, std::unique_ptr<Buffer> buffer) {
-    auto file = open_with_room(path, reserve);
+    auto file = open_preallocated(path, reserve);
     if (!file.ok()) return file.error();
     if (file->takes_direct_io()) fcntl(file->fd(), F_SETFL, O_DIRECT | O_DSYNC);
     KV_CHECK((fcntl(file->fd(), F_GETFL) & O_DSYNC) != 0, "nothing else makes a write to a segment durable");
@@ -45,7 +45,7 @@ SegmentWriter::SegmentWriter(File file, std::uint64_t segment, Reserve& reserve,
       stamp_(segment),
       reserve_(reserve),
       buffer_(std::move(buffer)),
-      room_(room_of(FileSize::large)) {}
+      allocated_(preallocated_bytes(FileSize::large)) {}
 
 std::size_t SegmentWriter::open_sector() const {
     return size_ / sector_content_bytes * sector_bytes - buffer_offset_;
@@ -81,15 +81,15 @@ Result<void> SegmentWriter::sync() {
 }
 
 Result<void> SegmentWriter::write_buffer(std::size_t bytes) {
-    if (buffer_offset_ + bytes > room_) {
-        room_ += buffer_->size();
-        while (!allocate(file_, room_) && reserve_.give_up_room()) {
+    if (buffer_offset_ + bytes > allocated_) {
+        allocated_ += buffer_->size();
+        while (!allocate(file_, allocated_) && reserve_.release_space()) {
         }
     }
     // A copy-on-write filesystem needs free space even where the file has its blocks.
     for (;;) {
         Result<void> written = file_.write({buffer_->data(), bytes}, buffer_offset_);
-        if (written || written.error().code != Code::no_space || !reserve_.give_up_room()) return written;
+        if (written || written.error().code != Code::no_space || !reserve_.release_space()) return written;
     }
 }
 

@@ -21,27 +21,27 @@ class SegmentWriter {
     // Whole pages are written, so that the kernel reads nothing first.
     struct alignas(page_bytes) Buffer : std::array<char, 2 << 20> {};
 
-    // Begins at the start of the file, which is made if it is missing. On a full disk its room comes from
+    // Begins at the start of the file, which is made if it is missing. On a full disk its space comes from
     // `reserve`. Errors, of all functions: no_space, io.
     [[nodiscard]] static Result<SegmentWriter> open(const std::filesystem::path& path, std::uint64_t segment,
                                                     Reserve& reserve, std::unique_ptr<Buffer> buffer);
 
     [[nodiscard]] Result<void> append(std::string_view bytes);
     [[nodiscard]] Result<void> sync();
-    [[nodiscard]] std::uint64_t size() const { return size_; }  // of the content
+    [[nodiscard]] std::uint64_t size() const { return size_; }  // Excludes the sectors' trailers.
     [[nodiscard]] std::unique_ptr<Buffer> take_buffer() && { return std::move(buffer_); }
 
   private:
     SegmentWriter(File file, std::uint64_t segment, Reserve& reserve, std::unique_ptr<Buffer> buffer);
-    [[nodiscard]] std::size_t open_sector() const;  // in the buffer: where the next byte of content belongs
+    [[nodiscard]] std::size_t open_sector() const;  // Returns the buffer offset of the sector being filled.
     [[nodiscard]] Result<void> write_buffer(std::size_t bytes);
 
     File file_;
     SectorStamp stamp_;
     Reserve& reserve_;
     std::unique_ptr<Buffer> buffer_;
-    std::uint64_t buffer_offset_ = 0;  // in the file
-    std::uint64_t room_;               // that the file has
+    std::uint64_t buffer_offset_ = 0;  // The buffer begins at this offset of the file.
+    std::uint64_t allocated_;
     std::uint64_t size_ = 0;
     std::uint64_t synced_ = 0;
 };

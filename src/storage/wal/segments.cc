@@ -16,12 +16,11 @@ namespace {
 // Enough for the log between two snapshots, with the default settings.
 constexpr std::size_t spares_max = 8;
 
-// A filesystem frees the blocks when the last descriptor is closed. That takes long, so a thread of RocksDB
-// does it.
+// Closing the last descriptor frees the file's blocks, which is slow, so a thread of RocksDB does it.
 void remove_in_background(const std::filesystem::path& path) {
     using Held = Result<File>;
     auto held = std::make_unique<Held>(File::open(path, O_RDONLY));
-    std::error_code ignored;  // the next start tries again
+    std::error_code ignored;  // The next start tries again.
     std::filesystem::remove(path, ignored);
     rocksdb::Env::Default()->Schedule([](void* file) { delete static_cast<Held*>(file); }, held.release());
 }
@@ -70,7 +69,7 @@ Result<SegmentWriter> Segments::begin(std::uint64_t segment) {
     if (segments_.contains(segment))
         return Error{Code::damaged, path_of(segment).filename().native() + " would be written a second time"};
     if (!spares_.empty()) {
-        std::error_code ignored;  // a new file does as well
+        std::error_code ignored;  // A new file does as well.
         std::filesystem::rename(path_of(spares_.back()), path_of(segment), ignored);
         spares_.pop_back();
     }

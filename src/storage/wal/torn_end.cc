@@ -20,8 +20,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// The newest file of the write-ahead log. One is begun when all before are synced, so a record that was under
-// way can be in no other. Empty when there is none.
+// Returns the newest WAL file, if any. Only that one can be torn: a file begins once all others are synced.
 fs::path newest_wal(const fs::path& dir) {
     fs::path newest;
     std::optional<std::uint64_t> highest;
@@ -73,7 +72,7 @@ Result<void> cut_manifest(const fs::path& dir, std::uint64_t durable) {
     std::string buffer;
     const auto bytes = file.ok() ? file->read_all(buffer) : file.error();
     const auto begin = bytes.ok() ? torn_end_of_manifest(*bytes) : std::nullopt;
-    if (!begin) return {};  // what else may be wrong is RocksDB's to find
+    if (!begin) return {};  // RocksDB detects any other damage.
     const std::string end(bytes->substr(*begin));
     if (auto cut = file->cut(*begin); !cut.ok()) return cut;
     const auto found = Rocks::last_whole_write(dir);

@@ -2,7 +2,7 @@
 // verifies the checksum. One flipped bit turns a type into that of a recycled log: RocksDB 9.10 then loops
 // forever, and 7.8 takes it for the end of the file. One thread.
 //
-// Always: a fragment with a correct checksum is passed on unchanged, and no file is modified.
+// Invariant: a fragment with a correct checksum is passed on unchanged, and no file is modified.
 #pragma once
 
 #include <memory>

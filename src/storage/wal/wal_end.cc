@@ -28,8 +28,7 @@ constexpr std::uint32_t add_byte(std::uint32_t crc, unsigned char byte) {
     return crc_table[(crc ^ byte) & 0xff] ^ (crc >> 8);
 }
 
-// Where the last record begins, or the first that is not whole: by lengths and types alone, or by checksums
-// too.
+// Returns the offset of the first invalid record, or else of the last one. Checksums are optional.
 std::size_t last_begin(std::string_view wal, bool by_checksums) {
     std::size_t begin = 0;
     bool is_open = false;
@@ -43,7 +42,7 @@ std::size_t last_begin(std::string_view wal, bool by_checksums) {
         const Fragment fragment(wal, at);
         const bool fits = is_open ? fragment.continues_record() : fragment.begins_record();
         if (!fits || fragment.end > std::min(end_of_block(at), wal.size())) break;
-        if (by_checksums && !fragment.is_right()) break;
+        if (by_checksums && !fragment.has_valid_checksum()) break;
         is_open = !fragment.ends_record();
         at = fragment.end;
     }
@@ -78,17 +77,17 @@ bool is_one_flipped_bit(const Fragment& fragment) {
 
 enum class Part : std::uint8_t { whole, torn, maybe_flipped, damaged };
 
-// Of the last record, what lies in one block.
+// Classifies the part of the last record that lies in one block.
 Part judge_part(std::string_view wal, std::size_t at, bool is_first, std::size_t sector) {
     std::size_t end = std::min(end_of_block(at), wal.size());
     if (end - at < header_bytes) return Part::torn;
     const Fragment fragment(wal, at);
     if (fragment.end < end && end_of_block(at) - fragment.end < header_bytes) end = fragment.end;
     const bool fits = is_first ? fragment.begins_record() : fragment.continues_record();
-    if (fits && fragment.end == end && fragment.is_right()) return Part::whole;
+    if (fits && fragment.end == end && fragment.has_valid_checksum()) return Part::whole;
 
     if (has_zero_sector(wal, at, at + header_bytes, sector)) return Part::torn;
-    // Shorter than what is there: then something was written behind it. Or its length is wrong.
+    // If the fragment ends before the data does, either a later write follows or its length is wrong.
     if (!fits || fragment.end < end || fragment.end > end_of_block(at)) return Part::damaged;
     if (fragment.end > end) {
         const bool is_all_there = fragment.checksum == checksum_of(wal.substr(at + 6, end - at - 6));
@@ -114,7 +113,7 @@ LastRecord judge(std::string_view wal, std::size_t begin, std::size_t sector) {
 }
 
 // Whether a whole record begins anywhere after `begin`, which shows that the one there was synced before. Its
-// data begin with the number of its first write, which tells it from what a value may hold.
+// data begin with the number of its first write, which distinguishes it from what a value may hold.
 bool has_later_record(std::string_view wal, std::size_t begin, std::uint64_t durable) {
     constexpr std::size_t number_bytes = 8, batch_header_bytes = 12;
     constexpr std::uint64_t later_max = std::uint64_t{1} << 32;
@@ -123,7 +122,7 @@ bool has_later_record(std::string_view wal, std::size_t begin, std::uint64_t dur
         if (number <= durable || number - durable > later_max) continue;
         const Fragment fragment(wal, at);
         const bool fits = fragment.begins_record() && fragment.end <= std::min(end_of_block(at), wal.size());
-        if (fits && fragment.is_right()) return true;
+        if (fits && fragment.has_valid_checksum()) return true;
     }
     return false;
 }
@@ -140,7 +139,7 @@ WalEnd end_of_wal(std::string_view wal, std::uint64_t durable, std::size_t secto
 }
 
 std::optional<std::size_t> torn_end_of_manifest(std::string_view manifest) {
-    constexpr std::size_t synced_together_max = 16 << 10;  // an edit has some 200 bytes
+    constexpr std::size_t synced_together_max = 16 << 10;  // An edit has some 200 bytes.
     const std::size_t begin = last_begin(manifest, true);
     const LastRecord last = judge(manifest, begin, sector_bytes);
     if (last == LastRecord::whole || manifest.size() - begin > synced_together_max) return std::nullopt;

@@ -11,22 +11,20 @@ namespace kvbus::storage {
 
 enum class LastRecord : std::uint8_t {
     whole,
-    torn,     // as a write that was under way when the power failed or the process was killed
-    damaged,  // in another way, or something follows that was written later
+    torn,     // A power cut or a kill has interrupted the write.
+    damaged,  // The record is invalid in another way, or a later write follows it.
 };
 
 struct WalEnd {
     LastRecord last = LastRecord::whole;
-    std::size_t begin = 0;  // of the last record
+    std::size_t begin = 0;  // The last record begins at this offset.
 };
 
-// `durable`: a write of this number was synced. Damage before the last record is not looked for; but a last
-// one that is torn has only whole ones before it. `sector`: so many of these bytes reach the disk whole or
-// not at all.
+// `durable` numbers a write that was synced, and `sector` is the size of an atomic write. Earlier records are
+// only verified if the last one seems torn.
 [[nodiscard]] WalEnd end_of_wal(std::string_view wal, std::uint64_t durable, std::size_t sector);
 
-// Where the end of a manifest begins that a power cut left in part; nothing when there is none. Several edits
-// are synced together there, so whole ones may follow one that is not.
+// Returns where a manifest's torn end begins. Edits are synced in groups, so valid ones may follow it.
 [[nodiscard]] std::optional<std::size_t> torn_end_of_manifest(std::string_view manifest);
 
 }  // namespace kvbus::storage

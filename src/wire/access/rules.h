@@ -1,5 +1,5 @@
 // What each method of the native protocol and of etcd's API needs of its caller while authentication is on. A
-// method without a row is denied to everybody. Nodes enforce the table (node/callers.cc); kvetcd tells them
+// method without a row is denied to everybody. Nodes enforce the table (node/callers.cc); a gateway reports
 // who calls. Pure.
 #pragma once
 

@@ -12,16 +12,16 @@ namespace kvbus::wire {
 
 struct PeerAddress {
     TcpUrl primary;
-    std::vector<EtcdUrl> urls{};  // sorted; empty: only `primary` is known, and not its scheme
+    std::vector<EtcdUrl> urls{};  // Sorted. Empty if only `primary` is known, without a scheme.
 
     // All members derive the same result from the same URLs, of which there must be at least one.
     [[nodiscard]] static PeerAddress of(std::vector<EtcdUrl> urls);
     [[nodiscard]] static std::optional<PeerAddress> parse(std::string_view text);
     [[nodiscard]] std::string text() const;
 
-    // One for each URL. That of a Unix socket or of port 0 is made up, and only tells members apart.
+    // Returns an endpoint for each URL. A Unix socket or port 0 gets a synthetic one, only for comparisons.
     [[nodiscard]] std::vector<TcpUrl> endpoints() const;
-    [[nodiscard]] bool includes(const PeerAddress& other) const;  // all of its endpoints
+    [[nodiscard]] bool includes(const PeerAddress& other) const;  // Compares the endpoints.
 };
 
 // The part that every release and every native client reads.

@@ -1,5 +1,4 @@
-// The form of a snapshot's manifest that a client of any release can save as a backup (PROTOCOL.md, 15).
-// Pure.
+// The form of a manifest that a client of any release can save as a backup (PROTOCOL.md, 15). Pure.
 //
 // Released clients decode a manifest, refuse a level that they do not know, and write only the fields that
 // they know. A portable manifest therefore has version 1, which has no level, and differs in two ways:
@@ -18,11 +17,10 @@ namespace kvbus::wire {
 [[nodiscard]] bool needs_portable_form(machine::Level snapshot, machine::Level client_reads);
 [[nodiscard]] SnapshotManifest to_portable(SnapshotManifest manifest);
 
-[[nodiscard]] SnapshotManifest from_portable(
-    SnapshotManifest manifest);  // leaves any other manifest as it is
+[[nodiscard]] SnapshotManifest from_portable(SnapshotManifest manifest);  // Keeps other forms unchanged.
 [[nodiscard]] ChunkName guard_chunk_after(const SnapshotManifest& manifest);
 
-// Nothing when the manifest is not portable.
+// Returns nothing when the manifest is not portable.
 [[nodiscard]] std::optional<machine::Level> portable_level(const SnapshotManifest& manifest);
 
 }  // namespace kvbus::wire

@@ -7,7 +7,7 @@
 namespace kvbus::wire {
 namespace {
 
-constexpr std::string_view epoch_name = "(founding)";  // no member can have this name
+constexpr std::string_view epoch_name = "(founding)";  // No member can have this name.
 
 }  // namespace
 

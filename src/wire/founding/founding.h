@@ -14,7 +14,7 @@ namespace kvbus::wire {
 // epoch of a log is its founding.
 struct Epoch {
     std::uint64_t id = 0;  // random; 0: the log has none yet
-    Index index;           // of that entry
+    Index index;           // Locates the membership entry.
 
     friend bool operator==(const Epoch&, const Epoch&) = default;
 };
@@ -24,9 +24,9 @@ constexpr std::size_t epochs_max = 16;
 
 // What each frame between nodes says about the log of its sender.
 struct LogIdentity {
-    Epoch founding;  // committed or not
+    Epoch founding;  // Both epochs may be uncommitted.
     Index commit;
-    Epoch newest{};           // committed or not; release 0.19.0 sends none
+    Epoch newest{};           // Release 0.19.0 sends none.
     bool is_current = false;  // The cluster has not been stopped since the newest epoch was committed.
 
     friend bool operator==(const LogIdentity&, const LogIdentity&) = default;
@@ -36,7 +36,7 @@ struct LogIdentity {
 // such a record on, so it needs no cluster level, which a cluster with an absent founder cannot raise.
 [[nodiscard]] MemberRecord record_of(const Epoch& epoch);
 [[nodiscard]] bool is_epoch(const MemberRecord& record);
-[[nodiscard]] std::vector<Epoch> epochs_of(const raft::Membership& membership);  // the oldest first
+[[nodiscard]] std::vector<Epoch> epochs_of(const raft::Membership& membership);  // Sorted oldest first.
 [[nodiscard]] Epoch founding_of(const raft::Membership& membership);
 
 }  // namespace kvbus::wire

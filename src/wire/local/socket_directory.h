@@ -1,9 +1,8 @@
-// The Unix sockets of a node that has no TCP port, as kvbus-etcd runs it. Only the owner of the directory can
-// connect, and the socket that a client uses says who the client is. Pure.
+// The Unix sockets of a member that has no native TCP port. Only the owner of the directory can connect, and
+// the socket that a client uses identifies the client. Pure.
 #pragma once
 
 #include <cstdint>
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -22,7 +21,7 @@ constexpr std::string_view peer_socket = "peer";
 constexpr std::string_view tunnel_socket = "tunnel";
 
 constexpr std::string_view ipc_scheme = "ipc://";
-constexpr std::size_t socket_path_bytes_max = 107;  // of sockaddr_un
+constexpr std::size_t socket_path_bytes_max = 107;  // sockaddr_un sets this limit.
 
 // A way through the tunnel to a socket of another node.
 struct TunnelRoute {
@@ -31,19 +30,10 @@ struct TunnelRoute {
 
     [[nodiscard]] std::string text() const { return std::string(socket) + " " + text_of(node); }
     [[nodiscard]] std::string own_socket() const { return "to-" + std::to_string(hash_bytes(text())); }
-
-    [[nodiscard]] static std::optional<TunnelRoute> parse(std::string_view text) {
-        for (const std::string_view socket : {peer_socket, joiner_socket}) {
-            if (!text.starts_with(std::string(socket) + " ")) continue;
-            if (const auto node = tcp_url_of(text.substr(socket.size() + 1)))
-                return TunnelRoute{socket, *node};
-        }
-        return std::nullopt;
-    }
 };
 
 struct SocketDirectory {
-    static constexpr std::size_t path_bytes_max = socket_path_bytes_max - 24;  // leaves room for each name
+    static constexpr std::size_t path_bytes_max = socket_path_bytes_max - 24;  // Leaves space for each name.
 
     std::string path;
 

@@ -1,5 +1,5 @@
-// The size of a range in the text of its too_large error: for people, and for kvetcd, which then need not
-// read a range to find that it cannot serve it.
+// Carries the size of a range in its too_large error, so that a gateway need not read a range that it cannot
+// serve. The size is in the text because the released error reply and kvbus::Error have no field for it.
 #pragma once
 
 #include <charconv>
@@ -15,7 +15,7 @@ constexpr std::string_view size_note_start = ". Bytes asked for: ";
     return bytes == 0 ? "" : std::string(size_note_start) + std::to_string(bytes);
 }
 
-// 0: the message has no note.
+// Returns 0 if the message has no note.
 [[nodiscard]] inline std::uint64_t noted_size(std::string_view message) {
     std::uint64_t bytes = 0;
     if (const std::size_t at = message.find(size_note_start); at != std::string_view::npos)

@@ -23,8 +23,8 @@ void fields(auto& io, Of<PasswordHash> auto& password) {
     io("memory_kib", password.memory_kib);
     io("passes", password.passes);
     io("verifier", password.verifier, Size{password_proof_bytes});
-    const std::optional<Error> flaw = check_password_recipe(password);
-    io.require(!flaw, [&] { return *flaw; });
+    const std::optional<Error> error = check_password_recipe(password);
+    io.require(!error, [&] { return *error; });
 }
 
 void fields(auto& io, Of<NamedKey> auto& node) {
@@ -42,8 +42,8 @@ void fields(auto& io, Of<AuthChange> auto& change) {
     io("password", change.password);
     io("nodes", list(change.nodes, machine::node_keys_max));
     io("root_key", text(change.root_key));
-    const std::optional<Error> flaw = check_auth_change(change);
-    io.require(!flaw, [&] { return *flaw; });
+    const std::optional<Error> error = check_auth_change(change);
+    io.require(!error, [&] { return *error; });
 }
 
 void fields(auto& io, Of<PublicKey> auto& key) {

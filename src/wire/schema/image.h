@@ -1,4 +1,4 @@
-// The parts of a machine's image, as they stand in the chunks of a snapshot (PROTOCOL.md, 14).
+// The parts of a state machine's image, as the chunks of a snapshot store them (PROTOCOL.md, 14).
 #pragma once
 
 #include <vector>
@@ -25,7 +25,7 @@ struct ImageDeadline {
     machine::ClusterTime deadline{};
 };
 struct ImageOutcome {
-    ForwardedOutcome kept;  // its id is the sequence
+    ForwardedOutcome kept;  // Its id is the sequence.
 };
 struct ImageAuth {
     AuthState state;

@@ -18,7 +18,7 @@ void head_fields(auto& io, Of<PeerHeader> auto& header, auto& version, auto& kin
     io("kind", kind);
 }
 
-// Behind the fields of every kind, where older releases skip it. A new field of any kind has to follow it.
+// These follow the fields of every kind, where older releases skip them. New fields must come after them.
 void fields(auto& io, Of<LogIdentity> auto& log) {
     io("founding_id", log.founding.id);
     io("founding_index", log.founding.index);
@@ -97,7 +97,7 @@ void fields(auto& io, Of<raft::HeartbeatReply> auto& reply) {
     io("last", reply.last);
     io.optional();
     io("room", reply.room);
-    derive(reply.room, std::min(reply.room, raft::Room::none));  // a later release's numbers mean no room
+    derive(reply.room, std::min(reply.room, raft::Room::none));  // A later release's numbers mean no space.
 }
 
 template <>

@@ -1,5 +1,4 @@
-// The fields of the records that a node stores: log entries, its state, manifests and backups (PROTOCOL.md,
-// 12 to 15).
+// The stored records: log entries, Raft's state, manifests and backups (PROTOCOL.md, 12 to 15).
 #pragma once
 
 #include <algorithm>
@@ -131,7 +130,7 @@ void fields(auto& io, Of<std::pair<machine::ClusterTime, Revision>> auto& mark) 
     io("revision", mark.second);
 }
 
-constexpr std::uint64_t manifest_version_with_level = 2;  // a manifest of the first level keeps version 1
+constexpr std::uint64_t manifest_version_with_level = 2;  // A manifest of the first level keeps version 1.
 void manifest_fields(auto& io, Of<SnapshotManifest> auto& manifest, std::uint64_t version) {
     fields(io, manifest.meta);
     io("revision", manifest.header.revision);

@@ -37,7 +37,7 @@ void session_fields(auto& io, Of<WriteSession, machine::Command> auto& session) 
     io("client_id", session.client);
     io("sequence", session.sequence);
     io("first_unanswered", session.first_unanswered);
-    if (!session.client) {  // the numbers mean nothing without a session
+    if (!session.client) {  // The numbers mean nothing without a session.
         derive(session.sequence, Sequence{});
         return derive(session.first_unanswered, Sequence{});
     }
@@ -74,7 +74,7 @@ inline constexpr AnsweredBy<void> kind_of<machine::Command>{unknown_type, {}};
 // In a log entry, or forwarded. A command must mean the same on every node.
 void fields(auto& io, Of<machine::Command> auto& command) {
     io.exactly();
-    // That of a user begins with two more fields, so that any other has the bytes of older releases.
+    // Only a user's command begins with two more fields, so other commands keep the bytes of older releases.
     constexpr auto by_user = static_cast<std::uint64_t>(RequestType::bearer);
     std::uint64_t kind = command.by ? by_user : kind_number(command.operation);
     io("kind", kind);
@@ -365,8 +365,8 @@ void fields(auto& io, Of<MemberChange> auto& change) {
     io("peer_url", text(change.peer_url));
     io("options", options(&change.stays_learner, &change.is_forced));
     io("reads_level", change.reads_level);
-    const std::optional<Error> flaw = check_member_change(change);
-    io.require(!flaw, [&] { return *flaw; });
+    const std::optional<Error> error = check_member_change(change);
+    io.require(!error, [&] { return *error; });
 }
 
 template <>

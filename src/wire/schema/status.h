@@ -12,7 +12,7 @@ namespace kvbus::wire {
 // Stands in the place of a field's rule. A field whose name ends in _us or _ms is exported in seconds.
 struct Metric {
     const char* type;
-    const char* name;  // behind "kvbus_"
+    const char* name;  // Excludes the prefix "kvbus_".
     const char* help;
     static bool holds(const auto& /*value*/) { return true; }
     static Error error(const char* /*field*/, const auto& /*value*/) { return {}; }

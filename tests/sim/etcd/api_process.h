@@ -1,7 +1,7 @@
 // etcd's API inside one process of a simulated node: two production Gateways with one SharedState, their
 // pipes to the node, and their calls. One thread.
 //
-// Always: it takes no turn while its node is paused, or after that process has died.
+// Invariant: it takes no turn while its node is paused, or after that process has died.
 #pragma once
 
 #include <deque>

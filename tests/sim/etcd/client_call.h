@@ -1,6 +1,6 @@
 // The client's side of one call of etcd's API, and the HTTP stream that carries it. One thread.
 //
-// Always: a reply is checked in the turn that sends it, however late the client reads it.
+// Invariant: a reply is checked in the turn that sends it, however late the client reads it.
 #pragma once
 
 #include <cstdint>

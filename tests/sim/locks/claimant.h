@@ -35,7 +35,7 @@ class Claimant {
     Cluster& cluster_;
     Random random_;
     LeaseId lease_;
-    Duration patience_;  // of a call, at most
+    Duration patience_;  // Bounds the duration of a call.
     CallNumber open_call_ = 0;
     // Both are by the token of a key.
     std::map<Revision, CallNumber> last_success_;

@@ -1,5 +1,4 @@
-// Work on a plan in a process of its own, since a mutant may end that process or make it hang. Called from a
-// process with one thread.
+// Runs a plan in a child process, since a mutant may abort or hang. The caller must have only one thread.
 #pragma once
 
 #include <functional>

@@ -16,7 +16,7 @@ namespace kvbus::sim {
 
 struct Hunt {
     Mutant mutant = Mutant::none;
-    std::optional<Plan> kept;  // that has found it before; it is tried with many seeds
+    std::optional<Plan> kept;  // This plan has found the bug before, and is tried with many seeds.
     unsigned jobs = 1;
     Duration search_max = std::chrono::seconds{45};
     Duration shorten_max = std::chrono::seconds{12};

@@ -1,4 +1,4 @@
-// Where each mutant stands in the code. The build writes that down: mutant_sites.cmake.
+// Where each mutant appears in the code. The build writes that down: mutant_sites.cmake.
 #pragma once
 
 #include <span>

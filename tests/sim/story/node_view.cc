@@ -25,7 +25,7 @@ recording::Disk disk_of(Replica& replica) {
     return replica.disk().is_slow() ? Disk::slow : Disk::good;
 }
 
-// The disk may still hold entries that a write under way replaces.
+// The disk may still hold entries that a write in flight replaces.
 Index durable_of(const scenario::MemoryDisk& disk) {
     Index index = std::min(disk.durable().last(), disk.written().last());
     while (index > disk.written().log_start.index &&

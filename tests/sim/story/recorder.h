@@ -1,6 +1,6 @@
 // Plays a plan as run() does, and writes down what a person would see of it. One thread.
 //
-// Always true: watching changes nothing, so Recording::trace is that of run().
+// Invariant: watching changes nothing, so Recording::trace is that of run().
 #pragma once
 
 #include <functional>

@@ -85,9 +85,9 @@ class ScriptPlayer final : public Onlooker {
     World world_;
     PlayedScript played_;
     Names names_;
-    std::size_t performed_ = 0;                // of the acts
+    std::size_t performed_ = 0;                // Counts the acts performed.
     Duration after_step_{};                    // a step does not show the acts that follow it
-    Duration aftermath_{};                     // in which the finding is to come
+    Duration aftermath_{};                     // The finding must come within this time.
     bool has_held_ = false;                    // since the last act `hold`
     std::map<std::uint64_t, LastCall> calls_;  // by client
 };

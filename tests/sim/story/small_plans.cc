@@ -118,7 +118,11 @@ Plan vary(Plan plan, std::uint64_t seed) {
     if (dice.chance(0.7)) plan.seed = seed;
     for (std::uint64_t count = dice.between(1, 4); count > 0; --count) {
         Plan varied = plan;
-        dice.chance(0.5) ? vary_faults(dice, varied) : vary_a_field(dice, varied);
+        if (dice.chance(0.5)) {
+            vary_faults(dice, varied);
+        } else {
+            vary_a_field(dice, varied);
+        }
         if (contradiction_in(varied).empty()) plan = std::move(varied);
     }
     return plan;

@@ -1,4 +1,4 @@
-// Plans that are told in few sentences: few nodes, few calls, few faults, little time. Pure functions.
+// Plans with short stories: few nodes, few calls, few faults and little time. Pure functions.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +7,7 @@
 
 namespace kvbus::sim {
 
-// The weather and the kinds of calls of draw_plan(seed), for some elections' time.
+// Keeps the conditions and the kinds of calls of draw_plan(seed), for a few election timeouts.
 [[nodiscard]] Plan draw_small_plan(std::uint64_t seed);
 
 // The plan with a few changes, most of which make it smaller. The seed decides which.

@@ -21,8 +21,7 @@ namespace {
 using recording::Step;
 using std::chrono::microseconds;
 
-// A slow network and slow disks, so that each message and each write can be seen; no load, and no news of
-// deaths.
+// Network and disks are slow, to show each message and write. There is no load, and no crash detection.
 void set_slow_motion(Plan& plan) {
     plan.heartbeat_us = 120'000;
     plan.deaths_heard = 0;
@@ -128,7 +127,7 @@ class StoryReader {
 
     bool in_script_ = false;
     bool has_failed_ = false;
-    Step* step_ = nullptr;  // that further lines of text belong to
+    Step* step_ = nullptr;  // Further lines of text belong to this step.
 };
 
 }  // namespace

@@ -22,7 +22,7 @@ struct ScriptLine {
     int number = 0;  // in the text
     Kind kind = Kind::wait;
     std::string words;     // behind the first; names like $a are not filled in yet
-    recording::Step step;  // of `say`
+    recording::Step step;  // Set for `say`.
 };
 
 struct Story {
@@ -37,7 +37,7 @@ inline constexpr std::size_t story_bytes_max = 4 << 20;
 
 // `bytes` may be in any encoding of base/saved_text.h. Errors: malformed, with the number of the line.
 [[nodiscard]] Result<Story> parse_story(std::string_view bytes);
-// Of a told story.
+// The story must have no script.
 [[nodiscard]] std::string to_text(const Story& story);
 [[nodiscard]] recording::Setting setting_of(const Story& story);
 [[nodiscard]] Mutant mutant_of(const Story& story);

@@ -1,4 +1,4 @@
-// The language of stories, and what a run is told as. tests/lab plays the lessons.
+// Tests the language of stories, and the narration of a run. tests/lab plays the lessons.
 #include "sim/story/story.h"
 
 #include <cstdlib>

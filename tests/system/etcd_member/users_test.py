@@ -1,6 +1,6 @@
 """Users and roles work as in etcd, without key files."""
 from etcd_api.fixture import b64
-from etcd_member.fixture import KVBUS_ETCD, READY, MemberCase
+from etcd_member.fixture import READY, MemberCase
 from harness.certificates import Issuer
 from harness.cluster import wait_for
 
@@ -43,8 +43,7 @@ class Users(Issuer, MemberCase):
         self.assertIn(b"1 of 1 voters run", self.attempt(f"kvctl --endpoints ipc://{self.dir}/m1.etcd/kvbus.run/root doctor").stdout)
         self.stop("m1")
         self.sh("rm -r m1.etcd; kvctl snapshot restore all.kvb --data-dir m1.etcd/kvbus")
-        self.says(f"{KVBUS_ETCD} {' '.join(self.flags_of('m1'))} --initial-cluster-state existing", 1, "set this to new")
-        self.run_member("m1")
+        self.run_member("m1", "--initial-cluster-state=existing")  # The backup is of one member, so no cluster can split.
         self.ctl("m1", "--user alice:pw put app/key value")
         self.ctl_fails("m1", "get app/key", "user name is empty")
         self.sh(f"kvctl --endpoints ipc://{self.dir}/m1.etcd/kvbus.run/root auth disable")

@@ -100,7 +100,7 @@ TEST_F(LogWriterTest, WritesLaterWhatAFullDiskRefuses) {
     writer.write("one\n");
     writer.write("two\n");
     writer.finish(seconds{30});  // does not wait: there is no use
-    dup2(ends_[1], file);        // there is room again
+    dup2(ends_[1], file);        // there is space again
     EXPECT_EQ(read_to("two\n"), "one\ntwo\n");
 }
 

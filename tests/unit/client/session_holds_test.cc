@@ -82,7 +82,7 @@ TEST_F(SessionHolds, CancelledWatchesAreReleasedByARestart) {
     EXPECT_TRUE(std::get<wire::HoldWatchesRequest>(next_renewal().body).restarts);
 }
 
-// Node 1 stalls for longer than the client's patience, and applies a compaction when it runs again.
+// Node 1 stalls for longer than the client's timeout, and applies a compaction when it runs again.
 class StalledWatches : public SessionHolds, public testing::WithParamInterface<std::chrono::seconds> {
   protected:
     StalledWatches() {

@@ -1,5 +1,4 @@
-// Limits that decide what a command does, by the byte: nodes of all releases and builds must come to the
-// same.
+// Replicated limits are tested to the byte, because all releases and builds must decide alike.
 #include "machine/weights.h"
 
 #include <string>

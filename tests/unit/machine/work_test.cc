@@ -1,5 +1,4 @@
-// How much work a large request leaves for later. tests/oracle/parts_test.cc shows that no answer depends on
-// it.
+// Tests how much work a large request defers. tests/oracle/parts_test.cc shows that results stay the same.
 #include <gtest/gtest.h>
 
 #include "machine/past_ttl.h"

@@ -71,18 +71,18 @@ TEST_F(CatchUpTest, ALearnerThatLacksAFewLargeEntriesDoesNotVoteYet) {
 TEST_F(CatchUpTest, ALearnerThatTakesLongerThanAnElectionDoesNotVote) {
     cluster.disk(newcomer).held = false;
     CatchUp catch_up(milliseconds{500}, 1 << 20);
-    const auto look = [&](Duration after, std::uint64_t match, std::uint64_t last) {
+    const auto update = [&](Duration after, std::uint64_t match, std::uint64_t last) {
         const raft::FollowerStatus follower{
             .id = NodeId{4}, .match = Index{match}, .next = Index{match + 1}, .heard_lately = true};
-        catch_up.look(Instant{} + after, follower, Index{last}, 0);
+        catch_up.update(Instant{} + after, follower, Index{last}, 0);
         return catch_up.keeps_up(NodeId{4});
     };
-    EXPECT_FALSE(look(seconds{1}, 5, 10));
-    EXPECT_FALSE(look(seconds{2}, 10, 12)) << "ten entries took a second";
-    EXPECT_TRUE(look(milliseconds{2400}, 12, 14)) << "these took less than an election";
-    EXPECT_FALSE(look(seconds{3}, 13, 20)) << "the next ones do not";
-    EXPECT_TRUE(look(seconds{9}, 20, 20)) << "it has everything";
-    EXPECT_TRUE(look(seconds{30}, 20, 21)) << "and had, for as long as nothing was written";
+    EXPECT_FALSE(update(seconds{1}, 5, 10));
+    EXPECT_FALSE(update(seconds{2}, 10, 12)) << "ten entries took a second";
+    EXPECT_TRUE(update(milliseconds{2400}, 12, 14)) << "these took less than an election";
+    EXPECT_FALSE(update(seconds{3}, 13, 20)) << "the next ones do not";
+    EXPECT_TRUE(update(seconds{9}, 20, 20)) << "it has everything";
+    EXPECT_TRUE(update(seconds{30}, 20, 21)) << "and had, for as long as nothing was written";
 }
 
 }  // namespace

@@ -153,15 +153,15 @@ class ReadersTest : public ::testing::Test {
 };
 
 TEST_F(ReadersTest, ReadWhatTheOldestOfThemReads) {
-    EXPECT_EQ(members_.read_by_all(now), Level{});
+    EXPECT_EQ(members_.common_level(now), Level{});
     greets(2, Level{9});
-    EXPECT_EQ(members_.read_by_all(now), Level{}) << "a learner has to read it, too";
+    EXPECT_EQ(members_.common_level(now), Level{}) << "a learner has to read it, too";
     greets(3, Level{5});
-    EXPECT_EQ(members_.read_by_all(now), Level{5});
+    EXPECT_EQ(members_.common_level(now), Level{5});
     greets(3, Level{8});
-    EXPECT_EQ(members_.read_by_all(now), Level{7}) << "what this node reads";
+    EXPECT_EQ(members_.common_level(now), Level{7}) << "what this node reads";
     greets(4, Level{1});
-    EXPECT_EQ(members_.read_by_all(now), Level{7}) << "a guest is no member";
+    EXPECT_EQ(members_.common_level(now), Level{7}) << "a guest is no member";
 }
 
 // An older node would end at the first entry that it does not know.
@@ -182,24 +182,24 @@ TEST_F(ReadersTest, MayComeBackAsAnOlderRelease) {
     greets(2, Level{7});
     greets(3, Level{7});
     members_.lost(NodeId{2});
-    EXPECT_EQ(members_.read_by_all(now), Level{});
+    EXPECT_EQ(members_.common_level(now), Level{});
     greets(2, Level{1});
-    EXPECT_EQ(members_.read_by_all(now), Level{1});
+    EXPECT_EQ(members_.common_level(now), Level{1});
 }
 
 TEST_F(ReadersTest, WhoWasNotHeardLatelyMayBeAnotherRelease) {
     greets(2, Level{7});
     greets(3, Level{7});
-    EXPECT_EQ(members_.read_by_all(now + seconds{4}), Level{});
+    EXPECT_EQ(members_.common_level(now + seconds{4}), Level{});
 }
 
 TEST_F(ReadersTest, AreAskedAnewWhenMembersChange) {
     greets(2, Level{7});
     greets(3, Level{7});
     members_.changed({}, {.voters = {NodeId{1}, NodeId{2}, NodeId{4}}});
-    EXPECT_EQ(members_.read_by_all(now), Level{});
+    EXPECT_EQ(members_.common_level(now), Level{});
     greets(4, Level{7});
-    EXPECT_EQ(members_.read_by_all(now), Level{7});
+    EXPECT_EQ(members_.common_level(now), Level{7});
 }
 
 }  // namespace

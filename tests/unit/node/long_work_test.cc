@@ -9,7 +9,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// Of ten seconds of short turns, the share that the loop yields when each yield takes so long.
+// Returns the share of ten seconds that the loop spends in yields of the given length.
 double share_yielded(Duration each) {
     LongWork work;
     const Instant begin{1h};

@@ -44,7 +44,7 @@ class MemoryPressure : public Snapshots, protected ProcessMemory {
         left_ = bytes;
         cluster.advance(time);
     }
-    // Of the last of the changes, which are sent together.
+    // Sends the changes together, and returns the result of the last one.
     Code code_of(const std::vector<machine::Change>& changes) {
         for (const machine::Change& change : changes)
             cluster.request(1, std::to_string(++clients_),

@@ -1,5 +1,5 @@
-// What a node does for its operator: it counts requests and tells of slow ones, sums up memory, takes new
-// settings, and hands over when it stops or its disk is slow.
+// Tests request counters, the slow-request log, memory usage, new settings, and the leadership transfer at a
+// stop or with a slow disk.
 #include <gmock/gmock.h>
 
 #include "base/latencies.h"

@@ -1,4 +1,4 @@
-// The index of watched ranges, held against a search of all.
+// Compares the index of watched ranges with a linear search.
 #include "node/reads/range_index.h"
 
 #include <set>

@@ -85,7 +85,7 @@ TEST_F(ReadTransactions, AreRefusedWhenTheClientStoppedReadingWhileTheyWaited) {
     EXPECT_EQ(end_of(cluster, 1, "reader").value().code, Code::overloaded);
 }
 
-// Each scan takes the budget of a turn.
+// Each scan takes the budget of an iteration.
 class Scans : public ReadTransactions {
   protected:
     Scans() {

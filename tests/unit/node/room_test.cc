@@ -1,11 +1,11 @@
-// A full disk of some nodes or of all: who leads, what is taken, what is refused, and what clients are told.
+// Tests full disks at some or all members: who leads, which writes pass, and which errors clients get.
 #include <string>
 #include <variant>
 
 #include <gmock/gmock.h>
 
 #include "node/health/full_disk.h"
-#include "node/writes/repeats.h"
+#include "node/writes/duplicate_filter.h"
 #include "unit/node/fake_ports.h"
 
 namespace kvbus::node::testing {
@@ -39,7 +39,7 @@ class FullDisks : public ::testing::Test {
             if (cluster.node(node).core().role().kind == raft::RoleKind::leader) return node;
         return 0;
     }
-    // Of a request that is answered within some heartbeats.
+    // The request must be answered within a few heartbeats.
     Error end_of_request(int node, wire::Request request) {
         request.id = ++id_;
         const std::string client = "c" + std::to_string(id_);
@@ -150,8 +150,8 @@ TEST(SuccessionTest, LetsWritesThroughBetweenAttemptsThatFail) {
     Succession succession(milliseconds{500});
     const Instant begin = Instant{} + seconds{1};
     EXPECT_TRUE(succession.next(begin, status, membership));
-    EXPECT_TRUE(succession.is_under_way(begin + milliseconds{499}));
-    EXPECT_FALSE(succession.is_under_way(begin + milliseconds{500}));
+    EXPECT_TRUE(succession.is_in_progress(begin + milliseconds{499}));
+    EXPECT_FALSE(succession.is_in_progress(begin + milliseconds{500}));
     EXPECT_FALSE(succession.next(begin + milliseconds{1999}, status, membership));
     EXPECT_TRUE(succession.next(begin + milliseconds{2000}, status, membership));
 }
@@ -218,7 +218,7 @@ TEST_F(FullDisks, ThatHaveNoRoomForEntriesGetNoneWhateverEnds) {
     EXPECT_EQ(cluster.node(1).status(cluster.now()).leases, 0U) << "a new leader may have begun them anew";
 }
 
-// Writes that wait for their turn when the last disk is full will not get one.
+// Writes that are still queued when the last disk fills up are refused.
 TEST(FullDisksUnderLoad, EndWhatTheLeaderDidNotPropose) {
     Config config;
     config.raft.uncommitted_bytes_max = 1;
@@ -275,7 +275,8 @@ TEST(NoFloor, MeansThatNothingIsRefused) {
     EXPECT_EQ(version_of(cluster, 3, "k"), 1U);
 }
 
-// --- what clients are told ---------------------------------------------------------------------------------
+// --- errors for clients ---
+// ---------------------------------------------------------------------------------
 
 TEST_F(FullDisks, ARefusalReachesWhoeverAskedAnotherNodeAtOnce) {
     leave_free_everywhere(32);
@@ -314,7 +315,7 @@ TEST_F(FullDisks, ARefusalByAnOlderReleaseSettlesNothing) {
 }
 
 TEST(RepeatsTest, ACopyIsNewOnceWhateverItsOrder) {
-    Repeats repeats(seconds{600});
+    DuplicateFilter repeats(seconds{600});
     const auto is_new = [&](std::uint64_t copy, std::uint64_t origin = 100) {
         return !repeats.has_seen(Instant{}, NodeId{2}, origin, copy);
     };
@@ -329,7 +330,7 @@ TEST(RepeatsTest, ACopyIsNewOnceWhateverItsOrder) {
     EXPECT_TRUE(is_new(999'999));
     EXPECT_FALSE(is_new(104)) << "so late that nobody knows";
     EXPECT_TRUE(is_new(7, 7)) << "another process";
-    repeats.leads_anew();
+    repeats.reset();
     EXPECT_TRUE(is_new(100));
 }
 

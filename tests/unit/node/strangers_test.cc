@@ -1,10 +1,9 @@
 // A node that began a cluster of its own, beside others that take it for a member of theirs.
-#include "node/health/strangers.h"
-
 #include <string>
 
 #include <gmock/gmock.h>
 
+#include "node/health/foreign_peers.h"
 #include "unit/node/fake_ports.h"
 
 namespace kvbus::node::testing {
@@ -22,21 +21,21 @@ wire::Greeting greeting(const std::string& name) {
     return {.name = name, .peer_url = "tcp://" + name + ":4371"};
 }
 
-TEST(Strangers, AreKnownByNameUntilTheyAreSilent) {
-    Strangers strangers;
-    EXPECT_FALSE(strangers.has_news(start));
-    EXPECT_EQ(strangers.deadline(), never);
-    strangers.greeted(start, NodeId{2}, greeting("n2"));
-    strangers.greeted(start + seconds{10}, NodeId{1}, greeting("n1"));
-    EXPECT_TRUE(strangers.has_news(start + seconds{10}));
-    EXPECT_EQ(strangers.names(), "n1 (tcp://n1:4371), n2 (tcp://n2:4371)");
-    strangers.greeted(start + seconds{11}, NodeId{1}, greeting("n1"));
-    EXPECT_FALSE(strangers.has_news(start + seconds{11}));
-    EXPECT_TRUE(strangers.has_news(strangers.deadline()));
-    EXPECT_EQ(strangers.names(), "n1 (tcp://n1:4371)");
-    EXPECT_TRUE(strangers.has_news(strangers.deadline()));
-    EXPECT_THAT(strangers.names(), IsEmpty());
-    EXPECT_EQ(strangers.deadline(), never);
+TEST(ForeignPeers, AreKnownByNameUntilTheyAreSilent) {
+    ForeignPeers peers;
+    EXPECT_FALSE(peers.take_changed(start));
+    EXPECT_EQ(peers.deadline(), never);
+    peers.greeted(start, NodeId{2}, greeting("n2"));
+    peers.greeted(start + seconds{10}, NodeId{1}, greeting("n1"));
+    EXPECT_TRUE(peers.take_changed(start + seconds{10}));
+    EXPECT_EQ(peers.names(), "n1 (tcp://n1:4371), n2 (tcp://n2:4371)");
+    peers.greeted(start + seconds{11}, NodeId{1}, greeting("n1"));
+    EXPECT_FALSE(peers.take_changed(start + seconds{11}));
+    EXPECT_TRUE(peers.take_changed(peers.deadline()));
+    EXPECT_EQ(peers.names(), "n1 (tcp://n1:4371)");
+    EXPECT_TRUE(peers.take_changed(peers.deadline()));
+    EXPECT_THAT(peers.names(), IsEmpty());
+    EXPECT_EQ(peers.deadline(), never);
 }
 
 class SplitTest : public ::testing::Test {

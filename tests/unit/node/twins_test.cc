@@ -1,10 +1,10 @@
-// A member that runs twice, told from one that was started again.
-#include "node/membership/twins.h"
-
+// Distinguishes a cloned member from a restarted one.
 #include <string>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+
+#include "node/membership/clone_detector.h"
 
 namespace kvbus::node {
 namespace {
@@ -17,13 +17,13 @@ using ::testing::HasSubstr;
 class TwinsTest : public ::testing::Test {
   protected:
     void greets(std::uint64_t process, const std::string& url) {
-        twins_.greeted(now_, n3,
-                       {.name = "n3", .peer_url = url, .process = process, .machine = "m" + url.substr(6)});
+        clones_.greeted(now_, n3,
+                        {.name = "n3", .peer_url = url, .process = process, .machine = "m" + url.substr(6)});
     }
     void pass(Duration time) { now_ += time; }
 
     static constexpr NodeId n3{3};
-    Twins twins_;
+    CloneDetector clones_;
     Instant now_{seconds{1}};
 };
 
@@ -33,14 +33,14 @@ TEST_F(TwinsTest, AreNoticedWithBothPlaces) {
         greets(8, "tcp://b:1");
         pass(seconds{1});
     }
-    ASSERT_TRUE(twins_.runs_twice(now_, n3));
-    EXPECT_FALSE(twins_.runs_twice(now_, NodeId{2}));
-    const auto warning = twins_.warning(now_, n3);
+    ASSERT_TRUE(clones_.runs_twice(now_, n3));
+    EXPECT_FALSE(clones_.runs_twice(now_, NodeId{2}));
+    const auto warning = clones_.warning(now_, n3);
     ASSERT_TRUE(warning);
     EXPECT_THAT(*warning, AllOf(HasSubstr("n3 runs twice: at tcp://a:1 on ma:1, and at tcp://b:1 on mb:1"),
                                 HasSubstr("Stop the copy")));
-    EXPECT_FALSE(twins_.warning(now_ + seconds{1}, n3)) << "not with each greeting";
-    EXPECT_FALSE(twins_.runs_twice(now_ + seconds{10}, n3)) << "one of them was stopped";
+    EXPECT_FALSE(clones_.warning(now_ + seconds{1}, n3)) << "not with each greeting";
+    EXPECT_FALSE(clones_.runs_twice(now_ + seconds{10}, n3)) << "one of them was stopped";
 }
 
 TEST_F(TwinsTest, MayBeThree) {
@@ -49,7 +49,7 @@ TEST_F(TwinsTest, MayBeThree) {
             greets(process, "tcp://" + std::string(1, static_cast<char>('a' + process)) + ":1");
         pass(seconds{1});
     }
-    EXPECT_TRUE(twins_.runs_twice(now_, n3));
+    EXPECT_TRUE(clones_.runs_twice(now_, n3));
 }
 
 TEST_F(TwinsTest, AreNoProcessesThatFollowEachOther) {
@@ -58,7 +58,7 @@ TEST_F(TwinsTest, AreNoProcessesThatFollowEachOther) {
         greets(process + 1, "tcp://a:1");
         greets(process, "tcp://a:1");  // sent before it ended
         pass(seconds{1});
-        ASSERT_FALSE(twins_.runs_twice(now_, n3)) << process;
+        ASSERT_FALSE(clones_.runs_twice(now_, n3)) << process;
     }
 }
 
@@ -71,7 +71,7 @@ TEST_F(TwinsTest, AreNotWhatWaitedTogether) {
         greets(2, "tcp://a:1");
         pass(milliseconds{1});
     }
-    EXPECT_FALSE(twins_.runs_twice(now_, n3));
+    EXPECT_FALSE(clones_.runs_twice(now_, n3));
 }
 
 TEST_F(TwinsTest, AreNotLookedForAmongOlderReleases) {
@@ -79,7 +79,7 @@ TEST_F(TwinsTest, AreNotLookedForAmongOlderReleases) {
         greets(0, i % 2 == 0 ? "tcp://a:1" : "tcp://b:1");
         pass(seconds{1});
     }
-    EXPECT_FALSE(twins_.runs_twice(now_, n3));
+    EXPECT_FALSE(clones_.runs_twice(now_, n3));
 }
 
 }  // namespace

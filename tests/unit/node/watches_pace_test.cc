@@ -1,5 +1,4 @@
-// Watches on a map of their own: how their work is spread over turns, and that no budget changes their
-// events.
+// Tests how Watches spreads its work over iterations, and that no budget changes the events.
 #include <gtest/gtest.h>
 
 #include "base/random.h"
@@ -18,7 +17,7 @@ class WatchedMap {
         wire::WatchRequest request{.from = Revision{2}};
         bool is_asking = false;
         std::size_t events = 0;
-        Code code = Code::ok;  // of its last reply
+        Code code = Code::ok;  // The last reply had this code.
     };
 
     explicit WatchedMap(const WatchPace& pace = {}) : watches({100'000, 1 << 20, pace}) {}
@@ -34,7 +33,7 @@ class WatchedMap {
             ++index;
             return true;
         });
-        if (is_lost) watches.lost_changes(first);
+        if (is_lost) watches.restart(first);
     }
     void fill(int keys) {
         for (int i = 0; i < keys; ++i)
@@ -64,7 +63,7 @@ class WatchedMap {
             receive(clients.at(reply.head.id), reply);
         return replies.size();
     }
-    // Returns the number of turns.
+    // Returns the number of iterations.
     int settle() {
         int turns = 0;
         for (; watches.deadline() <= now_ && turns < 100'000; ++turns)
@@ -167,7 +166,7 @@ TEST(WatchPace, NoBudgetLosesRepeatsOrReordersAnEvent) {
 TEST(WatchPace, WatchesThatAreBehindShareAScanAndHoldUpNoNews) {
     WatchedMap bed({.work_per_stage = 50'000, .recent_revisions = 10});
     bed.fill(5'000);
-    bed.turn();  // the turn that follows many writes gives a scan more
+    bed.turn();  // the iteration that follows many writes gives a scan more
     const std::size_t caught_up = bed.watch("news", "", bed.end());
     for (std::uint64_t i = 0; i < 100; ++i)
         bed.watch("k" + std::to_string(4'000 + i), "", Revision{2 + i});
@@ -198,7 +197,7 @@ TEST(WatchPace, AScanGainsOnSteadyWrites) {
             bed.turn();
             if (!bed.clients[0].is_asking) bed.ask(0);
         }
-        // This ends the scan, and its reply tells how far it has come.
+        // This ends the scan, and its reply shows how far it has come.
         bed.write(machine::Compact{bed.map.revision()});
         bed.settle();
         EXPECT_GT(bed.clients[0].events, std::size_t{turns} * writes_per_turn) << writes_per_turn;

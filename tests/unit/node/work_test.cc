@@ -1,4 +1,4 @@
-// Large reads and removals take many turns, and other clients are served between them.
+// Large reads and removals take many iterations, and other clients are served between them.
 #include <gtest/gtest.h>
 
 #include "unit/node/fake_ports.h"

@@ -1,5 +1,4 @@
-// Disks without room: what a follower does with entries that it cannot store, and what its leader makes of
-// that.
+// Tests a follower whose disk is too full for new entries, and the reaction of its leader.
 
 #include "support.h"
 

@@ -1,5 +1,4 @@
-// The tables of PROTOCOL.md say what the definitions in wire/schema say. A failure prints the row as it must
-// be.
+// Checks the tables of PROTOCOL.md against wire/schema. A failure prints the expected row.
 #include <algorithm>
 #include <fstream>
 

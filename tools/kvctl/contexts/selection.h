@@ -1,6 +1,6 @@
 // Which cluster a command is for. The manual has the order of flags, variables, contexts and key files.
 //
-// Always: a selection has a context's name only if it leads to that context's cluster.
+// Invariant: a selection has a context's name only if it leads to that context's cluster.
 #pragma once
 
 #include <memory>

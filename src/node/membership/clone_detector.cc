@@ -1,4 +1,4 @@
-#include "node/membership/twins.h"
+#include "node/membership/clone_detector.h"
 
 #include <algorithm>
 
@@ -9,16 +9,15 @@ namespace {
 
 using std::chrono::seconds;
 
-constexpr Duration lately = seconds{5};  // members greet each other every second
-// What a process that has ended sent last may be read after the first words of the next one, but not for
-// long: what waited while this node was stopped is read at once.
-constexpr Duration together_min = seconds{3};
+constexpr Duration process_timeout = seconds{5};  // Members greet each other every second.
+// After a restart, greetings of the old and the new process may interleave, but only briefly.
+constexpr Duration overlap_min = seconds{3};
 constexpr std::size_t processes_max = 4 * wire::limits::members_max;
 
 }  // namespace
 
-void Twins::greeted(Instant now, NodeId from, const wire::Greeting& greeting) {
-    if (greeting.process == 0) return;  // an older release
+void CloneDetector::greeted(Instant now, NodeId from, const wire::Greeting& greeting) {
+    if (greeting.process == 0) return;  // Older releases send no process id.
     const auto known = std::ranges::find_if(heard_, [&](const Process& process) {
         return process.node == from && process.id == greeting.process;
     });
@@ -26,18 +25,18 @@ void Twins::greeted(Instant now, NodeId from, const wire::Greeting& greeting) {
         known->last = now;
         return;
     }
-    std::erase_if(heard_, [&](const Process& process) { return now - process.last > lately; });
+    std::erase_if(heard_, [&](const Process& process) { return now - process.last > process_timeout; });
     if (heard_.size() >= processes_max) return;
     const std::string machine = greeting.machine.empty() ? "" : " on " + greeting.machine;
     heard_.push_back({from, greeting.process, greeting.name, greeting.peer_url + machine, now, now});
 }
 
-// Of its processes that ran side by side, by what was heard of them.
-std::vector<std::string> Twins::places(Instant now, NodeId node) const {
+// Returns the addresses of the member's processes whose greetings overlap in time.
+std::vector<std::string> CloneDetector::places(Instant now, NodeId node) const {
     const auto run_together = [&](const Process& one, const Process& other) {
-        return one.node == node && other.node == node && one.id != other.id && now - one.last < lately &&
-               now - other.last < lately &&
-               std::min(one.last, other.last) - std::max(one.first, other.first) >= together_min;
+        return one.node == node && other.node == node && one.id != other.id &&
+               now - one.last < process_timeout && now - other.last < process_timeout &&
+               std::min(one.last, other.last) - std::max(one.first, other.first) >= overlap_min;
     };
     std::vector<std::string> places;
     for (const Process& one : heard_) {
@@ -48,7 +47,7 @@ std::vector<std::string> Twins::places(Instant now, NodeId node) const {
     return places;
 }
 
-std::optional<std::string> Twins::warning(Instant now, NodeId node) {
+std::optional<std::string> CloneDetector::warning(Instant now, NodeId node) {
     const std::vector<std::string> places = this->places(now, node);
     if (places.empty() || !gate_.pass(now)) return std::nullopt;
     std::string text = std::ranges::find(heard_, node, &Process::node)->name + " runs twice";

@@ -1,4 +1,4 @@
-#include "storage/space/room_ahead.h"
+#include "storage/space/preallocation.h"
 
 #include <string>
 #include <utility>
@@ -19,12 +19,11 @@ FileSize size_of(const std::filesystem::path& file) {
     return is_large ? FileSize::large : FileSize::small;
 }
 
-// Some files need more than what was prepared at first, and more is then prepared before it is written. What
-// a file does not need it gives back when it is closed, and the reserve takes that if it lacks some. Where
-// the filesystem cannot promise space, the file is as any other.
-class FileWithRoom final : public rocksdb::FSWritableFileOwnerWrapper {
+// Extends the preallocation ahead of the writes, if the filesystem supports that. Closing the file frees the
+// unused part, which may refill the reserve.
+class PreallocatedFile final : public rocksdb::FSWritableFileOwnerWrapper {
   public:
-    FileWithRoom(std::unique_ptr<rocksdb::FSWritableFile>&& file, std::size_t block, Reserve& reserve)
+    PreallocatedFile(std::unique_ptr<rocksdb::FSWritableFile>&& file, std::size_t block, Reserve& reserve)
         : FSWritableFileOwnerWrapper(std::move(file)), block_(block), reserve_(reserve) {
         SetPreallocationBlockSize(block_);
         PrepareWrite(0, 1, {}, nullptr);
@@ -35,11 +34,11 @@ class FileWithRoom final : public rocksdb::FSWritableFileOwnerWrapper {
         if (const std::size_t end = offset + bytes; end > prepared_) {
             const std::size_t wanted = (end - prepared_ + block_ - 1) / block_ * block_;
             while (target()->Allocate(prepared_, wanted, options, debug).IsNoSpace() &&
-                   reserve_.give_up_room()) {
+                   reserve_.release_space()) {
             }
             prepared_ += wanted;
         }
-        target()->PrepareWrite(offset, bytes, options, debug);  // allocates it, if it is not, and remembers
+        target()->PrepareWrite(offset, bytes, options, debug);  // RocksDB tracks the allocation too.
     }
 
     rocksdb::IOStatus Close(const rocksdb::IOOptions& options, rocksdb::IODebugContext* debug) override {
@@ -54,9 +53,9 @@ class FileWithRoom final : public rocksdb::FSWritableFileOwnerWrapper {
     std::size_t prepared_ = 0;
 };
 
-class RoomAhead final : public rocksdb::FileSystemWrapper {
+class Preallocating final : public rocksdb::FileSystemWrapper {
   public:
-    explicit RoomAhead(Reserve& reserve)
+    explicit Preallocating(Reserve& reserve)
         : FileSystemWrapper(rocksdb::FileSystem::Default()), reserve_(reserve) {}
 
     [[nodiscard]] const char* Name() const override { return "RoomAhead"; }
@@ -65,13 +64,13 @@ class RoomAhead final : public rocksdb::FileSystemWrapper {
                                       std::unique_ptr<rocksdb::FSWritableFile>* file,
                                       rocksdb::IODebugContext* debug) override {
         const FileSize size = size_of(name);
-        const std::size_t room = room_of(size);
+        const std::size_t space = preallocated_bytes(size);
         rocksdb::IOStatus status = FileSystemWrapper::NewWritableFile(name, options, file, debug);
-        const bool lacks_room = status.IsNoSpace() ||  // for its inode
-                                (status.ok() && (*file)->Allocate(0, room, {}, debug).IsNoSpace());
-        if (lacks_room && reserve_.give(size, name))
+        const bool is_full = status.IsNoSpace() ||  // No inode is free.
+                             (status.ok() && (*file)->Allocate(0, space, {}, debug).IsNoSpace());
+        if (is_full && reserve_.give(size, name))
             status = FileSystemWrapper::ReopenWritableFile(name, options, file, debug);
-        if (status.ok()) *file = std::make_unique<FileWithRoom>(std::move(*file), room, reserve_);
+        if (status.ok()) *file = std::make_unique<PreallocatedFile>(std::move(*file), space, reserve_);
         return status;
     }
 
@@ -88,8 +87,8 @@ class RoomAhead final : public rocksdb::FileSystemWrapper {
 
 }  // namespace
 
-std::shared_ptr<rocksdb::FileSystem> make_room_ahead(Reserve& reserve) {
-    return std::make_shared<RoomAhead>(reserve);
+std::shared_ptr<rocksdb::FileSystem> with_preallocation(Reserve& reserve) {
+    return std::make_shared<Preallocating>(reserve);
 }
 
 }  // namespace kvbus::storage

@@ -1,4 +1,4 @@
-#include "node/writes/repeats.h"
+#include "node/writes/duplicate_filter.h"
 
 #include <algorithm>
 
@@ -11,7 +11,7 @@ constexpr std::uint64_t missing_max = 1024;
 
 }  // namespace
 
-Repeats::Sender& Repeats::sender(Instant now, NodeId from, std::uint64_t origin) {
+DuplicateFilter::Sender& DuplicateFilter::sender(Instant now, NodeId from, std::uint64_t origin) {
     const auto known = senders_.find({from, origin});
     if (known != senders_.end()) return known->second;
     std::erase_if(senders_, [&](const auto& sender) { return now - sender.second.heard > remembered_; });
@@ -19,7 +19,7 @@ Repeats::Sender& Repeats::sender(Instant now, NodeId from, std::uint64_t origin)
         .first->second;
 }
 
-bool Repeats::has_seen(Instant now, NodeId from, std::uint64_t origin, std::uint64_t copy) {
+bool DuplicateFilter::has_seen(Instant now, NodeId from, std::uint64_t origin, std::uint64_t copy) {
     if (mutated(Mutant::repeated_forward_taken_up)) return false;
     Sender& sender = this->sender(now, from, origin);
     sender.heard = now;

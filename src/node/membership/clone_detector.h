@@ -1,6 +1,5 @@
-// Notices a member that runs twice, as after its machine was cloned: two processes with one identity and one
-// past. Each votes, and acknowledges entries that the other does not have, so that writes can be lost. Owned
-// by the loop thread.
+// Detects two processes with one member's identity, as after a machine was cloned. Both vote, and each
+// acknowledges entries that the other lacks, so writes can be lost. Owned by the loop thread.
 #pragma once
 
 #include <cstdint>
@@ -16,28 +15,28 @@
 
 namespace kvbus::node {
 
-class Twins {
+class CloneDetector {
   public:
     void greeted(Instant now, NodeId from, const wire::Greeting& greeting);
 
-    // What either says of its address would be taken back by the other.
+    // The address of such a member must be ignored, because its processes would overwrite each other's.
     [[nodiscard]] bool runs_twice(Instant now, NodeId node) const { return !places(now, node).empty(); }
 
-    // What an operator has to know of `node`, now and then while it runs twice.
+    // Returns a rate-limited warning while `node` runs twice.
     [[nodiscard]] std::optional<std::string> warning(Instant now, NodeId node);
 
   private:
     struct Process {
         NodeId node;
         std::uint64_t id = 0;
-        std::string name;  // of the member
+        std::string name;
         std::string place;
-        Instant first;  // heard, as the next
+        Instant first;  // These are the times of the first and the latest greeting.
         Instant last;
     };
     [[nodiscard]] std::vector<std::string> places(Instant now, NodeId node) const;
 
-    std::vector<Process> heard_;  // lately
+    std::vector<Process> heard_;
     LogGate gate_{std::chrono::minutes{1}};
 };
 
