@@ -20,7 +20,7 @@ CART = {"apiVersion": "example.com/v1", "kind": "Cart", "metadata": {"name": "fi
 
 
 def manuals_command(start):
-    return re.search(rf"(?m)^ +({start}.*)$", sections_of(SOURCE / "deploy/KUBERNETES.md")["restore-a-deleted-namespace"])[1]
+    return re.search(rf"(?m)^ +\$ ({start}.*)$", sections_of(SOURCE / "deploy/KUBERNETES.md")["restore-a-deleted-namespace"])[1]
 
 
 def without_owned(objects):

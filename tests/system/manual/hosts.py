@@ -1,4 +1,4 @@
-"""Emulated hosts: the workstation 0, and nodes 1, 2, … at 10.0.0.N. Each has a private overlay of the root filesystem.
+"""Emulated hosts: the workstation 0, and members 1, 2, … at 10.0.0.N. Each has a private overlay of the root filesystem.
 
 All hosts share one PID namespace, so that their processes end with the test."""
 import os
@@ -15,6 +15,7 @@ BOOT = """
 mkdir "$1"; cd "$1"; mkdir upper work root
 mount -t overlay overlay -o lowerdir=/,upperdir=upper,workdir=work root
 for empty in run tmp root; do mount -t tmpfs -o mode=1777 none root/$empty; done
+rm -f root/var/lib/man-db/auto-update root/var/lib/apt/lists/*_*  # apt would spend most of the test on these indexes
 for shared in dev proc sys; do mount --rbind /$shared root/$shared; done
 cp -r "$2" root/run/stand_ins
 shift 2; cp -r "$@" root/root
@@ -24,14 +25,14 @@ echo $$; exec sleep infinity
 
 
 class Hosts:
-    def __init__(self, case, nodes, files):
+    def __init__(self, case, members, files):
         """`files` are copied into each host's home directory."""
         if os.geteuid() != 0 or not can_make_namespaces():
             raise unittest.SkipTest("emulated hosts need root and network namespaces")
         if Path("/etc/kvbus").exists():
             raise unittest.SkipTest("emulated hosts would inherit this machine's installation of kvbus")
         directory = Path(case.enterContext(tempfile.TemporaryDirectory(prefix="kvbus-")))
-        network = case.enterContext(Namespaces(nodes))
+        network = case.enterContext(Namespaces(members))
         # bash reaps the orphans of all hosts while it waits.
         init = subprocess.Popen(["unshare", "--pid", "--kill-child", "--mount-proc", "bash", "-c", "echo; cat; exit"],
                                 stdin=subprocess.PIPE, stdout=subprocess.PIPE)
@@ -40,9 +41,9 @@ class Hosts:
         read_line(init.stdout)
         self.enter = ["nsenter", f"--pid=/proc/{init.pid}/ns/pid_for_children", f"--mount=/proc/{init.pid}/ns/mnt"]
         self.pids = []
-        for number in range(nodes + 1):
+        for number in range(members + 1):
             self.children.append(subprocess.Popen(
-                [*network.on(number or nodes + 1), *self.enter, "unshare", "--mount", "sh", "-ec", BOOT, "sh", directory / str(number), STAND_INS, *files],
+                [*network.on(number or members + 1), *self.enter, "unshare", "--mount", "sh", "-ec", BOOT, "sh", directory / str(number), STAND_INS, *files],
                 stdout=subprocess.PIPE))
             self.pids.append(str(int(read_line(self.children[-1].stdout))))
 

@@ -9,10 +9,11 @@ SOURCE = Path(__file__).resolve().parents[3]
 
 @dataclasses.dataclass
 class Command:
+    program: str | None  # None: both kvd and kvbus-etcd
     prompt: str
     text: str
     expected: list
-    is_check: bool  # its step begins with "Check" or "Wait", so the reader may have to repeat it
+    is_check: bool  # the reader may have to repeat it
 
     def accepts(self, status, output):
         lines = iter(output.splitlines())
@@ -31,10 +32,12 @@ def commands_in(section):
     commands = []
     parts = re.split(r"(?s)```console\n(.*?) *```", section)
     for prose, block in zip(parts[::2], parts[1::2]):
-        verbs = re.findall(r"(?m)^\d+\. (\w+)", prose)
-        for line in textwrap.dedent(block).splitlines():
-            if typed := re.match(r"(\$|all#|each#|n\d#) (.*)", line):
-                commands.append(Command(*typed.groups(), [], verbs[-1:] in (["Check"], ["Wait"])))
+        step = re.split(r"\n\n|\n\d+\. ", prose.strip())[-1]
+        lines = textwrap.dedent(block).replace("\\\n", "").splitlines()
+        for number, line in enumerate(lines):
+            if typed := re.match(r"(?:\((kvd|kvbus-etcd)\) )?(\$|all#|each#|n\d#) (.*)", line):
+                is_check = bool(re.search(r"(?i)\b(check|wait)\b", step)) and "systemctl" not in "".join(lines[number:])
+                commands.append(Command(*typed.groups(), [], is_check))
             else:
                 commands[-1].expected.append(line)
     return commands

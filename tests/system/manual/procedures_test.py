@@ -1,4 +1,5 @@
 """Runs the commands of the manual as written, and compares their output with the pages."""
+import re
 import shutil
 import subprocess
 import tempfile
@@ -10,39 +11,54 @@ from harness.cluster import BUILD, wait_for
 from manual.hosts import Hosts
 from manual.pages import SOURCE, procedures
 
-INSTALL, BOOTSTRAP = "install-the-debian-package", "bootstrap-three-nodes"
+INSTALL, BOOTSTRAP, REPLACE_BINARY = "install-the-debian-package", "bootstrap-three-members", "install-it-under-the-name-etcd"
 PLACEHOLDERS = {"BACKUP_FILE": "today.kvb", "TIME": "$(date -Iseconds -d 1sec)", "NUMBER": r"$(kvctl user get root | grep -m1 -oP '^Key \K\d+')"}
+# One self-signed certificate stands for kubeadm's CA, its servers and its client.
+MAKE_PKI = """mkdir -p pki/etcd; cd pki
+openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=etcd -addext subjectAltName=IP:10.0.0.1,IP:10.0.0.2,IP:10.0.0.3 -keyout apiserver-etcd-client.key -out etcd/ca.crt
+cp etcd/ca.crt apiserver-etcd-client.crt; chmod 644 *.key"""
+USE_PKI = """mkdir -p /etc/kubernetes/manifests; cd /etc/kubernetes; touch manifests/etcd.yaml; scp -r root@10.0.0.0:pki .
+printf '%s\\n' ETCD_{CERT,TRUSTED_CA}_FILE=$PWD/pki/etcd/ca.crt ETCD_KEY_FILE=$PWD/pki/apiserver-etcd-client.key >> /etc/default/etcd
+sed -i /CLIENT_URLS/s/http:/https:/ /etc/default/etcd; install -d -o etcd /var/lib/kvbus-etcd; systemctl restart etcd"""
 
 
-class Procedures(unittest.TestCase):
+class Reader(unittest.TestCase):
+    """Follows the manual for one `program`, with its `placeholders` from the conventions of deploy/README.md."""
+
     @classmethod
     def setUpClass(cls):
         cls.dir = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         subprocess.run(["cpack", "--config", BUILD / "CPackConfig.cmake", "-B", cls.dir, "-D", "KVBUS_WHOLE=ON"], check=True, stdout=subprocess.DEVNULL)
 
-    def boot(self, nodes, *files):
-        self.hosts, self.exports = Hosts(self, nodes, [self.dir / "kvbus.deb", shutil.which("etcdctl") or DEBIANS / "etcdctl", *files]), ""
+    def boot(self, members, *files):
+        self.hosts, self.exports = Hosts(self, members, [self.dir / "kvbus.deb", DEBIANS / "etcdctl", *files]), ""
         self.sh(0, "mv etcdctl /usr/bin")
 
-    def boot_and_install(self, nodes, *files):
-        self.boot(nodes, *files)
-        self.follow(INSTALL, everywhere=range(nodes + 1))
+    def boot_and_install(self, members, *files):
+        self.boot(members, *files)
+        self.follow(INSTALL, everywhere=range(members + 1))
 
     def sh(self, host, script):
         status, output = self.hosts.run(host, script)
         self.assertEqual(status, 0, f"{script}\n{output}{self.hosts.journals() if status else ''}")
         return output
 
-    def follow(self, *anchors, everywhere=(1, 2, 3)):
+    def follow(self, *anchors, everywhere=(1, 2, 3), edits=None):
+        """`edits` are the changes that the prose asks the reader to make in the commands."""
         for anchor in anchors:
             for command in procedures()[anchor]:
-                for host in {"$": [0], "all#": everywhere, "each#": everywhere}.get(command.prompt) or [int(command.prompt[1])]:
-                    self.type(host, command)
+                self.type_at_prompt(command, everywhere, edits)
+
+    def type_at_prompt(self, command, everywhere=(1, 2, 3), edits=None):
+        for old, new in (edits or {}).items():
+            command.text = command.text.replace(old, new)
+        if command.program in (None, self.program):
+            for host in {"$": [0], "all#": everywhere, "each#": everywhere}.get(command.prompt) or [int(command.prompt[1])]:
+                self.type(host, command)
 
     def type(self, host, command):
-        script, results = self.exports + command.text, []
-        for placeholder, value in PLACEHOLDERS.items():
-            script = script.replace(placeholder, value)
+        values, results = PLACEHOLDERS | self.placeholders | {"NAME": f"n{host}", "ADDRESS": f"10.0.0.{host}"}, []
+        script = (self.exports if host == 0 else "") + re.sub(r"\w+", lambda word: values.get(word[0], word[0]), command.text)
         if command.text.startswith("export "):
             self.exports = script + "\n"
         if is_job := script.endswith("&"):
@@ -61,6 +77,30 @@ class Procedures(unittest.TestCase):
         elif not passes():
             self.fail(report())
 
+
+class BothPrograms:
+    def test_backups_and_disasters(self):
+        self.boot_and_install(3)
+        self.follow(BOOTSTRAP, "take-a-backup", "schedule-backups")
+        self.sh(0, self.exports + "kvctl put greeting overwritten")
+        self.sh(1, "until grep -rq overwritten /var/lib/kvbus-archive; do sleep 0.1; done")
+        self.follow("point-in-time-recovery")
+        self.sh(1, "grep -q overwritten moment.kvb")
+        self.follow("restore-a-backup", "replace-a-lost-or-damaged-disk", "repair-data-corruption")
+        for host in (2, 3):
+            self.sh(host, f"systemctl stop {self.placeholders['UNIT']}")
+        self.follow("recover-from-quorum-loss")
+
+    def test_monitoring_and_members(self):
+        self.boot_and_install(4)
+        self.follow(BOOTSTRAP)
+        self.sh(0, self.exports + "kvctl top --count 1; kvctl client list; kvctl du; kvctl config; kvctl alarm list; kvctl doctor || [ $? = 5 ]")
+        self.follow("add-a-member", "replace-a-member", "leadership-transfer", "remove-a-member")
+
+
+class Kvd(BothPrograms, Reader):
+    program, placeholders = "kvd", {"UNIT": "kvd", "DATA_DIR": "/var/lib/kvbus", "OWNER": "kvbus"}
+
     def test_tour(self):
         programs = self.dir / "build/bin"
         programs.mkdir(parents=True)
@@ -76,27 +116,12 @@ class Procedures(unittest.TestCase):
 
     def test_one_host(self):
         self.boot_and_install(0)
-        self.follow("run-several-nodes-on-one-host")
+        self.follow("run-several-members-on-one-host")
 
     def test_users_and_rotation(self):
         self.boot_and_install(3)
-        self.follow(BOOTSTRAP, "add-a-user-and-a-role", "passwords-and-token-expiry", "rotate-a-users-credential", "rotate-a-nodes-credential",
-                    "rotate-the-clusters-credential", "recover-from-a-lost-root-credential", "replace-all-credentials-of-nodes-and-root", "set-up-kvetcd")
-
-    def test_backups_and_disasters(self):
-        self.boot_and_install(3)
-        self.follow(BOOTSTRAP, "take-a-backup", "schedule-backups")
-        self.sh(1, "kvctl put greeting overwritten; until grep -rq overwritten /var/lib/kvbus-archive; do sleep 0.1; done")
-        self.follow("point-in-time-recovery")
-        self.sh(1, "grep -q overwritten moment.kvb")
-        self.follow("restore-a-backup", "replace-a-lost-or-damaged-disk", "repair-data-corruption")
-        for host in (2, 3):
-            self.sh(host, "systemctl stop kvd")
-        self.follow("recover-from-quorum-loss")
-
-    def test_members(self):
-        self.boot_and_install(4)
-        self.follow(BOOTSTRAP, "add-a-node", "replace-a-node", "leadership-transfer", "remove-a-node")
+        self.follow(BOOTSTRAP, "add-a-user-and-a-role", "passwords-and-token-expiry", "rotate-a-users-credential", "rotate-a-members-credential",
+                    "rotate-the-clusters-credential", "recover-from-a-lost-root-credential", "replace-all-credentials-of-members-and-root", "serve-etcds-api-from-kvd")
 
     def test_upgrade_and_enabling_authentication(self):
         previous = BUILD / "previous/build/bin/kvd"
@@ -113,5 +138,63 @@ class Procedures(unittest.TestCase):
         self.sh(0, self.exports + "kvctl --dial-timeout 30s --command-timeout 30s put greeting hello")
         self.follow("rolling-upgrade")
         self.exports = ""
-        self.follow("enable-authentication-on-a-running-cluster")
+        self.follow("add-key-files-to-a-running-cluster")
         self.assertEqual(self.sh(0, "kvctl get greeting --print-value-only"), "hello\n")
+
+
+class KvbusEtcd(BothPrograms, Reader):
+    program, placeholders = "kvbus-etcd", {"UNIT": "etcd", "DATA_DIR": "/var/lib/etcd/default", "OWNER": "etcd"}
+
+    def boot_with_etcd(self, members, *files):
+        super().boot_and_install(members, DEBIANS / "etcd", next(DEBIANS.parents[1].rglob("etcd.service")), *files)
+        for host in range(1, members + 1):
+            self.sh(host, "mv etcd /usr/bin; mv etcd.service /lib/systemd/system; id etcd || useradd -r etcd; install -d -m700 -o etcd /var/lib/etcd{,/default}")
+
+    def boot_and_install(self, members, *files):
+        self.boot_with_etcd(members, *files)
+        self.follow(REPLACE_BINARY, everywhere=range(1, members + 1))
+
+    def test_first_start(self):
+        self.boot_with_etcd(0)
+        self.follow("try-it")
+
+    def test_upgrade_and_users(self):
+        recent = BUILD / "recent/build/bin"
+        if not recent.exists():
+            self.skipTest("ctest -R build_recent_release builds the older kvbus-etcd")
+        self.boot_and_install(3, recent / "kvbus-etcd", recent / "kvd", recent / "kvetcd")
+        for host in (1, 2, 3):
+            self.sh(host, "mv kvbus-etcd kvd kvetcd /usr/bin && sed -i '/^Package: kvbus$/,/^$/s/^Version: .*/Version: 0.18.1/' /var/lib/dpkg/status")
+        self.follow(BOOTSTRAP, edits={"kvctl": "etcdctl"})
+        self.follow("rolling-upgrade", "enable-authentication", "add-a-user-and-a-role", "passwords-and-token-expiry", "recover-from-a-lost-root-credential")
+        self.assertEqual(self.sh(0, self.exports + "etcdctl get greeting"), "greeting\nhello\n")
+        self.assertIn("user name is empty", self.sh(0, "! etcdctl --endpoints 10.0.0.1:2379 get greeting"))
+
+    def start_etcd(self):
+        self.boot_with_etcd(3)
+        self.follow(BOOTSTRAP, edits={"kvctl": "etcdctl"})
+
+    def test_live_migration(self):
+        self.start_etcd()
+        self.follow("live-migration")
+        self.assertEqual(self.sh(0, self.exports + "kvctl get greeting"), "greeting\nhello\n")
+
+    def test_migration_by_snapshot(self):
+        self.start_etcd()
+        self.follow("migration-by-snapshot", REPLACE_BINARY, "restore-a-backup", edits={"BACKUP_FILE": "etcd.kvb", "--bump-revision 1000000000": ""})
+
+    def test_kubernetes(self):
+        """Units stand for the static pods. console/kubernetes_test.py restores a namespace under a real control plane."""
+        self.start_etcd()
+        namespace = '{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"shop"}}'
+        self.sh(0, self.exports + f"etcdctl put /registry/namespaces/shop '{namespace}'; etcdctl del /registry/namespaces/shop; {MAKE_PKI}")
+        for host in (1, 2, 3):
+            self.sh(host, USE_PKI)
+        for command in procedures()["live-migration"]:
+            if command.prompt == "all#":
+                self.type_at_prompt(command, edits={"/var/lib/etcd/migrated": "/var/lib/kvbus-etcd"})
+        for host in (1, 2, 3):
+            self.sh(host, "systemctl start kvbus-etcd")  # A member must report readiness before the cutover, or systemd would stop it.
+        self.exports = ""
+        self.follow("move-a-cluster-from-etcd", "restore-a-deleted-namespace", edits={"revert": "revert --yes"})
+        self.assertIn(namespace, self.sh(0, self.exports + "kvctl get /registry/namespaces/shop"))

@@ -145,7 +145,7 @@ class UnderSystemd(unittest.TestCase):
         begun = time.monotonic()
         machine.fetch_dependencies(self.dir / "kvbus.deb")
         machine.boot()
-        commands = ["apt-get install -y ./kvbus.deb", *(command.text for command in procedures()["run-several-nodes-on-one-host"])]
+        commands = ["apt-get install -y ./kvbus.deb", *(command.text for command in procedures()["run-several-members-on-one-host"])]
         for command in commands:
             answer = machine.sh(command.replace("sudo ", ""))
         print(f"{len(commands)} commands, {time.monotonic() - begun:.0f} s")

@@ -1,8 +1,10 @@
 """Runs the installed unit files with their users, credentials, directories, readiness and restarts, but without a sandbox.
 
 operating/systemd_test.py tests the units under the real systemd."""
+import contextlib
 import os
 import shlex
+import shutil
 import signal
 import socket
 import string
@@ -17,16 +19,24 @@ class Unit:
     def __init__(self, name):
         self.name, self.dir = name, Path("/run/units", name)
         template, at, instance = name.partition("@")
-        text = Path("/usr/lib/systemd/system", name if "." in name else f"{template}{at}.service").read_text()
-        self.lines = [line.split("=", 1) for line in text.replace("%i", instance).splitlines() if "=" in line]
+        file = name if "." in name else f"{template}{at}.service"
+        unit = next(path for top in ("/etc", "/usr/lib") if (path := Path(top, "systemd/system", file)).exists())
+        text = "".join(path.read_text() for path in [unit, *Path(f"/etc/systemd/system/{file}.d").glob("*.conf")])
+        text = text.replace("%i", instance).replace("%p", template).replace("%H", "host")
+        self.lines = [line.split("=", 1) for line in text.splitlines() if "=" in line]
         self.settings = dict(self.lines)
         self.pid, self.result = self.dir / "pid", self.dir / "result"
 
     def words(self, setting):
-        return self.settings.get(setting, "").split()
+        return [word for key, value in self.lines if key == setting for word in value.split()]
 
     def credentials(self, setting):
-        return dict(value.split(":") for key, value in self.lines if key == setting)
+        return dict(word.split(":") for word in self.words(setting))
+
+    def environment(self):
+        files = [Path(word.lstrip("-")) for word in self.words("EnvironmentFile")]
+        words = self.words("Environment") + [word for file in files if file.exists() for word in shlex.split(file.read_text(), comments=True)]
+        return dict(word.split("=", 1) for word in words) | {"CREDENTIALS_DIRECTORY": self.dir, "NOTIFY_SOCKET": self.dir / "notify"}
 
     def spawn(self):
         user = self.settings["User"]
@@ -34,8 +44,9 @@ class Unit:
             subprocess.run(["install", "-d", "-m700", "-o", user, f"/var/lib/{directory}"], check=True)
         for name, source in self.credentials("LoadCredential").items():
             (self.dir / name).write_text(Path(source).read_text() if Path(source).exists() else self.credentials("SetCredential")[name])
-            subprocess.run(f"chmod 400 {name} && chown {user} {name} notify", shell=True, cwd=self.dir, check=True)
-        env = dict(word.split("=") for word in self.words("Environment")) | {"CREDENTIALS_DIRECTORY": self.dir, "NOTIFY_SOCKET": self.dir / "notify"}
+            subprocess.run(f"chmod 400 {name} && chown {user} {name}", shell=True, cwd=self.dir, check=True)
+        shutil.chown(self.dir / "notify", user)
+        env = self.environment()
         return subprocess.Popen(shlex.split(string.Template(self.settings["ExecStart"]).substitute(env)), env=env, user=user, group=user, cwd="/")
 
     def await_readiness(self, notify):
@@ -50,13 +61,14 @@ class Unit:
         threading.Thread(target=self.await_readiness, args=[notify], daemon=True).start()
         while True:
             process = self.spawn()
+            (self.dir / "main_pid").write_text(str(process.pid))
             try:
                 status = str(process.wait())
             finally:
                 process.terminate()
                 process.wait()
             self.result.write_text(status)
-            if "Restart" not in self.settings or status in ["0", *self.words("RestartPreventExitStatus")]:
+            if self.settings.get("Restart") != "on-failure" or status in ["0", *self.words("RestartPreventExitStatus")]:
                 return
             time.sleep(int(self.settings["RestartSec"]))
 
@@ -78,6 +90,10 @@ class Unit:
         if result != "0":
             sys.exit(f"{self.name} exited with status {result}")
 
+    def kill(self):
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(int((self.dir / "main_pid").read_text()), signal.SIGKILL)
+
     def stop(self):
         if self.is_active():
             os.kill(int(self.pid.read_text()), signal.SIGTERM)
@@ -86,6 +102,10 @@ class Unit:
 
 
 def main(verb, *words):
+    if (verb, *words[:2]) == ("kill", "-s", "KILL"):
+        return Unit(words[2]).kill()
+    if (verb, *words[:2]) == ("disable", "--now", "--no-block"):
+        return os.kill(int(Unit(words[2]).pid.read_text()), signal.SIGTERM)
     assert verb in ("supervise", "daemon-reload", "start", "stop", "restart", "try-restart") or (verb, words[0]) == ("enable", "--now"), verb
     units = [Unit(word) for word in words if word not in ("--now", "--no-block")]
     units = [unit for unit in units if "ExecStart" in unit.settings and (verb != "try-restart" or unit.is_active())]
