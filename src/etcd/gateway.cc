@@ -63,7 +63,7 @@ Instant Gateway::deadline() const {
     constexpr Duration shared_limit_pause = std::chrono::milliseconds{5};
     const bool awaits_shared_limit = !unstarted_streams.empty() || json_calls.waiting() > 0;
     Instant first =
-        std::min({tasks.deadline(), gathering.deadline(), renewals.deadline(), native_streams.deadline(now),
+        std::min({tasks.deadline(), batcher.deadline(), renewals.deadline(), native_streams.deadline(now),
                   awaits_shared_limit ? now() + shared_limit_pause : never});
     for (const client::Driven* loop : client_loops)
         first = std::min(first, loop->deadline());
@@ -84,7 +84,7 @@ void Gateway::send(Instant time) {
     stream_requests.admit_waiting([](Call& call) { call.admit(); });
     for (const RenewalBatch::Send& renew : renewals.take_due(time))
         renew();
-    if (gathering.should_flush(time, admission.waiting(), admission.in_flight()))
+    if (batcher.should_flush(time, admission.waiting(), admission.in_flight()))
         admission.admit_waiting([](Call& call) { call.admit(); });
     while (!unstarted_streams.empty() && unstarted_streams.front()())
         unstarted_streams.pop_front();

@@ -18,7 +18,7 @@
 #include "etcd/monitoring/read_probe.h"
 #include "etcd/native/native_streams.h"
 #include "etcd/rpc/admission.h"
-#include "etcd/rpc/gathering.h"
+#include "etcd/rpc/call_batcher.h"
 #include "etcd/rpc/stall_tracker.h"
 #include "etcd/tasks.h"
 #include "etcd/threads/node_link.h"
@@ -66,7 +66,7 @@ struct Gateway final : client::Driven {
     Admission<Call> json_calls{0, SIZE_MAX};
     // The calls of RangeStream that wait for max-reply-memory. Each returns whether it has started.
     std::list<std::function<bool()>> unstarted_streams;
-    Gathering gathering;
+    CallBatcher batcher;
     StallTracker stalls;
     LogGate quota_gate{std::chrono::minutes{1}};
     std::vector<std::weak_ptr<Call>> long_lived_calls;

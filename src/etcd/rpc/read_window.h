@@ -12,17 +12,17 @@
 
 namespace kvbus::etcd {
 
-constexpr std::size_t reads_at_first = 16;
-constexpr std::size_t reply_bytes_under_way = 16 << 20;
+constexpr std::size_t initial_reads = 16;
+constexpr std::size_t reply_bytes_in_flight = 16 << 20;
 
 template <class Waiter>
 class ReadWindow : public Admission<Waiter> {
   public:
-    ReadWindow() : Admission<Waiter>(reads_at_first, SIZE_MAX) {}
+    ReadWindow() : Admission<Waiter>(initial_reads, SIZE_MAX) {}
 
     void replied(std::size_t bytes) {
-        const std::size_t fitting = reply_bytes_under_way / std::max<std::size_t>(bytes, 1);
-        this->limit_calls(std::max(reads_at_first, std::min(this->calls_max() + 1, fitting)));
+        const std::size_t fitting = reply_bytes_in_flight / std::max<std::size_t>(bytes, 1);
+        this->limit_calls(std::max(initial_reads, std::min(this->calls_max() + 1, fitting)));
     }
 };
 

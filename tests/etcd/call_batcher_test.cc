@@ -1,0 +1,46 @@
+#include "etcd/rpc/call_batcher.h"
+
+#include <gtest/gtest.h>
+
+namespace kvbus::etcd {
+namespace {
+
+using namespace std::chrono_literals;
+
+class CallBatching : public ::testing::Test {
+  protected:
+    CallBatcher batcher_;
+    Instant now_{1s};
+};
+
+TEST_F(CallBatching, NoCallWaitsAtLowConcurrency) {
+    for (std::size_t in_flight = 0; in_flight + 1 < CallBatcher::concurrency_min; ++in_flight)
+        EXPECT_TRUE(batcher_.should_flush(now_, 1, in_flight));
+    EXPECT_EQ(batcher_.deadline(), never);
+}
+
+TEST_F(CallBatching, ABatchIsFlushedAtThreeQuartersOfThePeak) {
+    EXPECT_TRUE(batcher_.should_flush(now_, 100, 0));
+    EXPECT_FALSE(batcher_.should_flush(now_, 74, 0));
+    EXPECT_TRUE(batcher_.should_flush(now_, 75, 0));
+}
+
+TEST_F(CallBatching, TheFirstThatWaitsSetsTheDeadline) {
+    EXPECT_TRUE(batcher_.should_flush(now_, 0, 100));
+    EXPECT_FALSE(batcher_.should_flush(now_ + 10ms, 1, 0));
+    EXPECT_FALSE(batcher_.should_flush(now_ + 12ms, 2, 0));
+    EXPECT_EQ(batcher_.deadline(), now_ + 13ms);
+    EXPECT_TRUE(batcher_.should_flush(now_ + 13ms, 2, 0));
+    EXPECT_EQ(batcher_.deadline(), never);
+}
+
+TEST_F(CallBatching, ABurstIsForgottenWithOrWithoutTurnsBetween) {
+    for (const bool has_turn : {false, true}) {
+        EXPECT_TRUE(batcher_.should_flush(now_ += 1s, 1000, 0));
+        if (has_turn) (void)batcher_.should_flush(now_ + CallBatcher::peak_period, 0, 0);
+        EXPECT_TRUE(batcher_.should_flush(now_ + 2 * CallBatcher::peak_period, 1, 0));
+    }
+}
+
+}  // namespace
+}  // namespace kvbus::etcd
