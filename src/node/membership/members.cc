@@ -60,7 +60,9 @@ void Members::changed(Instant now, const raft::Membership& membership) {
     std::vector<Member> before = std::exchange(members_, members_in(membership));
     const std::vector<Member> recorded = std::exchange(recorded_, members_);
     for (Member& member : members_) {
-        const Member* known = member.id == self_.id ? &self_ : find_in(before, member.id);
+        const Member* known = find_in(before, member.id);
+        // Under kvbus-etcd, the settings hold no own address, so the rules for the other members apply.
+        if (member.id == self_.id && (known == nullptr || !self_.peer_url.empty())) known = &self_;
         const auto guest = std::ranges::find(guests_, member.id, &Guest::id);
         if (known == nullptr && guest != guests_.end()) known = &guest->node;
         if (known == nullptr) continue;
@@ -136,7 +138,7 @@ std::vector<std::string> Members::expect_at(const std::vector<Member>& moved) {
     for (const Member& expected : moved) {
         const auto member = std::ranges::find(members_, expected.name, &Member::name);
         if (member == members_.end()) unknown.push_back(expected.name);
-        if (member == members_.end() || member->id == self_.id) continue;
+        if (member == members_.end() || wire::primary_url_in(member->peer_url) == expected.peer_url) continue;
         member->peer_url = expected.peer_url;
         links_changed_ = true;
     }

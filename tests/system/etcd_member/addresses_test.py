@@ -34,6 +34,23 @@ class Addresses(Issuer, ThreeMembers):
         self.await_urls("m3", urls["m3"])
         self.assertNotIn("127.0.0.2", self.sh("kvctl --endpoints ipc://$PWD/m1.etcd/kvbus.run/root member list"))
 
+    def test_all_members_move_while_the_cluster_is_down(self):
+        self.bootstrap(NAMES)
+        for name in NAMES:
+            self.await_urls(name, [self.peer_url(name)])
+        moved = {name: f"127.0.0.2:{self.port_of(name) + 1}" for name in NAMES}
+        for setting in (",".join(f"{name}=tcp://{address}" for name, address in moved.items()), ""):
+            for name in NAMES:
+                self.stop(name)
+            for name, address in moved.items():
+                self.run_member(name, f"--listen-peer-urls=http://{address}", f"--initial-advertise-peer-urls=http://{address}", wait=False,
+                                prefix=["env", f"KVD_NEW_ADDRESSES={setting}"] if setting else [])
+            for name in NAMES:
+                self.await_ready(name)
+            for name, address in moved.items():
+                self.await_urls(name, [f"http://{address}"])
+                self.put("key", "", node=name)
+
     def test_a_name_stands_for_its_address(self):
         def by_name(name):
             return f"--initial-advertise-peer-urls=http://localhost:{self.port_of(name) + 1}"
