@@ -7,6 +7,9 @@
 #include <string>
 #include <utility>
 
+#include <sys/stat.h>
+#include <unistd.h>
+
 #include <kvbus/error.h>
 
 #include "base/log.h"
@@ -70,6 +73,21 @@ Result<Survivor> open(const fs::path& dir) {
     return survivor;
 }
 
+// Opening a store creates files, and a member cannot start on files that belong to root.
+void return_files_to_owner(const fs::path& dir) {
+    struct stat owner {
+    }, file{};
+    if (geteuid() != 0 || stat(dir.c_str(), &owner) != 0 || owner.st_uid == 0) return;
+    std::error_code error;
+    for (fs::recursive_directory_iterator entry(dir, error), end; entry != end; entry.increment(error)) {
+        const char* path = entry->path().c_str();
+        if (lstat(path, &file) != 0 || !S_ISREG(file.st_mode) || file.st_uid != 0) continue;
+        if (lchown(path, owner.st_uid, owner.st_gid) != 0)
+            log_warn(std::string(path) +
+                     " belongs to root; give it to the owner of the directory with chown");
+    }
+}
+
 std::string others_than(const Survivor& survivor) {
     const auto directory = wire::decode_directory(survivor.membership.directory.view());
     std::string names;
@@ -123,8 +141,12 @@ int fail(const Error& error) {
 
 int run_recover(const RecoverOptions& options) {
     set_log_level(LogLevel::warn);
-    auto survivor = open(options.data_dir);
+    std::error_code ignored;
+    fs::path dir = fs::path(options.data_dir) / "member/kvbus";  // the layout of kvbus-etcd
+    if (!fs::is_directory(dir, ignored)) dir = options.data_dir;
+    auto survivor = open(dir);
     if (!survivor.ok()) return fail(survivor.error());
+    return_files_to_owner(dir);
     tell(options.data_dir, *survivor);
     if (options.into.empty()) {
         std::printf("Nothing was written; --into NEW_DIR makes the beginning of a new cluster of it.\n");
