@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/core.h>
 #include <openssl/evp.h>
 
 #include "base/check.h"
@@ -54,6 +55,7 @@ struct StoreContents {
     std::map<LeaseId, std::int64_t> leases;                      // The values are TTLs in seconds.
     std::map<std::string_view, machine::ClusterTime> deadlines;  // These keys have a TTL but no lease.
     AuthState users;
+    std::vector<NodeId> voters;
 
     Result<void> read(std::string_view backup) {
         ViewBuffer buffer(backup);
@@ -62,6 +64,7 @@ struct StoreContents {
         const Result<wire::BackupHead> head = reader.head();
         if (!head) return head.error();
         header = head->manifest.header;
+        voters = head->manifest.meta.membership.voters;
         for (;;) {
             const auto chunk = reader.next();
             if (!chunk) return chunk.error();
@@ -130,7 +133,10 @@ bolt::Bucket bucket_of(std::string name, std::vector<bolt::Item> items) {
 }
 
 std::vector<bolt::Bucket> buckets_of(const StoreContents& contents) {
-    std::vector<bolt::Item> leases, meta;
+    std::vector<bolt::Item> leases, members, meta;
+    for (const NodeId id : contents.voters)
+        members.push_back({fmt::format("{:x}", id.value), fmt::format(R"({{"id":{}}})", id.value)});
+    std::ranges::sort(members, {}, &bolt::Item::key);
     for (const auto& [id, seconds] : contents.leases) {
         pb::StoredLease lease;
         lease.set_id(signed_of(id));
@@ -148,7 +154,7 @@ std::vector<bolt::Bucket> buckets_of(const StoreContents& contents) {
             {"cluster"},
             {"key", contents.records.size(), record},
             bucket_of("lease", std::move(leases)),
-            {"members"},
+            bucket_of("members", std::move(members)),
             {"members_removed"},
             bucket_of("meta", std::move(meta))};
 }

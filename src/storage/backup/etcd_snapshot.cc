@@ -28,6 +28,15 @@ Error changed_meanwhile() {
     return {Code::damaged, "it changed while it was read; convert a file that nothing writes"};
 }
 
+bool has_one_member(const bolt::Reader& file) {
+    std::size_t members = 0;
+    const Result<void> counted = file.for_each_in("members", [&](std::string_view, std::string_view) {
+        ++members;
+        return Result<void>{};
+    });
+    return counted && members == 1;
+}
+
 class EtcdImage {
   public:
     EtcdImage(bolt::EtcdSnapshot snapshot, AuthState users)
@@ -184,7 +193,11 @@ Result<ConvertedSnapshot> convert_etcd_snapshot(std::string_view bytes, const Co
         .had_hash = snapshot->pages.size() < bytes.size(),
         .leases = snapshot->leases.size(),
         .users = std::move(*users)};
-    auto manifest = measure_image({.last = {.term = Term{1}, .index = Index{1}}, .id = id}, result.image);
+    raft::SnapshotMeta meta{.last = {.term = Term{1}, .index = Index{1}}, .id = id};
+    // The backup of a single member may start without a list of members. A file without the hash may be the
+    // result of a restore, which has replaced the members.
+    if (result.had_hash && has_one_member(snapshot->file)) meta.membership.voters = {NodeId{1}};
+    auto manifest = measure_image(meta, result.image);
     if (!manifest) return manifest.error();
     if (hash_bytes(snapshot->pages) != hash) return changed_meanwhile();
     result.head.manifest = std::move(*manifest);

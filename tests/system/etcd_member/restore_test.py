@@ -11,13 +11,14 @@ from security.namespaces import can_make_namespaces
 
 
 class RestoreCase(ThreeMembers):
-    def save_and_go_on(self, *flags):
-        """The snapshot has the key `saved`, and the stopped member also has `later`."""
-        self.bootstrap(["m1"], *flags)
+    def save_and_go_on(self, *flags, names=("m1",)):
+        """The snapshot has the key `saved`, and the stopped members also have `later`."""
+        self.bootstrap(names, *flags)
         self.put("saved", "", node="m1")
         self.ctl("m1", "snapshot save s.db")
         self.put("later", "", node="m1")
-        self.stop("m1")
+        for name in names:
+            self.stop(name)
 
     def restore(self, name, names, flags="", file="s.db"):
         self.sh(f"etcdctl snapshot restore {file} --name {name} {' '.join(self.first_start(name, names))} {flags}")
@@ -60,8 +61,8 @@ class Restores(RestoreCase):
         self.assert_one_cluster()
 
     def test_each_way_through_kvctl_gives_the_same_cluster(self):
-        self.save_and_go_on()
-        self.sh("kvctl snapshot restore s.db --data-dir m1.etcd/kvbus --bump-revision 1000 --mark-compacted;"
+        self.save_and_go_on(names=NAMES)
+        self.sh("rm -r m2.etcd m3.etcd; kvctl snapshot restore s.db --data-dir m1.etcd/kvbus --bump-revision 1000 --mark-compacted;"
                 "kvctl snapshot restore s.db --data-dir m2.etcd --bump-revision 1000;"
                 "kvctl snapshot convert s.db s.kvb; kvctl snapshot restore s.kvb --data-dir m3.etcd/member --bump-revision 1000")
         self.sh("mkdir m4.etcd; cp m2.etcd/*.snapshot m4.etcd")
