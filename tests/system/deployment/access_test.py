@@ -48,7 +48,8 @@ class Access(DeploymentCase):
                    "read-only": root.add_user("read-only", b"app", "READ"), "other-prefix": root.add_user("other-prefix", b"other"),
                    "writer": root.add_user("writer", b"app"), "root": root}
         root.UserDelete(name="revoked")
-        self.assertEqual({method for *_, methods in MATRIX for method in methods.split()}, PATHS.keys())
+        # Connect carries native requests, whose rights client_url/commands_test.py checks for every command and caller.
+        self.assertEqual(PATHS.keys() ^ {method for *_, methods in MATRIX for method in methods.split()}, {"Connect"})
         root.Put(key=b"app/election/1")
         for expected, request, methods in MATRIX:
             for method in methods.split():

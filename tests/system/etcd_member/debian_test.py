@@ -33,7 +33,7 @@ class DebiansUnit(unittest.TestCase):
         machine.sh("dpkg-divert --rename --divert /usr/bin/etcd.original /usr/bin/etcd; ln -s kvbus-etcd /usr/bin/etcd; ! systemctl start etcd")
         commands = machine.sh("journalctl --sync; journalctl -u etcd -o cat | grep -E '^ *(kvctl|mv) '")
         machine.sh(f"{commands}\nchown -R etcd: /var/lib/etcd; systemctl start etcd")
-        self.assertEqual(machine.sh(f"{CTL} get key; systemctl status etcd | grep -cE '/usr/bin/kv(d|etcd) '"), "key\nvalue\n2")
+        self.assertEqual(machine.sh(f"{CTL} get key; systemctl status etcd | grep -cE '[0-9] /usr/bin/(etcd|kv)'"), "key\nvalue\n1")
         self.assertIn("leader", machine.sh("systemctl show etcd --value -p StatusText"))
 
         machine.sh("systemctl kill --signal KILL etcd")
