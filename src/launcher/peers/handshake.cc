@@ -31,7 +31,7 @@ std::vector<EtcdUrl> Handshakes::urls_to_try(const wire::PeerAddress& member) co
     std::vector<EtcdUrl> urls =
         member.urls.empty() && initial != options_.initial_members.end() ? initial->urls : member.urls;
     if (urls.empty()) urls = {{std::ranges::all_of(options_.listen, &EtcdUrl::has_tls), member.primary}};
-    std::ranges::stable_partition(urls, &EtcdUrl::has_tls);
+    std::ranges::stable_sort(urls, std::greater{}, &EtcdUrl::has_tls);
     for (EtcdUrl url : std::vector(urls))
         if (tls_ && !std::exchange(url.has_tls, true)) urls.push_back(url);
     return urls;

@@ -76,7 +76,7 @@ std::map<std::string, InheritedValue> inherited_values() {
 Environment with_selection(Environment environment, const Selection& selection) {
     for (const auto& [name, value] : variables_of(selection)) {
         const std::optional<InheritedValue> inherited = inherited_value(name);
-        environment.push_back(name + (value.empty() ? "" : "=" + value));
+        environment.push_back(std::string(name).append(value.empty() ? "" : "=").append(value));
         environment.push_back(record_of(name)
                                   .append("=" + value + "\n")
                                   .append(inherited ? inherited->before : environment_variable(name)));
