@@ -18,6 +18,18 @@
 namespace kvbus::kvctl {
 namespace {
 
+// These commands need no login, so that they work while the cluster is down.
+bool works_offline(const CLI::App& app) {
+    std::string command;
+    for (auto parsed = app.get_subcommands(); !parsed.empty(); parsed = parsed.front()->get_subcommands())
+        command += parsed.front()->get_name() + " ";
+    constexpr std::string_view offline[] = {
+        "cluster recover ",  "completion ",      "context ",          "help ",
+        "snapshot convert ", "snapshot replay ", "snapshot restore ", "snapshot status ",
+        "snapshot verify ",  "version "};
+    return std::ranges::any_of(offline, [&](std::string_view each) { return command.starts_with(each); });
+}
+
 // The deepest command that was named: the one whose help is of use.
 const CLI::App& innermost(const CLI::App& app) {
     const auto parsed = app.get_subcommands();
@@ -121,7 +133,7 @@ Finish run_words(std::vector<std::string> words, Session& session, const Globals
     globals->print.demanded = format_demanded;
     globals->ends_literally = ends_literally;
     globals->session = &session;
-    if (!globals->user.empty() && !app.get_subcommand("context")->parsed()) {
+    if (!globals->user.empty() && !works_offline(app)) {
         const bool is_of_shell = shell != nullptr && !names_flag(typed, "--context");
         globals->token.clear();
         const Result<std::string> token =

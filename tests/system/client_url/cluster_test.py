@@ -68,6 +68,16 @@ class WholeCluster(ClientUrlCase):
         self.run_member("m1")
         self.assertEqual(writer.wait(PATIENCE), 0, self.logs())
 
+    def test_offline_commands_need_no_login(self):
+        self.run_member("m1")
+        self.sh(self.kvctl("snapshot save a.kvb") + ";" + self.kvctl("snapshot save a.db").replace("kvctl", "etcdctl"))
+        self.stop("m1")
+        self.env["ETCDCTL_USER"] = "root:secret"
+        self.says(self.kvctl("get key"), 2, "cannot log in")
+        for line in ("snapshot status a.kvb", "snapshot verify a.kvb", "snapshot convert a.db b.kvb", "snapshot restore b.kvb --data-dir new",
+                     "cluster recover m1.etcd", "version", "help", "completion bash"):
+            self.sh(self.kvctl(line))
+
     def test_a_watch_and_a_lock_outlast_their_token(self):
         self.run_member("m1", "--auth-token=jwt,ttl=4s")
         self.add_users()

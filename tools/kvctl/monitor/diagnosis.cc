@@ -93,7 +93,8 @@ class Diagnosis {
             } else if (seen.error().code == Code::unauthenticated &&
                        client::is_etcd_endpoint(member.client_url)) {
                 add("not-examined", member.name + " runs, but was not examined: " + seen.error().message,
-                    "Give kvctl the --cacert, --cert and --key of a client");
+                    "Give kvctl the --cacert, --cert and --key of a client, and see that the member's "
+                    "certificate lists its address");
             } else {
                 add("no-answer", member.name + " does not answer: " + seen.error().message,
                     "Look at its service or pod ('systemctl status kvd' or etcd), and at the firewall. If it "
