@@ -17,18 +17,17 @@ std::optional<Shell> parse_shell(std::string_view name) {
 
 struct CompletionFlags {
     Shell shell{};
-    std::vector<CompletedCommand> commands;
+    const CLI::App* program = nullptr;
 };
 
 void add_flags(CLI::App& app, CompletionFlags& flags) {
     add_parsed(app, "SHELL", flags.shell, parse_shell,
                {"SHELL", "is no shell that is known; use bash, zsh or fish", "bash, zsh or fish", true});
-    // By now all other commands must be there.
-    flags.commands = completed_commands(*app.get_parent());
+    flags.program = app.get_parent();
 }
 
 Finish completion(const Globals&, const CompletionFlags& flags) {
-    return {exit_ok, completion_script(flags.shell, "kvctl", flags.commands), {}};
+    return {exit_ok, completion_script(flags.shell, "kvctl", completed_commands(*flags.program)), {}};
 }
 
 }  // namespace

@@ -1,6 +1,6 @@
 # Scripts start kvctl for each command, and loading shared libraries takes longer than a put. So it links Debian's
 # archives of the same libraries. Kerberos, which libzmq refers to, has no archive. Debian's policy wants
-# terminfo shared.
+# terminfo shared, and OpenSSL stays shared for its security updates.
 set(archives "")
 foreach(name zmq edit sodium pgm norm protokit bsd md)
   find_library(${name}_archive lib${name}.a)
@@ -14,7 +14,7 @@ endforeach()
 # Whole and first in line, the first three leave no symbol for their shared forms, which --as-needed then drops.
 list(POP_FRONT archives zmq edit sodium)
 target_link_libraries(kvctl PRIVATE "$<LINK_LIBRARY:WHOLE_ARCHIVE,${zmq},${edit},${sodium}>" ${archives} gssapi_krb5 tinfo)
-target_link_options(kvctl PRIVATE -static-libstdc++ -static-libgcc LINKER:--as-needed LINKER:--exclude-libs,ALL)
+target_link_options(kvctl PRIVATE -static-libstdc++ -static-libgcc LINKER:--as-needed LINKER:--gc-sections LINKER:--exclude-libs,ALL)
 set_target_properties(kvctl PROPERTIES LINKS_ARCHIVES ON)  # for tests/system/deploy.cmake
 
 # Debian has no archives of spdlog and fmt, so the parts that kvctl links take them from their headers.
