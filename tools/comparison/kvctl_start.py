@@ -18,9 +18,10 @@ def milliseconds_of_put(program: Path, *flags: str) -> float:
 
 def report(flags: Namespace, cleanup: ExitStack) -> str:
     kvbus, etcd = Kvbus(flags.programs, flags.base_port), Etcd(REFERENCE_ETCD, flags.base_port + PORTS)
+    for side in (kvbus, etcd):
+        side.start_empty(cleanup)
     commands = [(kvbus.programs / "kvctl", kvbus.endpoints_flag()), (etcd.programs / "etcdctl", "--endpoints=" + ",".join(etcd.clients))]
     for side, command in zip((kvbus, etcd), commands):
-        side.start_empty(cleanup)
         milliseconds_of_put(*command, "--dial-timeout=30s", "--command-timeout=30s")
         side.settle()
     runs = [[milliseconds_of_put(*command) for command in commands] for _ in range(RUNS)]
