@@ -41,11 +41,14 @@ def python_orphans(tests: Path, words: set[str]) -> Iterator[str]:
         module = f"{file.parent.name}.{file.stem}"
         if {str(file), module} & words:
             continue
-        cases = [node.name for node in ast.parse(file.read_text()).body if isinstance(node, ast.ClassDef)
-                 and any(isinstance(member, ast.FunctionDef) and member.name.startswith("test") for member in node.body)]
+        classes = [node for node in ast.parse(file.read_text()).body if isinstance(node, ast.ClassDef)]
+        cases = [node.name for node in classes
+                 if any(isinstance(member, ast.FunctionDef) and member.name.startswith("test") for member in node.body)]
         if file.stem.endswith("_test") and not cases:
             yield f"nothing runs {file}"
-        yield from (f"nothing runs {case} in {file}" for case in cases if f"{module}.{case}" not in words)
+        # A class also runs the tests that it inherits.
+        run = {name for node in classes if f"{module}.{node.name}" in words for name in (node.name, *map(ast.unparse, node.bases))}
+        yield from (f"nothing runs {case} in {file}" for case in cases if case not in run)
 
 
 def words_of(command: list[str], directory: Path) -> set[str]:

@@ -38,12 +38,14 @@ class Writer:
         return self.acknowledged
 
 
-def kvctl_shell(case, command, **options):
-    """Starts `kvctl repl`, which is one C++ client. Returns a function that runs a line and checks its output."""
-    shell = case.enterContext(subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, bufsize=0, **options))
+class KvctlShell(subprocess.Popen):
+    """A running `kvctl repl`, which is one C++ client."""
 
-    def run(line, expected):
-        shell.stdin.write(f"{line}\n".encode())
-        case.assertEqual(read_line(shell.stdout).decode().strip(), expected)
-        return expected
-    return run
+    def __init__(self, command, **options):
+        super().__init__(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, bufsize=0, **options)
+
+    def run(self, line, expected):
+        self.stdin.write(f"{line}\n".encode())
+        answer = read_line(self.stdout).decode().strip()
+        assert answer == expected, f"{line}: {answer}"
+        return answer

@@ -9,7 +9,7 @@ from pathlib import Path
 from unittest import mock
 
 from harness.cluster import BUILD, wait_for
-from harness.writer import Writer, kvctl_shell
+from harness.writer import KvctlShell, Writer
 from manual.pages import procedures
 from operating.fixture import SLOW_DISK
 from operating.machine import Machine
@@ -94,9 +94,9 @@ class UnderSystemd(unittest.TestCase):
         self.assertEqual(machine.sh(f"./kvctl {ENDPOINTS} endpoint status -w fields | grep -c '\"Level\" : 1'"), "3")
         pids = [self.property(f"kvd@{name}", "MainPID") for name in NODES]
         machine.sh(f"systemd-run -u load /root/kvbench put {ENDPOINTS} --rate 2000 --keys 1000 --seconds 900")
-        run = kvctl_shell(self, machine.command(f"exec ./kvctl {ENDPOINTS} --command-timeout 30s repl"))
-        run("incr count", "1")
-        increments = Writer(self, lambda number: run("incr count", str(number + 2)))
+        shell = self.enterContext(KvctlShell(machine.command(f"exec ./kvctl {ENDPOINTS} --command-timeout 30s repl")))
+        shell.run("incr count", "1")
+        increments = Writer(self, lambda number: shell.run("incr count", str(number + 2)))
         machine.sh("apt-get install -y --no-install-recommends ./kvbus-*.deb ./libkvbus0*.deb")
         self.assertEqual([self.property(f"kvd@{name}", "MainPID") for name in NODES], pids)
         for name in NODES:
@@ -106,6 +106,7 @@ class UnderSystemd(unittest.TestCase):
         machine.sh(f"systemctl restart kvd@{self.leader()}")
         self.await_health()
         count = len(increments.finish())
+        shell.communicate()
         machine.sh("systemctl is-active load; systemctl stop load; journalctl -g 'is to stop, and hands over'")
         print(f"upgrade: {count} increments, the longest took {increments.longest * 1000:.0f} ms")
         self.assertLess(increments.longest, 1)
