@@ -121,25 +121,25 @@ void start_early_pre_vote(State& state) {
     state.election.deadline = deadline;
 }
 
-// Under load some followers are always behind (raft/pacing.h). Nobody waits for the turn of one that has
-// shown that.
+// Nobody waits for the turn of a voter that has already asked in vain. Its log may be behind, as is usual
+// under load (raft/pacing.h), or it may have noticed the leader's death before this node did.
 void await_turn(State& state) {
     Election& election = state.election;
     const auto rank = std::ranges::count_if(voters_of(state.membership()), [&](NodeId voter) {
         return voter < state.config.self && voter != election.lost_leader &&
-               !election.stale_candidates.contains(voter);
+               !election.denied_candidates.contains(voter);
     });
     if (rank == 0 && may_campaign(state)) return start_pre_vote(state);
     const Duration others_turns = rank * allowing_for_distance(state, turn);
     election.deadline = std::min(election.deadline, state.now + others_turns + draw(state, {}, turn_jitter));
 }
 
-void note_stale_candidate(State& state, NodeId candidate) {
+void note_denied_candidate(State& state, NodeId candidate) {
     // Among more voters it may win without the leader and this node, and a second campaign would split the
     // vote.
     if (voters_of(state.membership()).size() > 4) return;
     if (candidate > state.config.self || !is_voter(state.membership(), candidate)) return;
-    const bool is_new = state.election.stale_candidates.insert(candidate).second;
+    const bool is_new = state.election.denied_candidates.insert(candidate).second;
     if (is_new && state.election.lost_leader && state.kind == RoleKind::follower) await_turn(state);
 }
 
@@ -152,7 +152,7 @@ void handle_pre_vote_request(State& state, NodeId from, Term term, const VoteReq
     if (granted) postpone_early_pre_vote(state);
     // No promise: neither term nor vote change, and nothing depends on the answer.
     state.send.push_back({from, {granted ? term : state.term, VoteReply{true, granted}}});
-    if (!up_to_date) note_stale_candidate(state, from);
+    if (!up_to_date || leader_alive) note_denied_candidate(state, from);
 }
 
 // Figure 2, RequestVote RPC: one vote a term, first come first served, and only for a log that is at least as
@@ -233,7 +233,7 @@ void hear_leader(State& state, NodeId leader) {
     election.leader_heard = state.now;
     election.lost_leader = NodeId{};
     election.hurry_until = Instant{};
-    election.stale_candidates.clear();
+    election.denied_candidates.clear();
     wait_for_leader(state);
 }
 

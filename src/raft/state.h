@@ -32,7 +32,7 @@ struct Election {
     Instant last_words_until;  // what it sent before it died may still arrive
     Instant hurry_until;       // campaigns are repeated quickly until then
 
-    std::set<NodeId> stale_candidates;  // voters that asked with a log behind ours, since a leader was heard
+    std::set<NodeId> denied_candidates;  // voters whose PreVote we denied since a leader was heard
 };
 
 // silence.cc

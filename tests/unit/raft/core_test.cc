@@ -429,6 +429,15 @@ TEST(QuickElection, PreVotesAreRepeatedQuicklyForAnElectionTimeoutAndNeverRaiseT
     EXPECT_EQ(follower.term(), 1u);
 }
 
+TEST(QuickElection, NobodyWaitsForAVoterThatAskedTooEarly) {
+    Subject follower({.self = 2, .log = {1, 1}});
+    follower.receive(three, 1, Heartbeat{Index{1}, 1});
+    follower.receive(one, 2, VoteRequest{true, at(1, 2)});
+    EXPECT_FALSE(follower.only<VoteReply>(one).body.granted);
+    follower.lose(three);
+    EXPECT_EQ(follower.kind(), RoleKind::pre_candidate);
+}
+
 TEST(QuickElection, EndsWithANewLeader) {
     Subject follower = follower_of(3, 2, 3);
     follower.lose(three);
