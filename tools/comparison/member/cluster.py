@@ -19,6 +19,7 @@ class Members(Etcd):
         super().__init__(program.parent, base_port)
         self.name, self.program, self.extra_flags = name, program, extra_flags
         self.disks: Cluster | None = None  # see disks.mount
+        self.start_seconds: list[float] = []
 
     def version(self) -> str:
         return re.findall(r"(?:etcd|kvbus) Version: (\S+)", output_of(self.program, "--version"))[-1]

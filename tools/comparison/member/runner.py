@@ -58,12 +58,13 @@ def measure(side: Members, row: Row, flags: Namespace) -> Run:
         side.disks = disks.mount(cleanup) if row in SLOW_DISK_ROWS.values() else None
         began = time.monotonic()
         side.start_empty(cleanup)
-        start_seconds, term = time.monotonic() - began, side.term()
+        side.start_seconds.append(time.monotonic() - began)
+        term = side.term()
         try:
             run = row.load(side, flags.seconds or row.seconds)
         finally:
             side.require_running()
-        run |= {"new terms": side.term() - term, "first start, s": start_seconds}
+        run |= {"new terms": side.term() - term}
     return run
 
 
@@ -111,6 +112,8 @@ def run_rows(names: Iterable[str], flags: Namespace, cleanup: ExitStack) -> dict
                 print(f"[{number}/{flags.rounds}] {side.name:10} {name}: took {time.monotonic() - began:.1f} s", file=sys.stderr)
                 print(json.dumps({"row": name, "peer": side.name} | run), file=lines, flush=True)
         print(table(f"{name} ({flags.seconds or row.seconds:g} s)", runs), end="\n\n", flush=True)
+    # A first start precedes the load, and waits for a random election timeout, so all rows share one median.
+    print(table("all rows", {side.name: [{"first start, s": each} for each in side.start_seconds] for side in sides}), end="\n\n")
     return results
 
 
