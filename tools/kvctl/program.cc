@@ -18,18 +18,6 @@
 namespace kvbus::kvctl {
 namespace {
 
-// These commands need no login, so that they work while the cluster is down.
-bool works_offline(const CLI::App& app) {
-    std::string command;
-    for (auto parsed = app.get_subcommands(); !parsed.empty(); parsed = parsed.front()->get_subcommands())
-        command += parsed.front()->get_name() + " ";
-    constexpr std::string_view offline[] = {
-        "cluster recover ",  "completion ",      "context ",          "help ",
-        "snapshot convert ", "snapshot replay ", "snapshot restore ", "snapshot status ",
-        "snapshot verify ",  "version "};
-    return std::ranges::any_of(offline, [&](std::string_view each) { return command.starts_with(each); });
-}
-
 // The deepest command that was named: the one whose help is of use.
 const CLI::App& innermost(const CLI::App& app) {
     const auto parsed = app.get_subcommands();
@@ -38,6 +26,16 @@ const CLI::App& innermost(const CLI::App& app) {
 
 std::string full_name(const CLI::App& app) {
     return app.get_parent() == nullptr ? app.get_name() : full_name(*app.get_parent()) + " " + app.get_name();
+}
+
+// These commands need no login, so that they work while the cluster is down.
+bool works_offline(const CLI::App& app) {
+    const std::string command = full_name(innermost(app)).substr(app.get_name().size());
+    constexpr std::string_view offline[] = {
+        " cluster recover",  " completion",      " context",          " help",
+        " snapshot convert", " snapshot replay", " snapshot restore", " snapshot status",
+        " snapshot verify",  " version"};
+    return std::ranges::any_of(offline, [&](std::string_view each) { return command.starts_with(each); });
 }
 
 // What the parser could not make sense of, in the words of a person.
