@@ -157,11 +157,13 @@ class AsyncClient {
         std::stop_source source;
         Future<typename ValueOf<std::invoke_result_t<Work&, std::stop_token>>::Type> future([&](auto done) {
             // Its parameters end with the call, whereas captures would live until the worker is removed.
+            // NOLINTBEGIN(performance-unnecessary-value-param)
             const auto body = [source, closing = closing_.get_token()](Work own_work,
                                                                        decltype(done) own_done) mutable {
                 const std::stop_callback forward(closing, [&source] { source.request_stop(); });
                 own_done(own_work(source.get_token()));
             };
+            // NOLINTEND(performance-unnecessary-value-param)
             const std::lock_guard lock(mutex_);
             workers_.remove_if([](const std::future<void>& worker) {
                 return worker.wait_for(std::chrono::seconds{0}) == std::future_status::ready;

@@ -39,6 +39,7 @@ std::string bucket_value(std::uint64_t root) {
 
 Writer::Writer(std::vector<Bucket> buckets) : buckets_(std::move(buckets)), pages_(free_list_id + 1) {
     std::vector<Item> roots;
+    roots.reserve(buckets_.size());
     for (std::size_t bucket = 0; bucket < buckets_.size(); ++bucket)
         roots.push_back({buckets_[bucket].name, bucket_value(lay_out(bucket))});
     buckets_.push_back({"", roots.size(), [roots](std::size_t number) { return roots[number]; }});

@@ -18,6 +18,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
+PROGRAM = "clang-tidy-22"  # Older versions also match their checks against library headers, and take four times as long.
 CACHE = Path(os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache") / "kvbus/clang-tidy"
 
 
@@ -31,7 +32,7 @@ def flags_by_source(build: Path) -> dict[Path, tuple[str, ...]]:
     flags: dict[Path, tuple[str, ...]] = {}
     for entry in json.loads((build / "compile_commands.json").read_text()):
         words = shlex.split(entry["command"])
-        own = tuple(word for word in words[1 : words.index("-o")] if word != "-Werror")
+        own = tuple(word for word in words[1 : words.index("-o")] if not word.startswith(("-Werror", "--param")))
         flags.setdefault(Path(entry["file"]).resolve(), own)
     return flags
 
@@ -53,7 +54,7 @@ def digest_of(file: str) -> str:
 
 @functools.cache
 def tool_identity() -> str:
-    version = subprocess.check_output(["clang-tidy", "--version"], text=True)
+    version = subprocess.check_output([PROGRAM, "--version"], text=True)
     return version + digest_of(str(ROOT / ".clang-tidy")) + digest_of(__file__)
 
 
@@ -66,7 +67,7 @@ def included_by(source: str, flags: list[str]) -> list[str]:
 def findings_in(unit: Unit, wanted: set[str]) -> str:
     """A template shows some faults only where it is used, so each unit reports on all wanted headers that it includes."""
     with tempfile.NamedTemporaryFile("w", suffix=".cc") as source:
-        source.writelines(f'#include "{file}"\n' for file in unit.files)
+        source.writelines(f'#include "{file}"  // NOLINT(bugprone-suspicious-include)\n' for file in unit.files)
         source.flush()
         included = included_by(source.name, unit.flags)
         reported = sorted(wanted.intersection(included) | set(map(str, unit.files)))
@@ -74,7 +75,7 @@ def findings_in(unit: Unit, wanted: set[str]) -> str:
         clean = CACHE / hashlib.sha256(key.replace(str(ROOT), "").encode()).hexdigest()
         if included and clean.exists():
             return ""
-        done = subprocess.run(["clang-tidy", "--quiet", f"--config-file={ROOT}/.clang-tidy", "--header-filter=.*",
+        done = subprocess.run([PROGRAM, "--quiet", f"--config-file={ROOT}/.clang-tidy", "--header-filter=.*",
                                "--line-filter=" + json.dumps([{"name": name} for name in reported]), source.name, "--", *unit.flags],
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     findings = "" if done.returncode == 0 else done.stdout or f"clang-tidy ended with status {done.returncode}\n"

@@ -38,7 +38,7 @@ pb::StatusReply status_reply(const wire::NodeStatus& status, std::uint64_t quota
 }
 
 template <class Use>
-void ask_own_node(Call& call, Client& client, Use use) {
+void ask_own_node(Call& call, Client& client, const Use& use) {
     ClusterView& cluster = call.gateway().cluster;
     client::full_status_async(client, cluster.own_endpoint(),
                               call.on_result([&call, &cluster, use](Result<wire::NodeStatus>& status) {

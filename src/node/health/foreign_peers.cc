@@ -50,6 +50,7 @@ bool ForeignPeers::take_changed(Instant now) {
 
 std::string ForeignPeers::names() const {
     std::vector<std::string> names;
+    names.reserve(heard_.size());
     for (const Peer& peer : heard_)
         names.push_back(peer.name);
     std::ranges::sort(names);  // Sorting keeps the alarm's message stable.

@@ -105,7 +105,7 @@ void Lives::change_members() {
     const auto member = std::ranges::find(list->members, harness::Cluster::name(joiner), &Member::name);
     if (member == list->members.end()) return;
     load_->client().change_members_async({.kind = MemberChangeKind::remove, .member = member->id},
-                                         [](auto) {});
+                                         [](const auto&) {});
     is_leaving_ = true;
 }
 

@@ -82,7 +82,8 @@ TEST_F(FutureTest, AnotherCoroutineResumesOnTheClientsThreadOrByItsExecutor) {
     std::promise<bool> plain, moved;
     std::promise<std::function<void()>> job;
     tell_if_on_client_thread(async_.put("a", "1"), plain);
-    tell_if_on_client_thread(async_.put("b", "2").via([&](auto given) { job.set_value(given); }), moved);
+    tell_if_on_client_thread(async_.put("b", "2").via([&](auto given) { job.set_value(std::move(given)); }),
+                             moved);
     ASSERT_TRUE(node_->restart());
     job.get_future().get()();
     EXPECT_TRUE(plain.get_future().get());

@@ -28,6 +28,7 @@ std::vector<MemberAnswer<T>> ask_members(std::vector<Member> members, const Ask&
         return ask(endpoint);
     });
     std::vector<MemberAnswer<T>> all;
+    all.reserve(members.size());
     for (std::size_t at = 0; at < members.size(); ++at)
         all.push_back({std::move(members[at]), std::move(answers[at])});
     return all;
