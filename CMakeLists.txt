@@ -70,6 +70,11 @@ if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   target_compile_options(kvbus_options INTERFACE -Wno-subobject-linkage)
 endif()
 
+if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+  # gcc collects its garbage from 1 GB on instead of 128 MB, which saves a sixth of its time.
+  target_compile_options(kvbus_options INTERFACE --param=ggc-min-heapsize=1000000)
+endif()
+
 # For what waits for nodes and people: it takes a third less time to compile, and under sanitizers half.
 set(quick_to_compile $<IF:$<CONFIG:Release>,-O1,-O0>)
 
