@@ -83,6 +83,8 @@ struct Config {
     // kvbus-etcd sets these.
     bus::Network* network = nullptr;           // see BusOptions
     std::function<void()> on_level_peer_urls;  // is called once, by the loop thread
+    std::function<Result<void>()> on_loaded;   // is called before the node changes its state
+    std::function<void(std::optional<node::FinalState>)> on_stopped;
 
     // What an operator deletes to reset the member.
     [[nodiscard]] std::string directory_to_delete() const {

@@ -75,8 +75,7 @@ Result<Survivor> open(const fs::path& dir) {
 
 // Opening a store creates files, and a member cannot start on files that belong to root.
 void return_files_to_owner(const fs::path& dir) {
-    struct stat owner {
-    }, file{};
+    struct stat owner = {}, file = {};
     if (geteuid() != 0 || stat(dir.c_str(), &owner) != 0 || owner.st_uid == 0) return;
     std::error_code error;
     for (fs::recursive_directory_iterator entry(dir, error), end; entry != end; entry.increment(error)) {

@@ -80,6 +80,17 @@ int status_of_refusal(kvd::Flags flags, const DataDirectory& directory) {
     return !directory.has_started_before() && kvd::check(flags) ? exit_error : kvd::exit_configuration;
 }
 
+// The member's own data is whole without the export, so a failure does not change the exit status.
+void export_database(DataDirectory& directory, std::optional<node::FinalState> state, Duration timeout) {
+    if (timeout == Duration{}) return;
+    const Result<void> written =
+        state ? directory.export_database(std::move(*state), timeout)
+              : Error{Code::unavailable, "the member's state is incomplete or may be wrong"};
+    if (!written)
+        log_warn("member/snap/db is no backup of this member: " + written.error().message +
+                 ". Copy all of the directory 'member' instead");
+}
+
 // The node's first start fixes the cluster's members, so it must not happen under settings that are refused.
 int run_member(const EtcdSettings& settings, const Plan& plan, DataDirectory& directory) {
     const Signals blocked_in_all_threads{SIGTERM, SIGINT, SIGHUP};
@@ -102,9 +113,13 @@ int run_member(const EtcdSettings& settings, const Plan& plan, DataDirectory& di
     kvd::prepare_process(*config);
     config->network = network->get();
     config->on_level_peer_urls = [&] { directory.upgrade_layout(); };
+    config->on_loaded = [&] { return directory.discard_export(); };
+    std::optional<node::FinalState> final_state;
+    config->on_stopped = [&](std::optional<node::FinalState> state) { final_state = std::move(state); };
     (*network)->start();
     const Result<void> served = kvd::serve(*config, *line);
     if (!served) return fail(served.error(), kvd::exit_status_of(served.error().code));
+    export_database(directory, std::move(final_state), plan.export_timeout);
     finish_log();
     return 0;
 }

@@ -47,6 +47,8 @@ class Planner {
         for (const auto& [name, setting] : settings_.by_flag)
             if (find_flag(name)->group->is_kvbus_only) set(name, setting.value);
         set("serve-etcd", "true");
+        // Kubernetes kills a container 30 s after SIGTERM.
+        plan_.export_timeout = *parse_go_duration(settings_.text("export-db-timeout", "20s"));
         return {};
     }
 

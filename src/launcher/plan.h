@@ -32,6 +32,7 @@ struct Plan {
     std::string name;
     std::string peer_url;  // It lists the URLs in etcd's syntax.
     LogLevel log_level = LogLevel::info;
+    Duration export_timeout{};  // Zero turns the export of member/snap/db off.
     std::vector<std::string> warnings;
 
     // Gives one of kvd's flags a value, with the origin of etcd's setting of that name.

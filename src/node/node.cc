@@ -322,6 +322,12 @@ void Node::persisted(Instant now, raft::WriteId through) {
     state_->keep_promises(now, through);
 }
 
+std::optional<FinalState> Node::take_final_state() {
+    if (!state_->alarms.is_trusted()) return std::nullopt;
+    Replica& replica = state_->replica;
+    replica.machine.abandon_image();
+    return FinalState{std::move(replica.machine), replica.core.applied_membership()};
+}
 bool Node::has_lost_state() const {
     return state_->snapshots.has_lost_state();
 }

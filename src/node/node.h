@@ -119,6 +119,12 @@ struct Boot {
     std::optional<std::string> corrupt{};  // how this node's state differed from the others', before
 };
 
+// What a node has applied when it stops.
+struct FinalState {
+    machine::Machine machine;
+    raft::Membership membership;
+};
+
 struct Ports {
     Transport& transport;
     Disk& disk;
@@ -196,6 +202,8 @@ class Node {
     [[nodiscard]] std::vector<Alarm> alarms(Instant now) const;
     [[nodiscard]] const machine::Machine& machine() const;
     [[nodiscard]] const raft::Core& core() const;
+    // Returns nothing if the state must not be served. The node may only be destroyed afterwards.
+    [[nodiscard]] std::optional<FinalState> take_final_state();
 
     // The bus drops what it cannot read before it reaches the node, and counts it here.
     void count_bad_client_frame();

@@ -1,4 +1,4 @@
-// The file that kvbus-etcd keeps at member/snap/db, since scripts look for one there. Pure.
+// The file that kvbus-etcd keeps at member/snap/db while it runs, since scripts look for one there. Pure.
 //
 // It is a valid bbolt file, which `etcdutl defrag` accepts. Its records are malformed on purpose, so that
 // neither etcd nor kvbus takes a copy of it for an empty store.
@@ -10,7 +10,8 @@
 namespace kvbus::bolt {
 
 constexpr std::string_view placeholder_explanation =
-    "the file member/snap/db of kvbus-etcd is a placeholder without data. Start the member with its whole "
+    "the file member/snap/db of kvbus-etcd is a placeholder without data unless the member has stopped "
+    "cleanly. Start the member with its whole "
     "directory, and with --force-new-cluster if the quorum is lost, and run 'etcdctl snapshot save'";
 
 [[nodiscard]] std::string placeholder_file();

@@ -132,7 +132,7 @@ bolt::Bucket bucket_of(std::string name, std::vector<bolt::Item> items) {
     return {std::move(name), count, [items = std::move(items)](std::size_t number) { return items[number]; }};
 }
 
-std::vector<bolt::Bucket> buckets_of(const StoreContents& contents) {
+std::vector<bolt::Bucket> buckets_of(const StoreContents& contents, const std::string& tag) {
     std::vector<bolt::Item> leases, members, meta;
     for (const NodeId id : contents.voters)
         members.push_back({fmt::format("{:x}", id.value), fmt::format(R"({{"id":{}}})", id.value)});
@@ -145,6 +145,7 @@ std::vector<bolt::Bucket> buckets_of(const StoreContents& contents) {
     }
     for (const char* name : {"finishedCompactRev", "scheduledCompactRev"})
         if (contents.header.compacted) meta.push_back({name, revision_key(contents.header.compacted, 0)});
+    if (!tag.empty()) meta.push_back({SnapshotFile::tag_key, tag});
     const auto record = [&contents](std::size_t number) { return item_of_record(contents.records, number); };
     UserBuckets users = user_buckets_of(contents.users);
     return {{"alarm"},
@@ -172,13 +173,14 @@ SnapshotFile::SnapshotFile(std::unique_ptr<State> state) : state_(std::move(stat
 SnapshotFile::SnapshotFile(SnapshotFile&&) noexcept = default;
 SnapshotFile::~SnapshotFile() = default;
 
-Result<SnapshotFile> SnapshotFile::of(std::string_view backup, const std::string& scratch_path) {
+Result<SnapshotFile> SnapshotFile::of(std::string_view backup, const std::string& scratch_path,
+                                      const std::string& tag) {
     auto state = std::make_unique<State>();
     if (const Result<void> created = state->contents.table.create(scratch_path); !created)
         return created.error();
     if (const Result<void> read = state->contents.read(backup); !read) return read.error();
     state->contents.give_leases_for_deadlines();
-    state->writer.emplace(buckets_of(state->contents));
+    state->writer.emplace(buckets_of(state->contents, tag));
     KV_CHECK(state->hash && EVP_DigestInit(state->hash.get(), EVP_sha256()) == 1);
     return SnapshotFile(std::move(state));
 }

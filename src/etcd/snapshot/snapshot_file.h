@@ -1,5 +1,5 @@
 // A backup of kvbus as a snapshot of etcd: a bbolt file, and behind it its SHA-256. It has the keys with
-// their MVCC history, the leases, and the users and roles; no members. Used by one thread at a time.
+// their MVCC history, the leases, and the users and roles. Used by one thread at a time.
 #pragma once
 
 #include <cstddef>
@@ -16,9 +16,13 @@ namespace kvbus::etcd {
 
 class SnapshotFile {
   public:
+    static constexpr const char* tag_key = "tag";
+
     // `backup` must outlive the result. Creates a file with 64 bytes for each record, which the caller may
-    // unlink. Errors: damaged, unsupported, io.
-    [[nodiscard]] static Result<SnapshotFile> of(std::string_view backup, const std::string& scratch_path);
+    // unlink. A `tag` is stored in the bucket "meta", where etcd ignores it. Errors: damaged, unsupported,
+    // io.
+    [[nodiscard]] static Result<SnapshotFile> of(std::string_view backup, const std::string& scratch_path,
+                                                 const std::string& tag = {});
     SnapshotFile(SnapshotFile&&) noexcept;
     ~SnapshotFile();
 

@@ -62,6 +62,7 @@ class RunningNode final : public bus::Handler {
         : config_(std::move(config)), opened_(opened), reloader_(line) {}
 
     Result<void> run() {
+        if (Result<void> told = config_.on_loaded ? config_.on_loaded() : Result<void>{}; !told) return told;
         if (!filesystem_warning_.empty())
             log_warn(config_.data_dir.native() + " is on " + filesystem_warning_ + "; use ext4 or XFS");
         if (config_.api) {
@@ -83,6 +84,7 @@ class RunningNode final : public bus::Handler {
         log_info("node " + config_.name + " listens " + addresses_of(config_));
         bus_.run(*this);
         log_info("node " + config_.name + " stops");
+        if (config_.on_stopped) config_.on_stopped(node_.take_final_state());
         return has_api_ended_ ? api_->server().result() : outcome_;
     }
 

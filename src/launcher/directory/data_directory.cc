@@ -16,6 +16,7 @@
 #include "bolt/etcd/placeholder.h"
 #include "bolt/mapped_file.h"
 #include "kvd/recover.h"
+#include "launcher/directory/paths.h"
 #include "storage/data_dir.h"
 #include "storage/durable_file.h"
 #include "storage/restore.h"
@@ -63,8 +64,9 @@ Result<void> lock_directory(const fs::path& dir, Descriptor& lock, int flags = 0
     if (lock) return {};
     Descriptor opened(open(dir.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC | flags));
     if (!opened) return cannot_use(dir);
-    for (const Instant end = monotonic_now() + lock_timeout; flock(opened.fd(), LOCK_EX | LOCK_NB) != 0;) {
+    for (Instant end = monotonic_now() + lock_timeout; flock(opened.fd(), LOCK_EX | LOCK_NB) != 0;) {
         if (errno != EWOULDBLOCK) return system_failure("lock " + dir.native());
+        if (DatabaseExport::is_being_written(dir / "member/snap")) end = monotonic_now() + lock_timeout;
         if (monotonic_now() > end)
             return Error{Code::in_use, "another kvbus-etcd uses " + dir.native() +
                                            "; stop it, or choose another data directory"};
@@ -86,18 +88,6 @@ bool succeeds_in_child(const std::function<int()>& work) {
     }
     int status = 0;
     return child > 0 && waitpid(child, &status, 0) == child && status == 0;
-}
-
-void remove_tree(const fs::path& path) {
-    std::error_code ignored;
-    fs::remove_all(path, ignored);
-}
-
-Result<void> rename_durably(const fs::path& from, const fs::path& to, unsigned flags = 0) {
-    if (renameat2(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), flags) != 0)
-        return system_failure("move " + from.native() + " to " + to.native());
-    const Result<void> synced = storage::sync_directory(to.parent_path());
-    return synced ? storage::sync_directory(from.parent_path()) : synced;
 }
 
 bool has_files(const fs::path& dir) {
@@ -156,14 +146,13 @@ DataDirectory::DataDirectory(const std::string& path, const std::string& wal_dir
 // A script may have moved the directory meanwhile, and restored another one in its place.
 DataDirectory::~DataDirectory() {
     if (upgrade_.joinable()) upgrade_.join();
-    struct stat locked {
-    }, named{};
+    struct stat locked = {}, named = {};
     if (fstat(lock_.fd(), &locked) != 0 || stat(path_.c_str(), &named) != 0 || locked.st_ino != named.st_ino)
         return;
     if (run_lock_) remove_tree(path_ / run_name);
     if (!is_prepared_) return;
     remove_links();
-    if (etcd_files_.content() != Content::placeholders || etcd_files_.restored_cluster()) return;
+    if (etcd_files_.content() != Content::own || etcd_files_.restored_cluster()) return;
     if (home_ != member_) {
         (void)move_into_member(/*leaves_link=*/false);
     } else if (!has_files(node_dir())) {
@@ -230,19 +219,19 @@ Result<void> DataDirectory::find_node_data() {
     if (done && storage::is_restored(outer)) done = set_aside(inner, member_);
     if (!done) return done;
 
-    const bool has_placeholders = etcd_files_.content() == Content::placeholders;
+    const bool has_own_files = etcd_files_.content() == Content::own;
     if (has_files(outer) && has_files(inner))
         return Error{Code::invalid_argument, "both " + outer.native() + " and " + inner.native() +
                                                  " have data; move away the one that you do not want"};
     if (is_present(outer) && !has_files(inner)) {
-        const bool may_move = has_placeholders || storage::is_restored(outer);
+        const bool may_move = has_own_files || storage::is_restored(outer);
         if (!may_move || !move_into_member(/*leaves_link=*/false)) home_ = path_;
-    } else if (has_placeholders ? !is_present(inner) : has_log(inner)) {
+    } else if (has_own_files ? !is_present(inner) : has_log(inner)) {
         return Error{Code::invalid_argument,
                      member_.native() +
                          " is incomplete. Delete all of it to start without data. To keep the data, " +
-                         (has_placeholders ? "put " + inner.native() + " back"
-                                           : "move its files kvbus* up into " + path_.native())};
+                         (has_own_files ? "put " + inner.native() + " back"
+                                        : "move its files kvbus* up into " + path_.native())};
     }
     return {};
 }
@@ -277,12 +266,22 @@ void DataDirectory::upgrade_layout() {
     if (home_ == member_) return;
     upgrade_ = std::thread([this] {
         if (etcd_files_.content() == Content::data) return;  // A restore waits for the next start.
-        const Result<void> moved = move_into_member(/*leaves_link=*/true);
+        Result<void> moved = move_into_member(/*leaves_link=*/true);
+        if (moved) moved = export_.reset(member_ / "snap");
         if (moved) return log_info("the member's data is in " + member_.native() + " now");
         log_warn("the member's data stays in " + node_dir().native() +
                  " at least until it stops, so removing " + member_.native() +
                  " does not reset it: " + moved.error().message);
     });
+}
+
+Result<void> DataDirectory::discard_export() {
+    return etcd_files_.content() == Content::own ? export_.reset(member_ / "snap") : Result<void>{};
+}
+
+Result<void> DataDirectory::export_database(node::FinalState state, Duration timeout) {
+    if (upgrade_.joinable()) upgrade_.join();
+    return export_.write(std::move(state), timeout);
 }
 
 bool DataDirectory::has_started_before() const {

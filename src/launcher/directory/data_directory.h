@@ -4,7 +4,7 @@
 //   member/kvbus.member    the member's name and peer URLs, for a start with other flags or without them
 //   member/kvbus.restored  the members that were passed to etcdutl, until the node has started
 //   member/kvbus.former/   the node's data before the last restore or --force-new-cluster
-//   member/snap, wal       placeholders, or what etcdutl has restored (etcd_files.h)
+//   member/snap, wal       placeholders, an export, or what etcdutl has restored (etcd_files.h)
 //   kvbus.run/             the Unix socket for kvctl, while the member runs
 //
 // Releases before 0.21 keep their files beside kvbus.run, and refuse a directory that has `member`. Such
@@ -20,6 +20,7 @@
 
 #include <kvbus/error.h>
 
+#include "launcher/directory/database_export.h"
 #include "launcher/directory/etcd_files.h"
 #include "launcher/plan.h"
 #include "net/descriptor.h"
@@ -42,6 +43,10 @@ class DataDirectory {
     [[nodiscard]] Result<void> prepare(const Plan& plan, bool forces_new_cluster);
     // Moves an older release's files in the background. node_dir() stays valid.
     void upgrade_layout();
+    // Call it once the node's data has loaded. Until then, the export may be the only intact copy. Errors:
+    // io.
+    [[nodiscard]] Result<void> discard_export();
+    [[nodiscard]] Result<void> export_database(node::FinalState state, Duration timeout);
 
     [[nodiscard]] std::filesystem::path node_dir() const { return home_ / "kvbus"; }
     [[nodiscard]] bool has_started_before() const;
@@ -60,6 +65,7 @@ class DataDirectory {
     std::filesystem::path member_ = path_ / "member";
     std::filesystem::path home_ = member_;  // It holds the node's files, and is `path_` in the old layout.
     EtcdFiles etcd_files_;
+    DatabaseExport export_;
     std::optional<RestoredCluster> awaits_import_;
     Descriptor lock_, run_lock_;
     bool is_prepared_ = false;

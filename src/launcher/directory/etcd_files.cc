@@ -8,6 +8,8 @@
 #include "bolt/etcd/placeholder.h"
 #include "bolt/mapped_file.h"
 #include "bolt/reader.h"
+#include "launcher/directory/database_export.h"
+#include "launcher/directory/paths.h"
 #include "net/descriptor.h"
 #include "process/machine_memory.h"
 #include "storage/backup/etcd_snapshot.h"
@@ -44,15 +46,27 @@ Result<void> write_if_different(const fs::path& file, const std::string& content
 
 }  // namespace
 
-bool is_present(const fs::path& path) {
-    std::error_code unknown;
-    return fs::exists(fs::symlink_status(path, unknown));
+std::string meta_value(const fs::path& database, std::string_view key) {
+    const bolt::MappedFile file(database);
+    const Result<bolt::Reader> reader = bolt::Reader::open(file.bytes());
+    std::string found;
+    if (!reader) return found;
+    (void)reader->for_each_in("meta", [&](std::string_view name, std::string_view value) {
+        if (name == key) found = value;
+        return Result<void>{};
+    });
+    return found;
+}
+
+// An export that etcdutl has restored, or on which etcd has run, keeps its tag but has an index.
+bool EtcdFiles::has_export() const {
+    return DatabaseExport::is_in(member_ / "snap") && applied_index() == 0;
 }
 
 EtcdFiles::Content EtcdFiles::content() const {
+    if (has_export()) return Content::own;
     if (is_present(database()))
-        return bolt::is_placeholder(bolt::MappedFile(database()).bytes()) ? Content::placeholders
-                                                                          : Content::data;
+        return bolt::is_placeholder(bolt::MappedFile(database()).bytes()) ? Content::own : Content::data;
     for (const fs::path& file : files_with(".wal", member_ / "wal"))
         if (bolt::MappedFile(file).bytes() != empty_etcd_wal()) return Content::data;
     return Content::none;
@@ -66,16 +80,8 @@ std::optional<RestoredCluster> EtcdFiles::restored_cluster() const {
 
 // The conversion reports a damaged file.
 std::uint64_t EtcdFiles::applied_index() const {
-    const bolt::MappedFile file(database());
-    const Result<bolt::Reader> reader = bolt::Reader::open(file.bytes());
-    std::uint64_t index = 0;
-    if (!reader) return index;
-    (void)reader->for_each_in("meta", [&](std::string_view name, std::string_view value) {
-        if (name == "consistent_index" && value.size() == sizeof index)
-            index = wire::load_big_endian<std::uint64_t>(value.data());
-        return Result<void>{};
-    });
-    return index;
+    const std::string index = meta_value(database(), "consistent_index");
+    return index.size() == sizeof(std::uint64_t) ? wire::load_big_endian<std::uint64_t>(index.data()) : 0;
 }
 
 Result<void> EtcdFiles::convert_into(const fs::path& node_dir) const {
@@ -100,8 +106,9 @@ Result<void> EtcdFiles::convert_into(const fs::path& node_dir) const {
 }
 
 Result<void> EtcdFiles::write_placeholders() const {
-    if (Result<void> written = write_if_different(database(), bolt::placeholder_file()); !written)
-        return written;
+    if (!has_export())
+        if (Result<void> written = write_if_different(database(), bolt::placeholder_file()); !written)
+            return written;
     std::error_code ignored;
     for (const fs::path& file : files_with(".snap", member_ / "snap"))
         fs::remove(file, ignored);

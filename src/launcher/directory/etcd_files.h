@@ -9,14 +9,15 @@
 
 namespace kvbus::launcher {
 
-[[nodiscard]] bool is_present(const std::filesystem::path& path);  // A dangling link counts as present.
+// Returns "" if the bucket "meta" lacks the key, or if the file is damaged.
+[[nodiscard]] std::string meta_value(const std::filesystem::path& database, std::string_view key);
 
 class EtcdFiles {
   public:
     enum class Content : std::uint8_t {
         none,
-        placeholders,  // kvbus-etcd has written the files.
-        data,          // etcd or etcdutl has written the files.
+        own,   // kvbus-etcd has written the files: placeholders, or an export (database_export.h).
+        data,  // etcd or etcdutl has written the files.
     };
 
     // `wal_dir` is etcd's setting, and may be empty.
@@ -34,10 +35,12 @@ class EtcdFiles {
     // Writes the database as a restored data directory of a node. Errors: those of storage::restore().
     [[nodiscard]] Result<void> convert_into(const std::filesystem::path& node_dir) const;
 
-    // The database is replaced first, and in one step. Errors: io, no_space.
+    // The database is replaced first, and in one step. An export stays. Errors: io, no_space.
     [[nodiscard]] Result<void> write_placeholders() const;
 
   private:
+    [[nodiscard]] bool has_export() const;
+
     std::filesystem::path member_;
     std::filesystem::path wal_dir_;
 };

@@ -38,6 +38,8 @@ constexpr FlagGroup groups[] = {
      "history is also compacted near the quota, or without a quota at 2 GiB"},
     {Effect::mapped, ordinary, "log-level log-format log-outputs",
      "the default format is text"},
+    {Effect::mapped, ordinary, "export-db-timeout~",
+     "only in kvbus: how long a stop may spend on writing member/snap/db. The default is 20s, and 0 skips it"},
     {Effect::mapped, protective, "auth-token=simple auth-token-ttl#",
      "tokens have the given lifetime, and are valid at every member, but are no JWTs. By default, and at the latest, they expire 12 hours after their last use"},
     {Effect::mapped, protective,
@@ -58,7 +60,7 @@ constexpr FlagGroup groups[] = {
      "backend-bbolt-freelist-type backend-batch-interval~ backend-batch-limit# bootstrap-defrag-threshold-megabytes# "
      "compaction-batch-limit# compaction-sleep-interval~ txn-mode-write-with-shared-buffer? "
      "stop-grpc-service-on-defrag? memory-mlock?",
-     "kvbus has no bbolt file"},
+     "kvbus does not run on bbolt"},
     {Effect::none, ordinary,
      "initial-corrupt-check? corrupt-check-time~ compact-hash-check-enabled? compact-hash-check-time~",
      "each start verifies the stored data, and members compare their hashes every second"},

@@ -3,7 +3,6 @@ import json
 
 from etcd_deployments.fixture import CURL, IS_CONTROL, THREE, TLS, DeploymentCase, by_flags, for_host, for_hosts
 from etcd_member.kubernetes import kubernetes_program
-from harness.cluster import PATIENCE
 
 API = f"{CURL} -H 'Authorization: Bearer token' -H 'Content-Type: application/json' https://127.0.0.1:6443"
 MAPS = f"{API}/api/v1/namespaces/default/configmaps"
@@ -121,19 +120,13 @@ class EtcdGuide(GuideCase):
         self.assertFalse(self.succeeds(self.etcdctl([3], "--command-timeout 2s put app/stray 1")))
 
     def test_a_copy_of_the_database_file(self):
-        """kvbus keeps no data in that file, so no member may start from it."""
         self.kill("apiserver")
         self.assert_one_cluster(THREE)
         self.stop_members()
         self.sh("cp data1/member/snap/db snapshot.db; rm -r data?")
-        if IS_CONTROL:
-            self.restore_and_start(THREE, "--skip-hash-check")
-            self.assert_recovered()
-        else:
-            self.assertFalse(self.succeeds("etcdutl snapshot status snapshot.db"))
-            self.says("etcdutl snapshot restore snapshot.db --data-dir data1 --skip-hash-check", 2, "is a placeholder without data")
-            self.start_member(1, self.founding(THREE))
-            self.assertEqual(self.nodes["m1"].wait(PATIENCE), 1)
+        self.sh("etcdutl snapshot status snapshot.db")
+        self.restore_and_start(THREE, "--skip-hash-check")
+        self.assert_recovered()
 
     def test_a_forced_new_cluster(self):
         self.assert_one_cluster(THREE)

@@ -120,6 +120,60 @@ class Restores(RestoreCase):
         self.assertIn("saved at", self.ctl("m1", "snapshot save s.db"))
 
 
+class DatabaseFile(RestoreCase):
+    PATH = "m1.etcd/member/snap/db"
+
+    def assert_placeholder(self):
+        self.says(f"kvctl snapshot restore {self.PATH} --data-dir copy", 3, "is a placeholder without data")
+        self.assertEqual(os.listdir((self.dir / self.PATH).parent), ["db"])
+
+    def test_after_a_stop_it_is_a_backup_for_kvbus_and_for_etcd(self):
+        self.save_and_go_on()
+        for name in ("m2", "m3"):
+            self.restore(name, [name], "--skip-hash-check", self.PATH)
+        self.run_member("m2")
+        self.spawn("etcd", ["etcd", *self.flags_of("m3"), "--advertise-client-urls=http://127.0.0.1:1"], READY)
+        self.assertEqual([self.keys("m2"), self.keys("m3")], [["later", "saved"]] * 2)
+
+    def test_it_is_never_stale(self):
+        self.save_and_go_on()
+        self.sh(f"mkdir {self.PATH}.export; touch {self.PATH}.export/db {self.PATH}.placeholder-1")  # from an interrupted export
+        self.run_member("m1")
+        self.assert_placeholder()
+        self.kill("m1")
+        self.assert_placeholder()
+        for timeout in ("0", "1us"):
+            self.run_member("m1", f"--export-db-timeout={timeout}")
+            self.stop("m1")
+            self.assert_placeholder()
+        self.assertIn("takes longer than --export-db-timeout", self.log("m1"))
+
+    def test_an_older_copy_in_its_place_is_not_ignored(self):
+        self.save_and_go_on()
+        self.sh(f"cp {self.PATH} old.db")
+        self.run_member("m1")
+        self.stop("m1")
+        self.sh(f"cp old.db {self.PATH}")
+        self.refuses("m1", "holds etcd's data")
+
+    def test_it_outlasts_a_start_on_damaged_data(self):
+        self.save_and_go_on()
+        self.sh(f"cp {self.PATH} before.db; echo damaged > m1.etcd/member/kvbus/CURRENT")
+        self.assertEqual(self.run_member("m1", wait=False).wait(PATIENCE), 4)
+        self.sh(f"cmp {self.PATH} before.db")
+
+    def test_a_stop_does_not_overwrite_a_restore(self):
+        self.save_and_go_on()
+        self.restore("m1", ["m1"], "--data-dir new")
+        self.run_member("m1")
+        for before in ("true", "mv m1.etcd/member aside"):
+            self.put("later", "", node="m1")
+            self.sh(f"{before}; cp -r new/member m1.etcd")
+            self.stop("m1")
+            self.run_member("m1")
+            self.assertEqual(self.keys("m1"), ["saved"])
+
+
 class MemberDirectory(RestoreCase):
     def test_it_has_all_of_the_data(self):
         self.save_and_go_on()
@@ -131,9 +185,8 @@ class MemberDirectory(RestoreCase):
         self.run_member("m1")
         self.assertEqual(self.keys("m1"), ["later", "saved"])
 
-    def test_a_part_of_it_is_neither_a_backup_nor_a_reset(self):
+    def test_removing_a_part_of_it_is_no_reset(self):
         self.save_and_go_on()
-        self.says("kvctl snapshot restore m1.etcd/member/snap/db --data-dir copy", 3, "is a placeholder without data")
         self.sh("mkdir -p m2.etcd/member; mv m1.etcd/member/snap m1.etcd/member/wal m2.etcd/member")
         for name in ("m1", "m2"):
             self.refuses(name, "is incomplete")
