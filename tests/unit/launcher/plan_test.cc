@@ -84,6 +84,9 @@ TEST(Plan, SaysWhatDiffersInsteadOfRefusing) {
     for (const auto& [line, warning] :
          {std::pair("--auto-tls", "is not used"),
           {"--peer-cert-file a --peer-key-file b", "protect nothing until"},
+          {"--peer-cert-file a --peer-key-file b --initial-cluster-state existing --initial-cluster "
+           "default=http://localhost:2380,b=https://127.0.0.2:2380",
+           "protect nothing until"},
           {"--max-request-bytes 52428800", "which uses 10485760"},
           {"--auth-token jwt,ttl=10m", "expire after 600s"},
           {"--auth-token jwt", "expire after 300s"},
