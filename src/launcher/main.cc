@@ -115,11 +115,15 @@ int run_member(const EtcdSettings& settings, const Plan& plan, DataDirectory& di
     config->on_level_peer_urls = [&] { directory.upgrade_layout(); };
     config->on_loaded = [&] { return directory.discard_export(); };
     std::optional<node::FinalState> final_state;
-    config->on_stopped = [&](std::optional<node::FinalState> state) { final_state = std::move(state); };
+    bool has_run = false;
+    config->on_stopped = [&](std::optional<node::FinalState> state) {
+        final_state = std::move(state);
+        has_run = true;
+    };
     (*network)->start();
     const Result<void> served = kvd::serve(*config, *line);
+    if (has_run) export_database(directory, std::move(final_state), plan.export_timeout);
     if (!served) return fail(served.error(), kvd::exit_status_of(served.error().code));
-    export_database(directory, std::move(final_state), plan.export_timeout);
     finish_log();
     return 0;
 }

@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/mutant.h"
 #include "base/sometimes.h"
+#include "node/apply.h"
 #include "node/state.h"
 
 namespace kvbus::node {
@@ -326,7 +327,10 @@ std::optional<FinalState> Node::take_final_state() {
     if (!state_->alarms.is_trusted()) return std::nullopt;
     Replica& replica = state_->replica;
     replica.machine.abandon_image();
-    return FinalState{std::move(replica.machine), replica.core.applied_membership()};
+    const machine::Level committed_level = replica.machine.level();
+    for (const raft::Entry& entry : replica.core.unapplied())
+        if (!apply_entry(replica.machine, entry)) return std::nullopt;
+    return FinalState{std::move(replica.machine), replica.core.membership(), committed_level};
 }
 bool Node::has_lost_state() const {
     return state_->snapshots.has_lost_state();

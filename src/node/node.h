@@ -119,10 +119,12 @@ struct Boot {
     std::optional<std::string> corrupt{};  // how this node's state differed from the others', before
 };
 
-// What a node has applied when it stops.
+// The state after all entries of a stopped node's log. The node may not know that the last ones were
+// committed and acknowledged, so they count, as in a recovery from quorum loss.
 struct FinalState {
     machine::Machine machine;
     raft::Membership membership;
+    machine::Level committed_level;
 };
 
 struct Ports {

@@ -346,6 +346,11 @@ Index Core::last() const {
     return state_->log.last().index;
 }
 
+std::vector<Entry> Core::unapplied() const {
+    if (state_->applied == last()) return {};
+    return state_->log.range(state_->applied + 1, last());
+}
+
 bool Core::has_in_memory(EntryId entry) const {
     return state_->log.term_of(entry.index) == entry.term;
 }

@@ -14,6 +14,7 @@
 #include <openssl/evp.h>
 
 #include "base/check.h"
+#include "base/log.h"
 #include "base/overloaded.h"
 #include "bolt/writer.h"
 #include "etcd/services/translation.h"
@@ -179,6 +180,9 @@ Result<SnapshotFile> SnapshotFile::of(std::string_view backup, const std::string
     if (const Result<void> created = state->contents.table.create(scratch_path); !created)
         return created.error();
     if (const Result<void> read = state->contents.read(backup); !read) return read.error();
+    if (const std::size_t count = passwords_foreign_to_etcd(state->contents.users); count > 0)
+        log_info("this snapshot has " + std::to_string(count) +
+                 " passwords that only kvbus can check; before restoring it into etcd, see MIGRATION.md");
     state->contents.give_leases_for_deadlines();
     state->writer.emplace(buckets_of(state->contents, tag));
     KV_CHECK(state->hash && EVP_DigestInit(state->hash.get(), EVP_sha256()) == 1);
@@ -187,10 +191,6 @@ Result<SnapshotFile> SnapshotFile::of(std::string_view backup, const std::string
 
 Revision SnapshotFile::revision() const {
     return state_->contents.header.revision;
-}
-
-const AuthState& SnapshotFile::users() const {
-    return state_->contents.users;
 }
 
 std::uint64_t SnapshotFile::bytes_left() const {

@@ -8,7 +8,6 @@
 #include <string>
 #include <string_view>
 
-#include <kvbus/auth.h>
 #include <kvbus/error.h>
 #include <kvbus/types.h>
 
@@ -27,7 +26,6 @@ class SnapshotFile {
     ~SnapshotFile();
 
     [[nodiscard]] Revision revision() const;
-    [[nodiscard]] const AuthState& users() const;
     [[nodiscard]] std::uint64_t bytes_left() const;  // The hash is not counted.
     // Returns about `bytes` bytes, or "" at the end. As in etcd, the hash is a piece of its own.
     [[nodiscard]] std::string next(std::size_t bytes);

@@ -18,7 +18,6 @@
 #include "etcd/services/services.h"
 #include "etcd/services/translation.h"
 #include "etcd/snapshot/snapshot_file.h"
-#include "etcd/snapshot/user_buckets.h"
 #include "net/descriptor.h"
 
 namespace kvbus::etcd {
@@ -76,9 +75,6 @@ class SnapshotSource {
     std::optional<Status> convert(const std::string& scratch_path) {
         Result<SnapshotFile> file = SnapshotFile::of(backup_->bytes(), scratch_path);
         if (!file) return snapshot_failure(file.error());
-        if (const std::size_t count = passwords_foreign_to_etcd(file->users()); count > 0)
-            log_info("this snapshot has " + std::to_string(count) +
-                     " passwords that only kvbus can check; before restoring it into etcd, see MIGRATION.md");
         file_.emplace(std::move(*file));
         return std::nullopt;
     }

@@ -62,7 +62,6 @@ class RunningNode final : public bus::Handler {
         : config_(std::move(config)), opened_(opened), reloader_(line) {}
 
     Result<void> run() {
-        if (Result<void> told = config_.on_loaded ? config_.on_loaded() : Result<void>{}; !told) return told;
         if (!filesystem_warning_.empty())
             log_warn(config_.data_dir.native() + " is on " + filesystem_warning_ + "; use ext4 or XFS");
         if (config_.api) {
@@ -75,6 +74,7 @@ class RunningNode final : public bus::Handler {
                 config_.network->forward_clients(
                     [&server = api_->server()](int fd) { server.adopt_from_peer_port(fd); });
         }
+        if (Result<void> told = config_.on_loaded ? config_.on_loaded() : Result<void>{}; !told) return told;
         bus_.add_source(disk_.completions_fd(), [this] { complete(disk_, node_); });
         bus_.add_source(opened_.stop.fd(), [this] { take_stop_signal(); });
         bus_.add_source(opened_.reload.fd(), [this] { take_reload_signal(); });

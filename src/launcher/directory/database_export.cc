@@ -106,7 +106,7 @@ Result<void> DatabaseExport::reset(const fs::path& snap) {
 
 Result<void> DatabaseExport::write(node::FinalState state, Duration timeout) const {
     // Older releases take an export for etcd's own data, and refuse to start.
-    if (!snap_ || state.machine.level() < machine::level_database_export)
+    if (!snap_ || state.committed_level < machine::level_database_export)
         return Error{Code::unsupported, "the member has not seen its cluster reach level " +
                                             std::to_string(machine::level_database_export.value)};
     const fs::path snap = "/proc/self/fd/" + std::to_string(snap_.fd()), scratch = snap / scratch_name;
@@ -124,6 +124,7 @@ Result<void> DatabaseExport::write(node::FinalState state, Duration timeout) con
     if (done) done = convert_backup(scratch, tag, deadline);
     if (done) done = install_export(snap, tag);
     remove_tree(scratch);
+    if (!done && done.error().code == Code::no_space) return Error{Code::no_space, "the disk is full"};
     return done;
 }
 

@@ -67,9 +67,10 @@ EtcdFiles::Content EtcdFiles::content() const {
     if (has_export()) return Content::own;
     if (is_present(database()))
         return bolt::is_placeholder(bolt::MappedFile(database()).bytes()) ? Content::own : Content::data;
-    for (const fs::path& file : files_with(".wal", member_ / "wal"))
+    const std::vector<fs::path> logs = files_with(".wal", member_ / "wal");
+    for (const fs::path& file : logs)
         if (bolt::MappedFile(file).bytes() != empty_etcd_wal()) return Content::data;
-    return Content::none;
+    return logs.empty() ? Content::none : Content::own;
 }
 
 std::optional<RestoredCluster> EtcdFiles::restored_cluster() const {

@@ -2,6 +2,7 @@
 import json
 import os
 import re
+import socket
 import unittest
 
 from etcd_member.fixture import KVBUS_ETCD, READY
@@ -154,10 +155,32 @@ class DatabaseFile(RestoreCase):
         self.run_member("m1")
         self.stop("m1")
         self.sh(f"cp old.db {self.PATH}")
-        self.refuses("m1", "holds etcd's data")
+        self.refuses("m1", "that its last stop did not write")
+        self.sh(f"rm {self.PATH}")
+        self.run_member("m1")
+        self.assertEqual(self.keys("m1"), ["later", "saved"])
 
-    def test_it_outlasts_a_start_on_damaged_data(self):
+    def test_it_has_the_last_write_after_a_crash_and_a_start_without_a_quorum(self):
+        self.begin()
+        self.await_metric("m1", "kvbus_cluster_level", lambda level: level >= 16)
+        self.put("first", "", node="m1")
+        self.kill("m3")
+        self.put("last", "", node="m1")
+        self.kill("m1")
+        self.kill("m2")
+        known = len(self.log("m1"))
+        self.run_member("m1", wait=False)
+        self.wait_for_log("m1", "listens", known)
+        self.stop("m1")
+        self.restore("m4", ["m4"], "--skip-hash-check", self.PATH)
+        self.run_member("m4")
+        self.assertEqual(self.keys("m4"), ["first", "last"])
+
+    def test_it_outlasts_a_failed_start(self):
         self.save_and_go_on()
+        with socket.create_server(("127.0.0.1", self.ports["m1"])):
+            self.assertEqual(self.run_member("m1", wait=False).wait(PATIENCE), 1)
+        self.restore("m2", ["m2"], "--skip-hash-check", self.PATH)
         self.sh(f"cp {self.PATH} before.db; echo damaged > m1.etcd/member/kvbus/CURRENT")
         self.assertEqual(self.run_member("m1", wait=False).wait(PATIENCE), 4)
         self.sh(f"cmp {self.PATH} before.db")
