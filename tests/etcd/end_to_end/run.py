@@ -13,7 +13,7 @@ sys.path.insert(0, str(HERE.parent))
 import go_tests
 
 TABLE = HERE.parents[1] / "ETCD.md"
-PASSED_MIN = 190
+PASSED_MIN = 191
 
 
 def compile_tests(build: Path, sources: Path, originals: Path) -> Path:
