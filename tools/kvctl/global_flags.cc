@@ -80,59 +80,38 @@ bool names_flag(const std::vector<std::string>& words, const std::string& flag) 
 }
 
 void add_global_flags(CLI::App& app, GlobalFlags& flags) {
-    app.add_option("--endpoints", flags.endpoints,
-                   "Members to talk to: tcp://HOST:PORT, or client URLs of etcd's API, with commas")
+    const auto option = [&](const char* name, std::string& target, const char* help) {
+        return app.add_option(name, target, help)->take_last()->group(global_group);
+    };
+    option("--endpoints", flags.endpoints,
+           "Members to talk to: tcp://HOST:PORT, or client URLs of etcd's API, with commas")
         ->envname("KVCTL_ENDPOINTS")
-        ->capture_default_str()
-        ->take_last()
-        ->group(global_group);
-    app.add_option("--context", flags.context, "A cluster that 'kvctl context add' has named")
-        ->envname("KVCTL_CONTEXT")
-        ->take_last()
-        ->group(global_group);
-    app.add_option("--keys", flags.keys,
-                   "Key file, which also names endpoints (default: ~/.config/kvbus/kvctl.key)")
-        ->envname("KVCTL_KEYS")
-        ->take_last()
-        ->group(global_group);
-    app.add_option("--cacert", flags.cacert, "CA bundle for an https:// endpoint (or ETCDCTL_CACERT)")
-        ->take_last()
-        ->group(global_group);
-    app.add_option("--cert", flags.cert, "TLS client certificate (or ETCDCTL_CERT)")
-        ->take_last()
-        ->group(global_group);
-    app.add_option("--key", flags.key, "The private key of --cert (or ETCDCTL_KEY)")
-        ->take_last()
-        ->group(global_group);
+        ->capture_default_str();
+    option("--context", flags.context, "A cluster that 'kvctl context add' has named")
+        ->envname("KVCTL_CONTEXT");
+    option("--keys", flags.keys, "Key file, which also names endpoints (default: ~/.config/kvbus/kvctl.key)")
+        ->envname("KVCTL_KEYS");
+    option("--cacert", flags.cacert, "CA bundle for an https:// endpoint (or ETCDCTL_CACERT)");
+    option("--cert", flags.cert, "TLS client certificate (or ETCDCTL_CERT)");
+    option("--key", flags.key, "The private key of --cert (or ETCDCTL_KEY)");
     app.add_flag("--insecure-skip-tls-verify", flags.skips_verification, "Accept any server certificate")
         ->group(global_group);
     app.add_flag("--insecure-transport", flags.is_transport_insecure, "Of etcdctl; false asks for TLS")
         ->group("");
-    app.add_option("--user", flags.user, "Log in as NAME[:PASSWORD], at a client URL or beside --keys")
-        ->envname("KVCTL_USER")
-        ->take_last()
-        ->group(global_group);
-    app.add_option("--password", flags.password, "The password of --user (default: prompt)")
-        ->envname("KVCTL_PASSWORD")
-        ->take_last()
-        ->group(global_group);
-    app.add_option("--dial-timeout", flags.dial_timeout,
-                   "How long to wait for a first connection, 1ms to 60s")
+    option("--user", flags.user, "Log in as NAME[:PASSWORD], at a client URL or beside --keys")
+        ->envname("KVCTL_USER");
+    option("--password", flags.password, "The password of --user (default: prompt)")
+        ->envname("KVCTL_PASSWORD");
+    option("--dial-timeout", flags.dial_timeout, "How long to wait for a first connection, 1ms to 60s")
         ->envname("KVCTL_DIAL_TIMEOUT")
-        ->capture_default_str()
-        ->take_last()
-        ->group(global_group);
-    app.add_option("--command-timeout", flags.command_timeout, "How long a command may take, 1ms to 60s")
+        ->capture_default_str();
+    option("--command-timeout", flags.command_timeout, "How long a command may take, 1ms to 60s")
         ->envname("KVCTL_COMMAND_TIMEOUT")
-        ->capture_default_str()
-        ->take_last()
-        ->group(global_group);
-    app.add_option("-w,--write-out", flags.write_out,
-                   "Output format: simple, table, wide (an untruncated table), json, fields or jsonl")
+        ->capture_default_str();
+    option("-w,--write-out", flags.write_out,
+           "Output format: simple, table, wide (an untruncated table), json, fields or jsonl")
         ->envname("KVCTL_WRITE_OUT")
-        ->capture_default_str()
-        ->take_last()
-        ->group(global_group);
+        ->capture_default_str();
     add_global_switch(app, "--text", "KVCTL_TEXT", flags.text,
                       "Print keys and values in JSON as text where they are UTF-8, not in base64");
     add_global_switch(app, "--hex", "KVCTL_HEX", flags.hex, "Print keys and values as \\xNN");
