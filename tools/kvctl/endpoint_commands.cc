@@ -24,7 +24,7 @@ void check_clusters(const std::vector<std::pair<std::string, ClusterId>>& endpoi
     finish.errors.push_back(std::move(difference));
 }
 
-Finish status(const Globals& globals, bool whole_cluster) {
+Finish status(const Globals& globals, const bool& whole_cluster) {
     const Result<Targets> asked = targets(globals, whole_cluster);
     if (!asked.ok()) return fail(asked.error());
     Statuses statuses = ask_for_status(globals, *asked);
@@ -75,7 +75,7 @@ Health check_health(const Globals& globals, const std::string& endpoint) {
     return {endpoint, monotonic_now() - start, error, cluster};
 }
 
-Finish health(const Globals& globals, bool whole_cluster) {
+Finish health(const Globals& globals, const bool& whole_cluster) {
     const Result<Targets> asked = targets(globals, whole_cluster);
     if (!asked.ok()) return fail(asked.error());
     auto endpoints = ask_each<Health>(
@@ -99,17 +99,11 @@ Finish health(const Globals& globals, bool whole_cluster) {
     return finish;
 }
 
-void add(CLI::App& group, Command& chosen, const CommandText& text, Finish (*run)(const Globals&, bool)) {
-    const auto whole_cluster = std::make_shared<bool>(false);
-    add_command(
-        group, chosen, text,
-        [&](CLI::App& app) {
-            add_switch(app, "--cluster", *whole_cluster, "All members of the cluster, not only --endpoints");
-        },
-        [whole_cluster, run](const Globals& globals) { return run(globals, *whole_cluster); });
-}
-
 }  // namespace
+
+void add_cluster_flag(CLI::App& app, bool& whole_cluster) {
+    add_switch(app, "--cluster", whole_cluster, "All members of the cluster, not only --endpoints");
+}
 
 std::string difference_of_clusters(const std::vector<std::pair<std::string, ClusterId>>& endpoints) {
     std::map<ClusterId, std::string> members;
@@ -131,18 +125,19 @@ std::string difference_of_clusters(const std::vector<std::pair<std::string, Clus
 void add_endpoint_commands(CLI::App& app, Command& chosen) {
     CLI::App& group = add_group(app, "endpoint", "Shows the status and health of endpoints",
                                 "Example: kvctl endpoint health --cluster");
-    add(group, chosen,
-        {"status", "Shows each node's role, log position, sizes and state hash",
-         "Example: kvctl endpoint status --cluster -w table"},
-        status);
-    add(group, chosen,
-        {"health", "Reads through each node; exit status 5 when one cannot serve, or has an alarm",
-         "Example: kvctl endpoint health --endpoints tcp://127.0.0.1:4370,tcp://127.0.0.1:4380"},
-        health);
-    add(group, chosen,
+    add_command(group, chosen,
+                {"status", "Shows each node's role, log position, sizes and state hash",
+                 "Example: kvctl endpoint status --cluster -w table"},
+                add_cluster_flag, status);
+    add_command(group, chosen,
+                {"health", "Reads through each node; exit status 5 when one cannot serve, or has an alarm",
+                 "Example: kvctl endpoint health --endpoints tcp://127.0.0.1:4370,tcp://127.0.0.1:4380"},
+                add_cluster_flag, health);
+    add_command(
+        group, chosen,
         {"hashkv", "Shows each node's state hash; exit status 5 when nodes at the same log index differ",
          "Example: kvctl endpoint hashkv --cluster -w table"},
-        hashkv);
+        add_cluster_flag, hashkv);
 }
 
 }  // namespace kvbus::kvctl

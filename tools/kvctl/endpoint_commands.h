@@ -10,7 +10,9 @@
 
 namespace kvbus::kvctl {
 
-[[nodiscard]] Finish hashkv(const Globals& globals, bool whole_cluster);
+void add_cluster_flag(CLI::App& app, bool& whole_cluster);
+
+[[nodiscard]] Finish hashkv(const Globals& globals, const bool& whole_cluster);
 
 // Nodes at the same log index whose hashes differ, in words; empty when there are none.
 [[nodiscard]] std::string difference_of_hashes(const std::vector<wire::NodeStatus>& nodes);

@@ -40,7 +40,7 @@ std::string difference_of_hashes(const std::vector<wire::NodeStatus>& nodes) {
     return "";
 }
 
-Finish hashkv(const Globals& globals, bool whole_cluster) {
+Finish hashkv(const Globals& globals, const bool& whole_cluster) {
     if (globals.is_at_etcd_port()) {
         const auto allowed =
             client::auth(connect(globals), {.serializable = true, .etcd_method = "Maintenance/HashKV"});

@@ -1,18 +1,16 @@
-#include <memory>
-
 #include "client/extensions.h"
 #include "kvctl/add_command.h"
 #include "kvctl/commands.h"
 #include "kvctl/each_endpoint.h"
+#include "kvctl/endpoint_commands.h"
 #include "kvctl/exit_status.h"
-#include "kvctl/flags.h"
 #include "kvctl/memory/breakdown.h"
 #include "kvctl/text_forms.h"
 
 namespace kvbus::kvctl {
 namespace {
 
-Finish defragment_nodes(const Globals& globals, bool whole_cluster) {
+Finish defragment_nodes(const Globals& globals, const bool& whole_cluster) {
     const Result<Targets> asked = targets(globals, whole_cluster);
     if (!asked.ok()) return fail(asked.error());
     auto [nodes, finish] = ask_for_status(globals, *asked);
@@ -33,17 +31,12 @@ Finish defragment_nodes(const Globals& globals, bool whole_cluster) {
 }  // namespace
 
 void add_defrag_command(CLI::App& app, Command& chosen) {
-    const auto whole_cluster = std::make_shared<bool>(false);
     add_command(
         app, chosen,
         {"defrag", "Returns the free memory of nodes to the system, while they keep serving",
          "Waits up to a minute for each node. Run compaction first to free the history too.\nExample: kvctl "
          "defrag --cluster"},
-        [&](CLI::App& command) {
-            add_switch(command, "--cluster", *whole_cluster,
-                       "All members of the cluster, not only --endpoints");
-        },
-        [whole_cluster](const Globals& globals) { return defragment_nodes(globals, *whole_cluster); });
+        add_cluster_flag, defragment_nodes);
 }
 
 }  // namespace kvbus::kvctl
