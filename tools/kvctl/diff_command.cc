@@ -36,14 +36,12 @@ std::string change_text(const Change& change, const PrintOptions& print, values:
     const KeyValue* after = change.after ? &*change.after : nullptr;
     if (decoded.should_decode(before) || decoded.should_decode(after))
         return change_heading(change, false) + "\n" + decoded.change(before, after);
-    const bool is_json = print.format == Format::json || print.format == Format::jsonl;
-    return is_json ? change_json(change, print.text) : change_line(change, print.hex);
+    return is_json(print.format) ? change_json(change, print.text) : change_line(change, print.hex);
 }
 
 Finish diff(const Globals& globals, const DiffFlags& flags) {
     const Format format = globals.print.format;
-    const bool json = format == Format::json || format == Format::jsonl;
-    if (globals.print.demanded && format != Format::simple && !json)
+    if (globals.print.demanded && format != Format::simple && !is_json(format))
         return fail(exit_arguments, "diff prints lines or JSON lines; use -w simple, json or jsonl");
     if (!flags.revisions.before && !flags.at)
         return fail(exit_arguments, "--rev is required, or --at; see kvctl diff --help");

@@ -29,8 +29,7 @@ void add_flags(CLI::App& app, ExportFlags& flags) {
 Finish export_keys(const Globals& globals, const ExportFlags& flags) {
     if (globals.print.hex) write_warning("--hex has no effect: export writes base64 or text");
     const Format format = globals.print.format;
-    if (globals.print.demanded && format != Format::simple && format != Format::json &&
-        format != Format::jsonl)
+    if (globals.print.demanded && format != Format::simple && !is_json(format))
         return fail(exit_arguments, "export writes JSON lines; leave out -w");
     if (flags.limit == 0) return fail(exit_arguments, "--limit: it takes 1 or more");
     const auto range = key_range({.key = flags.prefix, .prefix = true});

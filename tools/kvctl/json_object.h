@@ -54,6 +54,7 @@ std::string json_array(const Items& items, Form&& form) {
     return "[" + text + "]";
 }
 
+[[nodiscard]] JsonObject with_header(const Header& header);
 [[nodiscard]] std::string json_entry(const KeyValue& entry, bool text = false);  // with etcd's names
 // What etcdctl prints for an answer to a watch, with these events; compacted: the watch is over.
 [[nodiscard]] std::string watch_json(const Header& header, const std::string& events, Revision compacted);

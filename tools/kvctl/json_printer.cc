@@ -38,12 +38,6 @@ auto entries(bool text) {
     return [text](const KeyValue& entry) { return json_entry(entry, text); };
 }
 
-JsonObject with_header(const Header& header) {
-    JsonObject object;
-    object.add_raw("header", among_header(header).text());
-    return object;
-}
-
 // Within a txn only the revision is told.
 Header inner_header(Revision revision) {
     return header_at({}, revision);
@@ -379,6 +373,10 @@ class JsonLinesPrinter final : public JsonPrinter {
 };
 
 }  // namespace
+
+JsonObject with_header(const Header& header) {
+    return JsonObject().add_raw("header", among_header(header).text());
+}
 
 std::string json_entry(const KeyValue& entry, bool text) {
     JsonObject object;

@@ -22,6 +22,9 @@ enum class Format { simple, table, json, fields, jsonl, wide };
 constexpr std::string_view format_names = "simple, table, wide, json, fields or jsonl";
 [[nodiscard]] std::optional<Format> parse_format(std::string_view name);
 [[nodiscard]] std::string_view name_of(Format format);
+[[nodiscard]] constexpr bool is_json(Format format) {
+    return format == Format::json || format == Format::jsonl;
+}
 
 struct Health {
     std::string endpoint;

@@ -17,12 +17,6 @@ void remove_files(const std::vector<NewFile>& files, std::size_t count) {
         std::filesystem::remove(files[i].path, ignored);
 }
 
-Finish changed_as_asked(const Globals& globals, const Done& done, const std::string& sentence) {
-    Listing listing = listing_of(done.header, {});
-    const bool is_json = globals.print.format == Format::json || globals.print.format == Format::jsonl;
-    return {exit_ok, (is_json ? listing.json.text() : sentence) + "\n", {}};
-}
-
 std::string range_text(const Permission& permission) {
     std::string key = printable(permission.key);
     if (permission.range_end.empty()) return key;
@@ -60,7 +54,10 @@ Finish change_auth(const Globals& globals, const AuthChange& change, const std::
                    const std::vector<NewFile>& files) {
     if (const Result<void> written = write_files(files); !written) return fail(written.error());
     const Result<Done> done = connect(globals).change_auth(change);
-    if (done) return changed_as_asked(globals, *done, sentence);
+    if (done)
+        return {exit_ok,
+                (is_json(globals.print.format) ? with_header(done->header).text() : sentence) + "\n",
+                {}};
     Finish failure = fail(done.error());
     if (category_of(done.error().code) != Category::outcome_unknown) {
         remove_files(files, files.size());
@@ -91,12 +88,7 @@ Result<wire::KeyFile> cluster_part_of_key_files(const Globals& globals, const Au
 }
 
 Listing listing_of(const Header& header, std::vector<std::string> titles) {
-    JsonObject head;
-    head.add("cluster_id", header.cluster.value).add("member_id", header.node.value);
-    head.add("revision", header.revision.value).add("raft_term", header.term);
-    Listing listing{{}, TextTable(std::move(titles)), {}};
-    listing.json.add_raw("header", head.text());
-    return listing;
+    return {{}, TextTable(std::move(titles)), with_header(header)};
 }
 
 Finish print_listing(const Globals& globals, const Listing& listing) {

@@ -9,10 +9,6 @@ namespace {
 
 constexpr std::size_t summary_parts_max = 20, listed_parts_max = 10'000;
 
-bool is_json(Format format) {
-    return format == Format::json || format == Format::jsonl;
-}
-
 std::string indented(std::string_view lines) {
     std::string out;
     for (const char c : lines) {
