@@ -29,10 +29,6 @@ std::string range_text(const Permission& permission) {
 
 }  // namespace
 
-Finish change_auth(const Globals& globals, const AuthChange& change, const std::string& sentence) {
-    return change_auth(globals, change, sentence, {});
-}
-
 NewFile key_file_at(const std::string& path, const wire::KeyFile& file) {
     return {path, text_of(file)};
 }

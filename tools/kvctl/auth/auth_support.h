@@ -11,10 +11,6 @@
 
 namespace kvbus::kvctl {
 
-// Prints the sentence; JSON has the header instead.
-[[nodiscard]] Finish change_auth(const Globals& globals, const AuthChange& change,
-                                 const std::string& sentence);
-
 struct NewFile {
     std::string path;
     std::string text;
@@ -25,10 +21,11 @@ struct NewFile {
 // Writes all files or none, and creates their directories. Errors: in_use, io.
 [[nodiscard]] Result<void> write_files(const std::vector<NewFile>& files);
 
+// Prints the sentence; JSON has the header instead.
 // The files are written first, so that the cluster never has a key whose secret is lost. They are removed if
 // the change has definitely failed.
 [[nodiscard]] Finish change_auth(const Globals& globals, const AuthChange& change,
-                                 const std::string& sentence, const std::vector<NewFile>& files);
+                                 const std::string& sentence, const std::vector<NewFile>& files = {});
 
 // Returns the part that all key files of the cluster share: its public keys and its members' addresses.
 [[nodiscard]] Result<wire::KeyFile> cluster_part_of_key_files(const Globals& globals, const AuthState& state);
