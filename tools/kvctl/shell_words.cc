@@ -1,5 +1,6 @@
 #include "kvctl/shell_words.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -36,21 +37,12 @@ class Splitter {
   private:
     void take(std::string& word) {
         const char c = line_[at_++];
-        if (open_ == '\'') {
-            if (c == '\'') {
-                open_ = '\0';
-            } else {
-                word += c;
-            }
-        } else if (c == '\\') {
+        const bool is_quote = c == '\'' || c == '"';
+        if (c == '\\' && open_ != '\'') {
             take_escaped(word);
-        } else if (open_ == '"') {
-            if (c == '"') {
-                open_ = '\0';
-            } else {
-                word += c;
-            }
-        } else if (c == '\'' || c == '"') {
+        } else if (is_quote && open_ == c) {
+            open_ = '\0';
+        } else if (is_quote && open_ == '\0') {
             open_ = c;
         } else {
             word += c;
@@ -114,10 +106,7 @@ std::string shell_quoted(std::string_view word) {
     constexpr std::string_view plain =
         "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:,=+@%^~";
     const auto is_plain = [&](char c) { return plain.find(c) != std::string_view::npos || (c & 0x80) != 0; };
-    bool quotes = word.empty();
-    for (const char c : word)
-        quotes = quotes || !is_plain(c);
-    if (!quotes) return std::string(word);
+    if (!word.empty() && std::ranges::all_of(word, is_plain)) return std::string(word);
     std::string out = "'";
     for (const char c : word)
         out += c == '\'' ? std::string("'\\''") : std::string(1, c);
