@@ -15,8 +15,6 @@ class Fields {
     Fields(const Header& header, Revision of_write) { add_header(header_at(header, of_write)); }
 
     void add(std::string_view name, std::string_view value) { add_raw(name, go_quoted(value)); }
-    void add(std::string_view name, const std::string& value) { add_raw(name, go_quoted(value)); }
-    void add(std::string_view name, const char* value) { add_raw(name, go_quoted(value)); }
     void add(std::string_view name, std::uint64_t value) { add_raw(name, std::to_string(value)); }
     void add_flag(std::string_view name, bool value) { add_raw(name, value ? "true" : "false"); }
     void add_raw(std::string_view name, std::string_view value) {
