@@ -11,6 +11,7 @@
 #include "kvctl/json_object.h"
 #include "kvctl/output.h"
 #include "kvctl/text_forms.h"
+#include "net/descriptor.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -26,19 +27,17 @@ std::string quoted_words(const std::vector<std::string>& words) {
 class MemoryFile {
   public:
     explicit MemoryFile(std::string_view bytes)
-        : fd_(memfd_create("kvctl", MFD_CLOEXEC)),
-          is_whole_(write(fd_, bytes.data(), bytes.size()) == std::ssize(bytes)) {}
-    ~MemoryFile() { close(fd_); }
-    MemoryFile(const MemoryFile&) = delete;
-    MemoryFile& operator=(const MemoryFile&) = delete;
+        : file_(memfd_create("kvctl", MFD_CLOEXEC)),
+          is_whole_(write(file_.fd(), bytes.data(), bytes.size()) == std::ssize(bytes)) {}
 
     // For an Environment. The variable is not set when the file could not be made.
     [[nodiscard]] std::string variable(const std::string& name) const {
-        return is_whole_ ? name + "=/proc/" + std::to_string(getpid()) + "/fd/" + std::to_string(fd_) : name;
+        return is_whole_ ? name + "=/proc/" + std::to_string(getpid()) + "/fd/" + std::to_string(file_.fd())
+                         : name;
     }
 
   private:
-    int fd_;
+    Descriptor file_;
     bool is_whole_;
 };
 
