@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 namespace kvbus::bench {
 namespace {
@@ -62,12 +63,7 @@ Figures figures_of(const Run& run) {
 }
 
 std::string json_array(const std::vector<double>& values, std::string_view format) {
-    std::string out = "[";
-    for (const double value : values) {
-        if (out.size() > 1) out += ',';
-        fmt::format_to(std::back_inserter(out), fmt::runtime(format), value);
-    }
-    return out + "]";
+    return "[" + fmt::format(fmt::runtime(format), fmt::join(values, ",")) + "]";
 }
 
 std::vector<double> rss_peak_mib(const Run& run) {
