@@ -107,7 +107,7 @@ Result<void> EtcdFiles::convert_into(const fs::path& node_dir) const {
 }
 
 Result<void> EtcdFiles::write_placeholders() const {
-    if (!has_export())
+    if (!is_present(database()) || content() != Content::own)
         if (Result<void> written = write_if_different(database(), bolt::placeholder_file()); !written)
             return written;
     std::error_code ignored;

@@ -35,7 +35,8 @@ class EtcdFiles {
     // Writes the database as a restored data directory of a node. Errors: those of storage::restore().
     [[nodiscard]] Result<void> convert_into(const std::filesystem::path& node_dir) const;
 
-    // The database is replaced first, and in one step. An export stays. Errors: io, no_space.
+    // The database is replaced first, and in one step. An export or a placeholder stays. Errors: io,
+    // no_space.
     [[nodiscard]] Result<void> write_placeholders() const;
 
   private:
