@@ -82,7 +82,6 @@ int status_of_refusal(kvd::Flags flags, const DataDirectory& directory) {
 
 // The member's own data is whole without the export, so a failure does not change the exit status.
 void export_database(DataDirectory& directory, std::optional<node::FinalState> state, Duration timeout) {
-    if (timeout == Duration{}) return;
     const Result<void> written =
         state ? directory.export_database(std::move(*state), timeout)
               : Error{Code::unavailable, "the member's state is incomplete or may be wrong"};
@@ -115,14 +114,15 @@ int run_member(const EtcdSettings& settings, const Plan& plan, DataDirectory& di
     config->on_level_peer_urls = [&] { directory.upgrade_layout(); };
     config->on_loaded = [&] { return directory.discard_export(); };
     std::optional<node::FinalState> final_state;
-    bool has_run = false;
-    config->on_stopped = [&](std::optional<node::FinalState> state) {
-        final_state = std::move(state);
-        has_run = true;
-    };
+    bool exports = false;
+    if (plan.export_timeout > Duration{})
+        config->on_stopped = [&](std::optional<node::FinalState> state) {
+            final_state = std::move(state);
+            exports = true;
+        };
     (*network)->start();
     const Result<void> served = kvd::serve(*config, *line);
-    if (has_run) export_database(directory, std::move(final_state), plan.export_timeout);
+    if (exports) export_database(directory, std::move(final_state), plan.export_timeout);
     if (!served) return fail(served.error(), kvd::exit_status_of(served.error().code));
     finish_log();
     return 0;

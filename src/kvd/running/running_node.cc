@@ -74,7 +74,8 @@ class RunningNode final : public bus::Handler {
                 config_.network->forward_clients(
                     [&server = api_->server()](int fd) { server.adopt_from_peer_port(fd); });
         }
-        if (Result<void> told = config_.on_loaded ? config_.on_loaded() : Result<void>{}; !told) return told;
+        if (config_.on_loaded)
+            if (const Result<void> done = config_.on_loaded(); !done) stop_at_once(done.error());
         bus_.add_source(disk_.completions_fd(), [this] { complete(disk_, node_); });
         bus_.add_source(opened_.stop.fd(), [this] { take_stop_signal(); });
         bus_.add_source(opened_.reload.fd(), [this] { take_reload_signal(); });

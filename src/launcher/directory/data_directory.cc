@@ -198,9 +198,8 @@ Result<void> DataDirectory::check_etcd_files() {
         if (!restored && is_present(etcd_files_.database()) && has_log(member_ / node_name))
             return refusal(
                 " has the member's data, and a file member/snap/db that its last stop did not write. Move "
-                "that file "
-                "away. Then start again to keep the member's data, or restore the file on all members to go "
-                "back to it");
+                "that file away. Then start again to keep the member's data, or restore the file on all "
+                "members to go back to it");
         if (!restored || etcd_files_.applied_index() > restored->members.size())
             return holds_etcds_data(path_);
         if (storage::is_restored(path_) || storage::is_restored(path_ / node_name))

@@ -24,8 +24,8 @@ namespace fs = std::filesystem;
 
 constexpr const char *placeholder_prefix = "db.placeholder-", *scratch_name = "db.export";
 constexpr std::size_t export_piece_bytes = 1 << 20;
-constexpr std::uint64_t export_sync_bytes =
-    16 << 20;  // On a slow disk, one sync of all would miss the deadline.
+// On a slow disk, a single sync at the end would miss the deadline.
+constexpr std::uint64_t export_sync_bytes = 16 << 20;
 // The scratch files and the export take up to three times the size of the state. The rest stays free.
 constexpr std::uint64_t free_space_factor = 4;
 
