@@ -3,6 +3,7 @@ import json
 
 from etcd_deployments.fixture import CURL, IS_CONTROL, THREE, TLS, DeploymentCase, by_flags, for_host, for_hosts
 from etcd_member.kubernetes import kubernetes_program
+from harness.cluster import PATIENCE
 
 API = f"{CURL} -H 'Authorization: Bearer token' -H 'Content-Type: application/json' https://127.0.0.1:6443"
 MAPS = f"{API}/api/v1/namespaces/default/configmaps"
@@ -127,6 +128,19 @@ class EtcdGuide(GuideCase):
         self.sh("etcdutl snapshot status snapshot.db")
         self.restore_and_start(THREE, "--skip-hash-check")
         self.assert_recovered()
+
+    def test_a_copy_of_a_running_members_database_file(self):
+        """kvbus has no data in that file while it runs, so no member may start from the copy."""
+        self.kill("apiserver")
+        if IS_CONTROL:
+            self.eventually("cp data1/member/snap/db snapshot.db; grep -q configmaps/default/saved snapshot.db; etcdutl snapshot status snapshot.db")
+            return
+        self.sh("cp data1/member/snap/db snapshot.db")
+        self.lose(*THREE)
+        self.assertFalse(self.succeeds("etcdutl snapshot status snapshot.db"))
+        self.says("etcdutl snapshot restore snapshot.db --data-dir data1 --skip-hash-check", 2, "is a placeholder without data")
+        self.start_member(1, self.founding(THREE))
+        self.assertEqual(self.nodes["m1"].wait(PATIENCE), 1)
 
     def test_a_forced_new_cluster(self):
         self.assert_one_cluster(THREE)

@@ -176,6 +176,14 @@ class DatabaseFile(RestoreCase):
         self.run_member("m4")
         self.assertEqual(self.keys("m4"), ["first", "last"])
 
+    def test_it_stays_a_placeholder_while_a_rollback_is_possible(self):
+        for name in ("m1", "m2"):  # The absent founder keeps the level down.
+            self.run_member(name, *self.first_start(name, NAMES), wait=False)
+        self.await_ready("m1")
+        self.stop("m1")
+        self.assert_placeholder()
+        self.assertIn("reach level 16", self.log("m1"))
+
     def test_it_outlasts_a_failed_start(self):
         self.save_and_go_on()
         with socket.create_server(("127.0.0.1", self.ports["m1"])):
