@@ -75,6 +75,9 @@ class Members(Etcd):
         status = self.status(node)
         return status.get("leader") == status["header"]["member_id"]
 
+    def revision(self) -> int:
+        return int(self.status(0)["header"]["revision"])
+
     def term(self) -> int:
         return max(int(self.status(node)["raftTerm"]) for node in range(NODES))
 

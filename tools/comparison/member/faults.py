@@ -7,6 +7,7 @@ from base64 import b64encode
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, suppress
 from http.client import HTTPConnection, HTTPException
+from random import Random
 from statistics import median
 from threading import Event, Thread
 
@@ -85,17 +86,20 @@ def signal_all(pids: list[int], number: signal.Signals) -> None:
 
 
 def on_slow_disks(write_period: float, stalling: int, side: Members, seconds: float) -> Run:
-    """`stalling` disks stall twice, counted from the leader's. Writes have 10 KB, but with a period, three in four have 500 bytes."""
+    """`stalling` disks stall twice, counted from the leader's. Writes have 10 KB, but with a period, three in four have 500 bytes.
+
+    The sizes vary by half. Constant sizes would cross the log's pages in a fixed pattern, whose phase decides the tail latency.
+    """
     time.sleep(SETTLE_SECONDS)
     latencies: dict[str, list[float]] = {"write": [], "read": [], "failed": []}
     snapshots, start, stopped = side.snapshot_marks(), time.monotonic(), Event()
 
     def client(kind: str, number: int, period: float, value_bytes: int) -> None:
-        due = start + period * number / WRITERS
+        due, random = start + period * number / WRITERS, Random(number)
         with connect(side, number) as connection:
             while not stopped.wait(due - time.monotonic()):
                 began = time.monotonic()
-                succeeded = call(connection, f"k{number if value_bytes else 0}", value_bytes)
+                succeeded = call(connection, f"k{number if value_bytes else 0}", int(value_bytes * random.uniform(0.5, 1.5)))
                 latencies[kind if succeeded else "failed"].append(1000 * (time.monotonic() - began))
                 due = began + period
 

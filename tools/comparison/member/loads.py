@@ -49,14 +49,23 @@ class Window:
                 "members that took a snapshot": len(self.side.snapshot_marks() - self.snapshots), **by_name}
 
 
-def steady(flags: str, connections: int, side: Members, seconds: float) -> Run:
-    """`flags` are those of workload.go."""
+def wait_for_writes(side: Members, writes: int, seconds: float) -> None:
+    last_revision, deadline = side.revision() + writes, time.monotonic() + seconds
+    while time.monotonic() < deadline and side.revision() < last_revision:
+        time.sleep(0.5)
+
+
+def steady(flags: str, connections: int, side: Members, seconds: float, writes: int = 0) -> Run:
+    """`flags` are those of workload.go. `writes` ends the window early: memory and snapshots are comparable only after equal work."""
     with ExitStack() as cleanup:
         generator = start_generator(side, Row(CPU, flags, connections, side.has_tls), side.clients, cleanup)
         window = Window(side)
         next_tally(generator)
         window.open()
-        time.sleep(seconds)
+        if writes:
+            wait_for_writes(side, writes, seconds)
+        else:
+            time.sleep(seconds)
         tally = next_tally(generator)
         window.close()
         cost = window.figures(tally["calls"], window.seconds)

@@ -35,7 +35,7 @@ ROWS = {
     "idle": Row(partial(steady, "", 3), 10, has_tls=True),
     "Kubernetes, 100 nodes": Row(partial(steady, SMALL_KUBERNETES, 30), 20, has_tls=True),
     "Kubernetes, 5,000 nodes": Row(partial(steady, WORKLOADS["Kubernetes, 5,000 nodes"].flags, 30), 90, has_tls=True),
-    "Lease flood, 200 writers": Row(partial(steady, LEASE_FLOOD, 30), 30, has_tls=True),
+    "Lease flood, 200 writers, up to 200,000 writes": Row(partial(steady, LEASE_FLOOD, 30, writes=200_000), 90, has_tls=True),
     "put, 1 client": Row(partial(closed_loop, "put", 1), 5),
     "put, 1,000 clients": Row(partial(closed_loop, "put", 1000), 20),
     "get, 1 client": Row(partial(closed_loop, "get", 1), 5),
