@@ -12,7 +12,7 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
-PAGES = {"kvd": (8, "a node of a kvbus cluster"), "kvetcd": (8, "serve the API of etcd from a kvbus cluster"),
+PAGES = {"kvd": (8, "a member of a kvbus cluster"), "kvetcd": (8, "serve the API of etcd from a kvbus cluster"),
          "kvbus-etcd": (8, "run a kvbus member from etcd's configuration"), "kvbus-migrate": (8, "move a running etcd to kvbus"),
          "kvctl": (1, "command-line client of kvbus"), "kvbench": (1, "benchmark a kvbus cluster"),
          "kvlab": (1, "interactive Raft sandbox"), "kvsim": (1, "simulate kvbus clusters under faults"),

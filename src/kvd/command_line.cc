@@ -128,8 +128,8 @@ Result<CommandLine> command_line_with(GivenSettings given) {
 std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* argv) {
     CommandLine line;
     CLI::App app{
-        "kvd: a node of a kvbus cluster, a replicated key-value store. By default, kvd runs a single-node "
-        "cluster.",
+        "kvd: a member of a kvbus cluster, a replicated key-value store. By default, kvd runs a "
+        "single-member cluster.",
         "kvd"};
     app.set_version_flag("--version", "kvd " KVBUS_VERSION);
     app.footer(
@@ -137,7 +137,7 @@ std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* 
         "ignored), "
         "or in the TOML file of --config. SIGHUP reloads the marked settings from that file.\n"
         "Example: kvd --name n1 --data-dir /var/lib/kvbus\n"
-        "         kvd dev            (three nodes on this machine, for trying things out)");
+        "         kvd dev            (three members on this machine, for trying things out)");
     for (const auto& flag : flag_texts()) {
         auto& value = flag.in(line.without_file.flags);
         const std::string name = "--" + std::string(flag.name);
@@ -169,7 +169,7 @@ std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* 
     dev->add_flag("--etcd", line.dev.has_etcd, "Run a kvetcd for each member, at the client port + 3");
     dev->add_flag("--http", line.dev.has_http, "Serve the status page and metrics, at the client port + 2");
     auto* recover = app.add_subcommand("recover", "What 'kvctl cluster recover' runs")->footer(flags_only);
-    recover->add_option("--data-dir", line.recover.data_dir, "Of a node of the lost cluster")->required();
+    recover->add_option("--data-dir", line.recover.data_dir, "Of a member of the lost cluster")->required();
     recover->add_option("--bump-revision", line.recover.bump, "Go on from so many revisions later");
     recover->add_option(
         "--into", line.recover.into,

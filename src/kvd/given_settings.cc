@@ -12,7 +12,7 @@ namespace kvbus::kvd {
 namespace {
 
 constexpr FlagText all_flags[] = {
-    {"name", &Flags::name, "This node's name, unique in the cluster"},
+    {"name", &Flags::name, "This member's name, unique in the cluster"},
     {"data-dir", &Flags::data_dir,
      "Directory for the WAL and snapshots; created if missing (default: NAME.kvbus)"},
     {"listen-client", &Flags::listen_client, "URL to listen on for clients"},
@@ -22,7 +22,7 @@ constexpr FlagText all_flags[] = {
     {"http-public", &Flags::http_public,
      "With authentication: serve the status page and metrics beyond loopback, to anyone", true},
     {"keys", &Flags::keys,
-     "This node's key file, from 'kvctl keys' (default: the systemd credential kvd.key, or FILE.key beside "
+     "This member's key file, from 'kvctl keys' (default: the systemd credential kvd.key, or FILE.key beside "
      "--config FILE.toml)"},
     {"require-keys", &Flags::require_keys, "Refuse to listen beyond loopback without authentication", true},
     {"replace-keys", &Flags::replace_keys,
@@ -33,25 +33,25 @@ constexpr FlagText all_flags[] = {
     {"socket-dir", &Flags::socket_dir, "Use Unix sockets in this private directory instead of TCP ports"},
     {"audit", &Flags::audit, "Audit level: off, changes (users, credentials, members and denials) or writes"},
     {"audit-file", &Flags::audit_file,
-     "Where the audit log is appended (default: the node's log, at level info)"},
+     "Where the audit log is appended (default: the member's log, at level info)"},
     {"advertise-client", &Flags::advertise_client, "Client URL to advertise (default: --listen-client)"},
     {"advertise-peer", &Flags::advertise_peer, "Peer URL to advertise (default: --listen-peer)"},
     {"advertise-etcd", &Flags::advertise_etcd,
-     "Where etcd's clients reach this node, URL,… (default: as the section [etcd] of --config "
+     "Where etcd's clients reach this member, URL,… (default: as the section [etcd] of --config "
      "says)"},
     {"serve-etcd", &Flags::serve_etcd,
      "Serve etcd's API in this process, as the section [etcd] of --config says", true},
     {"initial-cluster", &Flags::initial_cluster,
-     "All nodes, NAME=URL,…, the same text on each (default: this node alone)"},
+     "All members, NAME=URL,…, the same text on each (default: this member alone)"},
     {"join", &Flags::join,
      "At the first start, join a running cluster at these comma-separated client URLs; overrides "
      "--initial-cluster"},
     {"new-addresses", &Flags::new_addresses,
-     "New peer URLs, NAME=URL,…, the same on each node, after several members moved while the cluster was "
+     "New peer URLs, NAME=URL,…, the same on each member, after several members moved while the cluster was "
      "down"},
     {"no-auto-promote", &Flags::no_auto_promote,
-     "After joining, stay a learner until 'kvctl member promote'; otherwise the node votes as soon as it has "
-     "caught up",
+     "After joining, stay a learner until 'kvctl member promote'; otherwise the member votes as soon as it "
+     "has caught up",
      true},
     {"initial-cluster-token", &Flags::initial_cluster_token,
      "Distinguishes clusters with the same initial members"},
