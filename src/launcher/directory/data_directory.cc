@@ -331,13 +331,21 @@ Result<void> DataDirectory::prepare(const Plan& plan, bool forces_new_cluster) {
     if (has_started_before()) remove_tree(home_ / restored_name);
     if (done && awaits_import_) done = import_restore();
     if (done && forces_new_cluster && has_started_before()) done = force_new_cluster();
+    if (done) done = write_identity(plan);
     if (done) done = storage::make_data_dir(node_dir());
     if (done && home_ == member_) done = etcd_files_.write_placeholders();
-    if (!done) return done;
-    is_prepared_ = true;
+    is_prepared_ = done.ok();
+    return done;
+}
+
+Result<void> DataDirectory::write_identity(const Plan& plan) const {
     const std::string quote = plan.name.find(' ') == plan.name.npos ? "" : "\"";
     const std::string identity = quote + plan.name + quote + " " + plan.peer_url + "\n";
     if (bolt::MappedFile(home_ / identity_name).bytes() == identity) return {};
+    // These directories share the sync of the file's name. make_data_dir() reports a failure later.
+    if (home_ == member_)
+        for (const char* name : {node_name, "snap", "wal"})
+            mkdir((member_ / name).c_str(), S_IRWXU);
     return storage::write_durable_file(home_, identity_name, identity);
 }
 

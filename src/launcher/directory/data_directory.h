@@ -55,6 +55,7 @@ class DataDirectory {
     [[nodiscard]] Result<void> check_etcd_files();
     [[nodiscard]] Result<void> find_node_data();
     [[nodiscard]] Result<void> move_into_member(bool leaves_link) const;
+    [[nodiscard]] Result<void> write_identity(const Plan& plan) const;
     [[nodiscard]] Result<void> import_restore();
     [[nodiscard]] Result<void> force_new_cluster() const;
     [[nodiscard]] DirectoryState directory_state() const;

@@ -1,5 +1,7 @@
 #include "launcher/directory/etcd_files.h"
 
+#include <fstream>
+
 #include <fcntl.h>
 #include <sys/file.h>
 
@@ -114,7 +116,10 @@ Result<void> EtcdFiles::write_placeholders() const {
     for (const fs::path& file : files_with(".snap", member_ / "snap"))
         fs::remove(file, ignored);
     if (restored_cluster_at(wal_dir_)) fs::remove(wal_dir_ / first_wal_name, ignored);
-    return write_if_different(member_ / "wal" / first_wal_name, empty_etcd_wal());
+    // Only the replacement of a restore's log needs a sync: each start repairs a lost or torn placeholder.
+    const fs::path wal = member_ / "wal" / first_wal_name;
+    if (!is_present(wal)) std::ofstream(wal) << empty_etcd_wal();
+    return write_if_different(wal, empty_etcd_wal());
 }
 
 }  // namespace kvbus::launcher

@@ -216,6 +216,16 @@ class MemberDirectory(RestoreCase):
         self.run_member("m1")
         self.assertEqual(self.keys("m1"), ["later", "saved"])
 
+    def test_a_start_repairs_the_placeholder_of_the_log(self):
+        self.save_and_go_on()
+        self.sh("cp m1.etcd/member/wal/*.wal intact")
+        for damage in ("truncate -s 0", "truncate -s 9", "rm"):
+            self.sh(f"{damage} m1.etcd/member/wal/*.wal")
+            self.run_member("m1")
+            self.assertEqual(self.keys("m1"), ["later", "saved"])
+            self.sh("cmp intact m1.etcd/member/wal/*.wal")
+            self.kill("m1")
+
     def test_removing_a_part_of_it_is_no_reset(self):
         self.save_and_go_on()
         self.sh("mkdir -p m2.etcd/member; mv m1.etcd/member/snap m1.etcd/member/wal m2.etcd/member")
