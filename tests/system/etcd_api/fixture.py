@@ -152,8 +152,11 @@ class Http2:
         connection.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
         self.send(self.SETTINGS, 0, 0, b"")
 
+    def write(self, frame):
+        self.connection.sendall(frame)
+
     def send(self, kind, flags, stream, payload):
-        self.connection.sendall(struct.pack(">I", len(payload))[1:] + struct.pack(">BBI", kind, flags, stream) + payload)
+        self.write(struct.pack(">I", len(payload))[1:] + struct.pack(">BBI", kind, flags, stream) + payload)
 
     def open(self, path, data=b"", flags=0, headers=()):
         self.stream += 2

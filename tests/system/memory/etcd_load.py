@@ -61,6 +61,7 @@ class SlowReader(Http2):
     """Reads nothing. Its replies wait for the HTTP/2 window, or with `has_window` for the socket."""
 
     def __init__(self, connection, calls, has_window):
+        self.requests = b""
         super().__init__(connection)
         if has_window:
             initial_window_size = 4
@@ -68,7 +69,12 @@ class SlowReader(Http2):
             self.send(self.WINDOW_UPDATE, 0, 0, struct.pack(">I", 1 << 30))
         for method, fields in calls:
             self.open(PATHS[method][0], grpc_message(TYPES[method][0](**fields).SerializeToString()), self.END_STREAM)
+        # One write carries all calls, because the member stops reading once a reply has filled the socket.
+        connection.sendall(self.requests)
         self.input.close()
+
+    def write(self, frame):
+        self.requests += frame
 
     def is_disconnected(self):
         established = b"\1"
