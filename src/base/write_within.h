@@ -15,7 +15,7 @@ constexpr Duration last_words_max = std::chrono::seconds{2};
 bool write_within(int fd, std::string_view text, Duration at_most);
 
 // Returns the prefix that one write() takes without blocking once poll() reports the descriptor writable. The
-// prefix consists of whole lines, so that the output of other processes does not split a line.
+// prefix has whole lines unless one exceeds PIPE_BUF, so that other processes' output does not split them.
 [[nodiscard]] std::string_view next_part(std::string_view text);
 
 }  // namespace kvbus

@@ -11,7 +11,7 @@
 
 namespace kvbus::client {
 
-// Errors name the path: invalid_argument, also if the file is world-readable or its keys do not match.
+// Errors name the path: invalid_argument, also for world access, group write access, or mismatched keys.
 [[nodiscard]] Result<wire::KeyFile> read_key_file(const std::string& path);
 
 // Writes and syncs the file. Errors: in_use (the file exists, and is left unchanged), io.

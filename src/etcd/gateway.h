@@ -48,11 +48,11 @@ struct Gateway final : client::Driven {
     // Returns whether a write of this size fits into quota-backend-bytes, and logs a refusal.
     [[nodiscard]] bool has_quota_for(std::size_t bytes);
 
-    // Adds NOSPACE to the node's alarms while the last write that exceeded the quota would still exceed it.
+    // Returns the node's alarms, or else NOSPACE while the last refused write would still exceed the quota.
     [[nodiscard]] std::vector<Alarm> alarms_with(std::vector<Alarm> of_node) const;
 
     void divide_calls();          // Updates the limits of the groups in limits/shared_limits.h.
-    void end_long_lived_calls();  // Ends streams and waits for locks because the server is shutting down.
+    void end_long_lived_calls();  // Ends streams and pending lock calls at a shutdown.
 
     SharedState& shared;
     const Options& options = shared.options;

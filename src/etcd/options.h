@@ -33,7 +33,7 @@ struct Options {
     TlsOptions tls;
     std::vector<std::string> endpoints;       // The first of these native endpoints is the local node.
     std::vector<std::string> root_endpoints;  // The root client uses these instead.
-    std::string gateway_key;                  // It is empty in a cluster without authentication.
+    std::string gateway_key;                  // It is empty without authentication, and under kvbus-etcd.
     std::string root_key;
     bool is_kvbus_etcd = false;  // The node's built-in callers take the place of those two files.
     bool is_in_process = false;  // The node is in this process.

@@ -1,6 +1,6 @@
 // Validates and applies a change of users, roles or keys. permissions.h decides who may request it. Pure.
 //
-// Invariant: a public key has one owner, each role of a user exists, and root's last key cannot be removed.
+// Invariant: a public key has one owner, a user's roles exist, and the last key with the role root stays.
 #pragma once
 
 #include <cstddef>

@@ -29,7 +29,7 @@ class RangeScan {
     [[nodiscard]] RangeResult& result() { return result_; }
 
     // Returns a lower bound on the size of the requested keys and values. The bound is exact for the current
-    // revision in key order, and 0 where computing it would be slow.
+    // revision in key order, but 0 with a filter, keys_only or an unswept removal, and for the past.
     [[nodiscard]] std::uint64_t content_bytes_min(const RangeQuery& query) const;
 
   private:

@@ -87,7 +87,7 @@ Result<void> Target::replay(std::span<const machine::Record> events) {
 
 Result<void> Target::set_leases(std::span<const machine::MigratedLease> leases) {
     while (!leases.empty()) {
-        // It fits in 64 KiB.
+        // Each part fits in 64 KiB.
         const auto part = leases.first(std::min(leases.size(), migrated_items_max / 2));
         leases = leases.subspan(part.size());
         Result<void> sent =

@@ -32,7 +32,7 @@ struct Election {
     Instant last_words_until;  // what it sent before it died may still arrive
     Instant hurry_until;       // campaigns are repeated quickly until then
 
-    std::set<NodeId> denied_candidates;  // voters whose PreVote we denied since a leader was heard
+    std::set<NodeId> denied_candidates;  // see note_denied_candidate(); cleared when a leader is heard
 };
 
 // silence.cc

@@ -31,7 +31,7 @@ class Unpacker {
     enum class Type : std::uint8_t { uint, negative, boolean, bytes, array, map, other };
     struct Value {
         Type type = Type::other;
-        std::uint64_t number = 0;  // For bytes, arrays and maps this is their size.
+        std::uint64_t number = 0;  // Bytes and arrays store their size, and maps twice their size.
         const char* data = nullptr;
     };
     struct Collector;

@@ -314,7 +314,7 @@ class Http2 final : public Protocol {
         return 0;
     }
 
-    // The stream that buffers the most always gets window updates, so that at least one message completes.
+    // The fullest stream is exempt from connection_held_max, so that at least one message completes.
     void open_windows() {
         std::size_t held = 0;
         std::pair<std::size_t, std::int32_t> most{};

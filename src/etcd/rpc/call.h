@@ -114,7 +114,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void note_decoded_size(std::size_t bytes);  // Charges memory beyond the request's encoded size.
     // Charges the memory that a stream keeps after a read, and ends the call if that exceeds its share.
     void note_kept_size(std::size_t bytes);
-    // Hands a unary call to a handler that sends its reply over time. The handler gets no request.
+    // Hands a call of Method::run to a handler that replies over time. The handler gets no request.
     Handler& continue_with(std::unique_ptr<Handler> handler);
     void finish(const Status& status);
     void fail(const Error& error);

@@ -6,7 +6,7 @@
 
 namespace kvbus::etcd {
 
-// Without key files there are no users. As in etcd, JSON calls ignore the certificate: it may be a proxy's.
+// Users need kvbus-etcd or a gateway key. As in etcd, JSON calls ignore the certificate, possibly a proxy's.
 void Call::identify() {
     const bool has_users = gateway_.options.has_users();
     if (!has_users || !head_.token.empty() || !head_.is_grpc) certificate_name_.clear();

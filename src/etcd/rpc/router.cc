@@ -34,7 +34,7 @@ Page page_for(const RequestHead& head, std::string_view path, const Method* meth
 
 }  // namespace
 
-// Requests from web pages are refused, to prevent cross-site request forgery.
+// API calls from web pages are refused, to prevent cross-site request forgery.
 std::shared_ptr<Receiver> route(Gateway& gateway, RequestHead head, const Origin& origin,
                                 Responder& responder) {
     const std::string_view path = std::string_view(head.target).substr(0, head.target.find('?'));

@@ -53,7 +53,7 @@ class Alarms {
     void set_founded_twice(bool is_founded_twice) { is_founded_twice_ = is_founded_twice; }
     [[nodiscard]] bool is_founded_twice() const { return is_founded_twice_; }
 
-    // Each returns the error for a change that must not be proposed. Only a leader checks its disk.
+    // Each returns the error for a change that must not be proposed. The first applies only to a leader.
     [[nodiscard]] std::optional<Error> refusal_by_disk(const machine::Change& change) const;
     [[nodiscard]] std::optional<Error> refusal_by_memory(const machine::Change& change) const;
 

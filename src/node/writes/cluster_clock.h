@@ -1,4 +1,4 @@
-// A leader's cluster time: the last committed time, plus the monotonic time since it took over. The clock
+// A leader's cluster time: the last time it knew of, plus the monotonic time since it took over. The clock
 // pauses without a leader, and ignores the wall clock. It also ignores what this node measured in earlier
 // terms, since other leaders may have renewed leases by an earlier time.
 #pragma once
@@ -13,7 +13,7 @@ namespace kvbus::node {
 
 class ClusterClock {
   public:
-    // `time` is the last time that this new leader knows to be committed.
+    // `time` is the last committed time, or a later one from a notice (leases/clock_notices.h).
     void start(Instant now, machine::ClusterTime time) {
         started_ = now;
         base_ = time;

@@ -46,7 +46,7 @@ class Forwarding {
         bool is_final = false;       // This copy will never take effect.
         bool by_any_leader = false;  // Another leader would say the same.
     };
-    // The leader rejected this copy, or lost track of it. Returns the write if it has certainly failed.
+    // The leader rejected or lost this copy. Returns the write if by_any_leader and no copy can apply.
     // Otherwise the write is resent later, or to the next leader.
     [[nodiscard]] std::optional<Held> refused(Instant now, std::uint64_t copy, const Refusal& refusal);
 

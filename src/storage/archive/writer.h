@@ -25,7 +25,7 @@ constexpr std::size_t archive_waiting_bytes_max = 64 << 20;
 
 struct ArchiveOptions {
     std::filesystem::path dir;  // Created if it is missing.
-    Duration age_max{};         // A segment is removed this long after its last entry; 0 keeps it.
+    Duration age_max{};         // Segments this much older than the newest are removed; 0 keeps all.
     std::uint64_t disk_free_min = 0;
     std::size_t waiting_bytes_max = archive_waiting_bytes_max;
 };
