@@ -1,7 +1,5 @@
 #include "launcher/directory/etcd_files.h"
 
-#include <fstream>
-
 #include <fcntl.h>
 #include <sys/file.h>
 
@@ -17,6 +15,7 @@
 #include "storage/backup/etcd_snapshot.h"
 #include "storage/data_dir.h"
 #include "storage/durable_file.h"
+#include "storage/file.h"
 #include "storage/restore.h"
 #include "wire/big_endian.h"
 
@@ -118,7 +117,8 @@ Result<void> EtcdFiles::write_placeholders() const {
     if (restored_cluster_at(wal_dir_)) fs::remove(wal_dir_ / first_wal_name, ignored);
     // Only the replacement of a restore's log needs a sync: each start repairs a lost or torn placeholder.
     const fs::path wal = member_ / "wal" / first_wal_name;
-    if (!is_present(wal)) std::ofstream(wal) << empty_etcd_wal();
+    if (const auto created = storage::File::open(wal, O_WRONLY | O_CREAT | O_EXCL))
+        return created->write(empty_etcd_wal(), 0);
     return write_if_different(wal, empty_etcd_wal());
 }
 
