@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <filesystem>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -73,18 +74,26 @@ Result<Survivor> open(const fs::path& dir) {
     return survivor;
 }
 
-// Opening a store creates files, and a member cannot start on files that belong to root.
-void return_files_to_owner(const fs::path& dir) {
-    struct stat owner = {}, file = {};
-    if (geteuid() != 0 || stat(dir.c_str(), &owner) != 0 || owner.st_uid == 0) return;
+std::set<fs::path> files_of_root(const fs::path& dir) {
+    std::set<fs::path> files;
+    struct stat file = {};
     std::error_code error;
-    for (fs::recursive_directory_iterator entry(dir, error), end; entry != end; entry.increment(error)) {
-        const char* path = entry->path().c_str();
-        if (lstat(path, &file) != 0 || !S_ISREG(file.st_mode) || file.st_uid != 0) continue;
-        if (lchown(path, owner.st_uid, owner.st_gid) != 0)
-            log_warn(std::string(path) +
-                     " belongs to root; give it to the owner of the directory with chown");
-    }
+    for (fs::recursive_directory_iterator entry(dir, error), end; entry != end; entry.increment(error))
+        if (lstat(entry->path().c_str(), &file) == 0 && S_ISREG(file.st_mode) && file.st_uid == 0)
+            files.insert(entry->path());
+    return files;
+}
+
+// Opening a store creates files, even if it fails, and a member cannot start on files that belong to root.
+Result<Survivor> open_for_owner(const fs::path& dir) {
+    struct stat owner = {};
+    if (geteuid() != 0 || stat(dir.c_str(), &owner) != 0 || owner.st_uid == 0) return open(dir);
+    const std::set<fs::path> earlier = files_of_root(dir);
+    auto survivor = open(dir);
+    for (const fs::path& file : files_of_root(dir))
+        if (!earlier.contains(file) && lchown(file.c_str(), owner.st_uid, owner.st_gid) != 0)
+            log_warn(file.native() + " belongs to root; give it to the owner of the directory with chown");
+    return survivor;
 }
 
 std::string others_than(const Survivor& survivor) {
@@ -143,9 +152,8 @@ int run_recover(const RecoverOptions& options) {
     std::error_code ignored;
     fs::path dir = fs::path(options.data_dir) / "member/kvbus";  // the layout of kvbus-etcd
     if (!fs::is_directory(dir, ignored)) dir = options.data_dir;
-    auto survivor = open(dir);
+    auto survivor = open_for_owner(dir);
     if (!survivor.ok()) return fail(survivor.error());
-    return_files_to_owner(dir);
     tell(options.data_dir, *survivor);
     if (options.into.empty()) {
         std::printf("Nothing was written; --into NEW_DIR makes the beginning of a new cluster of it.\n");

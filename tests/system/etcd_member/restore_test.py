@@ -224,7 +224,19 @@ class MemberDirectory(RestoreCase):
             self.run_member("m1")
             self.assertEqual(self.keys("m1"), ["later", "saved"])
             self.sh("cmp intact m1.etcd/member/wal/*.wal")
+            self.assertEqual(self.sh("stat -c %a m1.etcd/member/wal/*.wal"), "600\n")
             self.kill("m1")
+
+    @unittest.skipUnless(os.geteuid() == 0, "chown needs root")
+    def test_a_recovery_by_root_gives_only_its_own_files_to_the_owner(self):
+        self.save_and_go_on()
+        store = "m1.etcd/member/kvbus"
+        self.sh(f"chown -R nobody m1.etcd; touch {store}/notes")
+        for damage, succeeds in ((":", True), (f"rm {store}/LOCK; truncate -s 0 {store}/*.wal", False)):
+            with self.subTest(damage):
+                self.sh(damage)
+                self.assertEqual(self.attempt("kvd recover --data-dir m1.etcd").returncode == 0, succeeds)
+                self.assertEqual(self.sh("find m1.etcd -user root"), f"{store}/notes\n")
 
     def test_removing_a_part_of_it_is_no_reset(self):
         self.save_and_go_on()
