@@ -13,7 +13,12 @@ from operating.fixture import fetch
 def handles_sigterm(process):
     """PID 1 gets a signal that it catches, or that it blocks in order to read it from a signalfd."""
     status = Path(f"/proc/{process.pid}/status").read_text()
-    return "Name:\tkv" in status and any(int(status.partition(mask)[2].split()[0], 16) >> (signal.SIGTERM - 1) & 1 for mask in ("SigCgt:", "SigBlk:"))
+
+    def has(mask, number):
+        return int(status.partition(mask)[2].split()[0], 16) >> (number - 1) & 1
+
+    is_starting_a_thread = has("SigBlk:", signal.SIGWINCH)  # All signals are blocked for that moment.
+    return "Name:\tkv" in status and not is_starting_a_thread and (has("SigCgt:", signal.SIGTERM) or has("SigBlk:", signal.SIGTERM))
 
 
 class Failures(DeploymentCase):
