@@ -5,7 +5,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 from etcd_api.fixture import figure_of
 from etcd_member.fixture import MemberCase
-from harness.cluster import SANITIZER_OPTIONS, wait_for
+from harness.cluster import wait_for
 from harness.conditions import HOST
 from memory.etcd_load import MB, NO_SPACE, OK, Load, PromptWatcher, under
 from memory.fixture import MIB
@@ -48,8 +48,7 @@ class Cgroup(MemberCase):
 
     def assert_below(self, peak, mebibytes):
         print(f"{self.id().rpartition('.')[2]}: {peak} of {mebibytes} MiB")
-        if not SANITIZER_OPTIONS:
-            self.assertLess(peak, mebibytes)
+        self.assertLess(peak, mebibytes)
 
     def test_the_limit_of_a_hidden_parent_counts(self):
         self.pretend({"own": "4:memory:/task/container", "memory/memory.limit_in_bytes": 9223372036854771712,
