@@ -5,7 +5,7 @@ from pathlib import Path
 
 from client_url.fixture import ClientUrlCase, certificate
 from etcd_api.fixture import EtcdCase
-from harness.cluster import PATIENCE, SLOW_DISK, wait_for
+from harness.cluster import IS_SANITIZED, PATIENCE, SLOW_DISK, wait_for
 
 THREE = ["m1", "m2", "m3"]
 PROMETHEUS = Path(__file__).resolve().parents[3] / "deploy/prometheus"
@@ -117,7 +117,7 @@ class WholeCluster(ClientUrlCase):
         self.assertIn("alice may not read", self.log("watch"))
 
     def test_large_values_and_scheduled_backups_pass_through_a_small_member(self):
-        self.run_member("m1", "--memory-budget=128MiB", f"--archive-dir={self.dir}/archive")
+        self.run_member("m1", f"--memory-budget={256 if IS_SANITIZED else 128}MiB", f"--archive-dir={self.dir}/archive")
         self.env |= dict(ETCDCTL_ENDPOINTS=self.url(), ETCDCTL_CACERT="ca.crt", ETCDCTL_CERT="root.crt", ETCDCTL_KEY="root.key")
         self.sh("mkdir backups; kvctl snapshot rotate backups --archive archive")
         self.sh("kvctl import", "".join(f'{{"key_text": "k{n}", "value_text": "{os.urandom(700_000).hex()}"}}' for n in range(12)).encode())

@@ -10,13 +10,12 @@ import grpc
 from deployment.fixture import DeploymentCase, revision_of
 from etcd_api.fixture import Http2, figure_of, grpc_message, prefix
 from etcd_api.grpc_client import PATHS, TYPES, as_dict
-from harness.cluster import PATIENCE, wait_for
+from harness.cluster import IS_SANITIZED, PATIENCE, wait_for
 from harness.writer import Writer
 
 MEGABYTES = int(os.environ.get("KVBUS_TEST_MEGABYTES", 100))
 VALUE_BYTES, MIB = 100_000, 1 << 20
 LARGE, SMALL = dict(key=b"large/", range_end=b"large0"), dict(key=b"s/", range_end=b"s0")
-IS_SANITIZED = "KVBUS_TEST_SANITIZED" in os.environ  # AddressSanitizer's own memory would count
 
 
 class LargeCase(DeploymentCase):

@@ -1,12 +1,11 @@
 """Clients that are slow, many or wrong cost bounded memory, and the others are served."""
 import json
-import os
 import random
 import socket
 import struct
 
 from etcd_api.fixture import EtcdCase, Http2, b64, figure_of, grpc_message, prefix
-from harness.cluster import wait_for
+from harness.cluster import IS_SANITIZED, wait_for
 
 RANGE, PUT, WATCH = "/etcdserverpb.KV/Range", "/etcdserverpb.KV/Put", "/etcdserverpb.Watch/Watch"
 SNAPSHOT = "/etcdserverpb.Maintenance/Snapshot"
@@ -14,7 +13,7 @@ SNAPSHOT = "/etcdserverpb.Maintenance/Snapshot"
 
 class Trouble(EtcdCase):
     def assert_memory_below(self, mib, figure="VmHWM"):
-        if "KVBUS_TEST_SANITIZED" not in os.environ:  # AddressSanitizer's own memory would count
+        if not IS_SANITIZED:
             self.assertLess(figure_of(self.nodes["n1.etcd"], figure) >> 10, mib)
 
     def test_a_slow_watcher_misses_nothing_and_piles_nothing_up(self):

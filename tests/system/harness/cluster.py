@@ -23,6 +23,7 @@ KVD = Path(os.environ.get("KVBUS_TEST_KVD", BUILD / "bin/kvd"))
 SLOW_DISK = BUILD / "tests/system/libpreload_slow_disk.so"
 PATIENCE = int(os.environ.get("KVBUS_TEST_PATIENCE", 40 + 8 * CONDITION.election_ms // 1000))  # seconds
 BOUNDS_SPEED = "KVBUS_TEST_SPEED" in os.environ  # see tests/support/speed.h
+IS_SANITIZED = "KVBUS_TEST_SANITIZED" in os.environ  # A sanitizer's own memory counts as the member's.
 SANITIZER_OPTIONS = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
 
 
