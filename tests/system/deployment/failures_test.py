@@ -17,7 +17,7 @@ def handles_sigterm(process):
     def has(mask, number):
         return int(status.partition(mask)[2].split()[0], 16) >> (number - 1) & 1
 
-    is_starting_a_thread = has("SigBlk:", signal.SIGWINCH)  # All signals are blocked for that moment.
+    is_starting_a_thread = has("SigBlk:", signal.SIGILL)  # All signals are blocked for that moment, and SIGILL at no other.
     return "Name:\tkv" in status and not is_starting_a_thread and (has("SigCgt:", signal.SIGTERM) or has("SigBlk:", signal.SIGTERM))
 
 
