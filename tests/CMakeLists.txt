@@ -1,3 +1,6 @@
+# Line tables take long to generate, and a failed assertion names its line without them.
+add_compile_options($<$<CONFIG:Release>:-g0>)
+
 # The simulator is a part of kvlab, so it can be built without the tests, and without GoogleTest.
 if(NOT KVBUS_TESTS)
   foreach(part simulated linearizability sim)
@@ -11,8 +14,8 @@ include(GoogleTest)
 
 # The parts in the order of what they stand on. Each is a label of ctest, and tests_PART builds its programs.
 set(parts unit scenario oracle linearizability sim cost storage bus admin etcd system lab examples install tooling)
-# Some system tests have a longer label, since they belong to another shard (tools/testing/shards.sh).
-foreach(part ${parts} threads system-core system-memory system-upgrade system-previous system-manual system-differential system-packaging install-embedded)
+# Some tests have a longer label, since they belong to another shard (tools/testing/shards.sh).
+foreach(part ${parts} threads sim-self system-core system-slow system-memory system-upgrade system-previous system-manual system-differential system-packaging install-embedded)
   add_custom_target(tests_${part})
 endforeach()
 

@@ -37,6 +37,7 @@ if(NOT KVBUS_TESTS)
   return()
 endif()
 add_dependencies(tests_sim kvsim)
+add_dependencies(tests_sim-self kvsim)
 
 # Fresh seeds come with tools/test --full. These are the same each time: a few for the quick gate, and the plans of what was
 # found and mended, each played with many seeds, since any change shifts what one of them decides. A plan must
@@ -59,7 +60,8 @@ foreach(plan ${plans})
   file(STRINGS ${plan} mutant REGEX "^# mutant ")
   string(REPLACE "# mutant " "" mutant "${mutant}")
   add_test(NAME sim_${name}_bites COMMAND kvsim --replay ${plan} --seeds 1..1000 --mutant "${mutant}")
-  set_tests_properties(sim_${name} sim_${name}_bites PROPERTIES LABELS sim TIMEOUT 300)
+  set_tests_properties(sim_${name} PROPERTIES LABELS sim TIMEOUT 300)
+  set_tests_properties(sim_${name}_bites PROPERTIES LABELS sim-self TIMEOUT 300)
 endforeach()
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${plans})
 
@@ -67,7 +69,7 @@ kvbus_test(sim_tests
   SOURCES act_test.cc agreement_test.cc campaign_test.cc committed_test.cc disk_test.cc kept_plans_test.cc ledger_leases_test.cc ledger_test.cc network_test.cc
           number_test.cc options_test.cc plan_test.cc report_test.cc run_test.cc shared_state_test.cc
           shrink_by_running_test.cc shrink_test.cc watch_check_test.cc story/story_test.cc
-  LINKS story)
+  LINKS story LABEL sim-self)
 set_target_properties(sim_tests PROPERTIES UNITY_BUILD_BATCH_SIZE ${small_batch})
 
 # etcd's API is compiled only once, and a program can hold only one build of the libraries below it. So this one takes

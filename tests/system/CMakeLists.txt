@@ -42,7 +42,7 @@ target_link_libraries(powercut_test PRIVATE system_harness CLI11::CLI11)
 target_compile_definitions(powercut_test PRIVATE KVBUS_POWERCUT_REMEMBER="$<TARGET_FILE:powercut_remember>")
 add_dependencies(powercut_test powercut_remember)
 add_dependencies(tests_system-core product crash_test)
-add_dependencies(tests_system product powercut_test failover_test watch_test beside_etcd_test restart_bench members_test join_bench)
+add_dependencies(tests_system product powercut_test failover_test watch_test members_test example_put_get example_users)
 add_dependencies(tests_system-memory overwrite_test)
 
 add_test(NAME fetch_etcd COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/beside_etcd/fetch_etcd.sh ${PROJECT_BINARY_DIR})
@@ -113,7 +113,6 @@ add_executable(endurance_test
 target_link_libraries(endurance_test PRIVATE system_harness CLI11::CLI11)
 target_compile_definitions(endurance_test PRIVATE KVBUS_TEST_PRELOADS="${CMAKE_CURRENT_BINARY_DIR}")
 add_dependencies(endurance_test preload_names)
-add_dependencies(tests_system endurance_test)
 add_test(NAME endurance_test COMMAND endurance_test --seconds 4 --interval-us 5000 --wait-max-ms 10000)
 set_tests_properties(endurance_test PROPERTIES LABELS system TIMEOUT 300)
 
@@ -251,5 +250,12 @@ add_dependencies(tests_system-kubernetes product)
 # The table of limits is true.
 add_test(NAME limits_table COMMAND ${debian_python} ${PROJECT_SOURCE_DIR}/tests/limits_table.py ${PROJECT_SOURCE_DIR})
 set_tests_properties(limits_table PROPERTIES LABELS system TIMEOUT 60)
+
+# These take too long to build or run for .ci/run.
+set(slow_programs beside_etcd_test endurance_test join_bench restart_bench)
+add_dependencies(tests_system-slow tests_system ${slow_programs})
+set_tests_properties(${slow_programs} client_url_cluster etcd_deployments_configurations etcd_large_replies etcd_member_memory
+  etcd_moving everyday_revert everyday_test kvbench_test limits_longest_keys migration_live migration_members migration_stopping
+  security_renewal PROPERTIES LABELS system-slow)
 
 include(deploy.cmake)

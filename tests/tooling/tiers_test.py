@@ -18,6 +18,10 @@ class Tiers(ScriptCase):
         self.expect(f"{self.check} other bin/soak_test", 1, "no shard runs the ctest test one")
         self.expect(f"{self.check} quick", 1, "nothing runs the program soak_test")
 
+    def test_a_program_that_is_not_built_has_no_labels_yet(self):
+        self.write("build/CTestTestfile.cmake", "add_test(two_NOT_BUILT two_NOT_BUILT)")
+        self.expect(f"{self.check} quick bin/soak_test part.a_test", 0, "every test belongs")
+
     def test_forgotten_files(self):
         for name, text, complaint in (("a_test.py", CASE.format("A") + CASE.format("B"), "nothing runs B in"),
                                       ("b_test.py", "assert 1", "b_test.py"), ("c_test.sh", "", "c_test.sh"),

@@ -1,6 +1,6 @@
 """check_tiers.py SOURCE BUILD LABELS LONG_COMMAND...: fails if a test belongs to no tier.
 
-BUILD is a complete build. LABELS are the ctest labels that some shard runs, with spaces between.
+Programs that BUILD lacks are not checked. LABELS are the ctest labels that some shard runs, with spaces between.
 """
 import ast
 import json
@@ -63,7 +63,7 @@ def words_of(command: list[str], directory: Path) -> set[str]:
 def orphans(source: Path, build: Path, labels: set[str], long_commands: list[str]) -> Iterator[str]:
     words = {word for command in long_commands for word in words_of(command.split(), build)}
     for test in json.loads(subprocess.check_output(["ctest", "--show-only=json-v1"], cwd=build))["tests"]:
-        if not labels_of(test) & labels:
+        if not labels_of(test) & labels and not test["name"].endswith("_NOT_BUILT"):
             yield f"no shard runs the ctest test {test['name']}, whose labels are {sorted(labels_of(test))}"
         directory = next(each["value"] for each in test["properties"] if each["name"] == "WORKING_DIRECTORY")
         words |= words_of(test.get("command", []), Path(directory))

@@ -25,7 +25,7 @@ same_traces() {
 traces() { "${no_aslr[@]}" "$1/bin/kvsim" --seeds 1..100 | grep -o 'traces .*'; }
 
 shard_asan() {
-    sanitized_tests asan unit scenario linearizability oracle sim storage bus admin etcd
+    sanitized_tests asan unit scenario linearizability oracle sim sim-self storage bus admin etcd
     build_with_tests release kvsim
     run_command same_traces
 }
@@ -69,8 +69,8 @@ shard_asan_system() {
         "UBSAN_OPTIONS=abort_on_error=1:log_path=$work/sanitizer")
     install_packages "${packages_of_system_tests[@]}"
     build_with_tests asan kvd kvetcd kvbus-etcd kvbus-migrate recipes_test
-    build_with_tests release tests_system-core tests_system
-    run_ctest build -L "$(any_of system-core system)" -E "$(any_of "${left_out[@]}")"
+    build_with_tests release tests_system-core tests_system-slow
+    run_ctest build -L "$(any_of system-core system system-slow)" -E "$(any_of "${left_out[@]}")"
     run_command "${launcher[@]}" build-asan/bin/recipes_test
     run_command no_sanitizer_reports
 }

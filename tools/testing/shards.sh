@@ -11,13 +11,14 @@ shard() {
     tier_of[$1]=$2 labels_of[$1]=$3 purpose_of[$1]=$4
 }
 
-shard core default 'unit scenario oracle linearizability storage bus admin etcd system-core' \
+shard core default 'unit scenario storage bus admin etcd system-core' \
     'unit, scenario, storage and bus tests; real processes with crash-restart'
-shard system ci 'system examples cost tooling' 'the other quick system tests'
-shard simulator ci 'sim lab' 'the simulator on fixed seeds, and the sandbox'
-shard upgrade ci 'system-upgrade' 'a rolling upgrade from the oldest release'
+shard system ci 'system cost tooling' 'the other quick system tests'
+shard simulator ci 'sim oracle linearizability' 'the simulator on fixed seeds, the reference model and the history checker'
 shard asan_member ci '' 'whole members of kvbus-etcd under AddressSanitizer'
 shard lint ci '' 'formatting, linters, type checks, and that every test has a tier'
+shard slow full 'system-slow examples sim-self lab' 'the slow system tests, the examples, the tests of the simulator itself, and the sandbox'
+shard upgrade full 'system-upgrade' 'a rolling upgrade from the oldest release'
 shard packaging full 'install system-packaging' 'Debian packages, tarball, image, manual pages, the installed client and its ABI'
 shard embedded full 'install-embedded' 'the client by FetchContent and add_subdirectory'
 shard previous full 'system-previous' 'rolling upgrades from releases 0.12.5 and 0.18.1, and backups by an old kvctl'
@@ -57,7 +58,6 @@ release_tests() {
     run_ctest build -L "$(any_of "${labels[@]}")"
 }
 
-shard_core() { release_tests core; }
 shard_system() { release_tests system "${packages_of_system_tests[@]}"; }
 shard_simulator() { release_tests simulator; }
 shard_packaging() { release_tests packaging "${packages_to_bundle[@]}" git lintian man-db abigail-tools systemd; }
@@ -70,14 +70,22 @@ shard_manual() { release_tests manual git systemd "${packages_to_bundle[@]}" "${
 shard_embedded() { release_tests embedded git; }
 shard_memory() { release_tests memory; }
 
-# These tests wait for nearly all of their time, so many run at once.
+# These tests wait for much of their time, so more run at once than there are cores.
+shard_core() { KVBUS_TEST_JOBS=${KVBUS_TEST_JOBS:-$((2 * $(nproc)))} release_tests core; }
 shard_conditions() { KVBUS_TEST_JOBS=${KVBUS_TEST_JOBS:-8} release_tests conditions "${packages_of_system_tests[@]}"; }
 
-# System tests wait for much of their time. The linters use that time to fill their cache, at the lowest priority.
+# The check of the tiers sees only the programs that are built, so it is repeated on a complete build.
+shard_slow() {
+    release_tests slow "${packages_of_system_tests[@]}"
+    build_with_tests release all
+    run_command check_tiers
+}
+
+# The linters run at the lowest priority, in the time that system tests spend waiting.
 start_linters_early() {
     tools/lint --install
     set -m # a process group of their own, which ends with this script
-    nice -n 19 tools/lint >/dev/null 2>&1 </dev/null &
+    nice -n 19 tools/lint >"$work/lint.log" 2>&1 </dev/null &
     linters=$!
     set +m
     trap '[[ -z $linters ]] || kill -- "-$linters" 2>/dev/null || true; rm -rf "$work"' EXIT
@@ -85,13 +93,13 @@ start_linters_early() {
 
 shard_lint() {
     run_command tools/check --form
-    build_with_tests release all
+    build_with_tests release product
     run_command check_tiers
-    [[ -z ${linters:-} ]] || wait "$linters" || true
+    run_command wait_for_linters
     linters=''
-    run_command tools/lint
 }
 
+wait_for_linters() { tail -n +1 -f --pid "$linters" "$work/lint.log" && wait "$linters"; }
 check_tiers() { python3 -B tools/testing/check_tiers.py . build "${labels_of[*]}" "${long_proofs[@]}"; }
 
 # Those by etcdctl and curl that neither wait for a clock nor race with one.
