@@ -251,7 +251,7 @@ add_dependencies(tests_system-kubernetes product)
 add_test(NAME limits_table COMMAND ${debian_python} ${PROJECT_SOURCE_DIR}/tests/limits_table.py ${PROJECT_SOURCE_DIR})
 set_tests_properties(limits_table PROPERTIES LABELS system TIMEOUT 60)
 
-# These take too long to build or run for .ci/run.
+# These tests take too long to build or run for .ci/run, so this label replaces the label "system" that they got above.
 set(slow_programs beside_etcd_test endurance_test join_bench restart_bench)
 add_dependencies(tests_system-slow tests_system ${slow_programs})
 set_tests_properties(${slow_programs} client_url_cluster etcd_deployments_configurations etcd_large_replies etcd_member_memory
