@@ -59,6 +59,8 @@ class Edges(LimitsCase):
         self.assertEqual(self.sh("kvctl get k --print-value-only"), "49\n")
 
     def test_long_lists_are_refused_before_they_are_decoded(self):
+        # Freed memory in AddressSanitizer's quarantine would count as growth.
+        self.env["ASAN_OPTIONS"] = self.env.get("ASAN_OPTIONS", "") + ":quarantine_size_mb=1"
         self.serve()
         etcd, before = self.client(), peak_mib(self.nodes["n1.etcd"])
         for method, part, refusal in (("Txn", encoded("Txn", compare=[dict(key=b"a")]), TOO_MANY_OPERATIONS),
