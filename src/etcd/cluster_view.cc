@@ -92,7 +92,7 @@ void ClusterView::probe_other_node() {
 
 void ClusterView::note_answer() {
     any_answered_ = now_();
-    if (!std::exchange(outage_, {}).empty()) log_info("kvetcd reaches its cluster again");
+    if (!std::exchange(outage_, {}).empty()) log_info("etcd's API reaches its cluster again");
 }
 
 // Clients' revisions, leases and tokens belong to the former cluster, so their connections must end.
@@ -107,7 +107,7 @@ void ClusterView::note_outage(const Error& error) {
         fatal_error_ = Error{error.code, "no node accepts its gateway-key any more (" + error.message +
                                              "); it exits, and reads that file when it is started again"};
     } else if (outage_gate_.pass(now_())) {
-        log_warn("kvetcd reaches no node: " + error.message);
+        log_warn("etcd's API reaches no node: " + error.message);
     }
 }
 

@@ -112,7 +112,7 @@ bool Gateway::has_quota_for(std::size_t bytes) {
     if (options.quota_bytes == 0 || cluster.state_bytes() + bytes <= options.quota_bytes) return true;
     shared.refused_bytes = bytes;
     if (quota_gate.pass(now()))
-        log_warn("kvetcd refuses a put of " + std::to_string(bytes) + " bytes: the state takes " +
+        log_warn("etcd's API refuses a put of " + std::to_string(bytes) + " bytes: the state takes " +
                  std::to_string(cluster.state_bytes()) + " of " + std::to_string(options.quota_bytes) +
                  " (quota-backend-bytes); remove keys and compact, or raise it");
     return false;

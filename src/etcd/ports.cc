@@ -23,7 +23,7 @@ Result<void> Ports::update(bool is_migrating) {
             Result<void> usable = http::Listener::try_bind(port.url.address, "listen-client-urls");
             if (!usable && usable.error().code != Code::in_use) return usable;
         }
-        log_info("kvetcd keeps its client ports closed until kvbus-migrate has finished the cutover");
+        log_info("etcd's API keeps its client ports closed until kvbus-migrate has finished the cutover");
         has_migrated_ = true;
         has_logged_urls_ = false;
     }
@@ -36,7 +36,7 @@ Result<void> Ports::update(bool is_migrating) {
             if (!has_migrated_ || opened.error().code != Code::in_use) return opened.error();
             serves = serves && port.is_monitoring;
             if (!is_migrating && in_use_gate_.pass(monotonic_now()))
-                log_warn("kvetcd waits until " + text_of(port.url) +
+                log_warn("etcd's API waits until " + text_of(port.url) +
                          " is free; stop the etcd that listens there");
         }
     }
@@ -58,7 +58,7 @@ void Ports::log_urls() const {
     std::string clients, metrics;
     for (const Port& port : ports_)
         (port.is_monitoring ? metrics : clients) += " " + text_of(port.url);
-    log_info("kvetcd " KVBUS_VERSION " serves etcd's clients at" + clients +
+    log_info("kvbus " KVBUS_VERSION " serves etcd's clients at" + clients +
              (metrics.empty() ? "" : ", and metrics at" + metrics));
 }
 

@@ -171,7 +171,7 @@ class Acceptor final : public Server {
         std::size_t count = 0;
         for (const ApiLoop& loop : loops_)
             count += loop.connection_count();
-        log_warn("kvetcd has " + std::to_string(count) +
+        log_warn("etcd's API has " + std::to_string(count) +
                  " connections and takes no more; raise the limit on open files");
     }
 
@@ -179,12 +179,12 @@ class Acceptor final : public Server {
         TlsContext& context = certificates_.context;
         if (!context) return;
         const auto [next, error] = reload_tls_context(options_.tls, context);
-        if (error) log_error("kvetcd keeps its certificates: " + error->message);
+        if (error) log_error("etcd's API keeps its certificates: " + error->message);
         if (!next) return;
         context = next;
         for (ApiLoop& loop : loops_)
             loop.close_revoked(context);
-        if (!error) log_info("kvetcd has read its certificates anew, for new connections");
+        if (!error) log_info("etcd's API has read its certificates anew, for new connections");
         if (const Result<void> valid = check_dates(context, options_.tls); !valid)
             log_warn(valid.error().message);
     }

@@ -47,7 +47,7 @@ Result<void> use_self_signed(SSL_CTX* context) {
     X509_gmtime_adj(X509_getm_notBefore(certificate), -day);
     X509_gmtime_adj(X509_getm_notAfter(certificate), 3650 * day);
     X509_NAME* name = X509_get_subject_name(certificate);
-    X509_NAME_add_entry_by_txt(name, "O", MBSTRING_ASC, reinterpret_cast<const unsigned char*>("kvetcd"), -1,
+    X509_NAME_add_entry_by_txt(name, "O", MBSTRING_ASC, reinterpret_cast<const unsigned char*>("kvbus"), -1,
                                -1, 0);
     X509_set_issuer_name(certificate, name);
     X509_set_pubkey(certificate, key.get());

@@ -78,7 +78,7 @@ void add_gateway(Exposition& page, const Measurements& measured) {
               measured.has_leader ? 1 : 0);
     add_gauge(page, "etcd_server_version", "The version of etcd's API.", 1,
               fmt::format(R"(server_version="{}")", etcd_version));
-    add_gauge(page, "etcd_debugging_mvcc_watcher_total", "Watches of this kvetcd's clients.",
+    add_gauge(page, "etcd_debugging_mvcc_watcher_total", "Watches of this server's clients.",
               measured.watches);
     add_counter(page, "etcd_server_proposals_failed_total",
                 "Writes and transactions that were unavailable or timed out.", failed_writes(measured.calls));

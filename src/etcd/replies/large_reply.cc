@@ -37,7 +37,7 @@ std::optional<Status> LargeReply::refusal_of(std::size_t bytes) const {
     if (size_ + bytes > large_reply_bytes_max)
         return reply_exceeds(large_reply_bytes_max, "the limit of a gRPC message");
     if (claim_.bytes() + bytes > claim_.bytes_max())
-        return reply_exceeds(claim_.bytes_max(), "kvetcd's max-reply-memory");
+        return reply_exceeds(claim_.bytes_max(), "max-reply-memory");
     return std::nullopt;
 }
 

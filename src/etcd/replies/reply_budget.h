@@ -18,7 +18,7 @@ namespace kvbus::etcd {
 constexpr Duration budget_wait_max = std::chrono::seconds{3};
 constexpr KnownError budget_exhausted{
     GrpcCode::resource_exhausted,
-    "kvbus: other large replies fill kvetcd's max-reply-memory; try again, or raise that setting"};
+    "kvbus: other large replies fill max-reply-memory; try again, or raise that setting"};
 
 class ReplyBudget {
   public:

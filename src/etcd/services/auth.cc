@@ -77,7 +77,7 @@ OrStatus<Reply> administer(const Caller& caller,
     if (caller.is_anonymous)
         return Status{
             GrpcCode::permission_denied,
-            "while authentication is off, use 'kvctl user' and 'kvctl auth', or give kvetcd a root-key"};
+            "while authentication is off, use 'kvctl user' and 'kvctl auth', or give etcd's API a root-key"};
     return act({caller.client, gateway, std::move(*auth)});
 }
 
@@ -96,7 +96,7 @@ std::optional<Status> refusal_for_gateways(const Administration& users, const Us
     }
     if (!is_harmful) return std::nullopt;
     return Status{GrpcCode::failed_precondition,
-                  "kvetcd itself connects as user " + user.name +
+                  "etcd's API itself connects as user " + user.name +
                       ", so this change would lock out its clients; if that is intended, use 'kvctl user'"};
 }
 

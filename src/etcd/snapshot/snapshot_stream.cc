@@ -27,7 +27,7 @@ constexpr int snapshots_max = 2;  // Half of the workers stay free for other job
 constexpr std::size_t snapshot_piece_bytes = 256 << 10;
 
 Status no_temporary_file(const std::string& why) {
-    return {GrpcCode::internal, "kvetcd cannot keep the snapshot in a temporary file: " + why +
+    return {GrpcCode::internal, "kvbus: cannot keep the snapshot in a temporary file: " + why +
                                     "; set its TMPDIR to a directory with room, or use kvctl snapshot save"};
 }
 
@@ -62,7 +62,7 @@ class SnapshotSource {
     }
 
     std::optional<Status> open(const Caller& caller) {
-        std::string directory = temporary_directory(caller.gateway.options) + "/kvetcd.XXXXXX";
+        std::string directory = temporary_directory(caller.gateway.options) + "/kvbus-snapshot.XXXXXX";
         if (mkdtemp(directory.data()) == nullptr)
             return no_temporary_file(directory + ": " + std::strerror(errno));
         std::optional<Status> failure = download(caller, directory + "/backup");

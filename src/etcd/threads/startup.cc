@@ -60,7 +60,7 @@ Result<FirstAnswer> await_cluster(Gateway& gateway, const std::atomic<bool>& is_
             return FirstAnswer{*header, first_status(gateway)};
         }
         if (header.error().code == Code::invalid_argument) return header.error();
-        if (gate.pass(gateway.now())) log_warn("kvetcd waits for the cluster: " + header.error().message);
+        if (gate.pass(gateway.now())) log_warn("etcd's API waits for the cluster: " + header.error().message);
         std::this_thread::sleep_for(std::chrono::milliseconds{200});
     }
 }
