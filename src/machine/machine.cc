@@ -430,6 +430,10 @@ std::uint64_t Machine::bytes() const {
 std::uint64_t Machine::history_bytes() const {
     return state_->contents.keys.history_bytes();
 }
+std::optional<Outcome> Machine::saved_outcome(ClientId client, Sequence sequence) const {
+    const Session* session = state_->sessions.find(client);
+    return session != nullptr && sequence >= session->first() ? session->find(sequence) : std::nullopt;
+}
 std::uint64_t Machine::session_count() const {
     return state_->sessions.count();
 }

@@ -235,6 +235,8 @@ class Machine {
     [[nodiscard]] std::uint64_t key_count() const;      // live ones
     [[nodiscard]] std::uint64_t bytes() const;          // of live keys and values
     [[nodiscard]] std::uint64_t history_bytes() const;  // of what is no longer live
+    // The outcome that a retry of this write would get, if it was applied and its session still has that.
+    [[nodiscard]] std::optional<Outcome> saved_outcome(ClientId client, Sequence sequence) const;
     [[nodiscard]] std::uint64_t session_count() const;
     [[nodiscard]] std::uint64_t sessions_max() const;  // at this level
     [[nodiscard]] std::uint64_t lease_count() const;

@@ -110,6 +110,12 @@ Session* Sessions::use(ClientId client, ClusterTime now) {
     return &add(client, now);
 }
 
+const Session* Sessions::find(ClientId client) const {
+    const auto& by_client = by_client_.of(client.value);
+    const auto found = by_client.find(client.value);
+    return found == by_client.end() ? nullptr : &*found->second;
+}
+
 Session& Sessions::add(ClientId client, ClusterTime now) {
     by_use_.emplace_back(client, now, telling_.mark(), totals_);
     by_client_.of(client.value).emplace(client.value, std::prev(by_use_.end()));

@@ -85,6 +85,7 @@ class Sessions {
 
     // The session of a client, now the one used last; none when there are too many to add it.
     [[nodiscard]] Session* use(ClientId client, ClusterTime now);
+    [[nodiscard]] const Session* find(ClientId client) const;  // does not count as a use
     void allow(std::uint64_t sessions) { sessions_max_ = sessions; }
     [[nodiscard]] std::uint64_t allowed() const { return sessions_max_; }
     void forget_idle(ClusterTime now, std::uint64_t at_most);

@@ -164,6 +164,7 @@ void Node::State::serve(Instant now, Asker asker, Instant deadline, wire::Reques
         },
         [&](wire::DefragmentRequest&) { memory.serve_defragment(std::move(asker), deadline); },
         [&](wire::UsageRequest& usage) { reads.serve_read(std::move(asker), deadline, usage); },
+        [&](wire::CancelRequest&) {},
         [&](wire::Bearer&) {
             refuse(now, asker, {Code::malformed, "no request follows the bearer"});
         },

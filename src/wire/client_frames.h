@@ -64,6 +64,7 @@ enum class RequestType : std::uint8_t {
     hold_watches = 31,
     migrate = 32,
     timeline = 33,
+    cancel = 34,
 };
 constexpr RequestType unknown_type{};  // in a reply to a request whose type could not be read
 
@@ -150,7 +151,16 @@ struct Bearer {
     // What a gateway says of its own client:
     std::string_view host{};
     bool is_anonymous = false;
-    bool is_stream = false;  // the token was valid when the stream was opened
+    bool is_stream = false;          // the token was valid when the stream was opened
+    std::uint32_t connection = 0;    // the gateway's number for it; each connection gets a fair share
+    std::uint32_t port = 0;          // 0: a Unix socket
+    std::string_view certificate{};  // the common name
+};
+
+// The client no longer waits for a write that it has sent on this connection. The node makes no further copy
+// of that write, and does not answer it. A cancellation has no answer of its own.
+struct CancelRequest {
+    std::uint64_t request = 0;  // Request::id of the write
 };
 
 struct ConnectionsRequest {
@@ -168,7 +178,7 @@ using RequestBody =
     std::variant<machine::Command, RangeRequest, StatusRequest, MembersRequest, LeaseStatusRequest,
                  LeasesRequest, WatchRequest, SnapshotRequest, SnapshotChunkRequest, MemberChange, Addressee,
                  AuthRequest, LoginRequest, Bearer, ConnectionsRequest, SettingsRequest, UsageRequest,
-                 DefragmentRequest, HoldWatchesRequest, TimelineRequest>;
+                 DefragmentRequest, HoldWatchesRequest, TimelineRequest, CancelRequest>;
 
 struct Request {
     std::uint64_t id = 0;          // chosen by the client, echoed in the reply

@@ -59,11 +59,15 @@ struct ForwardedCommand {
     std::uint64_t id = 0;  // of this copy: the sender's own, never used again; comes back in the answer
     std::uint32_t timeout_ms = 0;  // what is left of it
     machine::Command command;      // views into the frame
+    std::uint32_t connection =
+        0;  // stands for the writer's connection, which gets a fair share at the leader
 };
+
 struct Forward {
     std::vector<ForwardedCommand> commands;
     Term term{};               // of the leader that it is for; none: from an older release, which repeats ids
     std::uint64_t origin = 0;  // the first id of the sending process, which names it
+    std::uint64_t sent_us = 0;  // by the leader's clock, as far as the sender knows it; 0: not known
 };
 
 struct ForwardedOutcome {

@@ -259,3 +259,5 @@ set_tests_properties(${slow_programs} client_url_cluster etcd_deployments_config
   security_renewal PROPERTIES LABELS system-slow)
 
 include(deploy.cmake)
+include(large_replies/tests.cmake)
+include(overload/tests.cmake)

@@ -88,6 +88,7 @@ inline constexpr AccessRule access_rules[] = {
     {Need::root, {}, "Auth/RoleRevokePermission", "change roles"},
     {Need::nothing, RequestType::addressee, "", ""},
     {Need::nothing, RequestType::bearer, "", ""},
+    {Need::nothing, RequestType::cancel, "", ""},
     {Need::nothing, {}, "Health/Check", ""},
     {Need::nothing, {}, "Health/Watch", ""},
 };

@@ -130,6 +130,9 @@ void fields(auto& io, Of<ForwardedCommand> auto& forwarded) {
     io("id", forwarded.id);
     io("timeout_ms", forwarded.timeout_ms);
     io("command", forwarded.command);
+    if (!io.rare(forwarded.connection != 0)) return;
+    io.optional();
+    io("connection", forwarded.connection);
 }
 
 template <>
@@ -139,6 +142,7 @@ void fields(auto& io, Of<Forward> auto& forward) {
     io.optional();
     io("term", forward.term);
     io("origin", forward.origin);
+    if (io.rare(forward.sent_us != 0)) io("sent_us", forward.sent_us);
 }
 
 void fields(auto& io, Of<ForwardedOutcome> auto& forwarded) {

@@ -402,10 +402,21 @@ template <>
 inline constexpr AnsweredBy<void> kind_of<Bearer>{RequestType::bearer, "bearer"};
 void fields(auto& io, Of<Bearer> auto& bearer) {
     io("token", bearer.token, Size{token_bytes_max});
-    if (!io.rare(!bearer.host.empty() || bearer.is_anonymous || bearer.is_stream)) return;
+    const bool names_connection = bearer.connection != 0;
+    if (!io.rare(!bearer.host.empty() || bearer.is_anonymous || bearer.is_stream || names_connection)) return;
     io.optional();
     io("host", bearer.host, name_size);
     io("options", options(&bearer.is_anonymous, &bearer.is_stream));
+    if (!io.rare(names_connection)) return;
+    io("connection", bearer.connection);
+    io("port", bearer.port);
+    io("certificate", bearer.certificate, Size{limits::user_name_bytes_max});
+}
+
+template <>
+inline constexpr AnsweredBy<void> kind_of<CancelRequest>{RequestType::cancel, "cancel"};
+void fields(auto& io, Of<CancelRequest> auto& cancel) {
+    io("request", cancel.request);
 }
 
 // --- looking into a node -----------------------------------------------------------------------------------

@@ -99,7 +99,8 @@ class AccessMatrix : public NodeWithUsers {
 };
 
 TEST_F(AccessMatrix, HoldsForEveryRequestType) {
-    std::set covered{wire::RequestType::addressee, wire::RequestType::bearer};  // prefixes of other requests
+    // These three only refer to other requests, and have no reply.
+    std::set covered{wire::RequestType::addressee, wire::RequestType::bearer, wire::RequestType::cancel};
     for (const auto& [allowed, request] : cases()) {
         covered.insert(wire::type_of(request));
         EXPECT_EQ(callers_allowed(request), allowed) << wire::name_of(wire::type_of(request));

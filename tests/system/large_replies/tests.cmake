@@ -1,0 +1,1 @@
+# Replies and watch events that are larger than any buffer.
