@@ -23,7 +23,7 @@ shard packaging full 'install system-packaging' 'Debian packages, tarball, image
 shard embedded full 'install-embedded' 'the client by FetchContent and add_subdirectory'
 shard previous full 'system-previous' 'rolling upgrades from releases 0.12.5 and 0.18.1, and backups by an old kvctl'
 shard conditions full 'system-conditions' 'the central system tests with distant members, slow disks, IPv6, little memory and more'
-shard differential full 'system-differential' 'the same random requests to kvetcd and to etcd 3.5'
+shard differential full 'system-differential' 'the same random requests to kvbus and to etcd 3.5'
 shard deployments full 'system-deployments' 'public configurations, scripts and recovery guides, on kvbus-etcd and on etcd 3.5'
 shard kubernetes full 'system-kubernetes' 'restoring a deleted namespace under a real control plane'
 shard manual full 'system-manual' 'the commands of the manual, on emulated hosts'

@@ -4,7 +4,7 @@ import re
 from pathlib import Path
 
 from client_url.fixture import ClientUrlCase, certificate
-from etcd_api.fixture import EtcdCase
+from etcd_api.fixture import EtcdCase, with_kvetcd
 from harness.cluster import IS_SANITIZED, PATIENCE, SLOW_DISK, wait_for
 
 THREE = ["m1", "m2", "m3"]
@@ -148,10 +148,11 @@ class WholeCluster(ClientUrlCase):
 
 class Kvd(EtcdCase):
     def test_a_kvd_without_keys_serves_kvctl_at_its_etcd_port(self):
-        self.start_all(self.configure(settings="serve-etcd = true\n"))
-        self.eventually("kvctl --endpoints $ETCDCTL_ENDPOINTS put key value")
+        self.serve()
+        self.sh("kvctl --endpoints $ETCDCTL_ENDPOINTS put key value")
         self.assertEqual(self.sh("kvctl --endpoints $ETCDCTL_ENDPOINTS ls 2>&1; kvctl ls 2>&1"), "key\nkey\n")
 
+    @with_kvetcd
     def test_a_separate_kvetcd_names_the_native_endpoint(self):
         self.serve()
         self.says("kvctl --endpoints $ETCDCTL_ENDPOINTS ls", 4, "native endpoint")

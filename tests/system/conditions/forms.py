@@ -49,7 +49,7 @@ class Form(EtcdCase):
 
 
 class KvdForm(Form):
-    """A member is a kvd with a key file, and so with encrypted peer traffic, and a kvetcd."""
+    """A member is a kvd with a key file, and so with encrypted peer traffic. With `has_kvetcd`, it has a separate kvetcd."""
 
     def found_cluster(self, count):
         self.env["KVCTL_COMMAND_TIMEOUT"] = self.env["KVCTL_DIAL_TIMEOUT"] = KVCTL_TIMEOUT
@@ -65,15 +65,11 @@ class KvdForm(Form):
         self.start_members(name)
 
     def start_members(self, *names):
-        logged = {name: len(self.log(name)) for name in names if (self.dir / f"{name}.log").exists()}
-        for name in names:
-            self.start(name, wait=False)
-        for name in names:
-            self.wait_for_log(name, " serves", logged.get(name, 0))
-            self.start_kvetcd(name)
+        self.start_serving(names)
 
     def stop_member(self, name):
-        self.stop(f"{name}.etcd")
+        if self.has_kvetcd:
+            self.stop(self.api(name))
         self.stop(name)
 
     def native_endpoint(self, name):

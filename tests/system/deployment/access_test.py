@@ -89,7 +89,7 @@ class Access(DeploymentCase):
         for reply in (anonymous.attempt("LeaseRevoke", ID=7), renewals.send(ID=7).next(), watch.next()):
             self.assertTrue(is_refusal(reply), reply)
 
-    def test_the_rights_of_kvetcd_are_not_those_of_anonymous_callers(self):
+    def test_the_rights_of_the_gateway_are_not_those_of_anonymous_callers(self):
         self.serve_with_users().add_user("a", b"app")
         self.sh("kvctl user grant-role kvetcd a")
         self.assertIn("user name is empty", self.client().attempt("Range", **KEY))

@@ -64,6 +64,8 @@ class MovingNames(DeploymentCase):
 
 
 class ReplacedMembers(DeploymentCase):
+    has_kvetcd = True  # It is one of the clients that outlive n1.
+
     def test_long_running_commands_outlive_their_only_endpoint(self):
         root = self.serve_with_users()
         root.Put(key=b"k")
@@ -92,5 +94,5 @@ class ReplacedMembers(DeploymentCase):
         self.stop("n2")
         self.sh("rm -r n2.data; kvctl snapshot restore backup.kvb --data-dir n2.data; sed -i /^join/d n2/kvd.toml")
         self.start("n2")
-        for name in commands:
+        for name in (*commands, "n1.etcd"):
             self.assertNotEqual(self.nodes[name].wait(PATIENCE), 0, "after a restore")

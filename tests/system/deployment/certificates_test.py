@@ -65,7 +65,7 @@ class Certificates(Issuer, DeploymentCase):
             self.issue(name)
             self.sh(f"{etcdctl(name)} member list")
         self.sh("kvctl user add bob; kvctl user grant-role bob app; kvctl user add carol")
-        # Carol's login shows that kvetcd has noticed the change. A denied call of Bob's would have told it too.
+        # Carol's login shows that the API has noticed the change. A denied call of Bob's would have told it too.
         self.eventually(f"{etcdctl('carol')} member list; grep login.*carol n1.log")
         self.sh(f"{etcdctl('bob')} put app/k v")
 
@@ -84,7 +84,7 @@ class Certificates(Issuer, DeploymentCase):
         wait_for(lambda: self.admitted("a", "b", "c") == ["b"], self.logs)
         self.assertEqual([*map(self.is_served, connections)], [False, True, False])
         self.sh("truncate -s 100 crl.pem")
-        self.wait_for_log("n1.etcd", "keeps its certificates")
+        self.wait_for_log("n1", "keeps its certificates")
         self.assertEqual(self.admitted("a", "b", "c"), ["b"])
 
     def test_every_list_of_a_file_counts_also_beside_a_broken_renewal(self):
@@ -108,7 +108,7 @@ class Certificates(Issuer, DeploymentCase):
         connection = self.connect_as("client")
         self.assertTrue(self.is_served(connection))
         self.sh("cp second.crt trusted.pem")
-        self.wait_for_log("n1.etcd", "anew")
+        self.wait_for_log("n1", "anew")
         self.assertFalse(self.is_served(connection))
 
     def test_subjects_purposes_and_dates(self):
@@ -128,7 +128,7 @@ class Certificates(Issuer, DeploymentCase):
         self.serve(scheme="https", section=TLS)
         self.issue_server("renewed")
         self.sh("mv renewed/server.key key; head -c 50 key >renewed/server.key; ln -sfn renewed live")
-        self.wait_for_log("n1.etcd", "keeps its certificates")
+        self.wait_for_log("n1", "keeps its certificates")
         self.assertRegex(self.handshake(), "CN ?= ?first")
         self.sh("cp key renewed/server.key")
         wait_for(lambda: "renewed" in self.handshake(), self.logs)

@@ -2,6 +2,7 @@
 import signal
 
 from deployment.fixture import DeploymentCase, events_of, revision_of
+from etcd_api.fixture import with_kvetcd
 
 
 class Compactions(DeploymentCase):
@@ -21,6 +22,7 @@ class Compactions(DeploymentCase):
         self.assertNotIn("canceled", reply)
         self.assertEqual(events_of(reply), ["PUT idle"])
 
+    @with_kvetcd
     def test_an_idle_watch_moves_to_another_node(self):
         self.serve(3)
         follower = next(name for name in self.ports if name != self.leader())
@@ -44,6 +46,7 @@ class Compactions(DeploymentCase):
         self.wait_for_log("native", "third")
         self.assertEqual(self.log("native").split()[2::3], ["first", "second", "third"])
 
+    @with_kvetcd
     def test_a_watch_continues_behind_the_progress_that_it_was_told(self):
         self.serve()
         client = self.client()
@@ -54,6 +57,7 @@ class Compactions(DeploymentCase):
         self.restart_from_snapshot()
         self.check_next_event(watch)
 
+    @with_kvetcd
     def test_observers_need_no_history(self):
         self.serve()
         client = self.client()

@@ -5,6 +5,7 @@ import time
 from pathlib import Path
 
 from deployment.fixture import DeploymentCase, preload
+from etcd_api.fixture import with_kvetcd
 from harness.cluster import PATIENCE, wait_for
 from harness.ports import reserve_ports
 from operating.fixture import fetch
@@ -25,6 +26,7 @@ class Failures(DeploymentCase):
     def doctor(self):
         return self.attempt("kvctl doctor").stdout.decode()
 
+    @with_kvetcd
     def test_kvetcd_reports_an_outage_and_exits_after_a_restore(self):
         self.serve()
         self.sh("kvctl snapshot save backup.kvb")
@@ -38,6 +40,7 @@ class Failures(DeploymentCase):
         self.start_kvetcd("n1")
         self.put("k", "v")
 
+    @with_kvetcd
     def test_kvetcd_exits_when_its_key_is_removed(self):
         self.serve(keys=True)
         self.sh("kvctl user delete kvetcd")
@@ -59,7 +62,8 @@ class Failures(DeploymentCase):
         self.wait_for_log("n1", "is slow or hangs")
         self.assertIn("archive of n1 is", self.doctor())
         self.sh("kvctl put k v")
-        self.stop("n1")
+        self.nodes["n1"].terminate()
+        self.assertEqual(self.nodes["n1"].wait(PATIENCE), 1)
         self.assertIn("the next start archives", self.log("n1"))
 
     def test_a_filesystem_in_memory_is_reported(self):

@@ -1,4 +1,4 @@
-"""A cluster with kvetcd, and gRPC clients of it."""
+"""A cluster that serves etcd's API, and gRPC clients of it."""
 from etcd_api.fixture import EtcdCase, text_of
 from harness.cluster import BUILD
 

@@ -48,8 +48,7 @@ class Inputs(DeploymentCase):
         connection.ping()
 
     def test_the_advertised_urls_of_a_flag(self):
-        self.stop("n1.etcd")
-        self.start_kvetcd("n1", "--advertise-client-urls=http://balancer:2379")
+        self.restart_api("--advertise-client-urls=http://balancer:2379")
         self.assertEqual(self.client().MemberList()["members"][0]["clientURLs"], ["http://balancer:2379"])
 
     def test_kvctl(self):

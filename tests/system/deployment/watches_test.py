@@ -1,5 +1,6 @@
 """A watch loses no event silently, and reads at one endpoint never go backwards."""
 from deployment.fixture import DeploymentCase, events_of, revision_of
+from etcd_api.fixture import with_kvetcd
 from harness.cluster import wait_for
 
 ALL = dict(key=b"\0", range_end=b"\0")
@@ -17,7 +18,7 @@ class Watches(DeploymentCase):
         self.assertEqual(self.begin_watch(client, **ALL, start_revision=2).next()["compact_revision"], "3")
         self.sh("kvctl snapshot save backup.kvb")
         self.restart("n1")  # from the snapshot, which lacks compacted events
-        self.assertEqual(self.begin_watch(client, **ALL, start_revision=3).next()["compact_revision"], "4")
+        self.assertEqual(self.begin_watch(self.client(), **ALL, start_revision=3).next()["compact_revision"], "4")
 
     def check_large_delete(self, then, **options):
         self.serve(**options)
@@ -48,7 +49,8 @@ class Watches(DeploymentCase):
         self.assertEqual(events_of(next(reply for reply in iter(watch.next, None) if "events" in reply)), ["PUT 4"])
         self.assertIn("canceled", client.watch(**ALL, start_revision=-1).next())
 
-    def test_serializable_reads_work_without_a_quorum_but_never_go_backwards(self):
+    def read_without_a_quorum(self):
+        """Returns the client and its request. Only n1 runs, and n3 lacks the key."""
         self.serve(3)
         client, read = self.client(), dict(key=b"k", serializable=True)
         self.stop("n3")
@@ -58,6 +60,14 @@ class Watches(DeploymentCase):
         self.assertEqual(client.Range(**read)["count"], "1")
         self.assertEqual(revision_of(client.Txn(success=[dict(request_range=read)])), revision)
         self.assertIsInstance(client.attempt("MemberList", 1, linearizable=True), str)
+        return client, read
+
+    def test_serializable_reads_work_without_a_quorum(self):
+        self.read_without_a_quorum()
+
+    @with_kvetcd
+    def test_kvetcd_never_goes_back_to_an_older_node(self):
+        client, read = self.read_without_a_quorum()
         self.kill("n1")
         self.start("n3", wait=False)
         self.eventually("kvctl get k --consistency s")

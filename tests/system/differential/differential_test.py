@@ -1,4 +1,4 @@
-"""The same seeded requests go to etcd and to kvetcd, and must get the same replies and watch events.
+"""The same seeded requests go to etcd and to kvbus, and must get the same replies and watch events.
 KVBUS_TEST_REQUESTS is the number of requests of each test, and KVBUS_TEST_SEED their seed."""
 import base64
 import collections
@@ -77,12 +77,12 @@ class Differential(BesideEtcd):
                      {int(lease["ID"]) for lease in etcd.LeaseLeases().get("leases", [])})
 
     def judge(self, method, request, replies, token=None):
-        etcd, kvetcd = map(comparable, replies)
-        verdict = "the same" if etcd == kvetcd else explanation_of(method, request, etcd, kvetcd, self.state(token))
+        etcd, kvbus = map(comparable, replies)
+        verdict = "the same" if etcd == kvbus else explanation_of(method, request, etcd, kvbus, self.state(token))
         self.counts[verdict] += 1
         if verdict is None:
-            kind = (method, *(each if isinstance(each, str) else "OK" for each in (etcd, kvetcd)))
-            example = f"{method} {request}\n  etcd:   {etcd}\n  kvetcd: {kvetcd}"
+            kind = (method, *(each if isinstance(each, str) else "OK" for each in (etcd, kvbus)))
+            example = f"{method} {request}\n  etcd:   {etcd}\n  kvbus:  {kvbus}"
             self.unexplained[kind] = min(self.unexplained.get(kind, example), example, key=len)
 
     def add_watch(self, request):

@@ -1,4 +1,4 @@
-"""Where kvetcd differs from etcd 3.5.30 on purpose. deploy/ETCD.md gives the reasons."""
+"""Where kvbus differs from etcd 3.5.30 on purpose. deploy/ETCD.md gives the reasons."""
 import collections
 
 INVALID_TOKEN = "abc.1"
@@ -56,25 +56,25 @@ def flaws_of(request, state):
     return [text for text, applies in flaws.items() if applies]
 
 
-def explanation_of_txn(txn, etcd, kvetcd):
-    if "duplicate key" in str(kvetcd) and any(conflicts_of(txn, "request_delete_range")):
+def explanation_of_txn(txn, etcd, kvbus):
+    if "duplicate key" in str(kvbus) and any(conflicts_of(txn, "request_delete_range")):
         return "etcd overlooks that a transaction both puts and deletes a key"
     if "been compacted" in str(etcd) and any(each.get("revision", 0) < 0 for each in operations_of(txn, "request_range")):
         return "etcd refuses a negative revision within a transaction only"
-    if "user name is empty" in str(kvetcd) and "'key'" not in str(txn):
+    if "user name is empty" in str(kvbus) and "'key'" not in str(txn):
         return "etcd lets anonymous callers run a transaction without keys"
     return None
 
 
-def explanation_of(method, request, etcd, kvetcd, state):
+def explanation_of(method, request, etcd, kvbus, state):
     """None when the difference is not known. A failure is a string. `state.revision` is the one before the request."""
-    if isinstance(etcd, str) and isinstance(kvetcd, str):
-        if method == "HashKV" and is_denial(etcd) and is_denial(kvetcd):
+    if isinstance(etcd, str) and isinstance(kvbus, str):
+        if method == "HashKV" and is_denial(etcd) and is_denial(kvbus):
             return "etcd refuses HashKV with the code UNKNOWN"
-        if etcd.rpartition(": ")[2] != kvetcd.rpartition(": ")[2] and any(flaw in kvetcd for flaw in flaws_of(request, state)):
-            return "both refuse, and kvetcd names another flaw that the request has"
-    if method == "LeaseRevoke" and "permission denied" in str(kvetcd) and etcd == {"header": {"revision": str(state.revision)}}:
+        if etcd.rpartition(": ")[2] != kvbus.rpartition(": ")[2] and any(flaw in kvbus for flaw in flaws_of(request, state)):
+            return "both refuse, and kvbus names another flaw that the request has"
+    if method == "LeaseRevoke" and "permission denied" in str(kvbus) and etcd == {"header": {"revision": str(state.revision)}}:
         return "etcd lets any user revoke a lease without keys"
-    if request.get("create_request", {}).get("range_end") == b"\0" and is_denial(kvetcd) and not is_denial(etcd):
+    if request.get("create_request", {}).get("range_end") == b"\0" and is_denial(kvbus) and not is_denial(etcd):
         return "etcd checks only the first key of a watch without an end"
-    return explanation_of_txn(request, etcd, kvetcd) if method == "Txn" else None
+    return explanation_of_txn(request, etcd, kvbus) if method == "Txn" else None

@@ -8,8 +8,8 @@ import signal
 import ssl
 import subprocess
 
-from etcd_api.fixture import EtcdCase, b64, prefix, text_of
-from harness.cluster import KVD, PATIENCE, read_line, wait_for
+from etcd_api.fixture import EtcdCase, b64, prefix, text_of, with_kvetcd
+from harness.cluster import KVD, PATIENCE, SERVES_ETCD, read_line, wait_for
 from harness.ports import reserve_ports
 
 VALUE_BYTES_MAX = (10 << 20) - (64 << 10)
@@ -79,7 +79,7 @@ class Keys(EtcdCase):
         second = {"key": b64("b"), "value": b64("v" * 600_000)}
         for path, body in {"kv/put": second, "kv/txn": {"failure": [{"request_txn": {"success": [{"request_put": second}]}}]}}.items():
             self.assertEqual(self.refusal(path, body), (429, 8, "etcdserver: mvcc: database space exceeded"))
-        wait_for(lambda: "(quota-backend-bytes); remove keys and compact" in self.log("n1.etcd"), self.logs)
+        wait_for(lambda: "(quota-backend-bytes); remove keys and compact" in self.log("n1"), self.logs)
         def alarms(action="GET"):
             return [alarm["alarm"] for alarm in self.call("maintenance/alarm", {"action": action}).get("alarms", [])]
         self.assertEqual((alarms(), alarms("DEACTIVATE"), alarms()), (["NOSPACE"], ["NOSPACE"], []))
@@ -180,9 +180,11 @@ class Watches(EtcdCase):
         self.serve()
         watch = self.watch(create({"key": b64("k")}))
         next(watch)
-        self.nodes["n1.etcd"].terminate()
+        self.nodes[self.api()].terminate()
         self.assertEqual(list(watch), [{"error": {"grpc_code": 14, "http_code": 503, "message": "etcdserver: server stopped"}}])
-        self.assertEqual(self.nodes["n1.etcd"].wait(PATIENCE), 0)
+        self.assertEqual(self.nodes[self.api()].wait(PATIENCE), 0)
+
+    test_so_does_a_stop_of_kvetcd = with_kvetcd(test_a_stop_ends_streams_as_unavailable)
 
 
 class Locks(EtcdCase):
@@ -204,29 +206,55 @@ class Cluster(EtcdCase):
         connection.request("GET", "/health")
         return connection.getresponse().status
 
-    def test_members_are_named_and_serve_without_their_node(self):
+    def serve_three(self):
         self.serve(3)
         def urls():
             return [member.get("clientURLs") for member in self.call("cluster/member/list", {})["members"]]
         wait_for(lambda: urls() == [[f"http://127.0.0.1:{port}"] for port in self.ports.values()], urls)
+
+    def check_loss_of_quorum(self):
+        self.kill("n2")
+        wait_for(lambda: self.health("n3") == 503, lambda: "no leader")
+        self.assertEqual(self.refusal("kv/put", {"key": "YQ=="}, node="n3", hasleader="true"), (503, 14, "etcdserver: no leader"))
+
+    def test_members_are_named_and_serve_while_they_have_a_quorum(self):
+        self.serve_three()
+        watch = self.watch(create({"key": b64("k")}), node="n3")
+        next(watch)
+        self.kill("n1")
+        revision = self.put("k", "v", node="n2")
+        self.assertEqual(revisions_of(next(watch)), [revision])
+        self.assertEqual(self.health("n2"), 200)
+        self.check_loss_of_quorum()
+
+    @with_kvetcd
+    def test_kvetcd_serves_without_its_node(self):
+        self.serve_three()
         watch = self.watch(create({"key": b64("k")}))
         next(watch)
         self.kill("n1")
         revision = self.put("k", "v")
         self.assertEqual(revisions_of(next(watch)), [revision])
         self.assertEqual(self.health("n1"), 200)
-        self.kill("n2")
-        wait_for(lambda: self.health("n3") == 503, lambda: "no leader")
-        self.assertEqual(self.refusal("kv/put", {"key": "YQ=="}, node="n3", hasleader="true"), (503, 14, "etcdserver: no leader"))
+        self.check_loss_of_quorum()
 
     def test_with_keys_it_starts_without_a_leader(self):
         self.serve(2, keys=True)
         self.sh("kvctl put k v; kvctl auth disable")
         self.call("kv/range", {"key": b64("k")})
+        if not self.has_kvetcd:  # Until it has a leader, a restarted node serves only what its snapshot has.
+            self.sh(f"kvctl --endpoints http://127.0.0.1:{self.ports['n1']} snapshot save backup")
         self.kill("n2")
-        self.kill("n1.etcd")
-        self.start_kvetcd("n1")
+        self.kill(self.api())
+        known = self.log_length(self.api())
+        if self.has_kvetcd:
+            self.start_kvetcd("n1")
+        else:
+            self.start("n1", wait=False)
+        self.wait_for_log(self.api(), SERVES_ETCD, known)
         self.assertEqual(self.call("kv/range", {"key": b64("k"), "serializable": True})["count"], "1")
+
+    test_kvetcd_starts_without_a_leader_too = with_kvetcd(test_with_keys_it_starts_without_a_leader)
 
     # etcd's issues 3505 and 6420: one member that adds a second at a mistyped address has no quorum any more.
     def test_an_added_member_costs_no_quorum_and_keeps_its_id(self):
@@ -272,6 +300,10 @@ class Users(EtcdCase):
         self.sh("kvctl auth disable")
         self.put("k", "v")
         self.assertIn("root-key", self.refusal("auth/user/changepw", {"name": "kvetcd", "password": "mine"})[2])
+
+    @with_kvetcd
+    def test_kvetcd_refuses_a_key_with_all_rights(self):
+        self.serve(keys=True)
         self.says("kvetcd --config n1/kvd.toml --gateway-key n1/kvd.key", 3, "kvctl user add kvetcd")
 
     def test_each_call_is_its_own_users(self):
@@ -309,14 +341,16 @@ class Files(EtcdCase):
         first = self.certificate()
         self.serve(scheme="https", section='cert-file = "tls.crt"\nkey-file = "tls.key"\n')
         (self.dir / "tls.key").write_text("half a file")
-        self.nodes["n1.etcd"].send_signal(signal.SIGHUP)
-        wait_for(lambda: "keeps its certificates: key-file tls.key" in self.log("n1.etcd"), self.logs)
+        self.nodes[self.api()].send_signal(signal.SIGHUP)
+        wait_for(lambda: "keeps its certificates: key-file tls.key" in self.log(self.api()), self.logs)
         self.assertEqual(self.served(), first)
         second = self.certificate()
-        self.nodes["n1.etcd"].send_signal(signal.SIGHUP)
+        self.nodes[self.api()].send_signal(signal.SIGHUP)
         wait_for(lambda: self.served() == second, self.logs)
         self.assertRaises((OSError, http.client.HTTPException), self.put, "k", "without TLS")
-        wait_for(lambda: "handshake failed: http request" in self.log("n1.etcd"), self.logs)
+        wait_for(lambda: "handshake failed: http request" in self.log(self.api()), self.logs)
+
+    test_kvetcd_obeys_sighup_too = with_kvetcd(test_sighup_takes_a_good_certificate_only)
 
     def test_a_certificate_names_root_only_with_a_root_key_and_while_it_is_root(self):
         self.needs_etcd()
@@ -328,8 +362,7 @@ class Files(EtcdCase):
                      "ETCDCTL_DIAL_TIMEOUT": "30s", "ETCDCTL_COMMAND_TIMEOUT": "30s"}
         self.sh("kvctl user add carol; kvctl user grant-role carol root")
         self.says("etcdctl put k v", 1, "permission denied")
-        self.kill("n1.etcd")
-        self.start_kvetcd("n1", "--root-key=.config/kvbus/kvctl.key")
+        self.restart_api("--root-key=.config/kvbus/kvctl.key")
         self.sh("etcdctl put k v")
         watch = self.nodes["watch"] = subprocess.Popen(["etcdctl", "watch", "k", "--rev=1"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
                                                        bufsize=0, cwd=self.dir, env=self.env)

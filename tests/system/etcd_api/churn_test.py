@@ -11,6 +11,8 @@ SAMPLES = 10
 
 
 class Churn(EtcdCase):
+    has_kvetcd = True  # A node's memory would grow with the history.
+
     def figures(self):
         """The most of any kvetcd: KiB of memory, descriptors, threads."""
         gateways = [self.nodes[f"{name}.etcd"] for name in self.ports]

@@ -1,4 +1,4 @@
-"""Three of etcd's clients use leases, transactions, elections and watches through ten kill -9 of leader and kvetcd."""
+"""Three of etcd's clients use leases, transactions, elections and watches through ten kill -9 of the leader and of a client's member."""
 import json
 import threading
 
@@ -71,7 +71,7 @@ class Program:
         while not self.stopping.is_set():
             try:
                 step()
-            except Exception:  # its kvetcd is down
+            except Exception:  # its member is down
                 self.stopping.wait(0.02)
 
     def work(self):
@@ -103,11 +103,10 @@ class Clients(EtcdCase):
             wait_for(lambda: all(len(program.seen) > mark for program, mark in zip(programs, marks)), self.logs)
         for number in range(10):
             all_go_on()
-            leader, gateway = self.leader(), f"n{number % 3 + 1}"
-            self.kill(leader)
-            self.kill(f"{gateway}.etcd")
-            self.start(leader)
-            self.start_kvetcd(gateway)
+            victims = {self.leader(), f"n{number % 3 + 1}"}
+            for name in victims:
+                self.kill(name)
+            self.start_all(victims)
         all_go_on()
         finish_go_program(self)
         for program in programs:

@@ -1,5 +1,6 @@
-"""A cluster with a kvetcd beside each node, set up as deploy/ETCD.md says, and clients by JSON and by raw HTTP/2."""
+"""A cluster whose nodes serve etcd's API, set up as deploy/ETCD.md says, and clients by JSON and by raw HTTP/2."""
 import base64
+import functools
 import http.client
 import json
 import socket
@@ -39,13 +40,24 @@ def figure_of(process, name):
     return next(int(line.split()[1]) for line in lines if line.startswith(name + ":"))
 
 
+def with_kvetcd(test):
+    """Runs a test of kvetcd's own behaviour, whose class otherwise has none."""
+    @functools.wraps(test)
+    def run(self):
+        self.has_kvetcd = True
+        test(self)
+    return run
+
+
 class EtcdCase(SecureCase):
-    """The kvetcd of node NAME is the process NAME.etcd, with the log NAME.etcd.log, at the port ports[NAME]."""
+    """Node NAME serves etcd's API at the port ports[NAME]. With `has_kvetcd`, the separate process NAME.etcd does."""
+    has_kvetcd = False
 
     def setUp(self):
         super().setUp()
         self.env["PATH"] += f":{DEBIANS}"
         self.ports = {}
+        self.has_kvetcd |= ".large_replies_test." in self.id()  # Its bounds on memory are those of a process without data.
 
     def needs_etcd(self):
         if self.attempt("command -v etcd && command -v etcdctl").returncode != 0:
@@ -67,11 +79,36 @@ class EtcdCase(SecureCase):
 
     def serve(self, count=1, keys=False, **options):
         names = self.configure(count, keys, **options)
-        self.start_all(names)
-        if keys:
+        if keys:  # The API needs a user, which only a running cluster can add.
+            self.start_all(names)
             self.sh("kvctl user add kvetcd; kvctl user grant-role kvetcd gateway; for n in n?; do cp kvetcd.key $n; done")
+        if keys and self.has_kvetcd:
+            for name in names:
+                self.start_kvetcd(name)
+            return
+        for name in names if keys else ():
+            self.kill(name)
+        self.start_serving(names)
+
+    def start_serving(self, names, *flags, **options):
+        """Starts these configured nodes with their API. `flags` and `options` are for the process that serves it."""
+        if self.has_kvetcd:
+            self.start_all(names)
+            for name in names:
+                self.start_kvetcd(name, *flags, **options)
+            return
         for name in names:
-            self.start_kvetcd(name)
+            config = self.dir / name / "kvd.toml"
+            config.write_text("serve-etcd = true\n" + config.read_text().replace("serve-etcd = true\n", ""))
+        self.start_all(names, *flags, **options)
+
+    def api(self, name="n1"):
+        """The name of the process that serves etcd's API for this node."""
+        return f"{name}.etcd" if self.has_kvetcd else name
+
+    def restart_api(self, *flags, name="n1"):
+        self.kill(self.api(name))
+        (self.start_kvetcd if self.has_kvetcd else self.start)(name, *flags)
 
     def leader(self):
         self.eventually("kvctl endpoint status --cluster")  # a new node tells its endpoint when it serves already

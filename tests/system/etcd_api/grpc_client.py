@@ -18,7 +18,7 @@ with tempfile.TemporaryDirectory() as generated:
     subprocess.run(["protoc", f"--python_out={generated}", "etcd.proto"], cwd=SOURCE, check=True)
     MESSAGES = runpy.run_path(f"{generated}/etcd_pb2.py")
 
-# The gRPC path and the JSON path of every method that kvetcd serves.
+# The gRPC path and the JSON path of every method that kvbus serves.
 PATHS = {("Health" if "Health" in path else "") + path.rpartition("/")[2]: (path, json_path)
          for path, json_path in re.findall(r'"(/[\w.]+/\w+)",\s*"([^"]*)"', (SOURCE / "rpc/methods.cc").read_text())}
 TYPES = {method: (MESSAGES[request], MESSAGES[reply]) for request, reply, *methods in map(str.split, """\

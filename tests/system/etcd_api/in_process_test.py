@@ -1,16 +1,12 @@
 """kvd serves its section [etcd] itself, with serve-etcd."""
 from etcd_api.fixture import EtcdCase
-from harness.cluster import wait_for
-
-SERVES = "serves etcd's clients"
+from harness.cluster import SERVES_ETCD, wait_for
 
 
 class InProcess(EtcdCase):
     def test_three_nodes_serve_without_a_kvetcd(self):
         names = self.configure(3, settings="serve-etcd = true\n", section="api-threads = 2\n")
         self.start_all(names)
-        for name in names:
-            self.wait_for_log(name, SERVES)
         self.assertEqual([self.put("key", name, node=name) for name in names], [2, 3, 4])
         self.assertEqual(self.sh("kvctl get key --print-value-only"), "n3\n")
         self.assertNotIn("alarms", self.client().Alarm())
@@ -26,7 +22,7 @@ class InProcess(EtcdCase):
         self.stop("n1")
         self.says("kvd --config n1/kvd.toml --data-dir n1.data --serve-etcd --gateway-key .config/kvbus/kvctl.key", 3, "may do everything")
         self.start("n1", "--serve-etcd")
-        self.wait_for_log("n1", SERVES)
+        self.wait_for_log("n1", SERVES_ETCD)
         self.assertIn("user name is empty", self.client().attempt("Put", key=b"key"))
         root = self.client().log_in("root")
         root.Put(key=b"key")

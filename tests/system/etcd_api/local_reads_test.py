@@ -1,4 +1,4 @@
-"""kvetcd's own node serves its reads and watches, and equal watches share one watch at that node."""
+"""The API's own node serves its reads and watches, and equal watches share one watch at that node."""
 import json
 import signal
 import struct
@@ -36,6 +36,10 @@ class LocalReads(EtcdCase):
         for number in range(200):
             self.put("k", str(number), node=self.leading)
             self.assertEqual(self.call("kv/range", {"key": b64("k")}, node=self.local)["kvs"][0]["value"], b64(str(number)))
+
+
+class KvetcdReads(LocalReads):
+    has_kvetcd = True
 
     def test_idle_watches_leave_a_frozen_node_and_miss_nothing(self):
         watch = self.begin([f"w{number}/" for number in range(100)])

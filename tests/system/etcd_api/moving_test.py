@@ -92,8 +92,7 @@ class MovingOver(EtcdCase):
         begun = time.monotonic()
         self.sh(f"ETCDCTL_ENDPOINTS={url} etcdctl snapshot save e.db; kvctl snapshot convert e.db e.kvb; kvctl snapshot verify e.kvb;"
                 "for n in n?; do kvctl snapshot restore e.kvb --data-dir $n.data; done")
-        self.start_all(names)
-        self.start_kvetcd("n1")
+        self.start_serving(names)
         seconds = time.monotonic() - begun
         print(f"to kvbus: {self.compare('etcd', 'n1', compacted)}; from save to serving: {seconds:.1f} s")
         self.move_back()
@@ -110,8 +109,7 @@ class MovingOver(EtcdCase):
         before = self.contents("etcd")
         self.sh(f"ETCDCTL_ENDPOINTS={url} etcdctl snapshot save e.db; kvctl snapshot convert e.db e.kvb;"
                 "kvctl snapshot restore e.kvb --data-dir n1.data")
-        self.start_all(names)
-        self.start_kvetcd("n1")
+        self.start_serving(names)
         self.assertTrue(self.contents("n1") == before)
         self.move_back()
         self.assertTrue(self.contents("etcd") == before)

@@ -9,12 +9,16 @@ from harness.cluster import IS_SANITIZED, wait_for
 
 RANGE, PUT, WATCH = "/etcdserverpb.KV/Range", "/etcdserverpb.KV/Put", "/etcdserverpb.Watch/Watch"
 SNAPSHOT = "/etcdserverpb.Maintenance/Snapshot"
+NODE_MIB = 32
 
 
 class Trouble(EtcdCase):
-    def assert_memory_below(self, mib, figure="VmHWM"):
+    def assert_memory_below(self, mib, figure="VmHWM", stored_bytes=0):
+        """`mib` is for the API. A member also holds its node and the stored values."""
+        if not self.has_kvetcd:
+            mib += NODE_MIB + (stored_bytes >> 20)
         if not IS_SANITIZED:
-            self.assertLess(figure_of(self.nodes["n1.etcd"], figure) >> 10, mib)
+            self.assertLess(figure_of(self.nodes[self.api()], figure) >> 10, mib)
 
     def test_a_slow_watcher_misses_nothing_and_piles_nothing_up(self):
         self.serve()
@@ -26,7 +30,7 @@ class Trouble(EtcdCase):
         while last not in revisions:
             revisions += [int(event["kv"]["mod_revision"]) for event in next(watch)["events"]]
         self.assertEqual(revisions, list(range(2, last + 1)))
-        self.assert_memory_below(80)
+        self.assert_memory_below(80, stored_bytes=900 * 100_000)
 
     def test_many_watches_of_one_large_value(self):
         self.serve()
@@ -48,9 +52,7 @@ class Trouble(EtcdCase):
         self.assert_memory_below(300)
 
     def test_snapshots_that_nobody_reads(self):
-        self.start_all(self.configure())
-        self.env["TMPDIR"] = str(self.dir / "tmp")
-        self.start_kvetcd("n1")
+        self.start_serving(self.configure(), prefix=["env", f"TMPDIR={self.dir}/tmp"])
         def first_line():
             with self.open("maintenance/snapshot", {}) as response:
                 return json.loads(response.readline())
@@ -67,7 +69,7 @@ class Trouble(EtcdCase):
             wait_for(has_begun, self.logs)
             self.assertEqual(first_line()["error"]["message"], "etcdserver: too many requests")
             self.assertEqual(list((self.dir / "tmp").iterdir()), [])
-            self.assert_memory_below(50, "RssAnon")
+            self.assert_memory_below(50, "RssAnon", stored_bytes=300 * 100_000)
             client.input.close()
         wait_for(lambda: "result" in first_line(), self.logs)
 
@@ -103,14 +105,17 @@ class Trouble(EtcdCase):
         self.put("k", "v")
 
     def test_more_connections_than_descriptors(self):
-        self.start_all(self.configure())
-        self.start_kvetcd("n1", prefix=["prlimit", "--nofile=200"])
+        self.start_serving(self.configure(), prefix=["prlimit", "--nofile=200"])
         early = self.connect()
         early.connect()
         idle = [socket.create_connection(("127.0.0.1", self.ports["n1"])) for _ in range(200)]
-        wait_for(lambda: "raise the limit on open files" in self.log("n1.etcd"), self.logs)
+        wait_for(lambda: "raise the limit on open files" in self.log(self.api()), self.logs)
         early.request("POST", "/v3/kv/put", json.dumps({"key": b64("k")}))
         self.assertEqual(early.getresponse().status, 200)
         for connection in idle:
             connection.close()
         self.put("k", "v")
+
+
+class KvetcdTrouble(Trouble):
+    has_kvetcd = True

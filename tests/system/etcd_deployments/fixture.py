@@ -81,10 +81,13 @@ class DeploymentCase(Issuer, EtcdCase):
         return self.attempt(script).returncode == 0
 
     def launch(self, host, command):
-        self.spawn(f"m{host}", [*self.network.on(host), *(for_host(word, host) for word in command)])
+        self.spawn(f"m{host}", [*self.network.on(host), *(for_host(word, host) for word in command)], is_member=not IS_CONTROL)
 
     def has_exited(self, host):
-        return self.nodes[f"m{host}"].poll() is not None
+        """The caller judges an exit."""
+        if has_exited := self.nodes[f"m{host}"].poll() is not None:
+            self.nodes[f"m{host}"].wait()
+        return has_exited
 
     def survives_until(self, host, script):
         """Waits until the script succeeds on the host, or its server exits."""

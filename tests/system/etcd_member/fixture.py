@@ -42,8 +42,8 @@ class MemberCase(EtcdCase):
                 "--initial-cluster=" + ",".join(f"{each}={self.peer_url(each)}" for each in names)]
 
     def run_member(self, name, *flags, wait=True, prefix=()):
-        self.log_starts[name] = len(self.log(name)) if (self.dir / f"{name}.log").exists() else 0
-        return self.spawn(name, [*prefix, self.kvd.with_name(KVBUS_ETCD.name), *self.flags_of(name), *flags], READY * wait)
+        self.log_starts[name] = self.log_length(name)
+        return self.spawn(name, [*prefix, self.kvd.with_name(KVBUS_ETCD.name), *self.flags_of(name), *flags], READY * wait, is_member=True)
 
     def bootstrap(self, names, *flags, absent=()):
         for name in names:

@@ -57,7 +57,7 @@ class KubeadmCase(Issuer, EtcdCase):
         return yaml.safe_load((home / "upper/kubernetes/manifests/etcd.yaml").read_text())["spec"]["containers"][0]
 
     def start_pod(self, host, wait=True):
-        self.spawn(f"cp{host}", [*self.network.on(host), *self.containers[host]["command"]], READY * wait)
+        self.spawn(f"cp{host}", [*self.network.on(host), *self.containers[host]["command"]], READY * wait, is_member=True)
 
     def passes(self, host, probe):
         container = self.containers[host]

@@ -22,7 +22,7 @@ class Lifecycle(MemberCase):
         systemd.settimeout(PATIENCE)
         (self.dir / "etcd").symlink_to(KVBUS_ETCD)
         variables = [f"ETCD_{flag[2:].upper().replace('-', '_')}={value}\r" for flag, value in (each.split("=") for each in self.flags_of("m1"))]
-        self.spawn("m1", ["env", f"NOTIFY_SOCKET={self.dir}/notify", "ETCD_SNAPSHOT_COUNT=5", *variables, "./etcd"])
+        self.spawn("m1", ["env", f"NOTIFY_SOCKET={self.dir}/notify", "ETCD_SNAPSHOT_COUNT=5", *variables, "./etcd"], is_member=True)
         while systemd.recv(1024) != b"READY=1":
             pass
         self.put("key", "value", node="m1")
@@ -35,7 +35,7 @@ class Lifecycle(MemberCase):
     def test_a_file_replaces_flags_and_variables_but_drops_no_protection(self):
         (self.dir / "etcd.yml").write_text("".join(flag[2:].replace("=", ": ") + "\r\n" for flag in self.flags_of("m1")))
         self.says(f"{KVBUS_ETCD} --config-file etcd.yml --client-cert-auth", 1, "--client-cert-auth: would be ignored")
-        self.spawn("m1", ["env", "ETCD_NAME=other", "ETCD_CONFIG_FILE=etcd.yml", KVBUS_ETCD], READY)
+        self.spawn("m1", ["env", "ETCD_NAME=other", "ETCD_CONFIG_FILE=etcd.yml", KVBUS_ETCD], READY, is_member=True)
         self.assertEqual(list(self.members("m1")), ["m1"])
         self.assertIn("ETCD_NAME is ignored", self.log("m1"))
 
@@ -110,6 +110,6 @@ class Lifecycle(MemberCase):
         refused = self.attempt(f"{KVBUS_ETCD} {' '.join(flags)}")
         self.assertEqual((refused.returncode, self.sh(listing)), (1, before))
         self.sh("\n".join(re.findall(r"(?m)^  (.*)", refused.stderr.decode())))
-        self.spawn("m1", [KVBUS_ETCD, *flags], READY)
+        self.spawn("m1", [KVBUS_ETCD, *flags], READY, is_member=True)
         self.assertEqual(self.ctl("m1", "get key"), "key\nvalue")
         self.assertEqual(self.put("key", "new", node="m1"), revision + 1)

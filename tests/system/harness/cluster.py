@@ -14,7 +14,7 @@ from typing import IO, Any
 from harness.conditions import CONDITION, HOST, HOSTS
 from harness.network import Links
 from harness.ports import reserve_ports
-from harness.processes import has_ended, signal_unit
+from harness.processes import Member, has_ended, signal_unit
 from harness.surroundings import Surroundings
 
 BUILD = Path(os.environ.get("KVBUS_TEST_BUILD", Path(__file__).resolve().parents[3] / "build"))
@@ -24,6 +24,8 @@ SLOW_DISK = BUILD / "tests/system/libpreload_slow_disk.so"
 PATIENCE = int(os.environ.get("KVBUS_TEST_PATIENCE", 40 + 8 * CONDITION.election_ms // 1000))  # seconds
 BOUNDS_SPEED = "KVBUS_TEST_SPEED" in os.environ  # see tests/support/speed.h
 IS_SANITIZED = "KVBUS_TEST_SANITIZED" in os.environ  # A sanitizer's own memory counts as the member's.
+SERVES_ETCD = "serves etcd's clients"
+REMOVED_STATUSES = (0, 3)  # of kvbus-etcd and of kvd
 SANITIZER_OPTIONS = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
 
 
@@ -47,14 +49,16 @@ def wildcard_variables(config: Path) -> list[str]:
 
 
 class Cluster:
-    """A context manager. Node NAME has NAME/kvd.toml, NAME.data and NAME.log; its kvetcd is the process NAME.etcd.
+    """A context manager. Node NAME has NAME/kvd.toml, NAME.data and NAME.log; a separate kvetcd is the process NAME.etcd.
 
+    The test fails if a member exits by itself, unless the test has removed it from its cluster or calls its wait().
     The directory is also the home directory. The environment is as bare as cron's, since this shell's may name a real cluster."""
     kvd = KVD
     partitions = False  # whether the test uses `links`, which needs root
 
     def __enter__(self) -> "Cluster":
         self.nodes: dict[str, subprocess.Popen[bytes]] = {}
+        self._unexpected_exits: dict[int, str] = {}  # by pid
         with ExitStack() as stack:
             self.dir = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="kvbus-")))
             self.surroundings = Surroundings(self.dir, self.nodes, SLOW_DISK, self.partitions)
@@ -66,6 +70,21 @@ class Cluster:
     def __exit__(self, *_: object) -> None:
         with self._resources:
             self.stop_all()
+        assert not self._unexpected_exits, "\n".join(self._unexpected_exits.values())
+
+    def _unexpected_exit(self, name: str) -> str:
+        """Returns an empty string if the process still runs, is no member, or was expected to exit with its status."""
+        process = self.nodes.get(name)
+        if not isinstance(process, Member) or (status := process.poll()) is None or status in process.expected_statuses:
+            return ""
+        log = self.log(name)[-1500:] if (self.dir / f"{name}.log").exists() else ""
+        if status in REMOVED_STATUSES and "was removed from its cluster" in log:
+            return ""
+        return f"{name} exited unexpectedly with status {status}; its log ends:\n{log}"
+
+    def _record_exit(self, name: str) -> None:
+        if failure := self._unexpected_exit(name):
+            self._unexpected_exits[self.nodes[name].pid] = failure
 
     @property
     def links(self) -> Links:
@@ -95,15 +114,20 @@ class Cluster:
     def logs(self) -> str:
         return "".join(f"\n{log.name}:\n{self.log(log.stem)[-1500:]}" for log in sorted(self.dir.glob("*.log")))
 
+    def log_length(self, name: str) -> int:
+        return len(self.log(name)) if (self.dir / f"{name}.log").exists() else 0
+
     def wait_for_log(self, name: str, text: str, after: int = 0) -> None:
         wait_for(lambda: text in self.log(name)[after:], lambda: f"{name} to print {text!r}{self.logs()}")
 
-    def spawn(self, name: str, command: Sequence[str | Path], ready: str = "") -> subprocess.Popen[bytes]:
+    def spawn(self, name: str, command: Sequence[str | Path], ready: str = "", is_member: bool = False) -> subprocess.Popen[bytes]:
         """Returns once the process has printed `ready`. The process dies with this one."""
+        self._record_exit(name)
+        kind = Member if is_member else subprocess.Popen
         with (self.dir / f"{name}.log").open("ab") as output:
             known = len(self.log(name))
-            self.nodes[name] = subprocess.Popen([*self.surroundings.prefix(name), "setpriv", "--pdeathsig=KILL", *command],
-                                                stdout=output, stderr=output, cwd=self.dir, env=self.env)
+            self.nodes[name] = kind([*self.surroundings.prefix(name), "setpriv", "--pdeathsig=KILL", *command],
+                                    stdout=output, stderr=output, cwd=self.dir, env=self.env)
         self.wait_for_log(name, ready, known)
         return self.nodes[name]
 
@@ -143,33 +167,49 @@ class Cluster:
     def start(self, name: str, *flags: str, kvd: Path | None = None, prefix: Sequence[str] = (), wait: bool = True) -> None:
         if len(HOSTS) > 1:
             prefix = ["env", *wildcard_variables(self.dir / name / "kvd.toml"), *prefix]
-        self.spawn(name, [*prefix, kvd or self.kvd, "--config", f"{name}/kvd.toml", "--data-dir", f"{name}.data", *flags], " serves" * wait)
+        known = self.log_length(name)
+        self.spawn(name, [*prefix, kvd or self.kvd, "--config", f"{name}/kvd.toml", "--data-dir", f"{name}.data", *flags], is_member=True)
+        if wait:
+            self._await_start(name, known)
+
+    def _await_start(self, name: str, after: int) -> None:
+        serves_etcd = "serve-etcd = true" in (self.dir / name / "kvd.toml").read_text()
+        for text in (f"node {name} serves", SERVES_ETCD) if serves_etcd else (" serves",):
+            self.wait_for_log(name, text, after)
 
     def start_all(self, names: Iterable[str], *flags: str, **options: Any) -> None:
-        for name in names:
+        known = {name: self.log_length(name) for name in names}
+        for name in known:
             self.start(name, *flags, wait=False, **options)
-        for name in names:
-            self.wait_for_log(name, " serves")
+        for name, after in known.items():
+            self._await_start(name, after)
 
     def start_kvetcd(self, name: str, *flags: str, prefix: Sequence[str] = ()) -> None:
         config = self.dir / name / "kvd.toml"
         if CONDITION.heartbeat_ms and "election-timeout" not in config.read_text():  # kvetcd does not read kvd's variables
             config.write_text(f'election-timeout = "{CONDITION.election_ms}ms"\n{config.read_text()}')
-        self.spawn(f"{name}.etcd", [*prefix, self.kvd.with_name("kvetcd"), "--config", f"{name}/kvd.toml", *flags], " serves")
+        self.spawn(f"{name}.etcd", [*prefix, self.kvd.with_name("kvetcd"), "--config", f"{name}/kvd.toml", *flags], " serves", is_member=True)
 
     def stop(self, name: str) -> None:
-        if CONDITION.stops_whole_unit and self.surroundings.member_of(name) and signal_unit(self.nodes[name], signal.SIGTERM):
-            status = self.nodes[name].wait(PATIENCE)
+        """A member must exit with status 0."""
+        process = self.nodes[name]
+        if CONDITION.stops_whole_unit and self.surroundings.member_of(name) and signal_unit(process, signal.SIGTERM):
+            status = process.wait(PATIENCE)
             assert status == 0, f"{name} exited with status {status} after SIGTERM to all of its processes{self.logs()}"
-        self.nodes[name].terminate()
-        self.nodes.pop(name).wait(PATIENCE)
+        process.terminate()
+        subprocess.Popen.wait(process, PATIENCE)  # Member.wait() would accept any status.
+        failure = self._unexpected_exit(name)
+        del self.nodes[name]
+        assert not failure, failure
 
     def kill(self, name: str) -> None:
         self.nodes[name].kill()
-        self.nodes[name].wait()
+        subprocess.Popen.wait(self.nodes[name])
+        self._record_exit(name)
 
     def kill_unit(self, name: str) -> None:
         """Also kills the descendants of the process, and returns when all have ended."""
+        self._record_exit(name)
         pids = signal_unit(self.nodes[name], signal.SIGKILL)
         self.nodes[name].wait()
         wait_for(lambda: all(map(has_ended, pids)), lambda: f"the end of {name}")

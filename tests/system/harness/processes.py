@@ -1,9 +1,35 @@
-"""A process together with its descendants, like a systemd unit."""
+"""A member's process, and a process together with its descendants, like a systemd unit."""
 import os
 import re
+import signal
 import subprocess
 from contextlib import suppress
 from pathlib import Path
+from typing import Any
+
+
+class Member(subprocess.Popen[bytes]):
+    """A server's process, which records the exit statuses that the test has asked for or has waited for."""
+
+    def __init__(self, *arguments: Any, **options: Any) -> None:
+        super().__init__(*arguments, **options)
+        self.expected_statuses: set[int] = set()
+
+    def terminate(self) -> None:
+        if self.poll() is None:
+            self.expected_statuses.add(0)
+        super().terminate()
+
+    def kill(self) -> None:
+        if self.poll() is None:
+            self.expected_statuses.add(-signal.SIGKILL)
+        super().kill()
+
+    def wait(self, timeout: float | None = None) -> int:
+        """The caller judges the status."""
+        status = super().wait(timeout)
+        self.expected_statuses.add(status)
+        return status
 
 
 def _read(pid: int, file: str) -> str:

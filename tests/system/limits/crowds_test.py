@@ -61,4 +61,4 @@ class Crowds(LimitsCase):
         calls = [begin(etcd, "Txn", request) for etcd in [self.client() for _ in range(10)] * 16]
         outcomes = set(map(outcome_of, calls)) - {"UNAVAILABLE: etcdserver: request timed out"}  # on a slow machine
         self.assertEqual(outcomes, {"INVALID_ARGUMENT: etcdserver: too many operations in txn request"})
-        self.assertLess(peak_mib(self.nodes["n1.etcd"]), 128)
+        self.assertLess(peak_mib(self.nodes[self.api()]), 128)

@@ -62,7 +62,7 @@ class Edges(LimitsCase):
         # Freed memory in AddressSanitizer's quarantine would count as growth.
         self.env["ASAN_OPTIONS"] = self.env.get("ASAN_OPTIONS", "") + ":quarantine_size_mb=1"
         self.serve()
-        etcd, before = self.client(), peak_mib(self.nodes["n1.etcd"])
+        etcd, before = self.client(), peak_mib(self.nodes["n1"])
         for method, part, refusal in (("Txn", encoded("Txn", compare=[dict(key=b"a")]), TOO_MANY_OPERATIONS),
                                       ("MemberAdd", encoded("MemberAdd", peerURLs=[""]), TOO_LARGE),
                                       ("Put", b"\x7a\0", TOO_LARGE)):  # an unknown field
@@ -70,4 +70,4 @@ class Edges(LimitsCase):
         for name in ("compare", "unknown"):
             body = '{"%s":[%s]}' % (name, ",".join(itertools.repeat("{}", 10**6)))
             self.assertEqual(self.refusal("kv/txn", body), (400, 3, "etcdserver: too many operations in txn request"))
-        self.assertLess(peak_mib(self.nodes["n1.etcd"]), before + 24)
+        self.assertLess(peak_mib(self.nodes["n1"]), before + 24)

@@ -1,4 +1,4 @@
-"""Clients that go up to the limits of kvetcd and of the console."""
+"""Clients that go up to the limits of etcd's API and of the console."""
 import json
 import socket
 from urllib.parse import urlsplit
@@ -32,10 +32,10 @@ def peak_mib(process):
 
 class LimitsCase(DeploymentCase):
     def unread_calls(self, method, requests, flags=Http2.END_STREAM, framed=grpc_message):
-        """Sends them on a new connection that takes no replies, and returns that connection once kvetcd has them."""
+        """Sends them on a new connection that takes no replies, and returns that connection once the server has them."""
         connection = Http2(self.raw())
         connection.ping()
-        connection.send(Http2.SETTINGS, 1, 0, b"")  # acknowledges kvetcd's wide windows
+        connection.send(Http2.SETTINGS, 1, 0, b"")  # acknowledges the server's wide windows
         for request in requests:
             body = framed(request)
             connection.open(PATHS[method][0])

@@ -102,7 +102,7 @@ class Large(MemoryTest):
         self.sh("kvctl put later yes")
         for node in "n1", "n2":
             self.sh(f"kvctl --endpoints {self.urls[node]} snapshot save {node}.kvb")  # compacts the log
-        self.spawn("n3", self.nodes["n3"].args, "drops its state")
+        self.spawn("n3", self.nodes["n3"].args, "drops its state", is_member=True)
         self.kill("n3")
         self.start("n3")
         self.assertEqual(self.sh(f"kvctl --endpoints {self.urls['n3']} get later --consistency s"), "later\nyes\n")

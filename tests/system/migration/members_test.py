@@ -142,6 +142,7 @@ class Members(MigrationCase):
         advice = "use --open-without-etcd instead of --cutover"
         pids = [self.nodes["m1"].pid, self.nodes["e1"].pid]
         self.says(self.stopping_by("kill -KILL " + " ".join(map(str, pids)), "--timeout 3s"), 1, advice)
+        self.assertEqual(self.nodes["m1"].wait(PATIENCE), -signal.SIGKILL)
         self.restart_member("m1")
         self.says(self.migrate("--cutover"), 1, advice)
         self.sh(self.migrate("--open-without-etcd"))

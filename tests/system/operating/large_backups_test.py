@@ -7,7 +7,7 @@ import re
 import time
 from pathlib import Path
 
-from etcd_api.fixture import EtcdCase
+from etcd_api.fixture import EtcdCase, with_kvetcd
 from harness.cluster import PATIENCE
 
 MEGABYTES = int(os.environ.get("KVBUS_TEST_MEGABYTES", 100))
@@ -42,6 +42,7 @@ class LargeBackups(EtcdCase):
     def state_hash(self, bound, arguments):
         return json.loads(self.run_within(bound, f"kvctl snapshot {arguments} -w json"))["state_hash"]
 
+    @with_kvetcd
     def test_only_a_replay_holds_the_values(self):
         self.needs_etcd()
         self.env["TMPDIR"] = str(self.dir)

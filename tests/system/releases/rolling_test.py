@@ -129,7 +129,7 @@ class Rolling:
 
 
 class Kvd(Rolling, KvdForm):
-    pass
+    has_kvetcd = True  # Release 0.18.1 has no serve-etcd.
 
 
 class KvbusEtcd(Rolling, KvbusEtcdForm):
