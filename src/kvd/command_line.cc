@@ -166,7 +166,7 @@ std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* 
 
     dev->add_flag("--keys", line.dev.has_keys,
                   "Enable authentication; the key files are written beside the data");
-    dev->add_flag("--etcd", line.dev.has_etcd, "Run a kvetcd for each member, at the client port + 3");
+    dev->add_flag("--etcd", line.dev.has_etcd, "Serve etcd's API, at the client port + 3");
     dev->add_flag("--http", line.dev.has_http, "Serve the status page and metrics, at the client port + 2");
     auto* recover = app.add_subcommand("recover", "What 'kvctl cluster recover' runs")->footer(flags_only);
     recover->add_option("--data-dir", line.recover.data_dir, "Of a member of the lost cluster")->required();

@@ -27,6 +27,7 @@
 namespace kvbus::kvd {
 namespace {
 
+constexpr const char* gateway_user = "kvetcd";
 constexpr Duration restart_delay = std::chrono::seconds{3};
 constexpr Duration start_max = std::chrono::seconds{10};  // who ends later by itself has not refused to start
 
@@ -46,7 +47,6 @@ struct Child {
     std::string name;
     std::filesystem::path data_dir;
     std::vector<std::string> arguments;
-    std::filesystem::path program = own_program();
     pid_t pid = 0;  // 0: not running
     Instant start_at{};
     Instant started{};
@@ -58,10 +58,6 @@ std::string url(int port) {
 
 std::string etcd_address(const DevOptions& options, int node) {
     return "127.0.0.1:" + std::to_string(options.base_port + 10 * node + 3);
-}
-
-std::filesystem::path kvetcd_path() {
-    return own_program().replace_filename("kvetcd");
 }
 
 std::string key_path(const std::filesystem::path& data_dir, const std::string& name) {
@@ -85,11 +81,9 @@ Result<void> write_keys(const DevOptions& options, const std::filesystem::path& 
     return {};
 }
 
-// The user of all kvetcd. The nodes have been started, and the client waits for their leader.
+// The user of etcd's API. The nodes have been started, and the client waits for their leader.
 Result<void> add_gateway_user(const std::filesystem::path& data_dir) {
-    const std::string name = "kvetcd";
-    std::error_code ignored;
-    if (std::filesystem::exists(key_path(data_dir, name), ignored)) return {};
+    const std::string name = gateway_user;
     const auto root = client::read_key_file(key_path(data_dir, "root"));
     if (!root) return root.error();
     const wire::KeyFile file = client::make_key_file(name, *root);
@@ -100,19 +94,6 @@ Result<void> add_gateway_user(const std::filesystem::path& data_dir) {
         if (const auto changed = client.change_auth(change); !changed) return changed.error();
     }
     return client::write_key_file(key_path(data_dir, name), file);
-}
-
-// Each begins with its own node, and knows the others for when that one is down.
-Child plan_kvetcd(const DevOptions& options, const std::filesystem::path& data_dir, int node) {
-    std::string endpoints;
-    for (int i = 0; i < options.nodes; ++i)
-        endpoints += (i == 0 ? "" : ",") + url(options.base_port + 10 * ((node + i) % options.nodes));
-    Child child{.name = "kvetcd of n" + std::to_string(node + 1),
-                .arguments = {"kvetcd", "--listen-client-urls", "http://" + etcd_address(options, node),
-                              "--kvbus-endpoints", endpoints, "--log-level", "warn"},
-                .program = kvetcd_path()};
-    if (options.has_keys) child.arguments.push_back("--gateway-key=" + key_path(data_dir, "kvetcd"));
-    return child;
 }
 
 std::string http_address(int first_port) {
@@ -135,14 +116,17 @@ std::vector<Child> plan(const DevOptions& options, const std::filesystem::path& 
               "--listen-peer", url(port + 1), "--initial-cluster", cluster, "--log-level", "warn"}});
         if (options.has_keys) children.back().arguments.push_back("--keys=" + key_path(data_dir, name));
         if (options.has_http) children.back().arguments.push_back("--listen-http=" + http_address(port));
-        if (options.has_etcd)
-            children.back().arguments.push_back("--advertise-etcd=http://" + etcd_address(options, i));
+        if (!options.has_etcd) continue;
+        const std::string etcd_url = "http://" + etcd_address(options, i);
+        std::vector<std::string>& arguments = children.back().arguments;
+        arguments.insert(arguments.end(), {"--serve-etcd", "--listen-client-urls=" + etcd_url});
+        if (options.has_keys) arguments.push_back("--gateway-key=" + key_path(data_dir, gateway_user));
     }
     return children;
 }
 
 void start(Child& child) {
-    std::vector<std::string> command = through_own_loader({child.program});
+    std::vector<std::string> command = through_own_loader({own_program()});
     command.insert(command.end(), child.arguments.begin() + 1, child.arguments.end());
     child.started = monotonic_now();
     child.pid = spawn(command, {.program = command.front(),
@@ -152,22 +136,17 @@ void start(Child& child) {
                                 .exec_failure_status = exit_error});
 }
 
-Result<void> start_kvetcd(std::vector<Child>& children, const DevOptions& options,
-                          const std::filesystem::path& data_dir) {
-    if (Result<void> added = options.has_keys ? add_gateway_user(data_dir) : Result<void>{}; !added)
-        return added;
+void introduce_etcd(const std::vector<Child>& children, const DevOptions& options) {
     std::string endpoints, text;
-    for (int i = 0; i < options.nodes; ++i) {
-        Child& child = children.emplace_back(plan_kvetcd(options, data_dir, i));
-        start(child);
-        endpoints += (i == 0 ? "" : ",") + etcd_address(options, i);
-        text += "  " + child.name + "  http://" + etcd_address(options, i) + "  pid " +
-                std::to_string(child.pid) + "\n";
+    for (std::size_t i = 0; i < children.size(); ++i) {
+        const std::string address = etcd_address(options, static_cast<int>(i));
+        endpoints += (i == 0 ? "" : ",") + address;
+        text += "  " + children[i].name + "  http://" + address + "  pid " + std::to_string(children[i].pid) +
+                "\n";
     }
     tell("For etcd's clients:\n" + text + "Try:   export ETCDCTL_ENDPOINTS=" + endpoints + "\n" +
          (options.has_keys ? "       kvctl user passwd root && etcdctl --user root" : "       etcdctl") +
          " put greeting hello\n");
-    return {};
 }
 
 void introduce(const std::vector<Child>& children, const DevOptions& options,
@@ -191,7 +170,6 @@ void introduce(const std::vector<Child>& children, const DevOptions& options,
 }
 
 bool was_removed(const Child& child) {
-    if (child.data_dir.empty()) return false;
     const auto mark = storage::read_mark(child.data_dir, storage::Mark::removed);
     return mark.ok() && *mark;
 }
@@ -232,6 +210,21 @@ void stop(std::vector<Child>& children) {
     }
 }
 
+// A node with keys serves etcd's API only with the key of a user, so a new cluster first runs without the
+// API.
+Result<void> prepare_gateway_key(DevOptions options, const std::filesystem::path& data_dir) {
+    std::error_code ignored;
+    const bool needs_key = options.has_keys && options.has_etcd;
+    if (!needs_key || std::filesystem::exists(key_path(data_dir, gateway_user), ignored)) return {};
+    options.has_etcd = false;
+    std::vector<Child> children = plan(options, data_dir);
+    for (Child& child : children)
+        start(child);
+    Result<void> added = add_gateway_user(data_dir);
+    stop(children);
+    return added;
+}
+
 int supervise(std::vector<Child>& children, int signals) {
     for (;;) {
         const auto now = monotonic_now();
@@ -254,6 +247,21 @@ int supervise(std::vector<Child>& children, int signals) {
     }
 }
 
+int run_cluster(const DevOptions& options, const std::filesystem::path& data_dir, int signals) {
+    if (const Result<void> prepared = prepare_gateway_key(options, data_dir); !prepared) {
+        fail(prepared.error().message);
+        return exit_error;
+    }
+    auto children = plan(options, data_dir);
+    for (auto& child : children)
+        start(child);
+    introduce(children, options, data_dir);
+    if (options.has_etcd) introduce_etcd(children, options);
+    const int status = supervise(children, signals);
+    stop(children);
+    return status;
+}
+
 std::optional<std::filesystem::path> make_data_dir(const DevOptions& options) {
     std::error_code error;
     if (!options.data_dir.empty()) {
@@ -271,10 +279,6 @@ std::optional<std::filesystem::path> make_data_dir(const DevOptions& options) {
 }  // namespace
 
 int run_dev(const DevOptions& options) {
-    if (options.has_etcd && access(kvetcd_path().c_str(), X_OK) != 0) {
-        fail("--etcd: there is no program " + kvetcd_path().native() + "; install it beside kvd");
-        return exit_error;
-    }
     const auto data_dir = make_data_dir(options);
     if (!data_dir) return exit_error;
     if (const Result<void> written = options.has_keys ? write_keys(options, *data_dir) : Result<void>{};
@@ -290,15 +294,7 @@ int run_dev(const DevOptions& options) {
     sigprocmask(SIG_BLOCK, &handled, nullptr);
     const int signals = signalfd(-1, &handled, SFD_NONBLOCK | SFD_CLOEXEC);
 
-    auto children = plan(options, *data_dir);
-    for (auto& child : children)
-        start(child);
-    introduce(children, options, *data_dir);
-    const Result<void> started =
-        options.has_etcd ? start_kvetcd(children, options, *data_dir) : Result<void>{};
-    if (!started) fail(started.error().message);
-    const int status = started ? supervise(children, signals) : exit_error;
-    stop(children);
+    const int status = run_cluster(options, *data_dir, signals);
     close(signals);
     if (options.data_dir.empty()) {
         std::error_code ignored;

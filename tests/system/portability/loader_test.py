@@ -28,6 +28,6 @@ class BundledLoader(SecureCase):
         self.eventually(f"kvctl --endpoints tcp://127.0.0.1:{port} put k v")
         def children():
             return [Path(f"/proc/{pid}/maps").read_text() for pid in Path(f"/proc/{dev.pid}/task/{dev.pid}/children").read_text().split()]
-        wait_for(lambda: sorted("/kvetcd" in maps for maps in children() if f"{self.dir}/lib/libzmq" in maps) == [False, True], children)
+        wait_for(lambda: [f"{self.dir}/lib/libzmq" in maps for maps in children()] == [True], children)
         self.stop("dev")
         self.sh(f"PATH= {' '.join(self.loader)} {KVCTL} cluster recover data/n1 --dry-run")
