@@ -89,6 +89,7 @@ endforeach()
 kvbus_test(recipes_test SOURCES system_test.cc recipes/cache_test.cc recipes/future_test.cc recipes/lock_test.cc recipes/transaction_test.cc
   LINKS system_harness THREADS)
 kvbus_python_test(bundled_loader system-core -m unittest portability.loader_test)
+kvbus_python_test(etcd_member_core system-core -m unittest etcd_member.core_test)
 kvbus_python_test(dev_etcd system-core -m unittest etcd_api.dev_test)
 kvbus_python_test(python_fixture system-core -m unittest harness.cluster_test)
 

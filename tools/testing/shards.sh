@@ -12,7 +12,7 @@ shard() {
 }
 
 shard core default 'unit scenario storage bus admin etcd system-core' \
-    'unit, scenario, storage and bus tests; real processes with crash-restart'
+    'unit, scenario, storage and bus tests; kvd and kvbus-etcd with crashes, stops and restores'
 shard system ci 'system cost tooling' 'the other quick system tests'
 shard simulator ci 'sim oracle linearizability' 'the simulator on fixed seeds, the reference model and the history checker'
 shard asan_member ci '' 'whole members of kvbus-etcd under AddressSanitizer'
