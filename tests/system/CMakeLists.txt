@@ -257,8 +257,8 @@ set_tests_properties(limits_table PROPERTIES LABELS system TIMEOUT 60)
 # These tests take too long to build or run for .ci/run, so this label replaces the label "system" that they got above.
 set(slow_programs beside_etcd_test endurance_test join_bench restart_bench)
 add_dependencies(tests_system-slow tests_system ${slow_programs})
-set_tests_properties(${slow_programs} client_url_cluster etcd_deployments_configurations etcd_large_replies etcd_member_memory
-  etcd_moving everyday_revert everyday_test kvbench_test limits_longest_keys migration_live migration_members migration_stopping
+set_tests_properties(${slow_programs} client_url_cluster etcd_deployments_configurations etcd_large_replies
+  etcd_moving everyday_test kvbench_test limits_longest_keys migration_members migration_stopping
   security_renewal PROPERTIES LABELS system-slow)
 
 include(deploy.cmake)
