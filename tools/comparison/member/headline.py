@@ -31,9 +31,9 @@ FIGURES = [
     Figure("the leader's disk stalls", "new terms", 0),
     Figure("silent leader", "next write, ms", 0.5, "Failover from a silent leader"),
     Figure("killed leader", "next write, ms", 0.1),
-    Figure("put, 1 client", "calls per second", 0.9, "Puts of one client"),
+    Figure("put, 1 client", "calls per second", 1.3, "Puts of one client"),
     Figure("put, 1,000 clients", "calls per second", 2.5, "Puts of 1,000 clients"),
-    Figure("get, 1 client", "calls per second"),
+    Figure("get, 1 client", "calls per second", 1.3),
     Figure("get, 1,000 clients", "calls per second", 1.8, "Linearizable gets of 1,000 clients"),
 ]
 Results = dict[Figure, tuple[float, float]]  # of kvbus-etcd and of etcd
