@@ -3,12 +3,15 @@ import json
 import os
 import re
 import socket
+import subprocess
 import unittest
 
 from etcd_member.fixture import KVBUS_ETCD, READY
 from guarantees.fixture import NAMES, ThreeMembers
-from harness.cluster import PATIENCE
+from harness.cluster import PATIENCE, SLOW_DISK
 from security.namespaces import can_make_namespaces
+
+LOCK_TIMEOUT_SECONDS = 5  # how long a start otherwise waits for the data directory
 
 
 class RestoreCase(ThreeMembers):
@@ -192,6 +195,34 @@ class DatabaseFile(RestoreCase):
         self.sh(f"cp {self.PATH} before.db; echo damaged > m1.etcd/member/kvbus/CURRENT")
         self.assertEqual(self.run_member("m1", wait=False).wait(PATIENCE), 4)
         self.sh(f"cmp {self.PATH} before.db")
+
+    def test_a_start_waits_for_a_long_export(self):
+        slow_export = ["env", f"LD_PRELOAD={SLOW_DISK}", "KVBUS_TEST_SYNC_DELAY=delay", f"KVBUS_TEST_SYNC_DIR={self.dir}/{self.PATH}.export"]
+        self.save_and_go_on()
+        first = self.nodes["first"] = self.run_member("m1", "--export-db-timeout=10m", prefix=slow_export)
+        (self.dir / "delay").write_text("600000")
+        first.terminate()
+        self.wait_for_log("m1", "exporting revision", self.log_starts["m1"])
+        second = self.run_member("m1", wait=False)
+        self.assertRaises(subprocess.TimeoutExpired, second.wait, LOCK_TIMEOUT_SECONDS + 2)
+        self.assertIsNone(first.poll())
+        (self.dir / "delay").unlink()
+        self.assertEqual(first.wait(PATIENCE), 0)
+        self.await_ready("m1")
+        self.assertEqual(self.keys("m1"), ["later", "saved"])
+
+    @unittest.skipUnless(can_make_namespaces(), "mounting a small filesystem needs root")
+    def test_no_export_begins_on_a_nearly_full_disk(self):
+        self.save_and_go_on("--export-db-timeout=0")
+        snap = (self.dir / self.PATH).parent
+        small_disk = f'cp {snap}/db placeholder && mount -t tmpfs -o size=2m tmpfs {snap} && cp -p placeholder {snap}/db && exec "$@"'
+        self.run_member("m1", prefix=["unshare", "--mount", "sh", "-c", small_disk, "sh"])
+        self.put("large", bytes(1 << 20), node="m1")
+        self.stop("m1")
+        self.assertRegex(self.log("m1"), r"the export needs \d+ MiB of free disk space")
+        self.assertNotIn("exporting revision", self.log("m1"))
+        self.run_member("m1")
+        self.assertEqual(self.keys("m1"), ["large", "later", "saved"])
 
     def test_a_stop_does_not_overwrite_a_restore(self):
         self.save_and_go_on()

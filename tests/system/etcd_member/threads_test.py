@@ -1,5 +1,7 @@
 """Several API threads behave as one server, and streams learn of a lost leader at once."""
+import re
 import signal
+from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -35,6 +37,22 @@ class Threads(ThreeMembers):
         self.assertEqual((names.count("api\n"), names.count("kvbus-client\n")), (THREADS, 0))
         self.stop("m1")
         self.assertEqual({watch.next().partition(":")[0] for watch in watches}, {"UNAVAILABLE"})
+
+    def wake_ups(self):
+        tasks = Path(f"/proc/{self.nodes['m1'].pid}/task").iterdir()
+        statuses = {task.name: (task / "status").read_text() for task in tasks}
+        return Counter({task: int(re.search(r"\nvoluntary_ctxt_switches:\s*(\d+)", status)[1])
+                        for task, status in statuses.items() if status.startswith("Name:\tapi\n")})
+
+    def test_connections_are_spread_over_the_threads(self):
+        serving = set()
+        for client in self.connect_to_each_thread():
+            before = self.wake_ups()
+            for _ in range(200):
+                client.Range(key=b"key")
+            (busiest, _), = (self.wake_ups() - before).most_common(1)
+            serving.add(busiest)
+        self.assertEqual(len(serving), THREADS)
 
     def test_a_revision_and_an_alarm_of_one_thread_hold_on_the_others(self):
         first, *others = self.connect_to_each_thread("--quota-backend-bytes=65536")
