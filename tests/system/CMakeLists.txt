@@ -71,7 +71,7 @@ set_tests_properties(beside_etcd_test PROPERTIES LABELS system SKIP_RETURN_CODE 
 
 kvbus_test(system_test
   SOURCES system_test.cc backup_test.cc command_line_test.cc cluster_test.cc damage_test.cc dev_test.cc disk_full_test.cc garbage_test.cc huge_pages_test.cc
-          kvctl_data_test.cc kvctl_history_test.cc kvctl_lease_test.cc kvctl_lock_test.cc kvctl_repl_test.cc kvctl_test.cc
+          harness_test.cc kvctl_data_test.cc kvctl_history_test.cc kvctl_lease_test.cc kvctl_lock_test.cc kvctl_repl_test.cc kvctl_test.cc
           kvctl_watch_test.cc library_test.cc lost_disk_test.cc membership_test.cc memory_limit_test.cc quorum_test.cc raw_client_test.cc refusal_test.cc snapshot_test.cc verification_test.cc
           portability/overrides_test.cc
   LINKS system_harness kvbus_storage LABEL system-core)

@@ -16,7 +16,6 @@ class DiskFullTest : public SystemTest {
     void TearDown() override {
         cluster_.reset();
         disk_.reset();
-        SystemTest::TearDown();
     }
 
     void start_on_small_disk(std::vector<std::string> flags) {

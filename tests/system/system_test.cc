@@ -17,7 +17,8 @@ std::string test_name() {
 
 SystemTest::SystemTest() : dir_(test_name()) {}
 
-void SystemTest::TearDown() {
+SystemTest::~SystemTest() {
+    EXPECT_EQ(dir_.failures(), "");
     if (!HasFailure()) return;
     dir_.keep();
     std::cout << dir_.account();

@@ -24,7 +24,7 @@ inline constexpr int exit_unhealthy = 5, exit_watch = 5, exit_condition = 6, exi
 class SystemTest : public testing::Test {
   protected:
     SystemTest();
-    void TearDown() override;
+    ~SystemTest() override;  // It runs after the destructors of a fixture's clusters.
 
     harness::TestDir dir_;
 };

@@ -110,6 +110,7 @@ void compare(const Options& options, const Script& script, const std::string& fo
         print("etcdctl", from_etcdctl);
         print("kvctl", from_kvctl);
     }
+    cluster.must_run(0);
 }
 
 bool run(const Options& options) {

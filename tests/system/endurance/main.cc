@@ -56,7 +56,7 @@ std::uint64_t memory_of(harness::Cluster& cluster) {
 }
 
 bool endure(const Kind& kind, const Options& options, const harness::TestDir& dir) {
-    harness::TestDir own(kind.name, dir.path());
+    harness::TestDir own(kind.name, dir);
     const auto trouble = kind.make(own);
     auto cluster_options = trouble->options();
     // What is kept of the past would grow for minutes, whatever else goes on.

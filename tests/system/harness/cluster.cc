@@ -42,7 +42,27 @@ Cluster::Cluster(const TestDir& dir, ClusterOptions options) : dir_(dir), option
         .endpoints = {client_url(0)}, .timeout = std::chrono::milliseconds{500}, .stay_on_endpoints = true});
 }
 
-Cluster::~Cluster() = default;
+Cluster::~Cluster() {
+    for (int node = 0; node < size(); ++node) {
+        if (const std::string ending = unexpected_ending(node); !ending.empty()) dir_.record_failure(ending);
+    }
+}
+
+bool Cluster::was_removed(int node, const Ending& ending) const {
+    constexpr int exit_configuration = 3;
+    return ending.status == exit_configuration &&
+           read_file(log(node)).find("was removed from its cluster") != std::string::npos;
+}
+
+std::string Cluster::unexpected_ending(int node) {
+    if (!was_started(node) || runs(node)) return "";
+    const Ending ending = *at(node).process->ending();
+    return was_removed(node, ending) ? "" : name(node) + " unexpectedly " + describe(ending);
+}
+
+void Cluster::require_no_unexpected_ending(int node) {
+    if (const std::string ending = unexpected_ending(node); !ending.empty()) throw Failure(ending);
+}
 
 std::string Cluster::advertised(const Port& port) const {
     return options_.host.empty() ? port.url()
@@ -82,6 +102,7 @@ std::string Cluster::endpoint_list() const {
 
 void Cluster::start(int node) {
     KV_CHECK(!runs(node), "the node runs");
+    require_no_unexpected_ending(node);
     for (int other = 0; other < size() && at(node).joins.empty(); ++other) {
         if (other != node && runs(other)) at(node).joins = client_url(other);
     }
@@ -102,16 +123,21 @@ std::unique_ptr<Process> Cluster::release(int node) {
 }
 
 void Cluster::kill(const std::vector<int>& nodes) {
-    for (const int node : nodes)
-        at(node).process->signal(SIGKILL);
+    for (const int node : nodes) {
+        require_no_unexpected_ending(node);
+        if (runs(node)) at(node).process->signal(SIGKILL);
+    }
     for (const int node : nodes)
         release(node)->wait(patience);
 }
 
 Ending Cluster::stop(int node) {
-    const auto process = release(node);
-    process->signal(SIGTERM);
-    return process->wait(patience);
+    require_no_unexpected_ending(node);
+    if (runs(node)) at(node).process->signal(SIGTERM);
+    const Ending ending = wait_for_ending(node);
+    if (ending != Ending{.status = 0} && !was_removed(node, ending))
+        throw Failure(name(node) + " " + describe(ending) + " when it was stopped");
+    return ending;
 }
 
 Ending Cluster::wait_for_ending(int node) {

@@ -1,5 +1,7 @@
 // A cluster of real kvd processes on loopback ports of its own, each with its data and its log in the test's
 // directory: started, killed, paused and watched from here. One thread; it must outlive the processes.
+// A node may end by itself only if the test waits for that, or has removed it. Otherwise the next start, kill
+// or stop of that node throws Failure, or the destructor records a failure in the test's directory.
 #pragma once
 
 #include <cstdint>
@@ -70,7 +72,7 @@ class Cluster {
     void start_all();  // but joiners, and waits until they serve
     void kill(int node) { kill(std::vector{node}); }
     void kill(const std::vector<int>& nodes);  // kill -9, all at once; returns when they are gone
-    Ending stop(int node);                     // SIGTERM; how it ended
+    Ending stop(int node);                     // SIGTERM; throws Failure unless the status is 0
     void pause(int node);                      // SIGSTOP
     void resume(int node);                     // SIGCONT
     Ending wait_for_ending(int node);          // of a node that ends by itself
@@ -116,6 +118,9 @@ class Cluster {
     [[nodiscard]] std::string advertised(const Port& port) const;
     [[nodiscard]] bool answers(int node) { return runs(node) && !at(node).paused; }
     [[nodiscard]] std::unique_ptr<Process> release(int node);
+    [[nodiscard]] bool was_removed(int node, const Ending& ending) const;
+    [[nodiscard]] std::string unexpected_ending(int node);  // empty if there was none
+    void require_no_unexpected_ending(int node);
 
     const TestDir& dir_;
     ClusterOptions options_;

@@ -21,7 +21,9 @@ int run_program(int argc, char** argv, const Program& program) {
     }
     TestDir dir(program.name, parent);
     try {
-        if (program.run(dir)) return 0;
+        const bool has_passed = program.run(dir);
+        if (!dir.failures().empty()) throw Failure(dir.failures());
+        if (has_passed) return 0;
     } catch (const Failure& failure) {
         std::printf("FAILED: %s\n", failure.what());
     }

@@ -30,9 +30,18 @@ TestDir::TestDir(const std::string& name, const fs::path& parent) {
     path_ = pattern;
 }
 
+TestDir::TestDir(const std::string& name, const TestDir& parent) : TestDir(name, parent.path()) {
+    parent_ = &parent;
+}
+
 TestDir::~TestDir() {
     std::error_code ignored;
-    if (!keep_) fs::remove_all(path_, ignored);
+    if (!keep_ && failures_.empty()) fs::remove_all(path_, ignored);
+}
+
+void TestDir::record_failure(const std::string& text) const {
+    for (const TestDir* dir = this; dir != nullptr; dir = dir->parent_)
+        dir->failures_ += text + "\n";
 }
 
 std::string TestDir::account() const {

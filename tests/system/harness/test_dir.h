@@ -10,6 +10,8 @@ class TestDir {
   public:
     // In `parent`; the system's temporary directory when empty.
     explicit TestDir(const std::string& name, const std::filesystem::path& parent = {});
+    // `parent` must outlive it, and gets its failures.
+    TestDir(const std::string& name, const TestDir& parent);
     ~TestDir();
     TestDir(const TestDir&) = delete;
     TestDir& operator=(const TestDir&) = delete;
@@ -21,9 +23,16 @@ class TestDir {
     // The last lines of every log in it, and where it is.
     [[nodiscard]] std::string account() const;
 
+    // A destructor cannot throw, so it records a failure here. The owner of the outermost directory reports
+    // it.
+    void record_failure(const std::string& text) const;
+    [[nodiscard]] const std::string& failures() const { return failures_; }
+
   private:
     std::filesystem::path path_;
+    const TestDir* parent_ = nullptr;
     bool keep_ = false;
+    mutable std::string failures_;
 };
 
 // All of a file; empty when it cannot be read.

@@ -68,7 +68,7 @@ class Fleet {
 
   private:
     void run_cluster(int number) {
-        harness::TestDir dir("cluster" + std::to_string(number + 1), dir_.path());
+        harness::TestDir dir("cluster" + std::to_string(number + 1), dir_);
         const std::uint64_t seed = options_.seed + static_cast<std::uint64_t>(number);
         if (options_.in_kernel) {
             KernelLives lives(dir, seed);

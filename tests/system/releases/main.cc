@@ -114,8 +114,7 @@ class Upgrade {
     [[nodiscard]] std::string older_kvd() const { return options_.older + "/kvd"; }
 
     void stop_for(int node, const std::string& program) {
-        if (const auto ending = cluster_.stop(node); ending != harness::Ending{.status = 0})
-            throw harness::Failure(harness::Cluster::name(node) + " " + describe(ending) + " when stopped");
+        cluster_.stop(node);
         cluster_.set_program(node, program);
     }
     void change(endurance::Load& load, int node, const std::string& program) {
@@ -288,7 +287,7 @@ bool run(const Options& options, const harness::TestDir& dir) {
                 "after the change-over");
     bool good = true;
     for (int round = 0; round < options.rounds; ++round) {
-        harness::TestDir own("round" + std::to_string(round + 1), dir.path());
+        harness::TestDir own("round" + std::to_string(round + 1), dir);
         const bool was_good = Upgrade(own, options).run();
         if (!was_good) own.keep();
         good = good && was_good;

@@ -27,7 +27,6 @@ class FullDiskTest : public SystemTest {
     void TearDown() override {
         cluster_.reset();
         disks_.clear();
-        SystemTest::TearDown();
     }
 
     void start(std::vector<std::string> flags = {}) {
