@@ -23,6 +23,10 @@ void record(Latencies& latencies, Duration time, std::uint64_t count = 1);
 
 // Returns false for request types that wait for a change or for long-running work.
 [[nodiscard]] bool is_prompt(std::string_view request_type);
+
+// A slower request is logged, with the beginnings of its keys.
+constexpr Duration slow_request_min = std::chrono::milliseconds{100};
+constexpr std::size_t logged_key_bytes = 128;
 // Sums all prompt requests, except the monitoring requests that an observer itself causes.
 [[nodiscard]] Latencies served_requests(const EndpointStatus& status);
 

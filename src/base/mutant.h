@@ -64,6 +64,7 @@ enum class Mutant : std::uint8_t {
     forward_ids_begin_anew,
     refusal_of_a_copy_believed,
     repeated_forward_taken_up,
+    repeat_proposed_again,
     outcome_failed_though_proposed,
     stopped_process_goes_on,
     retry_without_its_answer,

@@ -45,6 +45,9 @@ class ClientEndpoint final : public node::Replies {
     [[nodiscard]] std::string address_of(std::uint32_t connection) const override {
         return listener_->connections().address_of(connection);
     }
+    [[nodiscard]] bool is_open(const node::Route& route) const override {
+        return route.connection == 0 || listener_->connections().is_open(route.connection);
+    }
     [[nodiscard]] bool close(std::uint32_t connection) override;
 
     void limit_queue(std::uint64_t bytes);

@@ -40,6 +40,7 @@ class Connections {
     // Call it after the next poll and drain, since a suspect's message may have been in libzmq's thread.
     void end_suspects(Instant now);
     [[nodiscard]] bool has_suspects() const { return !suspects_.empty(); }
+    [[nodiscard]] bool is_open(std::uint32_t id) const { return descriptors_.contains(id); }
     [[nodiscard]] bool any() const { return !descriptors_.empty(); }
     [[nodiscard]] std::size_t count() const { return descriptors_.size(); }
     [[nodiscard]] bool has_refused_handshake() const { return has_refused_handshake_; }

@@ -54,6 +54,7 @@ node::Route Listener::route(std::string_view envelope, bool single) {
             static_cast<std::uint8_t>(key().size()),
             static_cast<std::uint8_t>(user_id_.size() - key().size()),
             /*is_in_process=*/false,
+            /*is_of_api=*/false,
             connection_};
 }
 

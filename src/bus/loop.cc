@@ -82,6 +82,9 @@ struct Loop::State final : node::Replies {
     [[nodiscard]] bool has_room(const node::Route& route, std::size_t bytes) const override {
         return endpoint_of(route).has_room(route, bytes);
     }
+    [[nodiscard]] bool is_open(const node::Route& route) const override {
+        return endpoint_of(route).is_open(route);
+    }
     [[nodiscard]] bool take_loss(const node::Route& route) override {
         return endpoint_of(route).take_loss(route);
     }

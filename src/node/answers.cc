@@ -159,7 +159,7 @@ void Answers::outcome(const Asker& asker, const machine::Outcome& outcome, std::
     } else if (asker.forwarded_by) {
         add_forwarded(asker, {asker.id, outcome, {}});
     } else if (!asker.is_this_node()) {
-        // The map has the write already, or will have it once the leader's word arrives here too.
+        // The header may predate the write's entry. Only a keep-alive may be ahead of this node's state.
         auto about = head(asker);
         about.header.revision = std::max(about.header.revision, outcome.revision);
         wire::append_write_reply(open(asker.route), about, outcome);

@@ -80,13 +80,14 @@ class Answers {
     // False: the client leaves too much unread for a reply of this size, and the request was refused.
     [[nodiscard]] bool admit_reply(const Asker& asker, std::size_t bytes = 0);
 
+    [[nodiscard]] bool is_connected(const Asker& asker) const {
+        return asker.forwarded_by || asker.is_this_node() || port_.is_open(asker.route);
+    }
     [[nodiscard]] bool take_loss(const Route& route) { return port_.take_loss(route); }
 
     // Under memory pressure only a few bytes may be in flight, or one large request.
     void throttle(bool is_throttled) { is_throttled_ = is_throttled; }
-    [[nodiscard]] bool is_throttling() const {
-        return is_throttled_ && bytes_in_flight() > request_bytes_max_ / 16;
-    }
+    [[nodiscard]] bool is_throttled() const { return is_throttled_; }
     [[nodiscard]] std::uint64_t bytes_in_flight() const { return request_bytes_max_ - request_bytes_left_; }
     [[nodiscard]] std::uint64_t requests_left() const { return requests_left_; }
     [[nodiscard]] std::uint64_t failures() const { return failures_; }  // as EndpointStatus::requests_failed

@@ -38,8 +38,14 @@ void Node::State::note_arrival(Instant now, const Route& route) {
 
 Node::State::Caller Node::State::caller_of(const Route& route, const wire::Bearer& bearer) {
     const bool names_host = !bearer.host.empty() && gate.is_gateway(route.key());
-    return {credential_of(route, bearer), bearer.is_anonymous,
-            names_host ? Blob::copy_of(bearer.host) : Blob{}};
+    Caller caller{.by = credential_of(route, bearer),
+                  .is_anonymous = bearer.is_anonymous,
+                  .connection = bearer.connection};
+    if (!names_host || !config.has_users()) return caller;
+    caller.gateways_client = Blob::copy_of(bearer.host);
+    if (!bearer.certificate.empty()) caller.certificate = Blob::copy_of(bearer.certificate);
+    caller.port = bearer.port;
+    return caller;
 }
 
 Result<CredentialId> Node::State::credential_of(const Route& route, const wire::Bearer& bearer) {

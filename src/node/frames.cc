@@ -48,7 +48,7 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
     State::Caller caller = node.caller_of(route, {});  // A Bearer replaces it for the following requests.
     wire::RequestReader reader(body, node.config.request_bytes_max);
     if (reader.done()) return refuse(0, {}, {Code::malformed, "the message has no request in it"});
-    Traffic::Frame tickets(node.traffic, now, route.connection);
+    Traffic::Frame tickets(node.traffic, now, route);
     bool is_ours = true;  // An Addressee sets it for the following requests.
     for (std::size_t count = 0; !reader.done(); ++count) {
         if (count == wire::limits::requests_per_frame_max)
@@ -66,16 +66,26 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
         Asker asker{.route = route, .id = request.id, .type = type_of(request)};
         if (caller.by) asker.by = *caller.by;
         asker.is_anonymous = caller.is_anonymous;
-        if (node.config.has_users()) asker.gateways_client = caller.gateways_client;
+        asker.connection = caller.connection;
+        if (!caller.gateways_client.empty()) {
+            asker.gateways_client = caller.gateways_client;
+            asker.certificate = caller.certificate;
+            asker.port = caller.port;
+        }
         const auto* addressee = std::get_if<wire::Addressee>(&request.body);
         const auto* bearer = std::get_if<wire::Bearer>(&request.body);
         if (bearer != nullptr && !reader.done()) {
             caller = node.caller_of(route, *bearer);
+            if (route.is_in_process && caller.by && !bearer->token.empty())
+                node.clients.note_user(bearer->connection, *caller.by);
         } else if (addressee != nullptr && !reader.done()) {
             is_ours = addressee->cluster == node.config.cluster;
             const Index known = addressee->members_as_of;
             if (caller.by && is_ours && !route.single && known && known < node.membership.as_of())
                 node.membership.serve({.route = route, .id = request.id, .type = wire::RequestType::members});
+        } else if (const auto* cancel = std::get_if<wire::CancelRequest>(&request.body);
+                   cancel && !route.single) {
+            node.writes.cancel(route, cancel->request);
         } else if (route.single && !reader.done()) {
             return refuse(
                 asker.id, asker.type,
@@ -164,7 +174,9 @@ void Node::State::serve(Instant now, Asker asker, Instant deadline, wire::Reques
         },
         [&](wire::DefragmentRequest&) { memory.serve_defragment(std::move(asker), deadline); },
         [&](wire::UsageRequest& usage) { reads.serve_read(std::move(asker), deadline, usage); },
-        [&](wire::CancelRequest&) {},
+        [&](wire::CancelRequest&) {
+            refuse(now, asker, {Code::malformed, "a REQ socket cannot cancel a request"});
+        },
         [&](wire::Bearer&) {
             refuse(now, asker, {Code::malformed, "no request follows the bearer"});
         },
@@ -186,6 +198,10 @@ void Node::surplus_client_frame(const Route& route, std::string_view body) {
     for (std::size_t count = 0; !reader.done() && count < wire::limits::requests_per_frame_max; ++count) {
         const auto decoded = reader.next();
         const auto* request = std::get_if<wire::Request>(&decoded);
+        if (const auto* cancel = request ? std::get_if<wire::CancelRequest>(&request->body) : nullptr) {
+            node.writes.cancel(route, cancel->request);
+            continue;
+        }
         if (request == nullptr || std::holds_alternative<wire::Addressee>(request->body) ||
             std::holds_alternative<wire::Bearer>(request->body))
             continue;
@@ -238,6 +254,7 @@ void Node::State::deliver(Instant now, NodeId from, wire::PeerBody& body) {
         },
         [&](wire::Greeting& greeting) {
             membership.on_greeting(now, from, greeting);
+            writes.on_greeting(now, from, greeting);
             if (!greeting.reply_wanted) replica.core.set_round_trip(membership.members().round_trip());
         },
         [&](wire::Dismissal&) { membership.on_dismissal(); },

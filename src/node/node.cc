@@ -74,14 +74,16 @@ void Node::State::turn(Instant now) {
     if (health.check_other_foundings(now)) on_standing_changed(now);
     health.check_foreign_peers(now);
     if (!bootstrap.is_complete())
-        bootstrap.turn(now, [&](Asker asker, Instant deadline, wire::Request& request) {
-            serve(now, std::move(asker), deadline, request);
-        });
+        bootstrap.turn(now, writes.cancellations(),
+                       [&](Asker asker, Instant deadline, wire::Request& request) {
+                           serve(now, std::move(asker), deadline, request);
+                       });
 
     founding.turn(now);
     member_changes.submit(now);
     for (const machine::UseToken& token : logins.take_uses(now))
         writes.record(now, token);
+    writes.drop_unwanted(now);
     if (may_submit_writes()) writes.submit(now);
     reads.submit(now);
     carry_out(now, replica.core.take());
@@ -91,6 +93,7 @@ void Node::State::turn(Instant now) {
         carry_out(now, replica.core.take());
     }
 
+    writes.answer_forwarded(now);
     writes.extend_clock(now);
     member_changes.answer(now);
     health.log_outage(now, newcomer.has_nothing(), lost_entries.is_old_copy(), snapshots.is_fetching());
@@ -307,6 +310,10 @@ void Node::change_settings(Instant now, const Config& config) {
     state_->writes.on_new_settings(now);
 }
 
+void Node::set_api_clients(ApiClients* clients) {
+    state_->clients.set_api_clients(clients);
+}
+
 void Node::begin_to_stop(Instant now) {
     state_->resignation.begin_to_stop(now);
 }
@@ -367,7 +374,8 @@ Instant Node::deadline() const {
     const State& node = *state_;
     return std::min({node.replica.core.deadline(), node.membership.members().deadline(),
                      node.member_changes.deadline(), node.health.deadline(), node.bootstrap.deadline(),
-                     node.next_long_work(), node.may_submit_writes() ? node.writes.deadline() : never,
+                     node.next_long_work(),
+                     node.may_submit_writes() ? node.writes.deadline(node.last_turn) : never,
                      node.logins.deadline(), node.resignation.deadline(), node.next_expiry,
                      node.memory.deadline(), node.withheld ? node.last_turn + disk_pause : never,
                      node.last_turn + standstill_max(node.config) / 2});

@@ -42,6 +42,9 @@ struct AuditRecord {
     std::string target{};
     Code result = Code::ok;
     std::uint64_t left_out = 0;  // refusals before this one
+    // Of a client of etcd's API.
+    std::uint32_t port = 0;
+    std::string_view certificate{};
 };
 
 struct Config {
@@ -163,6 +166,9 @@ class Node {
     // Whether the next turn follows without a wait, and other threads should have the core first.
     [[nodiscard]] bool should_yield(Instant now) const;
     void yielded(Instant from, Instant to);
+
+    // `clients` must stay valid for as long as the node is used.
+    void set_api_clients(ApiClients* clients);
 
     // Takes request_timeout, disk_free_bytes_min, memory_limit_bytes, memory, history_age_min,
     // machine.history, snapshots, txn_operations_max and settings from there.

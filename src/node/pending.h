@@ -4,11 +4,15 @@
 #include <cstdint>
 #include <string_view>
 
+#include "base/hash.h"
+#include "base/queues/backlog_limit.h"
+#include "base/queues/fair_queue.h"
 #include "base/time.h"
 #include "machine/command.h"
 #include "node/clients/traffic.h"
 #include "node/ports.h"
 #include "wire/client_frames.h"
+#include "wire/owned_command.h"
 
 namespace kvbus::node {
 
@@ -23,7 +27,11 @@ struct Asker {
     std::uint32_t hold = 0;     // of a watch (reads/watch_holds.h); 0: none
     CredentialId by{};          // none: it came through a port without keys
     Ticket ticket{};            // none: it was forwarded
-    Blob gateways_client{};     // its host
+    // A gateway's client, as its wire::Bearer describes it. A forwarded write has only the connection.
+    Blob gateways_client{};  // its host
+    Blob certificate{};
+    std::uint32_t connection = 0;
+    std::uint32_t port = 0;
     [[nodiscard]] std::string_view host() const {
         return gateways_client.empty() ? route.host() : gateways_client.view();
     }
@@ -38,6 +46,23 @@ struct PendingWrite {
     std::uint32_t bytes = 0;
     bool answered = false;        // its deadline passed; the command itself may still be applied
     bool may_be_applied = false;  // a copy was sent to another leader, and not refused for good
+    bool was_unloaded = false;    // when it was dispatched; see WriteWindow
+    Instant dispatched = never;   // `never` if it has bypassed the window
+
+    [[nodiscard]] std::uint64_t cost() const { return bytes + request_overhead_cost; }
+    [[nodiscard]] std::uint64_t window_cost() const { return dispatched == never ? 0 : cost(); }
 };
+
+// A write that has not entered this node's log.
+struct HeldWrite {
+    wire::OwnedCommand command;
+    PendingWrite write;
+};
+
+// Writes of one connection share a flow. All those that one member forwards count as one host's.
+[[nodiscard]] inline Flow flow_of(const Asker& asker) {
+    if (asker.forwarded_by) return {asker.forwarded_by.value, asker.connection};
+    return {hash_bytes(asker.host()), hash_bytes(asker.route.address.view()) + asker.connection};
+}
 
 }  // namespace kvbus::node

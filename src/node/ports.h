@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include <kvbus/inspect.h>
 #include <kvbus/types.h>
 
 #include "base/blob.h"
@@ -25,6 +26,7 @@ struct Route {
     std::uint8_t key_bytes = 0;
     std::uint8_t host_bytes = 0;
     bool is_in_process = false;
+    bool is_of_api = false;        // a session of etcd's API in this process, and no relayed client
     std::uint32_t connection = 0;  // OpenConnection::id; 0: not known
 
     // Empty at a port without keys.
@@ -110,6 +112,9 @@ class Disk {
     [[nodiscard]] virtual Usage usage() const = 0;  // a recent figure, without I/O
 };
 
+// The address of the sessions through which etcd's API reaches its own node.
+constexpr std::string_view in_process_address = "in-process";
+
 struct OpenConnection {
     std::uint32_t id = 0;
     Instant began{};
@@ -127,6 +132,8 @@ class Replies {
     // large one when all clients together leave too much.
     [[nodiscard]] virtual bool has_room(const Route& /*route*/, std::size_t /*bytes*/) const { return true; }
 
+    // False only if the route's connection is known to have closed.
+    [[nodiscard]] virtual bool is_open(const Route& /*route*/) const { return true; }
     // Whether this turn has sent to a client that has much left to read.
     [[nodiscard]] virtual bool pile_up() const { return false; }
 
@@ -140,6 +147,17 @@ class Replies {
         return {};
     }                                                                                 // empty: it is gone
     [[nodiscard]] virtual bool close(std::uint32_t /*connection*/) { return false; }  // false: it is gone
+};
+
+// The connections of etcd's API in this process. Their ids differ from those of Replies.
+class ApiClients {
+  public:
+    virtual ~ApiClients() = default;
+    [[nodiscard]] virtual std::size_t count() const = 0;
+    [[nodiscard]] virtual std::vector<ClientConnection> list(Instant now) const = 0;
+    virtual void note_user(std::uint32_t connection, std::string_view name) = 0;  // of its latest token
+    // Returns the client's address, or nothing if there is no such connection.
+    [[nodiscard]] virtual std::optional<std::string> close(std::uint64_t connection) = 0;
 };
 
 // The memory of the process around a node.

@@ -31,6 +31,9 @@ struct Node::State {
         Result<CredentialId> by;
         bool is_anonymous = false;
         Blob gateways_client{};
+        Blob certificate{};
+        std::uint32_t connection = 0;
+        std::uint32_t port = 0;
     };
 
     void note_arrival(Instant now, const Route& route);

@@ -11,6 +11,7 @@ namespace kvbus::node {
 wire::NodeStatus Node::State::status(Instant now) const {
     wire::NodeStatus status = counters;
     if (config.add_process_figures) config.add_process_figures(status);
+    status.client_connections += clients.api_connections();
     status.name = config.name;
     status.version = KVBUS_VERSION;
     status.uptime_ms = static_cast<std::uint64_t>(to_milliseconds(now - started));

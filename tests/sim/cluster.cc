@@ -123,7 +123,8 @@ void Cluster::carry(NodeId from, NodeId to, std::string frame, node::Lane lane) 
 
 void Cluster::deliver(PeerMessage message, node::Lane lane, bool is_trapped) {
     message.number = ++messages_;
-    if (!is_trapped) message.arrivals = network_.send(agenda_.now(), message.from, message.to, lane);
+    if (!is_trapped)
+        message.arrivals = network_.send(agenda_.now(), message.from, message.to, lane, message.frame.size());
     for (const Instant arrival : message.arrivals) {
         agenda_.at(arrival,
                    [this, to = message.to, number = message.number, frame = std::string{message.frame}] {

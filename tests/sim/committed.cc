@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "base/check.h"
+#include "base/mutant.h"
 #include "base/overloaded.h"
 #include "oracle/describe.h"
 #include "oracle/difference.h"
@@ -18,6 +19,11 @@ using scenario::Violation;
 
 std::string describe_number(ClientId client, Sequence sequence) {
     return "write " + std::to_string(sequence.value) + " of client " + std::to_string(client.value);
+}
+
+// These bugs are in how the state machine treats a repeat, so a leader must propose one for them to show.
+bool lets_repeats_pass() {
+    return mutated(Mutant::session_forgets_outcome) || mutated(Mutant::retry_without_its_answer);
 }
 
 }  // namespace
@@ -73,8 +79,12 @@ void Committed::apply(const machine::Command& command, Index index, std::size_t 
     if (!machine::is_evaluated(outcome.code)) return;
     if (const Applied* known = find(command.client, command.sequence)) {
         ++retries_met_;
-        if (reference_.revision() == before && outcome == known->outcome) return;
-        throw Violation(describe_number(command.client, command.sequence) + " was applied twice");
+        if (reference_.revision() != before || outcome != known->outcome)
+            throw Violation(describe_number(command.client, command.sequence) + " was applied twice");
+        if (entries_.at(known->index.value - 1).id.term == entries_.back().id.term && !lets_repeats_pass())
+            throw Violation(describe_number(command.client, command.sequence) +
+                            " was proposed twice in one term");
+        return;
     }
     if (outcome.code == Code::ok && std::holds_alternative<machine::ChangeAuth>(command.operation))
         auth_states_.push_back({before, reference_.auth()});

@@ -51,7 +51,9 @@ TEST(Committed, KnowsTheRevisionAfterEachEntry) {
 TEST(Committed, KnowsWhatEachNumberedCommandCameToTheFirstTime) {
     Committed committed;
     committed.apply(entry_of(Index{1}, {put("a", "1", 9, 1), remove("a", "z", 9, 2)}));
-    committed.apply(entry_of(Index{2}, {remove("a", "z", 9, 2), remove("a", {}, 9, 3)}));
+    raft::Entry of_next_leader = entry_of(Index{2}, {remove("a", "z", 9, 2), remove("a", {}, 9, 3)});
+    ++of_next_leader.id.term.value;
+    committed.apply(of_next_leader);
     EXPECT_EQ(committed.find(ClientId{9}, Sequence{2})->outcome,
               (machine::Outcome{Code::ok, Revision{3}, 1}));
     EXPECT_TRUE(committed.find(ClientId{9}, Sequence{2})->wrote);
@@ -60,6 +62,12 @@ TEST(Committed, KnowsWhatEachNumberedCommandCameToTheFirstTime) {
     EXPECT_EQ(committed.find(ClientId{8}, Sequence{1}), nullptr);
     EXPECT_EQ(committed.retries_met(), 1U);
     EXPECT_EQ(committed.commands().size(), 3U);
+}
+
+TEST(Committed, ALeaderMustNotProposeAWriteTwice) {
+    Committed committed;
+    committed.apply(entry_of(Index{1}, {put("a", "1", 9, 1)}));
+    EXPECT_THROW(committed.apply(entry_of(Index{2}, {put("a", "1", 9, 1)})), scenario::Violation);
 }
 
 TEST(Committed, KnowsWhatWasRefusedForWhatTheMapWas) {

@@ -282,6 +282,7 @@ Plan draw_plan(std::uint64_t seed) {
     plan.foundings = dice.chance(0.8) ? 1 : 0;
     plan.campaigns_after_restart = dice.chance(0.8) ? 1 : 0;
     if (plan.candidates > 0 && dice.chance(0.5)) plan.claimants = dice.between(1, 3);
+    if (dice.chance(0.25)) plan.bandwidth = magnitude(dice, 20'000, 2'000'000) + 4 * plan.value_bytes_max;
     return plan;
 }
 

@@ -12,6 +12,7 @@ namespace {
 using std::chrono::microseconds;
 
 constexpr Duration replay_max = std::chrono::seconds{3};
+constexpr Duration send_queue_max = std::chrono::seconds{5};  // A fuller queue drops what is sent.
 
 // Delays of an exponential distribution, in thousandths of their mean: the middles of a thousand slices of
 // equal probability. Made by the compiler, since a libm may differ from machine to machine, and traces must
@@ -50,6 +51,8 @@ Network::Network(const Plan& plan)
       client_us_(plan.delay_us),
       bulk_us_(plan.bulk_us),
       distance_(microseconds{plan.distance_us}),
+      bandwidth_(plan.bandwidth),
+      sending_until_(nodes_),
       reorder_(plan.reorder != 0),
       links_(nodes_ * nodes_) {
     // Some are good in one direction only.
@@ -64,11 +67,18 @@ Duration Network::delay(std::uint64_t mean_us) {
     return std::chrono::nanoseconds{mean_us * (shortest + exponential[random_.below(slices)])};
 }
 
-const std::vector<Instant>& Network::send(Instant now, NodeId from, NodeId to, node::Lane lane) {
+const std::vector<Instant>& Network::send(Instant now, NodeId from, NodeId to, node::Lane lane,
+                                          std::size_t bytes) {
     arrivals_.clear();
     Link& link = this->link(from, to);
     if (now < link.cut_until || happens(link.loss)) return arrivals_;
-    Instant arrival = std::max(now, link.clogged_until) + distance_ + delay(link.mean_us);
+    Instant sent = now;
+    if (bandwidth_ > 0) {
+        Instant& sending_until = sending_until_[from.value - 1];
+        if (sending_until > now + send_queue_max) return arrivals_;
+        sent = sending_until = std::max(now, sending_until) + microseconds{bytes * 1'000'000 / bandwidth_};
+    }
+    Instant arrival = std::max(sent, link.clogged_until) + distance_ + delay(link.mean_us);
     if (lane == node::Lane::bulk && bulk_us_ > 0) arrival += delay(bulk_us_);
     Instant& last_arrival = link.last_arrival[lane == node::Lane::bulk ? 1 : 0];
     if (!reorder_) arrival = std::max(arrival, last_arrival);
@@ -102,7 +112,7 @@ void Network::connect(NodeId from, NodeId to) {
 }
 
 void Network::heal() {
-    duplicates_ = replays_ = 0;
+    duplicates_ = replays_ = bandwidth_ = 0;
     client_us_ = std::min<std::uint64_t>(client_us_, 1000);
     bulk_us_ = std::min<std::uint64_t>(bulk_us_, 1000);
     // What is stuck in a clog arrives when it would have, behind what is sent now.

@@ -20,9 +20,10 @@ class Network {
     explicit Network(const Plan& plan);
 
     // When a message that is sent now arrives; several times or never. Valid until the next call. The bulk
-    // lane takes longer, and holds nothing else up.
+    // lane takes longer, and holds nothing else up. All messages of a node share its bandwidth.
     [[nodiscard]] const std::vector<Instant>& send(Instant now, NodeId from, NodeId to,
-                                                   node::Lane lane = node::Lane::control);
+                                                   node::Lane lane = node::Lane::control,
+                                                   std::size_t bytes = 0);
     // The same of a client's connection, which loses and repeats nothing.
     [[nodiscard]] Duration client_delay();
 
@@ -56,6 +57,8 @@ class Network {
     std::uint64_t client_us_;
     std::uint64_t bulk_us_;  // the mean of what comes on top of it
     Duration distance_;
+    std::uint64_t bandwidth_;
+    std::vector<Instant> sending_until_;  // by node
     bool reorder_;
     std::vector<Link> links_;
     std::vector<Instant> arrivals_;

@@ -49,6 +49,7 @@ void visit_fields(P& plan, Visitor&& visit) {
     visit("deaths_heard", plan.deaths_heard);
     visit("delay_us", plan.delay_us);
     visit("distance_us", plan.distance_us);
+    visit("bandwidth", plan.bandwidth);
     visit("loss", plan.loss);
     visit("duplicates", plan.duplicates);
     visit("replays", plan.replays);

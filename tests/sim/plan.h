@@ -85,6 +85,7 @@ struct Plan {
 
     std::uint64_t delay_us = 300;   // of a message; an exponential one with this mean comes on top
     std::uint64_t distance_us = 0;  // that each message between nodes takes on top, even after the faults
+    std::uint64_t bandwidth = 0;    // bytes a second that each node can send to all others; 0: no limit
     std::uint64_t loss = 0;
     std::uint64_t duplicates = 0;
     std::uint64_t replays = 0;  // duplicates up to three seconds late

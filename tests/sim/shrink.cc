@@ -71,6 +71,7 @@ bool simplify(Plan& plan, const Fails& fails) {
         {&Plan::snapshot_parts_per_turn, {256}},
         {&Plan::keys_per_part, {2048}},
         {&Plan::bulk_us, {0}},
+        {&Plan::bandwidth, {0}},
     };
     bool any = false;
     for (const auto& [field, values] : fields) {

@@ -35,6 +35,7 @@ void LocalPort::accept(Instant now) {
         const node::Route route{.address = Blob::copy_of(key + local_envelope_mark + std::to_string(id)),
                                 .key_bytes = static_cast<std::uint8_t>(key.size()),
                                 .is_in_process = true,
+                                .is_of_api = address == node::in_process_address,
                                 .connection = id};
         clients_.emplace(id, Client{pipe, route, address, now});
         pipe->accept();
@@ -79,11 +80,13 @@ void LocalPort::flush() {
         client.pipe->replies.flush();
 }
 
-// The reply to an applied write cannot be refused any more. A client that loses it asks again.
+// The reply to an applied write cannot be refused any more. A relayed client that loses it asks again. The
+// API's own sessions never do, but their thread always reads, and the quota of saved replies bounds what they
+// get.
 void LocalPort::send(const node::Route& route, std::string body) {
     const auto client = clients_.find(route.connection);
-    if (client != clients_.end() &&
-        (client->second.pipe->replies.bytes() <= queue_bytes_max_ || body.size() <= always_sent_bytes_max)) {
+    if (client != clients_.end() && (client->second.pipe->replies.bytes() <= queue_bytes_max_ ||
+                                     route.is_of_api || body.size() <= always_sent_bytes_max)) {
         ++stats_.client_frames_out;
         return client->second.pipe->replies.push(std::move(body));
     }

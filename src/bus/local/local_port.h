@@ -20,8 +20,9 @@ class LocalListener {
   public:
     // The node takes `key` for the caller's Route::key() without any proof. Null once the port has closed.
     // `address` appears in the list of clients. `reader` is woken for replies.
-    [[nodiscard]] std::shared_ptr<FramePipe> connect(std::string_view key, std::string address = "in-process",
-                                                     std::shared_ptr<Wake> reader = std::make_shared<Wake>());
+    [[nodiscard]] std::shared_ptr<FramePipe> connect(
+        std::string_view key, std::string address = std::string(node::in_process_address),
+        std::shared_ptr<Wake> reader = std::make_shared<Wake>());
 
   private:
     friend class LocalPort;
@@ -58,6 +59,9 @@ class LocalPort final : public node::Replies {
     void send(const node::Route& route, std::string body) override;
     [[nodiscard]] bool has_room(const node::Route& route, std::size_t bytes) const override;
     [[nodiscard]] bool pile_up() const override;
+    [[nodiscard]] bool is_open(const node::Route& route) const override {
+        return clients_.contains(route.connection);
+    }
     [[nodiscard]] bool take_loss(const node::Route& route) override;
     [[nodiscard]] std::uint64_t buffered_bytes() const override;
     [[nodiscard]] std::vector<node::OpenConnection> connections() const override;

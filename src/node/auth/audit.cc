@@ -69,6 +69,17 @@ std::string_view Audit::name_of(CredentialId by) const {
     return who == nullptr ? std::string_view{} : who->name;
 }
 
+AuditRecord Audit::record_of(const Asker& asker, std::string_view action, std::string target,
+                             Code result) const {
+    return {.user = user_of(asker),
+            .host = asker.host(),
+            .action = action,
+            .target = std::move(target),
+            .result = result,
+            .port = asker.port,
+            .certificate = asker.certificate.view()};
+}
+
 void Audit::emit(const AuditRecord& record) const {
     if (config_.audit) config_.audit(record);
 }
@@ -88,11 +99,8 @@ void Audit::emit_refusal(AuditRecord record) {
 
 void Audit::refused(const Asker& asker, Code code, std::string_view message) {
     ++counters_.refused_requests;
-    emit_refusal({.user = user_of(asker),
-                  .host = asker.host(),
-                  .action = wire::name_of(asker.type),
-                  .target = std::string(message.substr(0, message.rfind(';'))),  // Drops the advice.
-                  .result = code});
+    const std::string_view without_advice = message.substr(0, message.rfind(';'));
+    emit_refusal(record_of(asker, wire::name_of(asker.type), std::string(without_advice), code));
 }
 
 void Audit::refused_connection(std::string_view key, std::string_view host, bool is_of_node) {
@@ -127,11 +135,11 @@ void Audit::answered(const Asker& asker, const MemberChange& change, Code result
     for (const std::string& detail : {change.name, change.peer_url})
         if (!detail.empty()) add_item(target, detail);
     const std::string_view action = actions.at(static_cast<std::size_t>(change.kind) - 1);
-    emit({user_of(asker), asker.host(), action, std::move(target), result});
+    emit(record_of(asker, action, std::move(target), result));
 }
 
 void Audit::answered(const Asker& asker, std::string_view action, std::string target) {
-    emit({user_of(asker), asker.host(), action, std::move(target)});
+    emit(record_of(asker, action, std::move(target), Code::ok));
 }
 
 }  // namespace kvbus::node

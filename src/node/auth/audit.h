@@ -37,6 +37,8 @@ class Audit {
     [[nodiscard]] std::string_view user_of(const Asker& asker) const {
         return asker.is_anonymous ? "" : name_of(asker.by);
     }
+    [[nodiscard]] AuditRecord record_of(const Asker& asker, std::string_view action, std::string target,
+                                        Code result) const;
     void emit(const AuditRecord& record) const;
     void emit_refusal(AuditRecord record);
 

@@ -37,22 +37,44 @@ ConnectionList Clients::list(Instant now) const {
         if (burst.type != wire::RequestType::watch)
             found->second.bytes += burst.bytes * open / burst.requests;
     }
-    ConnectionList all{.count = by_id.size()};
+    ConnectionList all;
     for (auto& [id, connection] : by_id)
         all.connections.push_back(std::move(connection));
+    if (api_clients_ != nullptr) add_api_clients(now, all.connections);
+    all.count = all.connections.size();
     std::ranges::sort(all.connections, std::greater{}, [](const ClientConnection& each) {
         return std::tuple(each.bytes + each.bytes_unread, each.watches, each.bytes_in, each.id);
     });
     all.connections.resize(std::min(all.connections.size(), wire::limits::connections_listed_max));
     for (ClientConnection& connection : all.connections)
-        connection.address = port_.address_of(static_cast<std::uint32_t>(connection.id));
+        if (connection.address.empty())
+            connection.address = port_.address_of(static_cast<std::uint32_t>(connection.id));
     return all;
+}
+
+// The API's clients take the place of its own sessions. A client of the native protocol at that port also has
+// a pipe to this node, which has the same address and counts its requests.
+void Clients::add_api_clients(Instant now, std::vector<ClientConnection>& all) const {
+    for (ClientConnection& each : all)
+        each.address = port_.address_of(static_cast<std::uint32_t>(each.id));
+    std::erase_if(all, [](const ClientConnection& each) { return each.address == in_process_address; });
+    std::unordered_map<std::string, std::size_t> by_address;
+    for (std::size_t position = 0; position < all.size(); ++position)
+        by_address.emplace(all[position].address, position);
+    for (ClientConnection& client : api_clients_->list(now)) {
+        if (const auto pipe = by_address.extract(client.address)) {
+            all[pipe.mapped()].user = std::move(client.user);
+        } else {
+            all.push_back(std::move(client));
+        }
+    }
 }
 
 void Clients::close(const Asker& asker, std::uint64_t id) {
     const auto connection = static_cast<std::uint32_t>(id);
-    const std::string address = port_.address_of(connection);
-    if (id != connection || !port_.close(connection)) {
+    const std::optional<std::string> of_api = api_clients_ ? api_clients_->close(id) : std::nullopt;
+    const std::string address = of_api.value_or(port_.address_of(connection));
+    if (!of_api && (id != connection || !port_.close(connection))) {
         return answers_.error(asker, Code::name_not_found,
                               "node " + config_.name + " has no connection " + std::to_string(id) +
                                   "; 'kvctl client list' shows those that are open");
@@ -62,6 +84,7 @@ void Clients::close(const Asker& asker, std::uint64_t id) {
 }
 
 void Clients::log_slow(Instant now, const Burst& burst, Duration took) {
+    if (burst.is_of_api) return;  // The API logs its whole calls.
     const auto held_back = slow_gate_.pass(now);
     if (!held_back) return;
     std::string line = "node " + config_.name + ": a slow request took " +

@@ -16,6 +16,13 @@ class Clients {
         : config_(config), port_(port), traffic_(traffic), gate_(gate), audit_(audit), answers_(answers) {}
 
     void serve(Instant now, const Asker& asker, const wire::ConnectionsRequest& request);
+    void set_api_clients(ApiClients* clients) { api_clients_ = clients; }
+    [[nodiscard]] std::size_t api_connections() const { return api_clients_ ? api_clients_->count() : 0; }
+
+    void note_user(std::uint32_t api_connection, CredentialId by) {
+        if (api_clients_ != nullptr) api_clients_->note_user(api_connection, audit_.name_of(by));
+    }
+
     // Counts the requests that were answered since the last call.
     void settle(Instant now) {
         if (traffic_.is_settled()) return;
@@ -24,6 +31,7 @@ class Clients {
 
   private:
     [[nodiscard]] ConnectionList list(Instant now) const;
+    void add_api_clients(Instant now, std::vector<ClientConnection>& all) const;
     void close(const Asker& asker, std::uint64_t id);
     void log_slow(Instant now, const Burst& burst, Duration took);
 
@@ -33,6 +41,7 @@ class Clients {
     const Gate& gate_;
     Audit& audit_;
     Answers& answers_;
+    ApiClients* api_clients_ = nullptr;
     LogGate slow_gate_{std::chrono::seconds{1}};
     Instant listed_ = never;
 };

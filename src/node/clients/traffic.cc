@@ -7,8 +7,6 @@
 namespace kvbus::node {
 namespace {
 
-constexpr std::size_t remembered_key_bytes = 128;
-
 template <class Operation>
 machine::KeySpan keys_of_request(const Operation& operation) {
     if constexpr (requires { operation.query; }) {
@@ -39,10 +37,11 @@ Burst* Traffic::Frame::begin(const wire::Request& request, wire::RequestType typ
     burst.connection = connection_;
     burst.requests = burst.bytes = 0;
     burst.by = by;
+    burst.is_of_api = is_of_api_;
     const machine::KeySpan keys =
         std::visit([](const auto& body) { return keys_of_request(body); }, request.body);
-    burst.keys.key = keys.key.substr(0, remembered_key_bytes);
-    burst.keys.range_end = keys.range_end.substr(0, remembered_key_bytes);
+    burst.keys.key = keys.key.substr(0, logged_key_bytes);
+    burst.keys.range_end = keys.range_end.substr(0, logged_key_bytes);
     burst_ = is_alone ? nullptr : &burst;
     held_ = Ticket(burst_);
     return &burst;

@@ -15,13 +15,13 @@
 
 #include <kvbus/status.h>
 
+#include "base/latencies.h"
 #include "base/time.h"
 #include "machine/key_span.h"
+#include "node/ports.h"
 #include "wire/client_frames.h"
 
 namespace kvbus::node {
-
-constexpr Duration slow_request_min = std::chrono::milliseconds{100};
 
 class Traffic;
 
@@ -34,6 +34,7 @@ struct Burst {
     std::uint32_t requests = 0;
     std::uint32_t bytes = 0;
     CredentialId by{};
+    bool is_of_api = false;
     machine::OwnedSpan keys{};  // Holds the first request's keys, truncated.
 };
 
@@ -61,8 +62,8 @@ class Traffic {
     // Hands out the tickets of one frame.
     class Frame {
       public:
-        Frame(Traffic& traffic, Instant now, std::uint32_t connection)
-            : traffic_(traffic), now_(now), connection_(connection) {}
+        Frame(Traffic& traffic, Instant now, const Route& route)
+            : traffic_(traffic), now_(now), connection_(route.connection), is_of_api_(route.is_of_api) {}
 
         [[nodiscard]] Ticket add(const wire::Request& request, wire::RequestType type, CredentialId by,
                                  std::size_t bytes) {
@@ -88,6 +89,7 @@ class Traffic {
         Traffic& traffic_;
         Instant now_;
         std::uint32_t connection_;
+        bool is_of_api_;
         Burst* burst_ = nullptr;  // Further requests may join this burst.
         Ticket held_;             // Keeps burst_ alive until the end of the frame.
     };

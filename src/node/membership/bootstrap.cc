@@ -61,7 +61,7 @@ void Bootstrap::warn_of_absent_members(Instant now) const {
              members_.names_below(now, machine::level_first));
 }
 
-void Bootstrap::turn(Instant now, const Serve& serve) {
+void Bootstrap::turn(Instant now, const Cancellations& cancelled, const Serve& serve) {
     now_ = now;
     if (replica_.role.leader && give_up_at_ == never) give_up_at_ = now + config_.bootstrap_wait;
     is_complete_ = has_final_level(now) || now >= give_up_at_;
@@ -69,7 +69,9 @@ void Bootstrap::turn(Instant now, const Serve& serve) {
     if (is_complete_ && misses_member) warn_of_absent_members(now);
 
     for (Deferred& entry : std::exchange(deferred_, {})) {
-        if (now >= entry.deadline) {
+        if (cancelled.contains(entry.asker)) {
+            answers_.release(entry.asker, entry.request.size());
+        } else if (now >= entry.deadline) {
             answers_.release(entry.asker, entry.request.size());
             answers_.error(entry.asker, Code::unavailable,
                            replica_.role.leader ? "the new cluster is still starting; nothing was applied"

@@ -15,6 +15,7 @@
 #include "node/membership/members.h"
 #include "node/node.h"
 #include "node/replica.h"
+#include "node/writes/cancellations.h"
 
 namespace kvbus::node {
 
@@ -31,7 +32,7 @@ class Bootstrap {
 
     // Passes the requests that wait no longer to `serve`, in their order of arrival.
     using Serve = std::function<void(Asker, Instant deadline, wire::Request&)>;
-    void turn(Instant now, const Serve& serve);
+    void turn(Instant now, const Cancellations& cancelled, const Serve& serve);
     [[nodiscard]] Instant deadline() const;
 
   private:

@@ -7,16 +7,11 @@
 #include "base/sometimes.h"
 #include "base/version.h"
 #include "node/membership/member_plan.h"
+#include "node/membership/stamp.h"
 #include "wire/addresses/peer_address.h"
 
 namespace kvbus::node {
-namespace {
-
-std::uint64_t stamp_of(Instant now) {
-    return static_cast<std::uint64_t>(to_microseconds(now - Instant{}));
-}
-
-}  // namespace
+namespace {}  // namespace
 
 Membership::Membership(const Config& config, const Replica& replica, const Gate& gate, Logins& logins,
                        const Alarms& alarms, Peers& peers, Transport& transport, Answers& answers)

@@ -11,9 +11,12 @@
 namespace kvbus::node {
 namespace {
 
-// A write waits this long for each batch's worth of bytes. The wait doubles, as each copy costs a log entry.
+// A write waits this long for each batch's worth of bytes. The wait doubles, as each copy loads the link.
 constexpr Duration resend_delay_min = std::chrono::seconds{1};
 constexpr std::uint32_t doublings_max = 3;
+// The leader replicates the first frames while further ones arrive, so that both links work at once.
+constexpr std::size_t frame_bytes_full = 64 << 10;
+static_assert(frame_bytes_full <= wire::limits::client_frame_bytes_max);
 
 }  // namespace
 
@@ -21,6 +24,12 @@ Forwarding::Forwarding(ClientId session, std::uint64_t session_window)
     : session_(session), session_window_(session_window), origin_((session.value >> 1) + 1) {
     if (mutated(Mutant::forward_ids_begin_anew)) next_id_ = origin_ = 1;
     KV_CHECK(session, "commands that are forwarded need a session");
+}
+
+std::string Forwarding::Entry::reason_for_expiry() const {
+    if (stage == Stage::answered) return "this node has not caught up with its leader in time";
+    if (!reason.empty()) return "the leader says: " + reason;
+    return held.write.may_be_applied ? "the leader did not answer in time" : "there is no leader";
 }
 
 void Forwarding::hold(const machine::Command& command, PendingWrite write) {
@@ -33,6 +42,7 @@ void Forwarding::hold(const machine::Command& command, PendingWrite write) {
         own_.insert(entry.own);
     }
     const auto id = next_id_++;
+    cost_ += entry.held.write.window_cost();
     entries_.emplace(id, std::move(entry));
     unsent_.push_back(id);
 }
@@ -75,8 +85,9 @@ void Forwarding::drop_copy(std::uint64_t copy, Entry& entry) {
     entry.held.write.may_be_applied = entry.may_be_applied();
 }
 
-Forwarding::Held Forwarding::take(Entries::iterator entry) {
-    Held held = std::move(entry->second.held);
+HeldWrite Forwarding::take(Entries::iterator entry) {
+    HeldWrite held = std::move(entry->second.held);
+    cost_ -= held.write.window_cost();
     own_.erase(entry->second.own);
     for (const std::uint64_t copy : entry->second.later_copies)
         later_copies_.erase(copy);
@@ -88,54 +99,83 @@ Forwarding::Held Forwarding::take(Entries::iterator entry) {
 void Forwarding::queue_again(std::uint64_t id, Entry& entry) {
     entry.stage = Stage::here;
     unsent_.push_front(id);
+    has_resends_ = true;
 }
 
 wire::Forward Forwarding::take_unsent(Instant now) {
     wire::Forward forward;
     forward.origin = origin_;
+    has_resends_ = false;
     std::size_t bytes = 0;
     while (!unsent_.empty() && forward.commands.size() < wire::limits::forward_commands_max &&
-           bytes < wire::limits::client_frame_bytes_max) {
+           bytes < frame_bytes_full) {
         const auto id = unsent_.front();
         const auto found = entries_.find(id);
         if (found != entries_.end() && is_beyond_window(found->second)) break;
         unsent_.pop_front();
         if (found == entries_.end()) continue;
         auto& entry = found->second;
+        if (entry.stage != Stage::here || entry.held.write.deadline <= now) continue;
         if (entry.was_sent()) sometimes(Sometimes::forwarded_write_repeated);
         entry.stage = Stage::at_leader;
         entry.since = now;
         entry.held.write.may_be_applied = true;
         const auto left = std::max<std::int64_t>(1, to_milliseconds(entry.held.write.deadline - now));
-        forward.commands.push_back(
-            {add_copy(id, entry), static_cast<std::uint32_t>(left), command_of(entry)});
+        forward.commands.push_back({add_copy(id, entry), static_cast<std::uint32_t>(left), command_of(entry),
+                                    static_cast<std::uint32_t>(flow_of(entry.held.write.asker).id)});
         bytes += entry.held.write.bytes;
     }
     return forward;
 }
 
-std::vector<Forwarding::Held> Forwarding::take_all() {
-    std::vector<Held> all;
+std::vector<HeldWrite> Forwarding::take_all() {
+    std::vector<HeldWrite> all;
     if (!entries_.empty()) sometimes(Sometimes::held_write_taken_up_by_new_leader);
     for (auto& [id, entry] : entries_)
         all.push_back({wire::OwnedCommand(command_of(entry)), std::move(entry.held.write)});
     entries_.clear();
     later_copies_.clear();
     unsent_.clear();
+    answers_.clear();
     own_.clear();
+    cost_ = 0;
+    has_resends_ = false;
     return all;
 }
 
-std::optional<Forwarding::Held> Forwarding::answered(std::uint64_t copy) {
-    const auto found = entry_of(copy);
-    if (found != entries_.end()) return take(found);
-    sometimes(Sometimes::forwarded_answer_no_longer_wanted);
-    return std::nullopt;
+void Forwarding::answered(const wire::ForwardedOutcome& answer) {
+    const auto found = entry_of(answer.id);
+    if (found == entries_.end() || found->second.stage == Stage::answered)
+        return sometimes(Sometimes::forwarded_answer_no_longer_wanted);
+    found->second.stage = Stage::answered;
+    answers_.emplace_back(answer).id = found->first;
 }
 
-std::optional<Forwarding::Held> Forwarding::refused(Instant now, std::uint64_t copy, const Refusal& refusal) {
+std::vector<Forwarding::Answered> Forwarding::take_answered(
+    const std::function<bool(const machine::Command&)>& is_applied) {
+    std::vector<Answered> applied;
+    std::erase_if(answers_, [&](const wire::ForwardedOutcome& answer) {
+        const auto found = entries_.find(answer.id);
+        if (found == entries_.end()) return true;
+        if (answer.outcome.code == Code::ok && !is_applied(command_of(found->second))) return false;
+        applied.push_back({take(found), answer});
+        return true;
+    });
+    return applied;
+}
+
+std::vector<PendingWrite> Forwarding::take_if(const std::function<bool(const PendingWrite&)>& is_unwanted) {
+    std::vector<PendingWrite> taken;
+    for (auto next = entries_.begin(); next != entries_.end();)
+        if (const auto entry = next++; is_unwanted(entry->second.held.write))
+            taken.push_back(take(entry).write);
+    return taken;
+}
+
+std::optional<HeldWrite> Forwarding::refused(Instant now, std::uint64_t copy, const Refusal& refusal) {
     const auto found = entry_of(copy);
-    if (found == entries_.end() || !found->second.was_sent()) return std::nullopt;
+    if (found == entries_.end() || !found->second.was_sent() || found->second.stage == Stage::answered)
+        return std::nullopt;
     sometimes(Sometimes::forwarded_write_refused);
     Entry& entry = found->second;
     const bool is_last = copy == entry.last_copy;
@@ -157,7 +197,7 @@ void Forwarding::leader_changed() {
     for (auto& [id, entry] : entries_) {
         entry.reason.clear();
         entry.repeats = 0;
-        if (entry.stage != Stage::here) queue_again(id, entry);
+        if (entry.awaits_leader()) queue_again(id, entry);
     }
 }
 
@@ -169,13 +209,13 @@ std::vector<Forwarding::Expired> Forwarding::expire(Instant now, Duration round_
         if (entry.held.write.deadline <= now) {
             sometimes(entry.held.write.may_be_applied ? Sometimes::forwarded_write_expired
                                                       : Sometimes::write_expired_without_leader);
-            std::string reason = std::move(entry.reason);
+            std::string reason = entry.reason_for_expiry();
             expired.push_back({take(position++).write, std::move(reason)});
             continue;
         }
         const auto shares = static_cast<int>(1 + entry.held.write.bytes / wire::limits::batch_bytes_max);
         const auto resend_delay = first_wait * (shares << std::min(entry.repeats, doublings_max));
-        if (entry.stage != Stage::here && now - entry.since >= resend_delay) {
+        if (entry.awaits_leader() && now - entry.since >= resend_delay) {
             ++entry.repeats;
             queue_again(id, entry);
         }

@@ -27,14 +27,64 @@ void Proposals::add(const machine::Command& command, PendingWrite write, machine
     if (mutated(Mutant::full_batch_of_an_earlier_time)) time = time_;
     if (full) seal(time);
     builder_.add(command);
+    if (command.client) in_flight_.emplace(command.client, command.sequence);
+    cost_ += write.window_cost();
     gathered_.push_back(std::move(write));
+}
+
+bool Proposals::add_repeat(const machine::Command& command, PendingWrite& write) {
+    const WriteId id{command.client, command.sequence};
+    if (!in_flight_.contains(id)) return false;
+    sometimes(Sometimes::repeat_waited_for_write_in_flight);
+    repeats_.emplace(id, std::move(write));
+    return true;
+}
+
+std::vector<PendingWrite> Proposals::take_repeats(const machine::Command& command) {
+    const WriteId id{command.client, command.sequence};
+    in_flight_.erase(id);
+    std::vector<PendingWrite> repeats;
+    while (auto repeat = repeats_.extract(id))
+        repeats.push_back(std::move(repeat.mapped()));
+    return repeats;
+}
+
+std::vector<PendingWrite> Proposals::withdraw_if(const std::function<bool(const PendingWrite&)>& is_unwanted,
+                                                 machine::ClusterTime time) {
+    if (std::ranges::any_of(gathered_, std::cref(is_unwanted))) seal(time);
+    std::vector<PendingWrite> withdrawn;
+    for (Batch& batch : sealed_)
+        if (std::ranges::any_of(batch.writes, std::cref(is_unwanted))) rebuild(batch, is_unwanted, withdrawn);
+    std::erase_if(sealed_, [](const Batch& batch) { return batch.bytes.empty(); });
+    std::erase_if(withdrawn, &PendingWrite::answered);
+    return withdrawn;
+}
+
+// A batch that loses all its commands is left without bytes.
+void Proposals::rebuild(Batch& batch, const std::function<bool(const PendingWrite&)>& is_unwanted,
+                        std::vector<PendingWrite>& withdrawn) {
+    wire::BatchReader reader(batch.bytes.view());
+    wire::BatchBuilder rest(reader.history_limits(), {}, reader.memory_limits());
+    for (PendingWrite& write : std::exchange(batch.writes, {})) {
+        const std::optional<machine::Command> command = reader.next();
+        KV_CHECK(command.has_value(), "one command per pending write");
+        if (!is_unwanted(write)) {
+            rest.add(*command);
+            batch.writes.push_back(std::move(write));
+            continue;
+        }
+        cost_ -= write.window_cost();
+        withdrawn.push_back(std::move(write));
+        std::ranges::move(take_repeats(*command), std::back_inserter(withdrawn));
+    }
+    batch.bytes = rest.empty() ? Blob{} : Blob::copy_of(rest.finish(reader.time()));
 }
 
 void Proposals::seal(machine::ClusterTime time) {
     KV_CHECK(gathered_.size() == builder_.commands(), "one pending write per command");
     time_ = std::max(time, time_);
     sealed_.push_back({{}, Blob::copy_of(builder_.finish(time_)), std::exchange(gathered_, {})});
-    if (!sealed_.back().writes.empty()) backlog_bytes_ += sealed_.back().bytes.size();
+
     gathered_.reserve(sealed_.back().writes.size());  // The next batch is likely to be as large.
     builder_.clear();
 }
@@ -69,7 +119,7 @@ void Proposals::propose(Instant now, raft::Core& core, machine::ClusterTime time
         if (!id.ok()) return;
         KV_CHECK(proposed_.empty() || proposed_.back().id.index < id->index);
         batch.id = *id;
-        if (!batch.writes.empty()) backlog_bytes_ -= batch.bytes.size();
+
         batch.bytes = {};
         proposed_.push_back(std::move(batch));
         sealed_.pop_front();
@@ -80,30 +130,22 @@ std::vector<PendingWrite> Proposals::take_applied(raft::EntryId id) {
     if (proposed_.empty() || proposed_.front().id != id) return {};
     auto writes = std::move(proposed_.front().writes);
     proposed_.pop_front();
+    for (const PendingWrite& write : writes)
+        cost_ -= write.window_cost();
     return writes;
 }
 
 // Entries that raise the level or carry the time have no writes, and stay.
-std::vector<PendingWrite> Proposals::take_unproposed() {
-    std::vector<PendingWrite> writes;
-    std::deque<Batch> others;
-    for (auto& batch : sealed_) {
-        if (batch.writes.empty()) {
-            others.push_back(std::move(batch));
-        } else {
-            move_to(writes, batch.writes);
-        }
-    }
-    sealed_ = std::move(others);
-    backlog_bytes_ = 0;
-    move_to(writes, gathered_);
-    builder_.clear();
-    std::erase_if(writes, &PendingWrite::answered);
-    return writes;
+std::vector<PendingWrite> Proposals::take_unproposed(machine::ClusterTime time) {
+    return withdraw_if([](const PendingWrite&) { return true; }, time);
 }
 
 Proposals::Abandoned Proposals::abandon() {
-    Abandoned abandoned{.unproposed = take_unproposed(), .proposed = {}};
+    Abandoned abandoned{.unproposed = take_unproposed(time_), .proposed = {}};
+    for (auto& [id, repeat] : std::exchange(repeats_, {}))
+        abandoned.proposed.push_back(std::move(repeat));
+    in_flight_.clear();
+    cost_ = 0;
     for (auto& batch : proposed_)
         move_to(abandoned.proposed, batch.writes);
     proposed_.clear();
@@ -127,9 +169,10 @@ std::vector<PendingWrite> Proposals::expire(Instant now) {
     };
     for (auto& batch : proposed_)
         sweep(batch.writes);
-    for (auto& batch : sealed_)
-        sweep(batch.writes);
-    sweep(gathered_);
+    std::erase_if(repeats_, [&](const auto& repeat) {
+        if (repeat.second.deadline <= now) expired.push_back(repeat.second);
+        return repeat.second.deadline <= now;
+    });
     return expired;
 }
 

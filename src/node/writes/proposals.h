@@ -2,15 +2,22 @@
 // the entries are applied. Owned by the loop thread.
 //
 // Invariant: proposed batches are in the order of their log indexes, and all carry the term in which this
-// node leads; each holds one pending write per command, in the order of the commands.
+// node leads; each holds one pending write per command, in the order of the commands. No two of
+// the commands have the same session and sequence.
 #pragma once
 
 #include <cstdint>
 #include <deque>
+#include <functional>
+#include <map>
+#include <utility>
 #include <vector>
+
+#include <tsl/robin_set.h>
 
 #include "base/blob.h"
 #include "machine/machine.h"
+#include "machine/mix.h"
 #include "node/pending.h"
 #include "raft/core.h"
 #include "wire/batch.h"
@@ -25,6 +32,10 @@ class Proposals {
     // `time` is the current time, from which the command's TTLs count.
     void add(const machine::Command& command, PendingWrite write, machine::ClusterTime time);
 
+    // Lets `write` wait for the outcome of an earlier copy of its command. Returns false if none is in
+    // flight.
+    [[nodiscard]] bool add_repeat(const machine::Command& command, PendingWrite& write);
+
     // Adds an empty entry that advances cluster time, unless another entry is pending and carries the time.
     void add_time(machine::ClusterTime time);
 
@@ -32,8 +43,13 @@ class Proposals {
     void limit_history(const machine::HistoryLimits& limits, machine::ClusterTime time);
     void limit_memory(const machine::MemoryLimits& limits, machine::ClusterTime time);
     [[nodiscard]] const machine::MemoryLimits& memory_limits() const { return builder_.memory_limits(); }
-    // Returns the size of the batches that the core has not accepted yet, including timed-out writes.
-    [[nodiscard]] std::uint64_t backlog_bytes() const { return backlog_bytes_; }
+    // Of all writes that are not applied yet, including timed-out ones.
+    [[nodiscard]] std::uint64_t cost() const { return cost_; }
+
+    // Takes unwanted writes out of the batches that are not proposed yet, and returns them with their
+    // repeats.
+    [[nodiscard]] std::vector<PendingWrite> withdraw_if(
+        const std::function<bool(const PendingWrite&)>& is_unwanted, machine::ClusterTime time);
 
     // Proposes everything that was gathered; what the core refuses stays for the next call.
     void propose(Instant now, raft::Core& core, machine::ClusterTime time);
@@ -41,8 +57,11 @@ class Proposals {
     // Returns the writes that wait for this entry, if this leader proposed it.
     [[nodiscard]] std::vector<PendingWrite> take_applied(raft::EntryId id);
 
+    // Call it for each of those writes, when its command is applied.
+    [[nodiscard]] std::vector<PendingWrite> take_repeats(const machine::Command& command);
+
     // Returns the writes that were never proposed.
-    [[nodiscard]] std::vector<PendingWrite> take_unproposed();
+    [[nodiscard]] std::vector<PendingWrite> take_unproposed(machine::ClusterTime time);
 
     struct Abandoned {
         std::vector<PendingWrite> unproposed;  // These copies have had no effect.
@@ -51,7 +70,8 @@ class Proposals {
     // This node no longer leads.
     [[nodiscard]] Abandoned abandon();
 
-    // Returns the writes that have timed out. Their commands stay in flight, so the outcome is unknown.
+    // Returns the proposed writes and the repeats that have timed out. Their commands stay in flight, so the
+    // outcome is unknown.
     [[nodiscard]] std::vector<PendingWrite> expire(Instant now);
 
     [[nodiscard]] bool empty() const { return gathered_.empty() && sealed_.empty() && proposed_.empty(); }
@@ -62,13 +82,24 @@ class Proposals {
         Blob bytes;        // Cleared when the batch is proposed.
         std::vector<PendingWrite> writes;
     };
+    using WriteId = std::pair<ClientId, Sequence>;
+    struct WriteIdHash {
+        std::size_t operator()(const WriteId& id) const {
+            return machine::mix(id.first.value, id.second.value);
+        }
+    };
+
     void seal(machine::ClusterTime time);
+    void rebuild(Batch& batch, const std::function<bool(const PendingWrite&)>& is_unwanted,
+                 std::vector<PendingWrite>& withdrawn);
 
     wire::BatchBuilder builder_;
     std::vector<PendingWrite> gathered_;  // Parallels the commands in builder_.
     std::deque<Batch> sealed_;            // These batches are complete, but not proposed yet.
     std::deque<Batch> proposed_;
-    std::uint64_t backlog_bytes_ = 0;
+    tsl::robin_set<WriteId, WriteIdHash> in_flight_;
+    std::multimap<WriteId, PendingWrite> repeats_;
+    std::uint64_t cost_ = 0;
     machine::ClusterTime time_{};  // The last batch of this term was sealed at this time.
 };
 

@@ -19,12 +19,6 @@ constexpr int outage_heartbeats = 4;  // Cluster time pauses after this many int
 constexpr Duration release_interval = std::chrono::milliseconds{1};
 constexpr Duration unrecorded_max = std::chrono::minutes{5};  // A failover loses at most this much time.
 
-// A change of users or keys is urgent, because each member admits clients by its own state.
-void suspend_all_pacing(Instant now, raft::Core& core) {
-    for (const NodeId member : raft::members_of(core.membership()))
-        core.suspend_pacing(now, member);
-}
-
 machine::Outcome outcome_of_wait(const machine::Campaign& wait) {
     const machine::CampaignAnswer place{machine::place_in_line(wait.name, wait.lease), wait.token};
     return {Code::ok, wait.token, 0, std::make_shared<const machine::Answer>(machine::Answer{place})};
@@ -58,17 +52,10 @@ void Writes::serve(Instant now, Asker asker, Instant deadline, machine::Command&
         return reads_.lock_queues().add(std::move(asker), deadline, outcome_of_wait(*campaign));
     if (const auto refusal = refusal_by_level(now, asker, change)) return answers_.error(asker, *refusal);
     if (const auto refusal = full_disk_.refusal_of_write(now, change)) return answers_.error(asker, *refusal);
-    if ((answers_.is_throttling() || proposals_.backlog_bytes() > config_.in_flight_bytes_max) &&
-        machine::may_grow(change))
-        return answers_.overloaded(asker,
-                                   "the node has no memory for more writes in flight; try again later");
+
     const auto bytes = wire::command_bytes_max(command);
     if (!answers_.admit_request(asker, bytes)) return;
-    PendingWrite write{std::move(asker), deadline, static_cast<std::uint32_t>(bytes)};
-    if (!replica_.leads()) return forwarding_.hold(command, std::move(write));
-    if (std::holds_alternative<machine::ChangeAuth>(change)) suspend_all_pacing(now, replica_.core);
-    ++proposed_;
-    proposals_.add(command, std::move(write), clock_.at(now));
+    admit(now, command, {std::move(asker), deadline, static_cast<std::uint32_t>(bytes)});
 }
 
 // The renewal counts from now on, and is acknowledged once a quorum has confirmed that this node leads.
@@ -114,14 +101,26 @@ LeaseId Writes::draw_lease(Instant now) {
 }
 
 void Writes::submit(Instant now) {
+    if (replica_.leads()) {
+        for (HeldWrite& held : forwarding_.take_all())
+            propose_once(now, held.command.view(), std::move(held.write));
+    }
+    dispatch_queued(now);
     if (replica_.leads()) return propose(now);
     if (!replica_.role.leader) return;
     for (;;) {
         auto forward = forwarding_.take_unsent(now);
         if (forward.commands.empty()) return;
         forward.term = replica_.role.term;
+        forward.sent_us = leader_clock_.at(now);
         peers_.send(replica_.role.leader, std::move(forward), Lane::forwarded);
     }
+}
+
+void Writes::leader_changed() {
+    forwarding_.leader_changed();
+    leader_clock_ = {};
+    has_new_leader_ = true;
 }
 
 // --- at the leader -----------------------------------------------------------------------------------------
@@ -138,24 +137,33 @@ void Writes::on_forward(Instant now, NodeId from, wire::Forward& forward) {
     const bool names_term = forward.term > Term{};
     const bool is_for_this =
         replica_.leads() && alarms_.is_trusted() && (!names_term || forward.term == replica_.role.term);
-    for (auto& [id, timeout_ms, command] : forward.commands) {
+    // The sender's estimate of this clock lags by half a round trip, and the frame takes the other half.
+    const std::chrono::microseconds age{
+        forward.sent_us == 0 ? 0 : stamp_of(now) - std::min(stamp_of(now), forward.sent_us)};
+    const Duration delay = std::max<Duration>(age - members_.round_trip(), {});
+    for (auto& [id, timeout_ms, command, connection] : forward.commands) {
         // A former leader of that term may have proposed this very copy, so its refusal is not final.
-        Asker asker{.forwarded_by = from, .id = id, .asks_once = names_term && is_for_this, .by = command.by};
+        Asker asker{.forwarded_by = from,
+                    .id = id,
+                    .asks_once = names_term && is_for_this,
+                    .by = command.by,
+                    .connection = connection};
+        const Duration left = std::chrono::milliseconds{timeout_ms} - delay;
         if (!is_for_this) {
             sometimes(Sometimes::forward_to_no_leader);
             answers_.error(asker, Code::unavailable, "the node that it was forwarded to does not lead");
         } else if (names_term && duplicates_.has_seen(now, from, forward.origin, id)) {
             sometimes(Sometimes::repeated_forward_passed_over);
+        } else if (left <= Duration{}) {
+            sometimes(Sometimes::forwarded_write_arrived_too_late);
+            answers_.error(asker, Code::unavailable, "the write has reached it too late");
         } else {
-            serve(now, std::move(asker), config_.deadline(now, std::chrono::milliseconds{timeout_ms}),
-                  command);
+            serve(now, std::move(asker), config_.deadline(now, left), command);
         }
     }
 }
 
 void Writes::propose(Instant now) {
-    for (auto& held : forwarding_.take_all())
-        proposals_.add(held.command.view(), std::move(held.write), clock_.at(now));
     if (proposals_.empty()) delegated_leases_.repeat_checkpoints();
     for (const machine::LeaseCheckpoint& checkpoint : delegated_leases_.take_checkpoints(now))
         propose_own(now, checkpoint);
@@ -166,8 +174,10 @@ void Writes::propose(Instant now) {
     raise_level(now);
     if (config_.keys) propose_keys(now);
     proposals_.propose(now, replica_.core, clock_.at(now));
-    if (const auto refusal = full_disk_.refusal_of_unproposed_writes(now))
-        refuse_unproposed(proposals_.take_unproposed(), *refusal);
+    if (const auto refusal = full_disk_.refusal_of_unproposed_writes(now)) {
+        for (const PendingWrite& write : proposals_.take_unproposed(clock_.at(now)))
+            refuse_unproposed(write, *refusal);
+    }
 }
 
 // Raising the level rules out a downgrade. Any peer of a member with keys, or of kvbus-etcd, supports the
@@ -188,11 +198,17 @@ bool Writes::is_settled() const {
     return replica_.leads() && clock_term_ == replica_.role.term;
 }
 
+// A change of users or keys is urgent, because each member admits clients by its own state.
+void Writes::suspend_all_pacing(Instant now) {
+    for (const NodeId member : raft::members_of(replica_.core.membership()))
+        replica_.core.suspend_pacing(now, member);
+}
+
 void Writes::propose_keys(Instant now) {
     if (!is_settled()) return;
     auto change = gate_.take_change(now, members_);
     if (!change) return;
-    suspend_all_pacing(now, replica_.core);
+    suspend_all_pacing(now);
     propose_own(now, machine::ChangeAuth{std::make_shared<const AuthChange>(std::move(*change))});
 }
 
@@ -201,7 +217,8 @@ void Writes::propose_own(Instant now, machine::Change change) {
                    {.asker = {}, .deadline = never, .answered = true}, clock_.at(now));
 }
 
-Instant Writes::deadline() const {
+Instant Writes::deadline(Instant now) const {
+    if (!queue_.empty() && may_dispatch(now)) return at_once;
     const Instant for_leases = proposals_.empty() ? delegated_leases_.deadline() : never;
     const Instant for_time =
         std::min({time_deadline(), for_leases, times_expiries() ? next_clock_tick_ : never});
@@ -269,8 +286,13 @@ void Writes::stopped_leading() {
     const auto [unproposed, proposed] = proposals_.abandon();
     if (!unproposed.empty()) sometimes(Sometimes::leader_change_with_unproposed_writes);
     if (!proposed.empty()) sometimes(Sometimes::leader_change_with_proposed_writes);
-    refuse_unproposed(unproposed,
-                      {Code::unavailable, "the node stopped leading before it took up the write"});
+    const Error deposed{Code::unavailable, "the node stopped leading before it took up the write"};
+    for (const PendingWrite& write : unproposed)
+        refuse_unproposed(write, deposed);
+    // The queued writes of this node's own clients go to the next leader.
+    for (const HeldWrite& held :
+         queue_.take_if([](const HeldWrite& each) { return bool(each.write.asker.forwarded_by); }))
+        refuse_unproposed(held.write, deposed);
     Code code = Code::outcome_unknown;
     if (mutated(Mutant::outcome_failed_though_proposed)) code = Code::unavailable;
     for (const PendingWrite& write : proposed)
@@ -278,15 +300,10 @@ void Writes::stopped_leading() {
                       "the leader changed while the write was under way; it may or may not be applied");
 }
 
-void Writes::refuse_unproposed(const std::vector<PendingWrite>& writes, const Error& why) {
-    for (const PendingWrite& write : writes) {
-        if (write.may_be_applied) {
-            answers_.fail(write, Code::outcome_unknown,
-                          "an earlier leader got the write; it may or may not be applied");
-        } else {
-            answers_.fail(write, why.code, why.message);
-        }
-    }
+void Writes::refuse_unproposed(const PendingWrite& write, const Error& why) {
+    if (!write.may_be_applied) return answers_.fail(write, why.code, why.message);
+    answers_.fail(write, Code::outcome_unknown,
+                  "an earlier leader got the write; it may or may not be applied");
 }
 
 // --- answering ---------------------------------------------------------------------------------------------
@@ -310,10 +327,14 @@ std::size_t Writes::apply(Instant now, const raft::Entry& entry) {
         const std::size_t position = commands++;
         if (position >= writes.size()) return;
         const PendingWrite& write = writes[position];
-        if (write.answered) return sometimes(Sometimes::expired_write_applied_after_all);
-        if (audit_.logs_writes()) audit_.answered(write.asker, command, outcome);
-        answer_applied(write, outcome, explain_write(outcome.code, machine, command));
-        answers_.release(write.asker, write.bytes);
+        note_completed(now, write);
+        if (write.answered) {
+            sometimes(Sometimes::expired_write_applied_after_all);
+        } else {
+            answer_applied(write, command, outcome);
+        }
+        for (const PendingWrite& repeat : proposals_.take_repeats(command))
+            answer_applied(repeat, command, outcome);
     };
     const auto result = apply_entry(machine, entry, on_outcome);
     KV_CHECK(result.ok(), result.error().message);
@@ -333,14 +354,18 @@ std::size_t Writes::apply(Instant now, const raft::Entry& entry) {
 }
 
 // A refusal by the machine is about this copy of the write only.
-void Writes::answer_applied(const PendingWrite& write, const machine::Outcome& outcome,
-                            std::string_view explanation) {
-    if (!alarms_.is_trusted())
-        return answers_.error(write.asker, Code::outcome_unknown, alarms_.why_untrusted());
-    if (machine::is_evaluated(outcome.code) || !write.may_be_applied)
-        return answer_or_wait(write, outcome, explanation);
-    answers_.error(write.asker, Code::outcome_unknown,
-                   "an earlier copy of the write may or may not be applied");
+void Writes::answer_applied(const PendingWrite& write, const machine::Command& command,
+                            const machine::Outcome& outcome) {
+    if (audit_.logs_writes()) audit_.answered(write.asker, command, outcome);
+    if (!alarms_.is_trusted()) {
+        answers_.error(write.asker, Code::outcome_unknown, alarms_.why_untrusted());
+    } else if (machine::is_evaluated(outcome.code) || !write.may_be_applied) {
+        answer_or_wait(write, outcome, explain_write(outcome.code, replica_.machine, command));
+    } else {
+        answers_.error(write.asker, Code::outcome_unknown,
+                       "an earlier copy of the write may or may not be applied");
+    }
+    answers_.release(write.asker, write.bytes);
 }
 
 // A request for a lock has put its key into the queue. The client's own node answers when that key is first.
@@ -356,15 +381,12 @@ void Writes::answer_or_wait(const PendingWrite& write, const machine::Outcome& o
 }
 
 void Writes::on_forward_reply(Instant now, const wire::ForwardReply& reply) {
-    for (const auto& [id, outcome, message] : reply.outcomes) {
+    for (const wire::ForwardedOutcome& answer : reply.outcomes) {
+        const auto& [id, outcome, message] = answer;
         // The machine gives every copy of a sequence the same outcome, and a stale request is never applied
         // again, by any leader. Every other refusal is of one copy: an earlier one may be in the log.
         if (machine::is_evaluated(outcome.code) || outcome.code == Code::stale_request) {
-            const auto held = forwarding_.answered(id);
-            if (!held) continue;
-            if (audit_.logs_writes()) audit_.answered(held->write.asker, held->command.view(), outcome);
-            answer_or_wait(held->write, outcome, message);
-            answers_.release(held->write.asker, held->write.bytes);
+            forwarding_.answered(answer);
             continue;
         }
         const bool is_unknown = outcome.code == Code::outcome_unknown;
@@ -377,14 +399,31 @@ void Writes::on_forward_reply(Instant now, const wire::ForwardReply& reply) {
     }
 }
 
+// A keep-alive changes nothing that a read returns. A node without disk space cannot catch up, and deletes
+// must still work there.
+void Writes::answer_forwarded(Instant now) {
+    if (forwarding_.empty()) return;
+    const bool cannot_catch_up = full_disk_.refusal_of_waiting_reads().has_value();
+    const auto is_applied = [&](const machine::Command& command) {
+        return cannot_catch_up || !command.client ||
+               std::holds_alternative<machine::LeaseKeepAlive>(command.operation) ||
+               replica_.machine.saved_outcome(command.client, command.sequence).has_value();
+    };
+    for (const auto& [held, answer] : forwarding_.take_answered(is_applied)) {
+        const PendingWrite& write = held.write;
+        note_completed(now, write);
+        if (audit_.logs_writes()) audit_.answered(write.asker, held.command.view(), answer.outcome);
+        answer_or_wait(write, answer.outcome, answer.message);
+        answers_.release(write.asker, write.bytes);
+    }
+}
+
 void Writes::expire(Instant now) {
+    shed(now);
     for (const PendingWrite& write : proposals_.expire(now))
         answers_.fail(write, Code::outcome_unknown,
                       "no quorum confirmed the write in time; it may or may not be applied");
-    for (const auto& [write, reason] : forwarding_.expire(now, members_.round_trip())) {
-        const char* silence =
-            write.may_be_applied ? "the leader did not answer in time" : "there is no leader";
-        const std::string why = reason.empty() ? silence : "the leader says: " + reason;
+    for (const auto& [write, why] : forwarding_.expire(now, members_.round_trip())) {
         if (write.may_be_applied) {
             answers_.fail(write, Code::outcome_unknown, why + "; the write may or may not be applied");
         } else {

@@ -1,4 +1,5 @@
-// Handles a write from its admission to its reply. A leader proposes the write (proposals.h), and other
+// Handles a write from its admission to its reply. It waits in a fair queue while the window is full
+// (dispatch.cc). Then a leader proposes the write (proposals.h), and other
 // members forward it (forwarding.h). A leader also proposes its own entries for cluster time, leases, the
 // level and keys. Commands are opaque here, except for the cases in serve(). Owned by the loop thread.
 //
@@ -9,15 +10,20 @@
 #include <utility>
 #include <vector>
 
+#include "base/queues/backlog_limit.h"
+#include "base/queues/fair_queue.h"
 #include "node/auth/gate.h"
 #include "node/health/full_disk.h"
 #include "node/leases/clock_notices.h"
 #include "node/leases/delegated_leases.h"
 #include "node/reads/reads.h"
+#include "node/writes/cancellations.h"
 #include "node/writes/cluster_clock.h"
 #include "node/writes/duplicate_filter.h"
 #include "node/writes/forwarding.h"
+#include "node/writes/leader_clock.h"
 #include "node/writes/proposals.h"
+#include "node/writes/write_window.h"
 
 namespace kvbus::node {
 
@@ -41,13 +47,21 @@ class Writes {
 
     void serve(Instant now, Asker asker, Instant deadline, machine::Command& command);
     void record(Instant now, const machine::UseToken& token);
+    void cancel(const Route& route, std::uint64_t request) { cancellations_.add(route, request); }
+    [[nodiscard]] const Cancellations& cancellations() const { return cancellations_; }
+
+    void on_greeting(Instant now, NodeId from, const wire::Greeting& greeting) {
+        if (from == replica_.role.leader) leader_clock_.on_greeting(now, greeting);
+    }
     void on_forward(Instant now, NodeId from, wire::Forward& forward);
     void on_forward_reply(Instant now, const wire::ForwardReply& reply);
     void on_clock_notice(const wire::ClockNotice& notice) { clock_notices_.heard(notice); }
 
-    void submit(Instant now);  // Proposes or forwards the writes of this iteration.
+    void drop_unwanted(Instant now);  // Call it in each iteration, before submit().
+    void submit(Instant now);         // Proposes or forwards the writes of this iteration.
     // Applies a committed entry to the replica and answers its writes. Returns the number of its commands.
     std::size_t apply(Instant now, const raft::Entry& entry);
+    void answer_forwarded(Instant now);  // Call it in each iteration, after applying the entries.
     void expire(Instant now);
     void extend_clock(Instant now);  // Call it in each iteration, after applying the entries.
 
@@ -56,12 +70,15 @@ class Writes {
         proposals_.limit_memory(limits, clock_.at(now));
     }
     void stopped_leading();
-    void leader_changed() { forwarding_.leader_changed(); }
+    void leader_changed();
     void began_leading(Instant now);
 
     [[nodiscard]] std::uint64_t proposed() const { return proposed_; }
-    [[nodiscard]] bool any_pending() const { return !proposals_.empty() || !forwarding_.empty(); }
-    [[nodiscard]] Instant deadline() const;  // The leader's own next entry is due at this time.
+    [[nodiscard]] bool any_pending() const {
+        return !proposals_.empty() || !forwarding_.empty() || !queue_.empty();
+    }
+    // A queued write, or the leader's own next entry, is due at this time.
+    [[nodiscard]] Instant deadline(Instant now) const;
 
   private:
     [[nodiscard]] std::optional<Error> refusal_by_level(Instant now, const Asker& asker,
@@ -69,7 +86,23 @@ class Writes {
     [[nodiscard]] LeaseId draw_lease(Instant now);
     [[nodiscard]] bool renew_in_memory(Instant now, Asker& asker, Instant deadline,
                                        const machine::Command& command);
+
+    // dispatch.cc
+    void admit(Instant now, const machine::Command& command, PendingWrite&& write);
+    [[nodiscard]] std::uint64_t cost_in_flight() const { return proposals_.cost() + forwarding_.cost(); }
+    [[nodiscard]] bool may_dispatch(Instant now) const;
+    void dispatch_queued(Instant now);
+    void dispatch(Instant now, const machine::Command& command, PendingWrite&& write);
+    void propose_once(Instant now, const machine::Command& command, PendingWrite&& write);
+    void note_completed(Instant now, const PendingWrite& write) {
+        if (write.dispatched != never)
+            window_.note_completed(now, write.cost(), write.dispatched, write.was_unloaded);
+    }
+    void shed(Instant now);
+    void refuse_as_late(const PendingWrite& write);
+
     void propose(Instant now);
+    void suspend_all_pacing(Instant now);
     void propose_own(Instant now, machine::Change change);
     void raise_level(Instant now);
     void propose_keys(Instant now);
@@ -78,11 +111,11 @@ class Writes {
     [[nodiscard]] Instant time_deadline() const;
     [[nodiscard]] Instant expiry_deadline() const;
     [[nodiscard]] Instant release_deadline() const;
-    void answer_applied(const PendingWrite& write, const machine::Outcome& outcome,
-                        std::string_view explanation);
+    void answer_applied(const PendingWrite& write, const machine::Command& command,
+                        const machine::Outcome& outcome);
     void answer_or_wait(const PendingWrite& write, const machine::Outcome& outcome,
                         std::string_view explanation);
-    void refuse_unproposed(const std::vector<PendingWrite>& writes, const Error& why);
+    void refuse_unproposed(const PendingWrite& write, const Error& why);
 
     const Config& config_;
     Replica& replica_;
@@ -97,6 +130,12 @@ class Writes {
     ClusterClock& clock_;
     DelegatedLeases& delegated_leases_;
 
+    FairQueue<HeldWrite> queue_;
+    BacklogLimit backlog_limit_;
+    WriteWindow window_{config_.raft.election_timeout_min};
+    Cancellations cancellations_;
+    bool has_new_leader_ = false;  // since the last drop_unwanted()
+    LeaderClock leader_clock_;
     Proposals proposals_{config_.machine.history};
     Forwarding forwarding_{config_.session, config_.machine.unanswered_max};
     DuplicateFilter duplicates_{config_.machine.session_idle_max};

@@ -99,11 +99,15 @@ class FakeReplies final : public Replies {
     [[nodiscard]] bool take_loss(const Route& route) override {
         return lossy.erase(std::string(route.address.view())) > 0;
     }
+    [[nodiscard]] bool is_open(const Route& route) const override {
+        return !closed.contains(std::string(route.address.view()));
+    }
     [[nodiscard]] bool pile_up() const override { return piles_up; }
     bool piles_up = false;
     std::map<std::string, std::vector<wire::Reply>> by_address;
     std::set<std::string> lossy;  // addresses that have lost a reply
     std::set<std::string> deaf;   // addresses whose clients leave much unread
+    std::set<std::string> closed;
     std::size_t frames = 0;
     std::function<void()> on_send = [] {};
 };

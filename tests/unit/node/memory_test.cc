@@ -74,7 +74,7 @@ TEST_F(MemoryPressure, IsAnsweredInStages) {
     EXPECT_EQ(status(2).history_bytes, 0U);
     EXPECT_EQ(code_of({write, write}), Code::ok);
     leave(100'000);
-    EXPECT_EQ(code_of({write, write}), Code::overloaded);
+    EXPECT_EQ(code_of({write, write, write}), Code::overloaded) << "one is in flight, and one waits";
     EXPECT_EQ(code_of({write, machine::Delete{"k"}}), Code::ok);
     leave(0);
     EXPECT_EQ(code_of({write}), Code::no_space);

@@ -1,0 +1,186 @@
+// A queue that serves its callers equally, however much each of them has queued. Pure; owned by one thread.
+//
+// Hosts share the service, and the flows of a host share its part, both by deficit round robin (Shreedhar and
+// Varghese, 1995). Newcomers get every second turn, so that a light caller does not wait for a whole round.
+//
+// Invariant: the items of one flow leave in the order of their arrival.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <list>
+#include <map>
+#include <queue>
+#include <tuple>
+#include <utility>
+#include <vector>
+
+#include "base/check.h"
+
+namespace kvbus {
+
+struct Flow {
+    std::uint64_t host = 0;
+    std::uint64_t id = 0;  // within the host, such as a connection
+};
+
+template <class Item>
+class FairQueue {
+  public:
+    static constexpr std::uint64_t turn_cost = 8 << 10;  // the credit that a host or a flow gets in a round
+
+    [[nodiscard]] bool empty() const { return size_ == 0; }
+    [[nodiscard]] std::size_t size() const { return size_; }
+    [[nodiscard]] std::uint64_t cost() const { return cost_; }
+    [[nodiscard]] bool has_host(std::uint64_t host) const { return hosts_.members.contains(host); }
+
+    void push(Flow flow, std::uint64_t cost, Item item) {
+        Items& items = hosts_.join(flow.host).join(flow.id);
+        items.entries.push_back({std::move(item), cost, ++arrivals_});
+        items.cost += cost;
+        cost_ += cost;
+        ++size_;
+    }
+
+    [[nodiscard]] Item pop() {
+        KV_CHECK(!empty());
+        return release(hosts_.pop());
+    }
+
+    // The predicate sees each item once.
+    [[nodiscard]] std::vector<Item> take_if(const auto& is_taken) {
+        std::vector<Item> taken;
+        for_each_flow([&](Items& items, std::size_t /*flows*/) {
+            for (auto next = items.entries.begin(); next != items.entries.end();)
+                if (const auto entry = next++; is_taken(std::as_const(entry->item)))
+                    taken.push_back(release(items.take(entry)));
+        });
+        if (!taken.empty()) hosts_.remove_empty();
+        return taken;
+    }
+
+    // Takes the newest items of the flows that would wait longest, until the rest costs at most `cost_max`.
+    // One item always stays.
+    [[nodiscard]] std::vector<Item> take_excess(std::uint64_t cost_max) {
+        if (cost_ <= cost_max) return {};
+        using Rank = std::tuple<std::uint64_t, std::uint64_t, std::size_t, Items*>;
+        std::priority_queue<Rank> longest;
+        const auto rank = [&](Items& items, std::size_t flows) {
+            if (!items.empty())
+                longest.emplace(items.cost * flows, items.entries.back().arrival, flows, &items);
+        };
+        for_each_flow(rank);
+
+        std::vector<Item> taken;
+        while (cost_ > cost_max && size_ > 1) {
+            const auto [wait, arrival, flows, items] = longest.top();
+            longest.pop();
+            taken.push_back(release(items->take(std::prev(items->entries.end()))));
+            rank(*items, flows);
+        }
+        hosts_.remove_empty();
+        return taken;
+    }
+
+  private:
+    struct Entry {
+        Item item;
+        std::uint64_t cost = 0;
+        std::uint64_t arrival = 0;
+    };
+
+    struct Items {
+        std::list<Entry> entries;
+        std::uint64_t cost = 0;
+
+        [[nodiscard]] bool empty() const { return entries.empty(); }
+        [[nodiscard]] std::uint64_t next_cost() const { return entries.front().cost; }
+        Entry pop() { return take(entries.begin()); }
+        Entry take(typename std::list<Entry>::iterator position) {
+            Entry entry = std::move(*position);
+            entries.erase(position);
+            cost -= entry.cost;
+            return entry;
+        }
+        static void remove_empty() {}
+    };
+
+    // Each member is in exactly one of the two rings.
+    template <class Queue>
+    struct Round {
+        struct Member {
+            Queue queue;
+            std::uint64_t credit = turn_cost;
+        };
+
+        static constexpr std::size_t newcomers = 0, regulars = 1;
+
+        std::map<std::uint64_t, Member> members;
+        std::array<std::list<std::uint64_t>, 2> rings;
+        std::size_t ring = newcomers;  // the one whose first member has the turn
+
+        [[nodiscard]] bool empty() const { return members.empty(); }
+
+        Queue& join(std::uint64_t key) {
+            const auto [member, is_new] = members.try_emplace(key);
+            if (is_new) rings[newcomers].push_back(key);
+            return member->second.queue;
+        }
+
+        // Passes the turn on until a member can pay for its next item.
+        std::uint64_t next_cost() {
+            for (;;) {
+                if (rings[ring].empty()) ring ^= 1;
+                Member& first = members.at(rings[ring].front());
+                const std::uint64_t cost = first.queue.next_cost();
+                if (cost <= first.credit) return cost;
+                const bool is_unused_first_turn = ring == newcomers && first.credit == turn_cost;
+                first.credit += turn_cost;
+                rings[regulars].splice(rings[regulars].end(), rings[ring], rings[ring].begin());
+                if (!is_unused_first_turn) ring ^= 1;
+            }
+        }
+
+        Entry pop() {
+            const std::uint64_t cost = next_cost();
+            const auto first = members.find(rings[ring].front());
+            first->second.credit -= cost;
+            Entry entry = first->second.queue.pop();
+            if (first->second.queue.empty()) {
+                members.erase(first);
+                rings[ring].pop_front();
+                ring ^= 1;
+            }
+            return entry;
+        }
+
+        void remove_empty() {
+            for (auto& [key, member] : members)
+                member.queue.remove_empty();
+            for (auto& each : rings)
+                std::erase_if(each, [this](std::uint64_t key) { return members.at(key).queue.empty(); });
+            std::erase_if(members, [](const auto& member) { return member.second.queue.empty(); });
+        }
+    };
+
+    // `visit` also gets the number of the host's flows.
+    void for_each_flow(const auto& visit) {
+        for (auto& [key, host] : hosts_.members)
+            for (auto& [id, flow] : host.queue.members)
+                visit(flow.queue, host.queue.members.size());
+    }
+
+    Item release(Entry entry) {
+        cost_ -= entry.cost;
+        --size_;
+        return std::move(entry.item);
+    }
+
+    Round<Round<Items>> hosts_;
+    std::size_t size_ = 0;
+    std::uint64_t cost_ = 0;
+    std::uint64_t arrivals_ = 0;
+};
+
+}  // namespace kvbus

@@ -1,0 +1,142 @@
+// Decides which write is proposed or forwarded next, and which is refused or dropped instead.
+//
+// An overload builds up in the fair queue, and not in the log, on a link or on the disk. So it delays only
+// the callers that cause it, and ends within seconds of its cause.
+#include <utility>
+#include <variant>
+
+#include "base/mutant.h"
+#include "base/sometimes.h"
+#include "node/writes/writes.h"
+#include "wire/shed_write.h"
+
+namespace kvbus::node {
+namespace {
+
+// The queue and the window leave over a third of the bytes in flight to reads and keep-alives, and a tenth of
+// one user's share. Under memory pressure, both are much smaller.
+constexpr std::uint64_t queue_eighths = 3, window_eighths = 2, throttle_divisor = 10;
+
+std::uint64_t cost_max(const Config& config, const Answers& answers, std::uint64_t eighths) {
+    return config.in_flight_bytes_max / 8 * eighths / (answers.is_throttled() ? throttle_divisor : 1);
+}
+
+}  // namespace
+
+// A keep-alive is small, and the leader mostly serves it from memory, so it does not wait for the disks.
+void Writes::admit(Instant now, const machine::Command& command, PendingWrite&& write) {
+    if (std::holds_alternative<machine::LeaseKeepAlive>(command.operation) || write.asker.is_this_node()) {
+        if (replica_.leads()) return propose_once(now, command, std::move(write));
+        return forwarding_.hold(command, std::move(write));
+    }
+    if (queue_.empty() && may_dispatch(now)) return dispatch(now, command, std::move(write));
+
+    sometimes(Sometimes::write_queued);
+    const Flow flow = flow_of(write.asker);
+    const std::uint64_t cost = write.cost(), queue_max = cost_max(config_, answers_, queue_eighths);
+    queue_.push(flow, cost, {wire::OwnedCommand(command), std::move(write)});
+    if (queue_.cost() <= queue_max) return;
+    // Each search for the excess visits all flows, so it frees space for several writes.
+    for (const HeldWrite& held : queue_.take_excess(queue_max - queue_max / 16))
+        answers_.fail(held.write, Code::overloaded,
+                      "the node has no memory for more writes in flight; try again later");
+}
+
+bool Writes::may_dispatch(Instant now) const {
+    const std::uint64_t in_flight = cost_in_flight();
+    return replica_.role.leader && in_flight < cost_max(config_, answers_, window_eighths) &&
+           (in_flight < WriteWindow::cost_min || in_flight < window_.limit(now));
+}
+
+void Writes::dispatch_queued(Instant now) {
+    while (!queue_.empty() && may_dispatch(now)) {
+        HeldWrite held = queue_.pop();
+        if (held.write.deadline <= now) {
+            refuse_as_late(held.write);
+            continue;
+        }
+        backlog_limit_.note_served(held.write.cost());
+        dispatch(now, held.command.view(), std::move(held.write));
+    }
+    if (queue_.empty()) backlog_limit_.note_empty();
+}
+
+void Writes::dispatch(Instant now, const machine::Command& command, PendingWrite&& write) {
+    write.dispatched = now;
+    write.was_unloaded = cost_in_flight() < WriteWindow::cost_min;
+    if (!replica_.leads()) return forwarding_.hold(command, std::move(write));
+    propose_once(now, command, std::move(write));
+}
+
+// A repeat gets the outcome of its earlier copy, and costs no log entry.
+void Writes::propose_once(Instant now, const machine::Command& command, PendingWrite&& write) {
+    bool may_be_repeat = bool(command.client);
+    // The check would also hide the bugs in the state machine's own.
+    for (const Mutant mutant :
+         {Mutant::repeat_proposed_again, Mutant::session_forgets_outcome, Mutant::retry_without_its_answer})
+        if (mutated(mutant)) may_be_repeat = false;
+    if (may_be_repeat) {
+        if (proposals_.add_repeat(command, write)) return;
+        if (const auto saved = replica_.machine.saved_outcome(command.client, command.sequence))
+            return answer_applied(write, command, *saved);
+    }
+    if (std::holds_alternative<machine::ChangeAuth>(command.operation)) suspend_all_pacing(now);
+    ++proposed_;
+    proposals_.add(command, std::move(write), clock_.at(now));
+}
+
+// A client may close its connection right after a write. That ends only writes that would be sent much later.
+void Writes::drop_unwanted(Instant now) {
+    const bool checks_connections = std::exchange(has_new_leader_, false) || forwarding_.has_resends();
+    if (checks_connections || !cancellations_.empty()) {
+        const Cancellations cancelled = std::exchange(cancellations_, {});
+        const auto is_unwanted = [&](const PendingWrite& write) {
+            return cancelled.contains(write.asker) ||
+                   (checks_connections && !answers_.is_connected(write.asker));
+        };
+        for (const HeldWrite& held :
+             queue_.take_if([&](const HeldWrite& each) { return is_unwanted(each.write); }))
+            answers_.release(held.write.asker, held.write.bytes);
+        for (const PendingWrite& write : forwarding_.take_if(is_unwanted))
+            answers_.release(write.asker, write.bytes);
+        const auto is_unanswered = [&](const PendingWrite& write) {
+            return !write.answered && is_unwanted(write);
+        };
+        for (const PendingWrite& write : proposals_.withdraw_if(is_unanswered, clock_.at(now)))
+            refuse_unproposed(write, {Code::unavailable, "the write was cancelled; nothing was applied"});
+    }
+    if (!replica_.leads()) return;
+    const auto has_expired = [now](const PendingWrite& write) { return write.deadline <= now; };
+    for (const PendingWrite& write : forwarding_.take_if(has_expired))
+        refuse_unproposed(write, {Code::unavailable, "there was no leader in time; nothing was applied"});
+    for (const PendingWrite& write : proposals_.withdraw_if(has_expired, clock_.at(now)))
+        refuse_unproposed(write, {Code::unavailable,
+                                  "the leader could not take up the write in time; nothing was applied"});
+}
+
+// A write that has waited needs time to spare. Otherwise the writes that are served would all just miss their
+// deadlines.
+void Writes::shed(Instant now) {
+    if (queue_.empty()) return;
+    const Duration latency = replica_.role.leader ? window_.expected_latency() : Duration{};
+    const auto is_late = [&](const HeldWrite& held) {
+        return held.write.deadline - now <= latency + latency / 2;
+    };
+    for (const HeldWrite& held : queue_.take_if(is_late))
+        refuse_as_late(held.write);
+
+    for (const HeldWrite& held :
+         queue_.take_excess(backlog_limit_.queue_max(now, queue_.cost(), cost_in_flight())))
+        refuse_as_late(held.write);
+}
+
+void Writes::refuse_as_late(const PendingWrite& write) {
+    if (!replica_.role.leader) {
+        sometimes(Sometimes::write_expired_without_leader);
+        return answers_.fail(write, Code::unavailable, "there is no leader; nothing was applied");
+    }
+    sometimes(Sometimes::write_shed);
+    answers_.fail(write, Code::overloaded, wire::shed_write_message);
+}
+
+}  // namespace kvbus::node

@@ -1,0 +1,46 @@
+#include "base/queues/backlog_limit.h"
+
+#include <initializer_list>
+
+#include <gtest/gtest.h>
+
+namespace kvbus {
+namespace {
+
+class Backlog : public ::testing::Test {
+  protected:
+    // Each number is the work of a second. Returns the limit at the end.
+    std::uint64_t after(std::initializer_list<std::uint64_t> served, std::uint64_t queued) {
+        std::uint64_t limit = limit_.queue_max(now_, queued, 0);
+        for (const std::uint64_t work : served) {
+            limit_.note_served(work);
+            limit = limit_.queue_max(now_ += std::chrono::seconds{1}, queued, 0);
+        }
+        return limit;
+    }
+
+    BacklogLimit limit_;
+    Instant now_{std::chrono::hours{1}};
+};
+
+TEST_F(Backlog, ABurstMayTakeFourSecondsAndALastingOverloadTwo) {
+    EXPECT_EQ(after({100, 100}, 400), 400U);
+    EXPECT_EQ(after({100}, 401), 200U);
+    EXPECT_EQ(after({100}, 300), 200U);
+    EXPECT_EQ(after({100, 100}, 150), 400U);
+}
+
+TEST_F(Backlog, AStallRefusesNothing) {
+    EXPECT_EQ(after({1, 0, 0, 1, 100}, 1000), UINT64_MAX);
+    EXPECT_EQ(after({100}, 300), 400U);
+    EXPECT_EQ(after({1, 0, 0, 1}, 300), 400U);
+}
+
+TEST_F(Backlog, AnEmptyQueueForgetsTheRate) {
+    EXPECT_EQ(after({1, 1}, 1), 4U);
+    limit_.note_empty();
+    EXPECT_EQ(after({100}, 1000), UINT64_MAX);
+}
+
+}  // namespace
+}  // namespace kvbus

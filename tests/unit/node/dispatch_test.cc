@@ -1,0 +1,191 @@
+// A write has one life: its deadline and cancellation hold, a repeat adds no work, and its reply follows its
+// application. A flood delays only its own sender.
+#include <map>
+#include <string>
+
+#include <gmock/gmock.h>
+
+#include "unit/node/fake_ports.h"
+#include "wire/shed_write.h"
+
+namespace kvbus::node::testing {
+namespace {
+
+using namespace std::chrono_literals;
+
+class Dispatch : public ::testing::Test {
+  protected:
+    Dispatch() { cluster_.elect(1); }
+
+    static wire::Request within(Duration timeout, wire::Request request) {
+        request.timeout_ms = static_cast<std::uint32_t>(to_milliseconds(timeout));
+        return request;
+    }
+    void hold_disks(bool is_held) { cluster_.disk(2).held = cluster_.disk(3).held = is_held; }
+    void flood(int node, std::uint64_t count) {
+        for (std::uint64_t id = 1; id <= count; ++id)
+            cluster_.request(node, "flood", within(60s, put(id, "flood", large_value_)));
+        cluster_.settle();
+    }
+    // The followers' disks finish what they have, once.
+    void commit_once() {
+        for (const int node : {2, 3})
+            if (!cluster_.disk(node).writes.empty())
+                cluster_.node(node).persisted(cluster_.now(), cluster_.disk(node).finish());
+        cluster_.settle();
+    }
+    [[nodiscard]] std::uint64_t proposals() { return cluster_.node(1).status(cluster_.now()).proposals; }
+    [[nodiscard]] std::uint64_t under_way(int node) {
+        return cluster_.node(node).status(cluster_.now()).requests_under_way;
+    }
+
+    Cluster cluster_{3};
+    const std::string large_value_ = std::string(100'000, 'v');
+};
+
+TEST_F(Dispatch, ARepeatWaitsForTheWriteInFlightAndCostsNoEntry) {
+    const std::uint64_t before = proposals();
+    hold_disks(true);
+    cluster_.request(1, "first", within(100ms, put(1, "k", "v", a_client, 1)));
+    cluster_.advance(200ms);
+    EXPECT_EQ(end_of(cluster_, 1, "first")->code, Code::outcome_unknown);
+    cluster_.request(1, "second", put(2, "k", "v", a_client, 1));
+    cluster_.request(2, "third", put(3, "k", "v", a_client, 1));
+    cluster_.advance(1500ms);  // The follower repeats it too.
+    hold_disks(false);
+    cluster_.advance(10ms);
+    cluster_.request(1, "fourth", put(4, "k", "v", a_client, 1));
+    cluster_.settle();
+
+    EXPECT_EQ(end_of(cluster_, 1, "second")->revision, Revision{2});
+    EXPECT_EQ(end_of(cluster_, 2, "third")->revision, Revision{2});
+    EXPECT_EQ(end_of(cluster_, 1, "fourth")->revision, Revision{2});
+    EXPECT_EQ(proposals() - before, 1U);
+    EXPECT_EQ(under_way(1), 0U);
+}
+
+TEST_F(Dispatch, AWriteThatExpiresInTheQueueIsRefusedAndNeverApplied) {
+    hold_disks(true);
+    flood(1, 10);
+    cluster_.request(1, "late", within(100ms, put(1, "k", "v")));
+    cluster_.advance(150ms);
+    const std::optional<End> end = end_of(cluster_, 1, "late");
+    EXPECT_TRUE(wire::is_shed_write({end->code, end->message}));
+    hold_disks(false);
+    cluster_.advance(100ms);
+    EXPECT_EQ(version_of(cluster_, 1, "flood"), 10U);
+    EXPECT_EQ(version_of(cluster_, 1, "k"), 0U);
+}
+
+TEST_F(Dispatch, AWriteThatExpiresBeforeItsBatchIsProposedLeavesTheBatch) {
+    cluster_.request(1, "late", within(100ms, put(1, "late", "v")));
+    cluster_.request(1, "patient", put(1, "patient", "v"));
+    cluster_.skip(101ms);
+    cluster_.advance(10ms);
+    EXPECT_EQ(end_of(cluster_, 1, "late")->code, Code::unavailable);
+    EXPECT_EQ(end_of(cluster_, 1, "patient")->code, Code::ok);
+    EXPECT_EQ(version_of(cluster_, 1, "late"), 0U);
+}
+
+TEST_F(Dispatch, ACancelledWriteIsNotSentAgain) {
+    cluster_.cut(3);
+    cluster_.request(3, "c", within(60s, put(7, "sent", "v")));
+    cluster_.advance(3s);
+    cluster_.request(3, "c", within(60s, put(8, "queued", "v")));
+    cluster_.request(3, "other", within(60s, put(8, "kept", "v")));
+    for (const std::uint64_t id : {7, 8})
+        cluster_.request(3, "c", {.body = wire::CancelRequest{id}});
+    cluster_.heal();
+    cluster_.advance(5s);
+    EXPECT_EQ(version_of(cluster_, 1, "sent") + version_of(cluster_, 1, "queued"), 0U);
+    EXPECT_EQ(version_of(cluster_, 1, "kept"), 1U);
+    EXPECT_EQ(under_way(3), 0U);
+}
+
+TEST_F(Dispatch, AWriteOfAClosedConnectionDoesNotWaitForALeader) {
+    cluster_.cut(3);
+    cluster_.advance(3s);
+    cluster_.request(3, "gone", within(60s, put(1, "k", "v")));
+    cluster_.reply_port(3).closed.insert("gone");
+    cluster_.heal();
+    cluster_.advance(3s);
+    EXPECT_EQ(version_of(cluster_, 1, "k"), 0U);
+
+    cluster_.request(3, "gone", put(2, "k", "v"));
+    cluster_.settle();
+    EXPECT_EQ(version_of(cluster_, 1, "k"), 1U) << "a client need not wait for its reply";
+}
+
+TEST_F(Dispatch, TheLeaderDropsAWriteThatHasExpiredOnTheLink) {
+    cluster_.advance(3s);
+    cluster_.request(3, "c", within(300ms, put(1, "k", "v")));
+    cluster_.node(3).turn(cluster_.now());
+    cluster_.transport(3).frames.clear();
+    cluster_.advance(400ms);
+    cluster_.deliver(1, cluster_.sent<wire::Forward>(3).at(0));
+    cluster_.advance(10ms);
+    EXPECT_EQ(version_of(cluster_, 1, "k"), 0U);
+}
+
+TEST_F(Dispatch, AFollowerAnswersOnlyWhatItHasApplied) {
+    cluster_.request(3, "c",
+                     {.id = 1, .body = machine::without_session(machine::LeaseGrant{LeaseId{5}, 1h})});
+    cluster_.node(3).turn(cluster_.now());
+    cluster_.deliver(1, cluster_.sent<wire::Forward>(3).at(0));
+    cluster_.cut(3);
+    cluster_.settle();
+    cluster_.deliver(3, cluster_.sent<wire::ForwardReply>(1).at(0));
+    cluster_.settle();
+    EXPECT_TRUE(cluster_.replies(3, "c").empty());
+
+    cluster_.heal();
+    cluster_.advance(300ms);
+    EXPECT_EQ(cluster_.replies(3, "c").size(), 1U);
+    EXPECT_EQ(cluster_.node(3).machine().lease_count(), 1U);
+}
+
+TEST_F(Dispatch, AQuietClientOvertakesAFlood) {
+    for (const int node : {1, 2}) {
+        cluster_.advance(10s);
+        hold_disks(true);
+        flood(node, 200);
+        cluster_.request(node, "quiet", put(1, "k", "v"));
+        for (int round = 0; round < 2; ++round)
+            commit_once();
+        EXPECT_TRUE(end_of(cluster_, node, "quiet"));
+        EXPECT_LT(cluster_.replies(node, "flood").size(), 50U);
+        hold_disks(false);
+    }
+}
+
+// The window grows until the memory of the node limits it, to four of these writes in each round.
+TEST(Overload, IsRefusedEarlyAtTheExpenseOfItsSender) {
+    Config config;
+    config.in_flight_bytes_max = 1'600'000;
+    Cluster cluster(1, config);
+    cluster.elect(1);
+    cluster.disk(1).held = true;
+    const std::string value(100'000, 'v');
+    std::map<std::string, std::map<Code, int>> ends;
+    for (std::uint64_t round = 0; round < 20; ++round) {
+        for (std::uint64_t id = 0; id < 12; ++id)
+            cluster.request(1, "flood", put(id, "flood", value));
+        cluster.request(1, "quiet", put(round, "k", "v"));
+        cluster.advance(100ms);
+        cluster.node(1).persisted(cluster.now(), cluster.disk(1).finish());
+        cluster.settle();
+        for (const char* client : {"flood", "quiet"}) {
+            for (const wire::Reply& reply : cluster.replies(1, client)) {
+                const auto* error = std::get_if<Error>(&reply.body);
+                ++ends[client][error == nullptr ? Code::ok : error->code];
+            }
+        }
+    }
+    EXPECT_GE(ends["quiet"][Code::ok], 19);
+    EXPECT_EQ(ends["quiet"].size(), 1U);
+    EXPECT_GE(ends["flood"][Code::ok], 60);
+    EXPECT_GE(ends["flood"][Code::overloaded], 140);
+}
+
+}  // namespace
+}  // namespace kvbus::node::testing
