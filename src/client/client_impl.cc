@@ -27,6 +27,7 @@ Result<std::unique_ptr<client::Loop>> start_loop(ClientOptions options, std::vec
     session.connect_timeout = options.connect_timeout.value_or(options.timeout);
     session.watches_max = options.watches_max + client::lock_watches_max;
     session.token = options.token;
+    session.has_lossless_link = hosting.is_lossless;
     for (const std::string& key : {keys->server_key, keys->next_server_key})
         if (!key.empty()) session.cluster_keys.push_back(key);
     session.seed = hosting.seed.value_or(random_seed());
@@ -47,14 +48,17 @@ Result<client::Loop*> kept_in(std::unique_ptr<client::Loop>& owner,
 }  // namespace
 
 Client::Impl::Impl(const ClientOptions& options, const client::Hosting& hosting)
-    : endpoints_(options.endpoints),
+    : endpoints_(std::make_shared<std::vector<std::string>>(options.endpoints)),
       takes_etcd_urls_(hosting.dial_etcd_url != nullptr),
-      loop_(kept_in(own_loop_, start_loop(options, endpoints_, hosting))),
+      loop_(kept_in(own_loop_, start_loop(options, *endpoints_, hosting))),
       gate_(std::make_shared<client::LoopGate>(loop(), options.watches_max)) {}
 
 // A node skips a bearer that it cannot read, and the call would be made as the user before it in the frame.
-Client::Impl::Impl(const Impl& shared, client::Identity identity)
-    : endpoints_(shared.endpoints_), takes_etcd_urls_(shared.takes_etcd_urls_), loop_(shared.loop_) {
+Client::Impl::Impl(const Impl& shared, client::Identity identity, client::Scope scope)
+    : endpoints_(shared.endpoints_),
+      scope_(std::move(scope)),
+      takes_etcd_urls_(shared.takes_etcd_urls_),
+      loop_(shared.loop_) {
     if (shared.loop() == nullptr) loop_ = shared.reason();
     if (identity == client::Identity{} || identity.token.size() > wire::token_bytes_max)
         loop_ = Error{Code::unauthenticated, "the token is not one that log_in() gave; log in again"};
@@ -66,9 +70,10 @@ std::unique_ptr<Client> Client::Impl::hosted(const ClientOptions& options, const
     return std::unique_ptr<Client>(new Client(std::in_place, std::make_unique<Impl>(options, hosting)));
 }
 
-std::unique_ptr<Client> Client::Impl::acting_as(Client& shared, client::Identity identity) {
+std::unique_ptr<Client> Client::Impl::acting_as(Client& shared, client::Identity identity,
+                                                client::Scope scope) {
     return std::unique_ptr<Client>(
-        new Client(std::in_place, std::make_unique<Impl>(of(shared), std::move(identity))));
+        new Client(std::in_place, std::make_unique<Impl>(of(shared), std::move(identity), std::move(scope))));
 }
 
 // After one wait in vain the next watches do not wait, or a thousand would take a thousand timeouts.
@@ -87,6 +92,8 @@ Client::Impl::~Impl() {
 void Client::Impl::submit(const client::Operation& operation, client::Callback done, client::Route route) {
     if (loop() == nullptr) return client::deliver(std::move(done), reason());
     route.identity = gate_->identity();
+    route.deadline = scope_.deadline;
+    if (scope_.stop.stop_possible()) route.stop = scope_.stop;
     loop()->submit(operation, std::move(done), route);
 }
 

@@ -21,16 +21,17 @@ namespace kvbus {
 class Client::Impl {
   public:
     explicit Impl(const ClientOptions& options, const client::Hosting& hosting = {});
-    Impl(const Impl& shared, client::Identity identity);
+    Impl(const Impl& shared, client::Identity identity, client::Scope scope = {});
     ~Impl();
     [[nodiscard]] static Impl& of(Client& client) { return *client.impl_; }
     [[nodiscard]] static std::unique_ptr<Client> hosted(const ClientOptions& options,
                                                         const client::Hosting& hosting);
     // For a gateway: as Client(shared, token), with what the gateway knows of its own client.
-    [[nodiscard]] static std::unique_ptr<Client> acting_as(Client& shared, client::Identity identity);
+    [[nodiscard]] static std::unique_ptr<Client> acting_as(Client& shared, client::Identity identity,
+                                                           client::Scope scope);
     // Waits until a watch without a revision has one, so that it misses no later write.
     void await_start(Watch::Impl& watch);
-    [[nodiscard]] const std::vector<std::string>& endpoints() const { return endpoints_; }  // of the options
+    [[nodiscard]] const std::vector<std::string>& endpoints() const { return *endpoints_; }  // of the options
     [[nodiscard]] Result<void> check_endpoint(std::string_view url) const {
         return client::validate_endpoint_url(url, takes_etcd_urls_);
     }
@@ -61,7 +62,8 @@ class Client::Impl {
   private:
     client::ForkDetector fork_;
     std::atomic<Instant> watches_wait_from_{};
-    std::vector<std::string> endpoints_;
+    std::shared_ptr<std::vector<std::string>> endpoints_;
+    client::Scope scope_;
     bool takes_etcd_urls_;
     std::unique_ptr<client::Loop> own_loop_;  // none when the loop is another client's
     Result<client::Loop*> loop_;

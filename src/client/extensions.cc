@@ -14,8 +14,12 @@ Result<void> check_key_file(const std::string& path) {
     return file ? Result<void>{} : file.error();
 }
 
-std::unique_ptr<Client> acting_as(Client& shared, Identity identity) {
-    return Client::Impl::acting_as(shared, std::move(identity));
+std::unique_ptr<Client> acting_as(Client& shared, Identity identity, Scope scope) {
+    return Client::Impl::acting_as(shared, std::move(identity), std::move(scope));
+}
+
+void note_cancellation(Client& client) {
+    if (Loop* loop = Client::Impl::of(client).loop()) loop->note_cancellation();
 }
 
 void fall_back_on_members(Client& client) {

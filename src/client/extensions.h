@@ -23,7 +23,9 @@ namespace kvbus::client {
 
 [[nodiscard]] Result<void> check_key_file(const std::string& path);
 // As Client(shared, token), with what a gateway knows of its own client.
-[[nodiscard]] std::unique_ptr<Client> acting_as(Client& shared, Identity identity);
+[[nodiscard]] std::unique_ptr<Client> acting_as(Client& shared, Identity identity, Scope scope = {});
+// Makes the client look for writes whose Scope has ended, and cancel them at their nodes.
+void note_cancellation(Client& client);
 // A client that stays on its endpoints uses the other members while none of those can serve.
 void fall_back_on_members(Client& client);
 // The first endpoint is the node on this machine, and serves reads and watches while it is up to date. The

@@ -1,8 +1,12 @@
 // The user on whose behalf a client makes calls. It is immutable, and shared between threads.
 #pragma once
 
+#include <cstdint>
 #include <memory>
+#include <stop_token>
 #include <string>
+
+#include "base/time.h"
 
 namespace kvbus::client {
 
@@ -11,7 +15,16 @@ struct Identity {  // as wire::Bearer
     std::string host{};
     bool is_anonymous = false;
     bool is_stream = false;
+    std::uint32_t connection = 0;
+    std::uint32_t port = 0;
+    std::string certificate{};
     friend bool operator==(const Identity&, const Identity&) = default;
+};
+
+// The call of a gateway's client, on whose behalf requests are made. None of them outlives it.
+struct Scope {
+    Instant deadline = never;
+    std::stop_token stop{};  // After requesting it, call note_cancellation().
 };
 
 using SharedIdentity = std::shared_ptr<const Identity>;  // null: the client's own

@@ -84,7 +84,8 @@ Result<void> Loop::enqueue(const Operation& operation, Callback& done, const Rou
         if (Result<void> valid = spare_.store(operation); !valid.ok()) return valid;
         spare_.identity = route.identity;
         spare_.stop = route.stop;
-        session_.submit_stored(now_, callbacks_.add(std::move(done)), spare_, now_ + timeout, route.url);
+        session_.submit_stored(now_, callbacks_.add(std::move(done)), spare_,
+                               std::min(now_ + timeout, route.deadline), route.url);
         spare_.clear();
         return {};
     }
@@ -98,7 +99,7 @@ Result<void> Loop::enqueue(const Operation& operation, Callback& done, const Rou
                                            " calls waiting to be taken up; wait for some to finish"};
     }
     Submission submission{std::move(stored), std::string(route.url), std::move(done),
-                          monotonic_now() + timeout, route.background};
+                          std::min(monotonic_now() + timeout, route.deadline), route.background};
     KV_CHECK(mailbox_.push(std::move(submission)), "the mailbox holds all that is let in");
     return {};
 }

@@ -35,7 +35,9 @@ struct Route {
     // Sent by something that has one call under way at most, so that it needs no other bound on what waits.
     bool background = false;
     SharedIdentity identity{};
-    std::stop_token stop{};  // once requested, no further try is sent; not for calls from the loop thread
+    std::stop_token
+        stop{};  // once requested, no further try is sent; not for a loop's own calls without an identity
+    Instant deadline = never;  // cuts the timeout short
 };
 
 class Loop final : public Driven {
@@ -61,6 +63,8 @@ class Loop final : public Driven {
     void fall_back_on_members() { falls_back_ = true; }
     // Any thread. See Endpoints::read_locally().
     void read_locally() { reads_locally_ = true; }
+    // On the loop thread. The Route::stop of some calls has been requested.
+    void note_cancellation() { session_.note_cancellation(); }
     void note_cancelled_watch() { ++cancelled_watches_; }  // any thread
     [[nodiscard]] bool on_loop_thread() const {
         return std::this_thread::get_id() == driver_.load(std::memory_order_relaxed);

@@ -13,10 +13,13 @@ namespace kvbus::client {
 namespace {
 
 constexpr std::size_t request_overhead = 128;  // more than the head and the session of a request take
-constexpr std::size_t bearer_bytes_max = request_overhead + wire::token_bytes_max;
+constexpr std::size_t bearer_bytes_max =
+    request_overhead + wire::token_bytes_max + wire::limits::user_name_bytes_max;
 constexpr std::size_t frame_bytes_kept = 256 << 10;  // a larger buffer is given back
 constexpr std::size_t internal_calls = 1;            // the fetch of the members
 constexpr int overlapping_tries_max = 8;             // of one call that nodes may still answer
+
+constexpr std::chrono::milliseconds reply_margin_max{100};
 
 std::uint32_t node_timeout_ms(Duration timeout) {
     return static_cast<std::uint32_t>(std::clamp<std::int64_t>(to_milliseconds(timeout), 1, 60'000));
@@ -124,7 +127,8 @@ void Session::close() {
 
 bool Session::has_frame(Instant now, EndpointId endpoint) {
     if (!endpoints_.is_connected(endpoint)) return false;
-    if (!lists(endpoint).pinned.empty() || has_probe_for(endpoint) || lists(endpoint).hold.is_due)
+    if (!lists(endpoint).pinned.empty() || !lists(endpoint).cancelled.empty() || has_probe_for(endpoint) ||
+        lists(endpoint).hold.is_due)
         return true;
     if (!check_.has_passed()) return !queued_.empty() && check_.has_question_for(endpoint);
     const bool waiting = !queued_.empty() || (!held_.empty() && !sequences_.full());
@@ -152,12 +156,23 @@ std::string_view Session::next_frame(Instant now, EndpointId endpoint) {
     }
     if (has_probe_for(endpoint)) append_probe();
     append_hold_if_due(now, endpoint);
+    append_cancellations(endpoint);
     const bool room = pack_all(now, endpoint, lists(endpoint).pinned);
     if (room && check_.has_passed() && endpoints_.target(now) == endpoint && pack_held(now, endpoint)) {
         (void)pack_all(now, endpoint, queued_);
     }
     const bool has_calls = frame_requests_ > preamble;
     return has_calls ? std::string_view(frame_) : std::string_view();
+}
+
+void Session::append_cancellations(EndpointId endpoint) {
+    std::vector<std::uint64_t>& cancelled = lists(endpoint).cancelled;
+    for (; !cancelled.empty() && frame_requests_ < wire::limits::requests_per_frame_max;
+         cancelled.pop_back()) {
+        wire::append_request(frame_,
+                             {.id = cancel_request_id, .body = wire::CancelRequest{cancelled.back()}});
+        ++frame_requests_;
+    }
 }
 
 bool Session::pack_all(Instant now, EndpointId endpoint, CallList& from) {
@@ -178,6 +193,11 @@ bool Session::pack(Instant now, EndpointId endpoint, Slot slot) {
     if (call.operation.stop.stop_requested()) {
         calls_.remove(slot);
         fail(slot, failure_from_answer(call, {Code::closed, "the call was cancelled"}));
+        return true;
+    }
+    if (call.deadline <= now) {
+        calls_.remove(slot);
+        expire(slot);
         return true;
     }
     if (!may_send(call)) {
@@ -205,7 +225,9 @@ bool Session::pack(Instant now, EndpointId endpoint, Slot slot) {
 // The requests behind it are the token's; without one they are the session's again.
 void Session::append_bearer(const SharedIdentity& identity) {
     wire::Bearer bearer{options_.token};
-    if (identity) bearer = {identity->token, identity->host, identity->is_anonymous, identity->is_stream};
+    if (identity)
+        bearer = {identity->token,      identity->host, identity->is_anonymous, identity->is_stream,
+                  identity->connection, identity->port, identity->certificate};
     wire::append_request(frame_, {.id = no_call, .body = bearer});
     ++frame_requests_;
     frame_identity_ = identity;
@@ -213,8 +235,15 @@ void Session::append_bearer(const SharedIdentity& identity) {
 
 // A node is asked to answer a little before the client stops waiting, so that its word is heard. After a
 // timeout the cluster may just be slow: a node then keeps the request while the client tries other nodes.
-Session::Patience Session::patience_of(Instant now, const Call& call) const {
+//
+// A single try gets all the time if nothing can lose it, or if the node is known to be merely busy.
+Session::Patience Session::patience_of(Instant now, EndpointId endpoint, const Call& call) {
     const bool is_watch = call.operation.is_watch();
+    if (options_.has_lossless_link || (call.operation.is_write() && now < lists(endpoint).busy_until)) {
+        const Duration left = call.deadline - now;
+        const Duration hold = left - std::min<Duration>(left / 10, reply_margin_max);
+        return {call.deadline, is_watch ? std::min(hold, options_.watch_wait) : hold, !is_watch};
+    }
     // Another try of a very long request would only add to what is slow.
     const auto shares =
         static_cast<Duration::rep>(1 + call.operation.bytes() / wire::limits::batch_bytes_max);
@@ -234,7 +263,7 @@ Session::Patience Session::patience_of(Instant now, const Call& call) const {
 
 void Session::append_request(Instant now, EndpointId endpoint, Slot slot) {
     Call& call = calls_[slot];
-    const Patience patience = patience_of(now, call);
+    const Patience patience = patience_of(now, endpoint, call);
     wire::WriteSession session;
     if (call.sequence) session = {options_.client, call.sequence, sequences_.first_unanswered()};
     const std::uint64_t id = calls_.next_id(slot);
@@ -242,6 +271,8 @@ void Session::append_request(Instant now, EndpointId endpoint, Slot slot) {
     ++frame_requests_;
     frame_has_call_ = true;
     call.asked = endpoint;
+    call.held_until =
+        patience.is_last ? now + std::chrono::milliseconds{node_timeout_ms(patience.hold)} : never;
     call.outstanding = true;
     call.last_error.reset();
     if (call.tries == 1) call.first_sent_at = now;

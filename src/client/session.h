@@ -54,6 +54,7 @@ struct SessionOptions {
     std::vector<std::string> endpoints;
     bool stay_on_endpoints = false;  // neither learn others nor move to the leader
     bool takes_etcd_urls = false;    // as endpoints
+    bool has_lossless_link = false;  // to its only node, so that no timer repeats a request
     ClientId client;                 // unique among all clients of the cluster, never none
     std::uint64_t seed = 1;          // of the jitter
     std::size_t calls_max = 8192;    // under way at once; further ones fail with overloaded. At most 16,384
@@ -91,6 +92,10 @@ class Session {
     void submit_stored(Instant now, Token token, StoredOperation& operation, Instant deadline,
                        std::string_view url = {});
     [[nodiscard]] std::size_t calls_under_way() const;  // without watches, and without the session's own
+    // Some operations' `stop` has been requested. The next tick() ends the writes among them, also at their
+    // nodes.
+    void note_cancellation() { has_cancellations_ = true; }
+
     // Everything under way completes with Code::closed.
     void close();
 
@@ -139,13 +144,16 @@ class Session {
         CallList pinned;  // to be sent to it and no other
         CallList sent;
         CallList parked;
+        std::vector<std::uint64_t> cancelled;  // the ids of requests, until the node is told
+        Instant busy_until{};                  // the node has shed a write lately
         Hold hold;
         Instant hold_sent_at = never;  // the oldest unanswered request, also of an abandoned hold
         Instant probe_at = never;      // when `sent` is next searched for an overdue call
     };
     struct Patience {  // with a try
         Instant until;
-        Duration hold;  // of it the node may take so much
+        Duration hold;         // of it the node may take so much
+        bool is_last = false;  // the try has all the time that the call has left
     };
 
     // session.cc: the way of a call
@@ -156,7 +164,8 @@ class Session {
     [[nodiscard]] bool pack_all(Instant now, EndpointId endpoint, CallList& from);
     [[nodiscard]] bool pack_held(Instant now, EndpointId endpoint);
     [[nodiscard]] bool pack(Instant now, EndpointId endpoint, Slot slot);
-    [[nodiscard]] Patience patience_of(Instant now, const Call& call) const;
+    [[nodiscard]] Patience patience_of(Instant now, EndpointId endpoint, const Call& call);
+    void append_cancellations(EndpointId endpoint);
     void append_bearer(const SharedIdentity& identity);
     void append_request(Instant now, EndpointId endpoint, Slot slot);
     [[nodiscard]] std::optional<Error> too_much_under_way(bool is_watch) const;
@@ -174,6 +183,7 @@ class Session {
     void try_again(Slot slot);
     void try_later(Instant now, Slot slot);
     void expire(Slot slot);
+    void cancel_stopped(EndpointId endpoint);
     void tick_sent(Instant now, EndpointId endpoint);
     void drop_foreign(Instant now, EndpointId endpoint);
     void conclude_check(Instant now);
@@ -228,6 +238,7 @@ class Session {
     std::size_t holdable_watches_ = 0;   // of those
     std::size_t cancelled_watches_ = 0;  // since the holds were last restarted
     std::uint64_t bad_replies_ = 0;
+    bool has_cancellations_ = false;
     Instant local_node_awaited_until_{};  // by watches that no other node can continue
 
     EndpointId probe_about_;  // has an overdue call; none: no probe waits to be sent

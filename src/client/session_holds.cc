@@ -59,7 +59,8 @@ void Session::tick_hold(Instant now, EndpointId endpoint) {
         hold.due = now + direct_timeout_.value();
         return;
     }
-    suspect_stall(now, endpoint);
+    if (!options_.has_lossless_link) return suspect_stall(now, endpoint);
+    hold.due = now + direct_timeout_.value();
 }
 
 // The time in a hold does not count towards a deadline: a call that expired could not take a late answer.

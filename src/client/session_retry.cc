@@ -7,6 +7,7 @@
 #include "client/links/etcd_endpoints.h"
 #include "client/session.h"
 #include "wire/rules.h"
+#include "wire/shed_write.h"
 #include "wire/watch_limit.h"
 
 namespace kvbus::client {
@@ -15,6 +16,8 @@ constexpr Duration local_node_patience = std::chrono::seconds{20};
 namespace {
 
 constexpr unsigned backoff_doublings_max = 16;
+constexpr Duration busy_time =
+    std::chrono::seconds{5};  // A node counts as busy for so long after it has shed a write.
 
 // The node could not do it now, or does not know whether it did; the same request may yet succeed.
 bool worth_another_try(Code code) {
@@ -52,6 +55,8 @@ void Session::leave(EndpointId endpoint, std::string_view reason) {
     endpoints_.disconnected(endpoint, reason);
     check_.disconnected(endpoint);
     lists(endpoint).hold_sent_at = never;
+    lists(endpoint).cancelled.clear();  // A node drops the waiting writes of a closed connection.
+    lists(endpoint).busy_until = {};
     for (const Slot slot : calls_.take_all(lists(endpoint).sent))
         unanswered(slot);
     abandon_hold(endpoint);
@@ -148,11 +153,18 @@ void Session::refused(Instant now, Slot slot, Error error) {
     if (!worth_another_try(error.code)) return fail(slot, failure_from_answer(call, error));
     if (wire::is_watch_limit(error) && !call.operation.resumes_watch()) return fail(slot, std::move(error));
 
+    if (wire::is_shed_write(error)) {
+        lists(call.asked).busy_until = now + busy_time;
+        if (call.held_until != never) return fail(slot, failure_from_answer(call, error));
+    }
+
     if (error.code == Code::outcome_unknown) call.maybe_applied = true;
     call.timed_out = error.code == Code::outcome_unknown || error.code == Code::timeout;
     // An overloaded node is not left for another: that one would only pass the request on to it.
     if (error.code == Code::unavailable) endpoints_.suspect(call.asked, now + options_.backoff_max);
     call.last_error = std::move(error);
+    if (now >= call.held_until)
+        return calls_.append(backoff_, slot, call.deadline);  // No time is left for a try.
     try_later(now, slot);
 }
 
@@ -215,9 +227,25 @@ void Session::tick(Instant now) {
             try_again_if_taken(slot);
         }
     }
-    for (std::size_t number = 1; number <= lists_.size(); ++number)
+    const bool has_cancellations = std::exchange(has_cancellations_, false);
+    for (std::size_t number = 1; number <= lists_.size(); ++number) {
+        if (has_cancellations) cancel_stopped(EndpointId{number});
         tick_sent(now, EndpointId{number});
+    }
     refresh_members(now);
+}
+
+// A read changes nothing, and keeps its place here for as long as it has one at the node.
+void Session::cancel_stopped(EndpointId endpoint) {
+    for (Slot next = lists(endpoint).sent.head; next != no_slot;) {
+        const Slot slot = std::exchange(next, calls_[next].next);
+        Call& call = calls_[slot];
+        if (!call.operation.is_write() || !call.operation.stop.stop_requested()) continue;
+        lists(endpoint).cancelled.push_back(call.id);
+        calls_.remove(slot);
+        call.maybe_applied = true;
+        fail(slot, failure_from_answer(call, {Code::closed, "the call was cancelled"}));
+    }
 }
 
 void Session::tick_sent(Instant now, EndpointId endpoint) {
@@ -240,7 +268,7 @@ void Session::tick_sent(Instant now, EndpointId endpoint) {
 }
 
 Instant Session::deadline() const {
-    if (!completions_.empty()) return Instant{};
+    if (!completions_.empty() || has_cancellations_) return Instant{};
     Instant earliest = std::min({queued_.earliest, held_.earliest, backoff_.earliest, check_.deadline()});
     for (const Lists& endpoint : lists_) {
         earliest = std::min({earliest, endpoint.pinned.earliest, endpoint.sent.earliest, endpoint.probe_at,

@@ -32,6 +32,8 @@ struct Hosting {
     PipeDialer dial{};                    // Without one, the client uses ZeroMQ.
     PipeDialer dial_etcd_url{};           // With one, endpoints may also be http:// and https://.
     std::optional<std::uint64_t> seed{};  // Only a simulation sets it.
+    bool is_lossless =
+        false;  // `dial` reaches one node in this process, which drops no request and no reply.
 };
 
 }  // namespace kvbus::client

@@ -1,0 +1,84 @@
+// A session adds no work to a node that already has its request.
+#include <stop_token>
+
+#include "unit/client/session_fixture.h"
+#include "wire/shed_write.h"
+
+namespace kvbus::client {
+namespace {
+
+class SessionOverload : public SessionTest {
+  protected:
+    void start_with_one_node(bool is_lossless) {
+        options.endpoints = {url(1)};
+        options.has_lossless_link = is_lossless;
+        start_connected();
+    }
+
+    void put_until(const std::stop_source& stop) {
+        StoredOperation operation;
+        ASSERT_TRUE(operation.store(machine::without_session(machine::Put{"k", "v"})).ok());
+        operation.stop = stop.get_token();
+        session->submit_stored(now, ++tokens, operation, now + 5s);
+    }
+};
+
+TEST_F(SessionOverload, NoTimerRepeatsARequestOnALosslessLink) {
+    start_with_one_node(true);
+    put("k", "v", 7s);
+    get("k", 7s);
+    const std::vector<wire::Request> requests = sent_to(1);
+    ASSERT_EQ(requests.size(), 2U);
+    EXPECT_EQ(requests[0].timeout_ms, 6900U);
+    advance(6900ms);
+    expect_silence(1);
+
+    refuse(1, requests[0], Code::unavailable);
+    answer(1, requests[1]);
+    EXPECT_EQ(outcome(), Code::ok);
+    advance(99ms);
+    expect_silence(1);
+    advance(1ms);
+    EXPECT_EQ(outcome(), Code::unavailable);
+}
+
+TEST_F(SessionOverload, ABusyNodeGetsOneMoreTryWithAllTheTimeLeft) {
+    start_with_one_node(false);
+    put("k");
+    refuse(1, one_sent_to(1), Code::overloaded, wire::shed_write_message);
+    advance(10ms);
+    const wire::Request second = one_sent_to(1);
+    EXPECT_GT(second.timeout_ms, 4800U);
+    advance(3s);
+    expect_silence(1);
+    refuse(1, second, Code::overloaded, wire::shed_write_message);
+    EXPECT_EQ(outcome(), Code::overloaded);
+
+    advance(5s);
+    put("k");
+    EXPECT_LT(one_sent_to(1).timeout_ms, 1000U) << "a node that falls silent must be left again";
+}
+
+TEST_F(SessionOverload, AStoppedWriteIsCancelledAtItsNode) {
+    start_with_one_node(true);
+    std::stop_source stop;
+    put_until(stop);
+    put("other");
+    const wire::Request sent = sent_to(1).at(0);
+    stop.request_stop();
+    session->note_cancellation();
+    advance(0s);
+    EXPECT_EQ(outcome(), Code::outcome_unknown);
+    EXPECT_EQ(std::get<wire::CancelRequest>(one_sent_to(1).body).request, sent.id);
+}
+
+TEST_F(SessionOverload, AWriteIsNotSentAfterItsDeadline) {
+    start_with_one_node(true);
+    put("k", "v", 1s);
+    now += 1s;
+    expect_silence(1);
+    EXPECT_NE(outcome(), Code::outcome_unknown);
+}
+
+}  // namespace
+}  // namespace kvbus::client
