@@ -36,8 +36,8 @@ kvbus_library(etcd_tls
 
 kvbus_library(etcd
   SOURCES cluster_view.cc gateway.cc options.cc pages.cc server.cc certificates/certificate_users.cc
-          monitoring/health.cc monitoring/metrics.cc monitoring/read_probe.cc http/connection.cc ports.cc rpc/call.cc
-          rpc/call_admission.cc rpc/call_identity.cc
+          monitoring/client_table.cc monitoring/health.cc monitoring/metrics.cc monitoring/read_probe.cc http/connection.cc ports.cc rpc/call.cc
+          rpc/call_admission.cc rpc/call_identity.cc rpc/call_log.cc
           rpc/codec.cc rpc/errors.cc rpc/methods.cc rpc/router.cc rpc/workers.cc services/auth.cc services/cluster.cc
           services/election.cc services/kv.cc services/lease.cc services/login.cc services/maintenance.cc
           services/observer.cc services/translation.cc snapshot/snapshot_file.cc snapshot/snapshot_stream.cc

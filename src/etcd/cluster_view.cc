@@ -9,6 +9,7 @@ namespace kvbus::etcd {
 namespace {
 
 constexpr Duration probe_interval = std::chrono::milliseconds{500};
+constexpr Duration tick_gap_max = std::chrono::milliseconds{400};  // A longer gap is a pause of the process.
 
 }  // namespace
 
@@ -23,6 +24,7 @@ void ClusterView::note(const Header& header) {
     if (!own_status_) header_.node = header.node;
     if (!header.leader) return;
     header_.leader = header.leader;
+    has_had_leader_ = true;
     leader_seen_ = now_();
 }
 
@@ -42,13 +44,16 @@ void ClusterView::note(const wire::NodeStatus& status) {
 }
 
 void ClusterView::note(LeaderState state) {
-    is_cut_off_ = state == LeaderState::cut_off;
-    leader_lost_ = state == LeaderState::known ? never : std::min(leader_lost_, now_());
-    if (state == LeaderState::known) leader_seen_ = now_();
+    if (leader_state_ == LeaderState::known || state == LeaderState::known) leader_seen_ = now_();
+    leader_state_ = state;
+    has_had_leader_ = has_had_leader_ || state == LeaderState::known;
     next_probes_ = at_once;
 }
 
 bool ClusterView::tick(Instant now) {
+    for (Instant* event : {&leader_seen_, &own_answered_, &any_answered_})
+        *event = now - time_since(*event, now);
+    last_tick_ = now;
     if (now < next_probes_) return false;
     // Clients wait for the end of a cutover, so each tick asks for it.
     next_probes_ = machine::is_in_progress(migration_) ? now : now + probe_interval;
@@ -116,16 +121,26 @@ Duration ClusterView::status_lifetime() const {
     return probes_missed_max * probe_interval + round_trip_;
 }
 
+Duration ClusterView::time_since(Instant event, Instant now) const {
+    const Instant running_until = last_tick_ == never ? now : std::min(now, last_tick_ + tick_gap_max);
+    return std::max(running_until - event, Duration{});
+}
+
+Duration ClusterView::time_without_leader(Instant now) const {
+    return leader_state_ == LeaderState::known ? Duration{} : time_since(leader_seen_, now);
+}
+
 const wire::NodeStatus* ClusterView::own_status() const {
-    return own_status_ && now_() - own_answered_ < status_lifetime() ? &*own_status_ : nullptr;
+    return own_status_ && time_since(own_answered_, now_()) < status_lifetime() ? &*own_status_ : nullptr;
 }
 
 bool ClusterView::reaches_any_node() const {
-    return now_() - any_answered_ < status_lifetime();
+    return time_since(any_answered_, now_()) < status_lifetime();
 }
 
 bool ClusterView::has_leader() const {
-    return !is_cut_off_ && time_without_leader(now_()) < status_lifetime();
+    return has_had_leader_ && leader_state_ != LeaderState::cut_off &&
+           time_without_leader(now_()) < status_lifetime();
 }
 
 }  // namespace kvbus::etcd

@@ -34,14 +34,18 @@ class ClusterView {
     [[nodiscard]] const wire::NodeStatus* own_status() const;  // Returns null without a recent answer.
     [[nodiscard]] bool reaches_any_node() const;
     [[nodiscard]] bool has_leader() const;
+    [[nodiscard]] bool has_had_leader() const { return has_had_leader_; }
     // Returns why no node answers, or "" while one does.
     [[nodiscard]] const std::string& outage() const { return outage_; }
     // This error needs a restart: the nodes belong to another cluster now, or refuse the gateway's key.
     [[nodiscard]] const std::optional<Error>& fatal_error() const { return fatal_error_; }
-    [[nodiscard]] Duration time_without_leader(Instant now) const { return now - leader_seen_; }
-    // Only a node in the same process reports these two. The first is negative outside of an election.
-    [[nodiscard]] Duration time_in_election(Instant now) const { return now - leader_lost_; }
-    [[nodiscard]] bool is_cut_off() const { return is_cut_off_; }
+    // A pause of this process does not count, since it could hear nobody meanwhile.
+    [[nodiscard]] Duration time_without_leader(Instant now) const;
+    // Only a node in the same process tells this at once.
+    [[nodiscard]] bool is_in_election() const {
+        return leader_state_.value_or(LeaderState::known) != LeaderState::known;
+    }
+
     // These two return the most advanced state that any node has reported.
     [[nodiscard]] machine::MigrationPhase migration() const { return migration_; }
     [[nodiscard]] bool has_data() const { return has_data_; }
@@ -53,6 +57,7 @@ class ClusterView {
     void ask_status(const std::string& endpoint, std::function<void(bool has_answered)> done);
     void note_answer();
     [[nodiscard]] Duration status_lifetime() const;
+    [[nodiscard]] Duration time_since(Instant event, Instant now) const;
     void note_outage(const Error& error);
 
     Client& client_;
@@ -66,9 +71,10 @@ class ClusterView {
     std::uint64_t state_bytes_ = 0;
     machine::MigrationPhase migration_ = machine::MigrationPhase::none;
     bool has_data_ = false;
-    Instant leader_seen_{};
-    Instant leader_lost_ = never;
-    bool is_cut_off_ = false;
+    Instant leader_seen_ = now_();  // or the start, while there has been none
+    bool has_had_leader_ = false;
+    std::optional<LeaderState> leader_state_;  // of a node in the same process
+    Instant last_tick_ = never;
     Instant next_probes_{};
     Duration round_trip_{};  // The last successful status request took this long.
     bool is_probing_own_node_ = false;

@@ -42,8 +42,14 @@ Gateway::Gateway(SharedState& state, const NodeLink& link, Clock clock, std::opt
       now(std::move(clock)),
       node(link),
       owned_client(client::make_hosted(client_options(options, options.gateway_key),
-                                       {.has_own_thread = false, .dial = link.as_gateway, .seed = seed})),
-      root(root_client(options, {.has_own_thread = false, .dial = link.as_root, .seed = seed})) {
+                                       {.has_own_thread = false,
+                                        .dial = link.as_gateway,
+                                        .seed = seed,
+                                        .is_lossless = options.is_in_process})),
+      root(root_client(options, {.has_own_thread = false,
+                                 .dial = link.as_root,
+                                 .seed = seed,
+                                 .is_lossless = options.is_in_process})) {
     for (Client* each : {&client, root.get()}) {
         if (each == nullptr || client::loop_of(*each) == nullptr) continue;
         client_loops.push_back(client::loop_of(*each));
@@ -136,8 +142,8 @@ void Gateway::tick(Instant time) {
         retry();
     for (Call* call : timed_calls)
         call->check_deadline(time);
-    admission.remove_expired();
-    json_calls.remove_expired();
+    for (Admission<Call>* each : {&admission, &json_calls})
+        each->shed(time, [](Call& call) { call.finish(errors::too_many_requests); });
     std::erase_if(long_lived_calls, [](const std::weak_ptr<Call>& call) { return call.expired(); });
     for (const std::weak_ptr<Call>& long_lived : long_lived_calls)
         if (const auto call = long_lived.lock()) call->tick(time);

@@ -68,6 +68,7 @@ struct Gateway final : client::Driven {
     std::list<std::function<bool()>> unstarted_streams;
     CallBatcher batcher;
     StallTracker stalls;
+    LogGate slow_call_gate{std::chrono::seconds{1}};
     LogGate quota_gate{std::chrono::minutes{1}};
     std::vector<std::weak_ptr<Call>> long_lived_calls;
     std::list<Call*> timed_calls;  // These calls have a deadline.

@@ -63,6 +63,7 @@ class Acceptor final : public Server {
     }
     [[nodiscard]] Result<void> result() const override { return result_; }
 
+    [[nodiscard]] ClientTable& clients() override { return shared_.clients; }
     void set_memory(std::uint64_t bytes) override { memory_ = bytes; }
     void note(LeaderState state) override {
         for (ApiLoop& loop : loops_)

@@ -8,6 +8,7 @@
 #include <kvbus/error.h>
 
 #include "etcd/certificates/file_watch.h"
+#include "etcd/monitoring/client_table.h"
 #include "etcd/options.h"
 #include "etcd/threads/node_link.h"
 
@@ -43,6 +44,7 @@ class Server {
     // Call it in Phase::ended. Errors: invalid_argument (a key), in_use or io (a port), wrong_cluster.
     [[nodiscard]] virtual Result<void> result() const = 0;
 
+    [[nodiscard]] virtual ClientTable& clients() = 0;
     virtual void set_memory(std::uint64_t bytes) = 0;
     virtual void note(LeaderState state) = 0;
     virtual void adopt_from_peer_port(int fd) = 0;  // Any thread may call it.

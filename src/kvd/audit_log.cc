@@ -43,6 +43,8 @@ std::string audit_line(const node::AuditRecord& record, std::string_view node,
         {"action", record.action},
         {"target", record.target},
         {"result", name_of(record.result)}};
+    if (record.port != 0) line["port"] = record.port;
+    if (!record.certificate.empty()) line["certificate"] = record.certificate;
     if (record.left_out > 0) line["left_out"] = record.left_out;
     return with_c1_escaped(line.dump(-1, ' ', false, nlohmann::json::error_handler_t::replace));
 }

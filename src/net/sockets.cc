@@ -107,6 +107,15 @@ std::string remote_address_of(int socket) {
     return getpeername(socket, any, &size) == 0 ? host_text(any, size) : "";
 }
 
+std::uint16_t remote_port_of(int socket) {
+    sockaddr_storage address{};
+    socklen_t size = sizeof address;
+    if (getpeername(socket, reinterpret_cast<sockaddr*>(&address), &size) != 0) return 0;
+    if (address.ss_family == AF_INET) return ntohs(reinterpret_cast<const sockaddr_in&>(address).sin_port);
+    return address.ss_family == AF_INET6 ? ntohs(reinterpret_cast<const sockaddr_in6&>(address).sin6_port)
+                                         : 0;
+}
+
 std::vector<std::string> addresses_of(const std::string& host) {
     const Addresses found = look_up(host);
     std::vector<std::string> addresses;

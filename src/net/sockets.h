@@ -26,6 +26,7 @@ void tune_for_peer(const Descriptor& socket, const LinkTimeouts& timeouts = {});
 
 // These return numeric addresses, or an empty result if there is none.
 [[nodiscard]] std::string remote_address_of(int socket);
+[[nodiscard]] std::uint16_t remote_port_of(int socket);  // 0 on a Unix socket
 [[nodiscard]] std::vector<std::string> addresses_of(const std::string& host);
 
 // Whether the two have an endpoint in common, if need be after their names have been resolved.

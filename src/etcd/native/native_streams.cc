@@ -38,15 +38,16 @@ class NativeStream final : public Handler {
     void request(Message& message) override {
         if (!pipe_ && !connect()) return;
         const Options& options = gateway_.options;
-        RelayedFrames relayed = relay_frame(
-            static_cast<pb::NativeFrame&>(message).body(),
-            {.caller = options.has_users() ? wire::Bearer{call_.token(), call_.host(), call_.is_anonymous()}
-                                           : wire::Bearer{},
-             .has_anonymous_discovery = options.has_anonymous_discovery,
-             .is_unconfirmed = call_.is_unconfirmed(),
-             .request_bytes_max = options.request_bytes_max,
-             .has_quota_for = [this](std::size_t bytes) { return gateway_.has_quota_for(bytes); },
-             .header = gateway_.cluster.header()});
+        const client::Identity& caller = call_.identity();
+        RelayedFrames relayed =
+            relay_frame(static_cast<pb::NativeFrame&>(message).body(),
+                        {.caller = {caller.token, caller.host, caller.is_anonymous, false, caller.connection,
+                                    caller.port, caller.certificate},
+                         .has_anonymous_discovery = options.has_anonymous_discovery,
+                         .is_unconfirmed = call_.is_unconfirmed(),
+                         .request_bytes_max = options.request_bytes_max,
+                         .has_quota_for = [this](std::size_t bytes) { return gateway_.has_quota_for(bytes); },
+                         .header = gateway_.cluster.header()});
         for (std::string& frame : relayed.frames)
             to_node(*pipe_, std::move(frame));
         if (!relayed.refusals.empty()) to_client(std::move(relayed.refusals));
@@ -92,7 +93,7 @@ class NativeStream final : public Handler {
         if (gateway_.shared.native_streams >= native_streams_max ||
             std::cmp_greater_equal(of_host * gateway_.options.threads, host_streams_max))
             return refuse(errors::too_many_requests);
-        pipe_ = dial(call_.host(), all_.wake_);
+        pipe_ = dial(call_.address(), all_.wake_);
         if (!pipe_) return refuse(errors::stopped);
         all_.streams_.push_back(this);
         ++gateway_.shared.native_streams;
@@ -155,7 +156,7 @@ class NativeStream final : public Handler {
                 wire::append_error_reply(refusal, each.head, Code::unavailable, acts_as_root.error().message);
                 to_client(std::move(refusal));
             } else if (*acts_as_root) {
-                if (!root_pipe_) root_pipe_ = gateway_.node.relay_as_root(call_.host(), all_.wake_);
+                if (!root_pipe_) root_pipe_ = gateway_.node.relay_as_root(call_.address(), all_.wake_);
                 if (root_pipe_) to_node(*root_pipe_, std::move(each.as_root));
             } else {
                 to_node(*pipe_, std::move(each.as_caller));

@@ -109,10 +109,9 @@ class FrameRewriter {
         } else if (const auto refusal = relay_refusal(request.body, encoded.size(), rules_)) {
             refuse(request.id, type, *refusal);
         } else if (is_administrative(request.body)) {
-            result_.administrative.push_back(
-                {{request.id, type, rules_.header},
-                 preamble(rules_.caller).append(encoded),
-                 preamble({.token = {}, .host = rules_.caller.host}).append(encoded)});
+            result_.administrative.push_back({{request.id, type, rules_.header},
+                                              preamble(rules_.caller).append(encoded),
+                                              preamble(caller_with({}, false)).append(encoded)});
         } else {
             pass_on(encoded, rules_.caller.is_anonymous &&
                                  !(rules_.has_anonymous_discovery && is_discovery(request.body)));
@@ -121,11 +120,18 @@ class FrameRewriter {
 
     void pass_on(std::string_view encoded, bool is_anonymous) {
         if (std::exchange(is_anonymous_, is_anonymous) != is_anonymous || free_slots_ == 0) {
-            result_.frames.push_back(preamble({rules_.caller.token, rules_.caller.host, is_anonymous}));
+            result_.frames.push_back(preamble(caller_with(rules_.caller.token, is_anonymous)));
             free_slots_ = relayed_requests_max;
         }
         result_.frames.back() += encoded;
         --free_slots_;
+    }
+
+    [[nodiscard]] wire::Bearer caller_with(std::string_view token, bool is_anonymous) const {
+        wire::Bearer bearer = rules_.caller;
+        bearer.token = token;
+        bearer.is_anonymous = is_anonymous;
+        return bearer;
     }
 
     [[nodiscard]] std::string preamble(const wire::Bearer& bearer) const {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/check.h"
+#include "client/extensions.h"
 #include "etcd/etcd.pb.h"
 #include "etcd/services/services.h"
 
@@ -13,9 +14,12 @@ constexpr std::size_t unread_bytes_max = 128 << 20;  // The limit applies to eac
 constexpr std::size_t small_reply_bytes_max = 1 << 20;
 constexpr std::size_t scarce_piece_bytes = 32 << 10;
 
-// As in etcd, a stream that requires a leader outlasts three election timeouts without one.
+// In etcd, a stream that requires a leader ends three to five election timeouts after the last contact with
+// one. A member knows of that moment at once, and a cut link needs another second to recover. A separate
+// kvetcd has already heard from no member of the cluster.
 Duration leaderless_max(const Options& options) {
-    return 3 * std::max<Duration>(options.election_timeout, std::chrono::seconds{1});
+    return (options.is_in_process ? 6 : 3) *
+           std::max<Duration>(options.election_timeout, std::chrono::seconds{1});
 }
 
 // A frame of the native protocol holds several requests.
@@ -31,8 +35,13 @@ Call::Call(Gateway& gateway, const Method& method, RequestHead head, const Origi
     : gateway_(gateway),
       method_(method),
       head_(std::move(head)),
-      host_(origin.host),
-      certificate_name_(origin.certificate_name),
+      record_(origin.client),
+      identity_{.host = origin.host,
+                .connection = record_->id,
+                .port = record_->port,
+                .certificate = origin.certificate_name.substr(0, wire::limits::user_name_bytes_max)},
+      is_by_certificate_(gateway.options.tls.names_users && !origin.certificate_name.empty() &&
+                         origin.certificate_name == identity_.certificate),
       responder_(&responder),
       reader_(head_.is_grpc, request_bytes_max_of(method, gateway.options)),
       held_(gateway.shared.held_bytes, origin.held_bytes),
@@ -44,7 +53,7 @@ Call::Call(Gateway& gateway, const Method& method, RequestHead head, const Origi
 }
 
 Call::~Call() {
-    if (deadline_ != never) gateway_.timed_calls.erase(timed_calls_entry_);
+    if (scope_.deadline != never) gateway_.timed_calls.erase(timed_calls_entry_);
     end_wait();  // Until now, the client library may still have held the request.
     leave_admission();
 }
@@ -52,15 +61,16 @@ Call::~Call() {
 void Call::start() {
     started_ = gateway_.now();
     gateway_.shared.meter.started(method_);
+    if (!method_.has_request_stream) record_->calls.add(1);
     if (head_.has_bad_timeout)
         return finish(
             {GrpcCode::invalid_argument, "grpc-timeout: is a number and a unit, such as 5S or 250m"});
     if (head_.timeout) {
-        deadline_ = started_ + *head_.timeout;
+        scope_.deadline = started_ + *head_.timeout;
         earliest_deadline_ = gateway_.stalls.note_running(started_) + *head_.timeout;
         timed_calls_entry_ = gateway_.timed_calls.insert(gateway_.timed_calls.end(), this);
     }
-    if (head_.needs_leader && !gateway_.cluster.has_leader()) return finish(errors::no_leader);
+    if (lacks_leader()) return finish(errors::no_leader);
     if (method_.open != nullptr) {
         if (gateway_.is_stopping) return finish(errors::stopped);
         gateway_.long_lived_calls.push_back(weak_from_this());
@@ -68,6 +78,14 @@ void Call::start() {
     }
     if (is_open() && method_.has_reply_stream && head_.is_grpc) begin_response();
     identify();
+}
+
+// etcd takes no calls before its first leader, so a stream that resumes at a restarted member waits for that.
+bool Call::lacks_leader() const {
+    const ClusterView& cluster = gateway_.cluster;
+    if (!head_.needs_leader || cluster.has_leader()) return false;
+    return cluster.has_had_leader() || method_.open == nullptr ||
+           cluster.time_without_leader(gateway_.now()) > leaderless_max(gateway_.options);
 }
 
 void Call::cancel(const Status& status) {
@@ -80,24 +98,18 @@ bool Call::may_be_overdue() const {
 }
 
 void Call::check_deadline(Instant now) {
-    if (now >= deadline_) cancel(errors::past_deadline);
-}
-
-// A lease runs out while its keep-alives wait, and ending their stream costs nothing. A watch that ends may
-// cost its client a new list, so it outlasts an election, unless its member cannot take part in one.
-bool Call::has_lost_leader(Instant now) const {
-    const ClusterView& cluster = gateway_.cluster;
-    const Duration first_election = gateway_.options.election_timeout / 4;
-    if (method_.open == open_keep_alive && cluster.time_in_election(now) > first_election) return true;
-    return cluster.is_cut_off() || cluster.time_without_leader(now) > leaderless_max(gateway_.options);
+    if (now >= scope_.deadline) cancel(errors::past_deadline);
 }
 
 void Call::tick(Instant now) {
     if (is_open() && caller_ == CallerState::root && (!is_unconfirmed_ || gateway_.cluster.has_leader()))
         check_root_again();
     if (!is_open()) return;
+    record_->watches.add(handler_->watches());
+    record_->watches.subtract(std::exchange(watches_, handler_->watches()));
     const bool ends_without_leader = head_.needs_leader && method_.open != nullptr;
-    if (!ends_without_leader || !has_lost_leader(now)) return handler_->tick(now);
+    if (!ends_without_leader || gateway_.cluster.time_without_leader(now) <= leaderless_max(gateway_.options))
+        return handler_->tick(now);
     cancel(errors::no_leader);
 }
 
@@ -158,6 +170,8 @@ void Call::dispatch(std::string_view bytes) {
     reader_.pop();
     gateway_.shared.meter.received_bytes += size;
     request_bytes_ = size;
+    record_->bytes_in.add(size);
+    if (!method_.has_request_stream) record_->request_bytes.add(size);
     if (error) return finish(*error);
     if (handler_ && !is_stream() && !begin_wait(request->SpaceUsedLong())) return;
     if (handler_) return handler_->request(*request);
@@ -214,6 +228,7 @@ void Call::send_message(const Message& message) {
     const std::string bytes = head_.is_grpc ? grpc_frame_of(message) : json_of(message);
     if (!is_stream()) note_reply_size(bytes.size());
     gateway_.shared.meter.sent_bytes += bytes.size();
+    reply_bytes_ += bytes.size();
     if (!head_.is_grpc && !method_.has_reply_stream) return responder_->respond(200, Content::json, bytes);
     begin_response();
     if (head_.is_grpc) return responder_->write(bytes);
@@ -233,6 +248,7 @@ void Call::send_encoded(std::string_view bytes) {
     if (!is_open()) return;
     begin_response();
     gateway_.shared.meter.sent_bytes += bytes.size();
+    reply_bytes_ += bytes.size();
     responder_->write(bytes);
 }
 
@@ -241,13 +257,14 @@ void Call::note_reply_size(std::size_t bytes) {
 }
 
 void Call::fail(const Error& error) {
+    if (scope_.deadline != never && gateway_.now() >= scope_.deadline) return finish(errors::past_deadline);
     finish(head_.needs_leader && error.code == Code::unavailable ? errors::no_leader : status_of(error));
 }
 
 void Call::finish(const Status& status) {
     if (!is_open()) return;
     const Status sent = note_refusal(status);
-    gateway_.shared.meter.ended(method_, sent.code, gateway_.now() - started_);
+    note_end(sent.code);
     send_status(sent);
     response_ = ResponseState::ended;
     leave_admission();
@@ -272,9 +289,24 @@ void Call::detach() {
     responder_ = nullptr;
     is_abandoned_ = true;
     if (!was_open) return;
-    gateway_.shared.meter.ended(method_, GrpcCode::canceled, gateway_.now() - started_);
+    note_end(GrpcCode::canceled);
     if (handler_) handler_->abandoned();
     release();
+}
+
+void Call::note_end(GrpcCode code) {
+    const Duration took = gateway_.now() - started_;
+    gateway_.shared.meter.ended(method_, code, took);
+    log_slow(code, took);
+    record_->watches.subtract(std::exchange(watches_, 0));
+    if (!method_.has_request_stream) {
+        record_->calls.subtract(1);
+        record_->request_bytes.subtract(request_bytes_.value_or(0));
+    }
+    if (code == GrpcCode::ok || !request_bytes_) return;
+    stop_.request_stop();
+    for (Client* each : {&gateway_.client, gateway_.root.get()})
+        if (each != nullptr) client::note_cancellation(*each);
 }
 
 // The handler is destroyed in a later loop iteration, since it may be running now.

@@ -1,7 +1,8 @@
 // One call of a method, by gRPC or by JSON: messages in, messages out, and an end with a status. Owned by the
 // loop thread, through its HTTP stream and through whatever it waits for.
 //
-// Invariant: a call that has ended sends nothing more, and runs no more callbacks of its method.
+// Invariant: a call that has ended sends nothing more, and runs no more callbacks of its method. Its node
+// then makes no further copy of a write that was sent through client().
 #pragma once
 
 #include <atomic>
@@ -9,11 +10,13 @@
 #include <list>
 #include <memory>
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <utility>
 
 #include <kvbus/client.h>
 
+#include "client/identity.h"
 #include "etcd/gateway.h"
 #include "etcd/http/framing.h"
 #include "etcd/http/http.h"
@@ -23,6 +26,7 @@
 #include "etcd/rpc/methods.h"
 #include "etcd/rpc/origin.h"
 #include "etcd/rpc/read_window.h"
+#include "machine/key_span.h"
 #include "wire/limits.h"
 
 namespace kvbus::etcd {
@@ -37,6 +41,8 @@ struct Caller {
     Gateway& gateway;  // A worker may use only its clients, options and shared state.
     bool is_anonymous;
     const std::atomic<bool>& is_gone;
+    const client::Identity& identity;
+    const client::Scope& scope;
     const std::string& host;
     const std::vector<std::string>& endpoints;  // The first is the local node.
 };
@@ -61,22 +67,26 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     // Both clients act as the caller. On a stream, only client() keeps working after the token has expired.
     [[nodiscard]] Client& client() { return on_stream_ ? *on_stream_ : token_client(); }
     [[nodiscard]] Client& token_client() { return as_caller_ ? *as_caller_ : gateway_.client; }
+    // The same caller, for requests whose result is needed after the call has ended.
+    [[nodiscard]] Client& lasting_client();
     // Returns the endpoints of client(). The first is the local node.
     [[nodiscard]] const std::vector<std::string>& endpoints() const {
         return is_root() ? gateway_.options.root_endpoints : gateway_.options.endpoints;
     }
-    [[nodiscard]] const std::string& host() const { return host_; }
+    [[nodiscard]] const std::string& host() const { return identity_.host; }
+    [[nodiscard]] std::string address() const { return record_->address(); }
+    [[nodiscard]] const client::Identity& identity() const { return identity_; }
     [[nodiscard]] bool is_anonymous() const { return caller_ == CallerState::anonymous; }
-    [[nodiscard]] bool is_by_certificate() const { return !certificate_name_.empty(); }
+    [[nodiscard]] bool is_by_certificate() const { return is_by_certificate_; }
     // If the user was looked up without a quorum, the call may read only this member's own state.
     [[nodiscard]] bool is_unconfirmed() const { return is_unconfirmed_; }
     // Whether the call acts under the root key.
     [[nodiscard]] bool is_root() const {
         return caller_ == CallerState::root || caller_ == CallerState::rechecking_root;
     }
-    [[nodiscard]] const std::string& token() const { return token_; }  // Only long-lived calls keep it.
+    [[nodiscard]] const std::string& token() const { return identity_.token; }
     // Streams with the same credential have the same permissions.
-    [[nodiscard]] std::string credential() const { return (is_root() ? "root " : "token ") + token_; }
+    [[nodiscard]] std::string credential() const { return (is_root() ? "root " : "token ") + token(); }
     // Authorizes a request that the gateway answers itself. A node checks the caller against that rule of
     // wire/access/rules.h, and audits a refusal, which ends the call.
     void authorize(std::string_view rule, std::function<void()> then);
@@ -84,6 +94,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     [[nodiscard]] bool is_open() const { return response_ != ResponseState::ended; }
     [[nodiscard]] bool is_grpc() const { return head_.is_grpc; }
     [[nodiscard]] bool needs_leader() const { return head_.needs_leader; }
+    [[nodiscard]] bool lacks_leader() const;  // It requires one, and may not begin without.
     [[nodiscard]] bool is_congested() const { return !is_open() || responder_->is_congested(); }
     [[nodiscard]] std::size_t unsent_on_connection() const { return responder_->unsent_on_connection(); }
 
@@ -111,6 +122,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     }
     void send_encoded(std::string_view bytes);  // Sends a piece of a reply.
     void note_reply_size(std::size_t bytes);
+    void note_keys(std::string_view key, std::string_view range_end);  // for the log of slow calls
     void note_decoded_size(std::size_t bytes);  // Charges memory beyond the request's encoded size.
     // Charges the memory that a stream keeps after a read, and ends the call if that exceeds its share.
     void note_kept_size(std::size_t bytes);
@@ -155,11 +167,12 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
             if (outcome.index() != 0) return call->finish(std::get<Status>(outcome));
             if (call->is_open()) use(std::get<0>(outcome));
         });
-        const Caller caller{client(), gateway_, is_anonymous(), is_abandoned_, host_, endpoints()};
+        const Caller caller{client(),  gateway_, is_anonymous(), is_abandoned_,
+                            identity_, scope_,   identity_.host, endpoints()};
         auto work = [job = std::move(job), end = std::move(end), caller]() mutable {
             end(caller.is_gone ? decltype(job(caller))(Status(errors::timed_out)) : job(caller));
         };
-        if (!workers.add(std::move(work), host_, subject)) finish(errors::too_many_requests);
+        if (!workers.add(std::move(work), host(), subject)) finish(errors::too_many_requests);
     }
     template <class Job>
     void answer_on_worker(Job job) {
@@ -178,7 +191,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void identify_without_leader();
     void act_as(const CertificateUsers::Identity& identity);
     void check_root_again();
-    [[nodiscard]] bool has_lost_leader(Instant now) const;
+
     [[nodiscard]] bool needs_authorization() const;
     void cancel(const Status& status);
     [[nodiscard]] bool takes_requests() const {
@@ -195,7 +208,10 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void begin_response();
     void send_status(const Status& status);
     void release();
+    void note_end(GrpcCode code);
+    void log_slow(GrpcCode code, Duration took) const;
     void queue_in(Admission<Call>& admission);
+    void add_to(Admission<Call>& admission);
     void leave_admission();
     void leave_ordinary_calls();
     [[nodiscard]] bool begin_wait(std::size_t bytes);  // Returns false if the call was refused.
@@ -210,20 +226,26 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     Gateway& gateway_;
     const Method& method_;
     RequestHead head_;
-    std::string host_;
-    std::string certificate_name_;
-    std::string token_;
+    std::shared_ptr<ClientRecord> record_;
+    client::Identity identity_;
+    bool is_by_certificate_ = false;  // The certificate names the call's user.
+    std::stop_source stop_;
+    client::Scope scope_{.stop = stop_.get_token()};
+    machine::OwnedSpan keys_;  // of the request, shortened
+    std::uint64_t reply_bytes_ = 0;
+    std::size_t watches_ = 0;  // as `record_` counts them
     std::shared_ptr<ReadWindow<Call>> reads_;
     Responder* responder_;
     MessageReader reader_;
     Quota::Charge held_, kept_, waiting_call_, waiting_bytes_;
     std::optional<std::size_t> request_bytes_;  // This is the size of the latest request, if any.
     Instant started_{};
-    Instant deadline_ = never;
+
     Instant earliest_deadline_ = never;
     std::list<Call*>::iterator timed_calls_entry_;  // It is valid only with a deadline.
-    std::unique_ptr<Client> as_caller_;             // It is null in a cluster without users.
+    std::unique_ptr<Client> as_caller_;             // It is null until the caller is identified.
     std::unique_ptr<Client> on_stream_;
+    std::unique_ptr<Client> lasting_;
     std::unique_ptr<Handler> handler_;
 
     CallerState caller_ = CallerState::anonymous;

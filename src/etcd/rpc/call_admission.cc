@@ -1,6 +1,7 @@
 // Decides when the requests of a call may run, and charges them to the shared limits.
 #include <algorithm>
 
+#include "base/hash.h"
 #include "etcd/rpc/call.h"
 
 namespace kvbus::etcd {
@@ -76,7 +77,11 @@ void Call::end_wait() {
 
 void Call::queue_in(Admission<Call>& admission) {
     transition(dispatch_, DispatchState::idle, DispatchState::queued);
-    admission.add(weak_from_this());
+    add_to(admission);
+}
+
+void Call::add_to(Admission<Call>& admission) {
+    admission.add(weak_from_this(), {hash_bytes(host()), record_->id}, reader_.front().value_or("").size());
 }
 
 Admission<Call>& Call::next_admission() const {
@@ -124,7 +129,7 @@ void Call::leave_read_window() {
     reads_->admit_waiting([](Call& next) {
         if (!next.is_open()) return;
         next.enter_read_window();
-        next.next_admission().add(next.weak_from_this());
+        next.add_to(next.next_admission());
     });
 }
 

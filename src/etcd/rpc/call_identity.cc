@@ -9,13 +9,12 @@ namespace kvbus::etcd {
 // Users need kvbus-etcd or a gateway key. As in etcd, JSON calls ignore the certificate, possibly a proxy's.
 void Call::identify() {
     const bool has_users = gateway_.options.has_users();
-    if (!has_users || !head_.token.empty() || !head_.is_grpc) certificate_name_.clear();
-    if (!has_users) return;
-    if (method_.need == wire::Need::nothing) return act_as({});
-    if (certificate_name_.empty()) return act_as({head_.token.substr(0, wire::token_bytes_max)});
+    if (!has_users || !head_.token.empty() || !head_.is_grpc) is_by_certificate_ = false;
+    if (!has_users || method_.need == wire::Need::nothing) return act_as({});
+    if (!is_by_certificate_) return act_as({head_.token.substr(0, wire::token_bytes_max)});
     // etcd's clients repeat a call whose token has ended. A native client gets a new token if it can.
     const bool has_leader = gateway_.cluster.has_leader();
-    const auto* known = gateway_.certificate_users.find(certificate_name_);
+    const auto* known = gateway_.certificate_users.find(identity_.certificate);
     if (known != nullptr && (known->token.empty() || method_.open != open_native || !has_leader))
         return act_as(*known);
     transition(dispatch_, DispatchState::idle, DispatchState::authenticating);
@@ -23,12 +22,13 @@ void Call::identify() {
                                  method_.name() == "Maintenance/Snapshot" ||
                                  method_.name() == "Cluster/MemberList";
     if (!has_leader && needs_no_quorum && gateway_.root) return identify_without_leader();
-    gateway_.certificate_users.log_in(certificate_name_, [call = shared_from_this()](const auto& identity) {
-        if (!identity) return call->fail(identity.error());
-        transition(call->dispatch_, DispatchState::authenticating, DispatchState::idle);
-        call->act_as(*identity);
-        call->take_requests();
-    });
+    gateway_.certificate_users.log_in(
+        identity_.certificate, [call = shared_from_this()](const auto& identity) {
+            if (!identity) return call->fail(identity.error());
+            transition(call->dispatch_, DispatchState::authenticating, DispatchState::idle);
+            call->act_as(*identity);
+            call->take_requests();
+        });
 }
 
 // A recovery begins with the status and a backup. Other users than root get no token without a quorum.
@@ -36,7 +36,7 @@ void Call::identify_without_leader() {
     client::auth_async(
         *gateway_.root, {.serializable = true}, on_result([this](const Result<AuthResult>& auth) {
             if (!auth) return fail(auth.error());
-            const auto user = std::ranges::find(auth->state.users, certificate_name_, &User::name);
+            const auto user = std::ranges::find(auth->state.users, identity_.certificate, &User::name);
             const bool is_known = user != auth->state.users.end();
             const bool names_root = is_known && std::ranges::count(user->roles, root_role) > 0;
             if (is_known && !names_root && auth->state.is_enabled &&
@@ -52,12 +52,13 @@ void Call::identify_without_leader() {
 void Call::act_as(const CertificateUsers::Identity& identity) {
     if (identity.is_root || !identity.token.empty())
         transition(caller_, CallerState::anonymous, identity.is_root ? CallerState::root : CallerState::user);
-    as_caller_ = client::acting_as(is_root() ? *gateway_.root : gateway_.client,
-                                   {identity.token, host_, is_anonymous()});
-    if (method_.open != nullptr) token_ = identity.token;
-    if (method_.open != nullptr && !identity.token.empty())
-        on_stream_ =
-            client::acting_as(gateway_.client, {.token = identity.token, .host = host_, .is_stream = true});
+    identity_.token = identity.token;
+    identity_.is_anonymous = gateway_.options.has_users() && is_anonymous();
+    as_caller_ = client::acting_as(is_root() ? *gateway_.root : gateway_.client, identity_, scope_);
+    if (method_.open != nullptr && !identity.token.empty()) {
+        identity_.is_stream = true;
+        on_stream_ = client::acting_as(gateway_.client, identity_, scope_);
+    }
     if (!needs_authorization()) return;
     transition(dispatch_, DispatchState::idle, DispatchState::authenticating);
     authorize([this] {
@@ -66,16 +67,22 @@ void Call::act_as(const CertificateUsers::Identity& identity) {
     });
 }
 
+Client& Call::lasting_client() {
+    if (!lasting_) lasting_ = client::acting_as(client(), identity_);
+    return *lasting_;
+}
+
 // Requests for keys are checked by the node that serves them. The token of a stream is checked when the
 // stream opens, or for Watch when each watch is created.
 bool Call::needs_authorization() const {
+    if (!gateway_.options.has_users()) return false;
     if (method_.need == wire::Need::discovery) return !gateway_.options.has_anonymous_discovery;
     if (method_.need == wire::Need::keys) return method_.open != nullptr && method_.open != open_watch;
     return method_.need != wire::Need::nothing;
 }
 
 void Call::authorize(std::string_view rule, std::function<void()> then) {
-    if (!as_caller_) return then();
+    if (!gateway_.options.has_users()) return then();
     const Client::OnAuth done = on_result([this, then = std::move(then)](Result<AuthResult>& allowed) {
         if (!allowed) return fail(allowed.error());
         then();
@@ -92,15 +99,16 @@ void Call::check_root_again() {
         call->cancel(
             {GrpcCode::unavailable, "kvbus: the user of the certificate is not known as root any more"});
     };
-    if (const auto* known = gateway_.certificate_users.find(certificate_name_)) return take(*known);
-    gateway_.certificate_users.log_in(certificate_name_, take);
+    if (const auto* known = gateway_.certificate_users.find(identity_.certificate)) return take(*known);
+    gateway_.certificate_users.log_in(identity_.certificate, take);
 }
 
 // The user of a certificate may have been added or deleted since it was cached.
 Status Call::note_refusal(const Status& status) {
     const bool lacks_user = status == errors::denied && is_anonymous();
-    if (status == errors::invalid_token || lacks_user) gateway_.certificate_users.forget(certificate_name_);
-    return lacks_user && certificate_name_.empty() ? errors::no_user_name : status;
+    if (is_by_certificate_ && (status == errors::invalid_token || lacks_user))
+        gateway_.certificate_users.forget(identity_.certificate);
+    return lacks_user && !is_by_certificate_ ? errors::no_user_name : status;
 }
 
 }  // namespace kvbus::etcd

@@ -22,12 +22,32 @@ template <class Request>
 constexpr bool is_key_request = std::is_same_v<Request, pb::Range> || std::is_same_v<Request, pb::Put> ||
                                 std::is_same_v<Request, pb::Delete> || std::is_same_v<Request, pb::Txn>;
 
+void note_keys(Call& call, const pb::Put& put) {
+    call.note_keys(put.key(), {});
+}
+void note_keys(Call& call, const auto& request) {
+    call.note_keys(request.key(), request.range_end());
+}
+// A transaction is known by its first key.
+void note_keys(Call& call, const pb::Txn& txn) {
+    if (!txn.compare().empty()) return note_keys(call, txn.compare(0));
+    if (txn.success().empty()) return;
+    const pb::Operation& first = txn.success(0);
+    if (first.has_request_put()) return note_keys(call, first.request_put());
+    if (first.has_request_range()) return note_keys(call, first.request_range());
+    note_keys(call, first.request_delete_range());
+}
+
 template <auto serve>
 constexpr Method unary(std::string_view grpc_path, std::string_view json_path) {
     using Request = decltype(request_of(serve));
     return {grpc_path, json_path, empty<Request>, [](Call& call, Message& message) {
                 auto& request = static_cast<Request&>(message);
-                if constexpr (!is_key_request<Request>) call.note_decoded_size(request.SpaceUsedLong());
+                if constexpr (is_key_request<Request>) {
+                    note_keys(call, request);
+                } else {
+                    call.note_decoded_size(request.SpaceUsedLong());
+                }
                 if constexpr (std::is_invocable_v<decltype(serve), Call&, Request&>) {
                     serve(call, request);
                 } else {

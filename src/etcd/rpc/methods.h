@@ -24,6 +24,7 @@ class Handler {
     virtual void end_of_requests() {}
     virtual void drained() {}  // The output is sent, after Call::is_congested() was true.
     virtual void tick(Instant /*now*/) {}
+    [[nodiscard]] virtual std::size_t watches() const { return 0; }
     virtual void abandoned() {}  // The client has left, or the server cancels the call.
     // At a shutdown, a handler that has more to send returns true, and ends the call itself.
     [[nodiscard]] virtual bool delay_stop() { return false; }

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "etcd/limits/quota.h"
+#include "etcd/monitoring/client_table.h"
 #include "etcd/rpc/read_window.h"
 
 namespace kvbus::etcd {
@@ -19,8 +20,9 @@ enum class PortKind : std::uint8_t {
 
 struct Origin {
     std::string host;
-    std::string certificate_name{};  // It is empty unless the client's certificate names its user.
+    std::string certificate_name{};  // the common name, if the client has sent a certificate
     PortKind port = PortKind::client;
+    std::shared_ptr<ClientRecord> client = std::make_shared<ClientRecord>();
     std::shared_ptr<ReadWindow<Call>> range_streams;  // This window has a fixed size.
     std::shared_ptr<ReadWindow<Call>> reads = std::make_shared<ReadWindow<Call>>();
     // These are the connection's accounts with the quotas of SharedState.

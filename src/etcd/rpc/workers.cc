@@ -6,6 +6,8 @@
 
 #include <pthread.h>
 
+#include "base/hash.h"
+
 namespace kvbus::etcd {
 namespace {
 
@@ -30,14 +32,15 @@ void Workers::stop() {
 
 bool Workers::add(std::function<void()> job, const std::string& host, const std::string& subject) {
     const std::lock_guard lock(mutex_);
-    if (jobs_.size() >= waiting_jobs_max && jobs_.has_host(host)) return false;
+    const Flow flow{hash_bytes(host), hash_bytes(subject)};
+    if (jobs_.size() >= waiting_jobs_max && jobs_.has_host(flow.host)) return false;
     try {
         if (!is_stopping_ && threads_.size() < std::min(running_ + jobs_.size() + 1, running_max_))
             threads_.emplace_back([this] { run(); });
     } catch (const std::system_error&) {
         if (threads_.empty()) return false;
     }
-    jobs_.push(host, subject, std::move(job));
+    jobs_.push(flow, decltype(jobs_)::turn_cost, std::move(job));
     changed_.notify_one();
     return true;
 }

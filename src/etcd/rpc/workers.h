@@ -10,7 +10,7 @@
 #include <thread>
 #include <vector>
 
-#include "etcd/rpc/fair_queue.h"
+#include "base/queues/fair_queue.h"
 
 namespace kvbus::etcd {
 

@@ -67,8 +67,11 @@ OrStatus<Reply> administer(const Caller& caller,
     if (gateway.root) {
         Result<AuthResult> auth = gateway.root->auth();
         if (!auth) return status_of(auth.error());
+        client::Identity as_root = caller.identity;
+        as_root.token.clear();
+        as_root.is_anonymous = false;
         if (!auth->state.is_enabled)
-            return act({*client::acting_as(*gateway.root, {.host = caller.host}), gateway, std::move(*auth)});
+            return act({*client::acting_as(*gateway.root, as_root, caller.scope), gateway, std::move(*auth)});
         if (caller.is_anonymous) return errors::denied;
     }
     Result<AuthResult> auth = caller.client.auth();

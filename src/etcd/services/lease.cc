@@ -33,16 +33,33 @@ class KeepAliveStream final : public Handler {
     void request(Message& message) override {
         const LeaseId lease = lease_id_of(static_cast<pb::Lease&>(message).id());
         const bool may_wait = pattern_.may_wait(call_.gateway().now(), renewals_.size());
-        Renewal& renewal = renewals_.emplace_back(Renewal{lease});
+        Renewal& renewal = renewals_.emplace_back(Renewal{lease, call_.gateway().now()});
         auto done =
             call_.on_result([this, &renewal](Result<LeaseResult>& result) { renewed(renewal, result); });
         if (!lease) return done(Result<LeaseResult>(Error{Code::lease_not_found}));
+        // The revision is the leader's. This member must not send it before it can serve reads at it.
+        auto without_revision = [done](Result<LeaseResult> result) mutable {
+            if (result) result->header.revision = {};
+            done(std::move(result));
+        };
         call_.gateway().renewals.add(
-            [&call = call_, lease, done] { call.client().keep_alive_async(lease, done); },
+            [&call = call_, lease, without_revision] {
+                call.client().keep_alive_async(lease, without_revision);
+            },
             !may_wait || !is_ready());
     }
 
     [[nodiscard]] bool is_ready() const override { return renewals_.size() < renewals_max; }
+
+    // Clients renew after a third of the TTL. After another third without a leader, the lease is at risk, and
+    // the client should try another member. It would take "no leader" for the end of its leases.
+    void tick(Instant now) override {
+        if (renewals_.empty()) return;
+        const Duration waited =
+            std::min(now - renewals_.front().asked, call_.gateway().cluster.time_without_leader(now));
+        if (call_.gateway().cluster.is_in_election() && waited > shortest_ttl_ / 3)
+            call_.finish(errors::timed_out);
+    }
 
     void end_of_requests() override {
         has_all_requests_ = true;
@@ -52,11 +69,13 @@ class KeepAliveStream final : public Handler {
   private:
     struct Renewal {
         LeaseId lease;
+        Instant asked;
         std::optional<std::int64_t> ttl{};  // The answer sets it; 0 means that the lease is gone.
     };
 
     void renewed(Renewal& renewal, const Result<LeaseResult>& result) {
         if (!result && result.error().code != Code::lease_not_found) return call_.fail(result.error());
+        if (result) shortest_ttl_ = std::min<Duration>(shortest_ttl_, result->ttl);
         renewal.ttl = result ? seconds_of(result->ttl) : 0;
         for (; !renewals_.empty() && renewals_.front().ttl; renewals_.pop_front())
             call_.send(lease_reply(renewals_.front().lease, *renewals_.front().ttl));
@@ -67,6 +86,7 @@ class KeepAliveStream final : public Handler {
     Call& call_;
     std::deque<Renewal> renewals_;  // Callbacks rely on the stable addresses of a deque.
     RenewalPattern pattern_;
+    Duration shortest_ttl_ = Duration::max();  // of the leases that this stream has renewed
     bool has_all_requests_ = false;
 };
 

@@ -147,8 +147,8 @@ void ApiLoop::report() {
 
 void ApiLoop::adopt(int fd, const TlsContext& tls, PortKind port) {
     Accepted& accepted = accepted_.try_emplace(fd, gateway_.shared.unsent_bytes).first->second;
-    const auto route_request = [this, fd, &accepted](RequestHead head, Responder& responder) {
-        return route(gateway_, std::move(head), origin_of(fd, accepted), responder);
+    const auto route_request = [this, &accepted](RequestHead head, Responder& responder) {
+        return route(gateway_, std::move(head), origin_of(accepted), responder);
     };
     const auto wake = [this, fd, &accepted] {
         count_unsent(accepted);
@@ -158,16 +158,20 @@ void ApiLoop::adopt(int fd, const TlsContext& tls, PortKind port) {
     accepted.connection = std::make_unique<Connection>(fd, tls, host);
     accepted.since = monotonic_now();
     accepted.port = port;
+    if (port != PortKind::monitoring) accepted.listed.emplace(gateway_.shared.clients, fd, accepted.since);
     epoll_.control(EPOLL_CTL_ADD, fd, accepted.events);
 }
 
-const Origin& ApiLoop::origin_of(int fd, Accepted& accepted) const {
+const Origin& ApiLoop::origin_of(Accepted& accepted) const {
     if (accepted.origin) return *accepted.origin;
+    Origin& origin = accepted.origin.emplace(
+        Origin{.port = accepted.port, .range_streams = std::make_shared<ReadWindow<Call>>()});
+    if (accepted.listed) origin.client = accepted.listed->record();
+    origin.host = origin.client->host;
     const TlsStream* tls = accepted.connection->tls();
-    const std::string host = remote_address_of(fd);
-    accepted.origin = Origin{host.empty() ? "unknown" : host.substr(0, wire::limits::name_bytes_max),
-                             tls != nullptr && gateway_.options.tls.names_users ? tls->common_name() : "",
-                             accepted.port, std::make_shared<ReadWindow<Call>>()};
+    if (tls != nullptr) origin.certificate_name = tls->common_name();
+    gateway_.shared.clients.note_user(origin.client->id,
+                                      origin.certificate_name.substr(0, wire::limits::user_name_bytes_max));
     accepted.origin->range_streams->limit_calls(range_streams_per_connection(gateway_.shares.large_replies));
     return *accepted.origin;
 }
@@ -199,6 +203,7 @@ void ApiLoop::count_unsent(Accepted& accepted) {
     constexpr std::size_t unit = 4 << 10;
     accepted.unsent.set(accepted.connection->unsent_bytes() / unit * unit);
     if (accepted.unsent.amount() == 0) accepted.unread_since = never;
+    if (accepted.listed) accepted.listed->record()->bytes_unread.set(accepted.unsent.amount());
 }
 
 void ApiLoop::close_slow_readers(Instant now) {

@@ -57,6 +57,7 @@ class ApiLoop {
         Quota::Charge unsent;
         Instant unread_since = never;
         std::unique_ptr<Connection> connection;
+        std::optional<ClientTable::Entry> listed;  // unless it only serves monitoring
     };
 
     void run();
@@ -64,7 +65,7 @@ class ApiLoop {
     void tick(Instant now);
     void report();
     void adopt(int fd, const TlsContext& tls, PortKind port);
-    [[nodiscard]] const Origin& origin_of(int fd, Accepted& accepted) const;
+    [[nodiscard]] const Origin& origin_of(Accepted& accepted) const;
     void schedule(int fd, Accepted& accepted);
     void serve_connection(int fd);
     static void count_unsent(Accepted& accepted);

@@ -7,9 +7,9 @@
 
 namespace kvbus::etcd {
 
-// Returns a pipe of its own for the client at `host`, or null once the node has stopped.
+// Returns a pipe of its own for the client at `address`, or null once the node has stopped.
 using RelayDialer =
-    std::function<std::shared_ptr<FramePipe>(const std::string& host, std::shared_ptr<Wake> reader)>;
+    std::function<std::shared_ptr<FramePipe>(const std::string& address, std::shared_ptr<Wake> reader)>;
 
 // A stand-alone kvetcd has none of these, and uses ZeroMQ.
 struct NodeLink {

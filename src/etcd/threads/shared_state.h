@@ -7,6 +7,7 @@
 #include "etcd/limits/quota.h"
 #include "etcd/limits/shared_limits.h"
 #include "etcd/monitoring/call_meter.h"
+#include "etcd/monitoring/client_table.h"
 #include "etcd/options.h"
 #include "etcd/replies/reply_budget.h"
 #include "etcd/rpc/workers.h"
@@ -50,6 +51,7 @@ class SharedState {
     Quota waiting_bytes{0};
     Quota waiting_calls{waiting_calls_max};
     CallMeter meter;
+    ClientTable clients;
     std::atomic<std::size_t> watches = 0;
     std::atomic<std::size_t> watch_key_bytes = 0;
     std::atomic<std::size_t> json_calls = 0;

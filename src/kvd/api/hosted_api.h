@@ -10,7 +10,7 @@
 
 namespace kvbus::kvd {
 
-class HostedApi {
+class HostedApi final : public node::ApiClients {
   public:
     // `config` is the effective configuration. It outlives the result, and its `api` does not change. Errors:
     // io, invalid_argument.
@@ -21,6 +21,17 @@ class HostedApi {
     void turn(Instant now);
     [[nodiscard]] etcd::Server& server() { return *server_; }
     [[nodiscard]] Instant deadline() const { return next_quorum_check_; }
+
+    [[nodiscard]] std::size_t count() const override { return server_->clients().count(); }
+    [[nodiscard]] std::vector<ClientConnection> list(Instant now) const override {
+        return server_->clients().list(now);
+    }
+    void note_user(std::uint32_t connection, std::string_view name) override {
+        server_->clients().note_user(connection, name);
+    }
+    [[nodiscard]] std::optional<std::string> close(std::uint64_t connection) override {
+        return server_->clients().close(connection);
+    }
 
   private:
     HostedApi(const Config& config, const node::Node& node, const bus::Loop& bus,

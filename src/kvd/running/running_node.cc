@@ -69,6 +69,7 @@ class RunningNode final : public bus::Handler {
                 HostedApi::start(config_, *opened_.certificates, node_, bus_, opened_.published);
             if (!api) return api.error();
             bus_.add_source(api_.emplace(std::move(*api)).server().fd(), [this] { take_api_phase(); });
+            node_.set_api_clients(&*api_);
             if (config_.api->is_kvbus_etcd) supervision_.await_api();
             if (config_.network != nullptr)
                 config_.network->forward_clients(

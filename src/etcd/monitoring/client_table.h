@@ -1,0 +1,83 @@
+// The connections of all API threads, for `kvctl client list` and `client close`. Any thread.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <kvbus/inspect.h>
+
+#include "base/time.h"
+
+namespace kvbus::etcd {
+
+// Only the connection's thread changes the figures. Its calls may outlive the connection.
+struct ClientRecord {
+    class Figure {
+      public:
+        void set(std::uint64_t value) { value_.store(value, std::memory_order_relaxed); }
+        void add(std::uint64_t amount) { set(get() + amount); }
+        void subtract(std::uint64_t amount) { set(get() - amount); }
+        [[nodiscard]] std::uint64_t get() const { return value_.load(std::memory_order_relaxed); }
+
+      private:
+        std::atomic<std::uint64_t> value_ = 0;
+    };
+
+    [[nodiscard]] std::string address() const;  // HOST:PORT
+
+    std::uint32_t id = 1;
+    std::string host;
+    std::uint16_t port = 0;  // 0 on a Unix socket
+    Instant began{};
+    Figure calls, request_bytes, watches, bytes_in, bytes_unread;  // as in ClientConnection
+};
+
+class ClientTable {
+  public:
+    // Lists a connection until it is destroyed, which must be before the socket is closed.
+    class Entry {
+      public:
+        Entry(ClientTable& table, int fd, Instant now);
+        ~Entry();
+        Entry(const Entry&) = delete;
+        Entry& operator=(const Entry&) = delete;
+
+        [[nodiscard]] const std::shared_ptr<ClientRecord>& record() const { return record_; }
+
+      private:
+        ClientTable& table_;
+        std::shared_ptr<ClientRecord> record_ = std::make_shared<ClientRecord>();
+    };
+
+    // The user of a connection is that of its latest token, or else the name in its certificate.
+    void note_user(std::uint32_t connection, std::string_view name);
+    [[nodiscard]] std::string user_of(std::uint32_t connection) const;
+
+    [[nodiscard]] std::size_t count() const;
+    [[nodiscard]] std::vector<ClientConnection> list(Instant now) const;
+    // Returns the client's address, or nothing if there is no such connection.
+    [[nodiscard]] std::optional<std::string> close(std::uint64_t connection);
+
+  private:
+    // The node numbers its own connections from 1.
+    static constexpr std::uint32_t first_id = 1'000'000'001;
+
+    struct Row {
+        std::shared_ptr<const ClientRecord> record;
+        int fd = -1;
+        std::string user{};
+    };
+
+    mutable std::mutex mutex_;
+    std::map<std::uint64_t, Row> rows_;
+    std::uint32_t next_id_ = first_id;
+};
+
+}  // namespace kvbus::etcd

@@ -1,0 +1,107 @@
+"""The condition "overload, then recover", for each resource and protocol. Each test prints its figures.
+
+The capacity is what a closed loop achieves. One client then offers three times as much for 20 s, and a third of it before and afterwards.
+"""
+import statistics
+import sys
+import unittest
+
+from etcd_api.fixture import figure_of
+from harness.cluster import BOUNDS_SPEED
+from harness.conditions import HOST
+from overload.fixture import IS_ETCD, NAMES, Load, ThreeMembers
+from overload.resources import limit_links, mount_slow_disks, share_one_core
+
+CALM, OVERLOAD, RECOVERY = 4, 20, 5  # seconds
+END = CALM + OVERLOAD + RECOVERY + CALM
+
+
+class OverloadThenRecover:
+    """The quiet client is on the flooded member, and keeps a lease of 3 s alive."""
+    value_bytes, in_flight = 100_000, 32
+
+    def test_etcd_api_at_the_leader(self):
+        self.overload("leading", False)
+
+    def test_etcd_api_at_a_follower(self):
+        self.overload("follower", False)
+
+    @unittest.skipIf(IS_ETCD, "etcd has no native protocol")
+    def test_natively_at_the_leader(self):
+        self.overload("leading", True)
+
+    @unittest.skipIf(IS_ETCD, "etcd has no native protocol")
+    def test_natively_at_a_follower(self):
+        self.overload("follower", True)
+
+    def overload(self, role, is_native):
+        self.start_scarce()
+        name = getattr(self, role)
+        endpoint, shape = self.endpoint(name, is_native), {"connections": 4, "value_bytes": self.value_bytes}
+        capacity = Load(endpoint, f"parallel:{self.in_flight}:8", **shape).wait().outcomes(2, 8)["ok"] / 6
+
+        lease = self.ctl(name, "lease grant 3").split()[1]
+        self.ctl(name, f"put held 1 --lease {lease}")
+        keeper = f"kvctl --endpoints {endpoint}" if is_native else f"etcdctl --endpoints {HOST}:{self.ports[name]}"
+        self.background("keeper", f"{keeper} lease keep-alive {lease}")
+        quiet = Load(endpoint, f"mixed:10:{END}", timeout_ms=5000)
+        flood = Load(endpoint, f"rate:{capacity / 3}:{CALM}", f"rate:{3 * capacity}:{OVERLOAD}", f"rate:{capacity / 3}:{RECOVERY + CALM}", **shape)
+        flood.wait(), quiet.wait()
+
+        share = flood.outcomes(CALM, CALM + OVERLOAD)["ok"] / OVERLOAD / capacity
+        before = statistics.median(second["median_ms"] for second in flood.between(0, CALM))
+        normal_ms = 2 * before + 50
+        slow = [second["second"] for second in flood.between(CALM + OVERLOAD, END) if second["median_ms"] > normal_ms]
+        recovery = max(slow, default=CALM + OVERLOAD - 1) + 1 - CALM - OVERLOAD
+        has_lease = "held" in self.attempt(f"etcdctl --endpoints {HOST}:{self.ports[name]} get held").stdout.decode()
+        peak = max(figure_of(self.nodes[each], "VmHWM") for each in NAMES) >> 10
+        figures = (f"capacity {capacity:.0f}/s, {share:.0%} of it under overload, failures {flood.failures()}, normal again after {recovery} s; "
+                   f"the quiet client: failures {quiet.failures()}, longest call {max(second['longest_ms'] for second in quiet.seconds)} ms, "
+                   f"lease {'kept' if has_lease else 'lost'}; peak memory {peak} MiB")
+        print(figures, file=sys.stderr)
+        if IS_ETCD:
+            return
+        self.assertEqual(quiet.failures(), {}, figures)
+        self.assertTrue(has_lease, figures)
+        self.check_peak(peak)
+        self.assertEqual(flood.outcomes(END - 1).keys(), {"ok"}, figures)
+        if BOUNDS_SPEED:
+            self.assertGreater(share, 0.7, figures)
+            self.assertLessEqual(recovery, RECOVERY, (figures, flood.between(CALM + OVERLOAD, END)))
+
+    def check_peak(self, mebibytes):
+        """Only a member with a budget has a bound."""
+
+
+class Link(OverloadThenRecover, ThreeMembers):
+    def start_scarce(self):
+        self.start_cluster()
+        limit_links(self, 40)
+
+
+class Disk(OverloadThenRecover, ThreeMembers):
+    def start_scarce(self):
+        disks = mount_slow_disks(self, NAMES, 10)
+        self.start_cluster(flags_of=lambda name: [f"--data-dir={disks / name}/data"])
+        for name in NAMES:
+            (self.dir / f"{name}.etcd").symlink_to(disks / name / "data")
+
+
+class Processor(OverloadThenRecover, ThreeMembers):
+    value_bytes, in_flight = 256, 1000
+
+    def start_scarce(self):
+        pinned = share_one_core(self, 2)
+        self.start_cluster(prefix=lambda name: [*pinned, "nice", "-n", "5"])
+
+
+class Memory(OverloadThenRecover, ThreeMembers):
+    """A second of the overload is as large as the whole budget. etcd runs without one."""
+    budget_mib = 128
+
+    def start_scarce(self):
+        self.start_cluster(*[f"--memory-budget={self.budget_mib}MiB"] * (not IS_ETCD))
+        limit_links(self, 700)
+
+    def check_peak(self, mebibytes):
+        self.assertLessEqual(mebibytes, self.budget_mib)

@@ -1,0 +1,54 @@
+"""Makes one resource of a cluster scarce."""
+import os
+import subprocess
+import unittest
+
+from harness.cluster import BUILD, Cluster
+
+
+def limit_links(case, megabits):
+    """What each member sends to the others. Clients are not affected."""
+    rules, commands = [], ["qdisc add dev lo root handle 1: htb"]
+    for number, (name, group) in enumerate(case.links.groups.items(), 1):
+        peer_ports = {case.ports[each] + 1 for each in case.links.groups}
+        rules += [f"ct mark {group} tcp dport {peer_ports} meta priority set 1:{number}",
+                  f"tcp sport {case.ports[name] + 1} meta priority set 1:{number}"]
+        commands += [f"class add dev lo parent 1: classid 1:{number} htb rate {megabits}mbit quantum 9000",
+                     f"qdisc add dev lo parent 1:{number} bfifo limit {megabits * 10_000}"]
+    case.addCleanup(case.sh, "tc qdisc delete dev lo root; nft delete table inet bandwidth")
+    case.sh("ip link set lo mtu 9000; tc -batch -", "\n".join(commands).encode())
+    chain = ["table inet bandwidth {", "chain departure { type filter hook postrouting priority 0;", *rules, "}", "}", ""]
+    case.sh("nft -f -", "\n".join(chain).encode())
+
+
+def mount_slow_disks(case, names, megabytes_per_second):
+    """Returns the directory that has a file system for each name."""
+    program = BUILD / "compare/slowdisk"
+    if not program.exists() or not all(os.access(device, os.W_OK) for device in ("/dev/fuse", "/dev/loop-control")):
+        raise unittest.SkipTest("a slow disk needs root, FUSE and loop devices, and 'tools/comparison/prepare disks'")
+    servers = Cluster().__enter__()
+    case.addCleanup(servers.__exit__)
+    for name in names:
+        servers.sh(f"mkdir {name} {name}.fuse")
+        servers.background(name, f"setsid '{program}' {name}.fuse 1 {megabytes_per_second}")
+        case.addCleanup(servers.stop, name)
+        case.addCleanup(servers.eventually, f"! mountpoint -q {name} || umount {name}")
+        servers.eventually(f"test -e {name}.fuse/disk")
+        servers.sh(f"mkfs.ext4 -qF -J size=16 {name}.fuse/disk; mount -o loop,noinit_itable {name}.fuse/disk {name}")
+    case.addCleanup(case.stop_all)
+    return servers.dir
+
+
+def share_one_core(case, competitors):
+    """Returns the words that run a member on one core, beside so many busy processes. The test keeps the other cores."""
+    cores = sorted(os.sched_getaffinity(0))
+    if len(cores) < 2:
+        raise unittest.SkipTest("the load needs a core of its own")
+    pinned = ["taskset", "--cpu-list", str(cores[0])]
+    for _ in range(competitors):
+        busy = subprocess.Popen([*pinned, "setpriv", "--pdeathsig=KILL", "sh", "-c", "while :; do :; done"])
+        case.addCleanup(busy.wait)
+        case.addCleanup(busy.kill)
+    os.sched_setaffinity(0, cores[1:])
+    case.addCleanup(os.sched_setaffinity, 0, cores)
+    return pinned
