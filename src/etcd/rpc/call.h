@@ -16,7 +16,7 @@
 
 #include <kvbus/client.h>
 
-#include "client/identity.h"
+#include "client/extensions.h"
 #include "etcd/gateway.h"
 #include "etcd/http/framing.h"
 #include "etcd/http/http.h"

@@ -60,7 +60,7 @@ class Abandoned(ThreeMembers):
         time.sleep(2.5)  # The follower learns the leader's clock from a greeting.
         self.links.cut([self.follower], one_way=True)
         self.assertIn("DEADLINE_EXCEEDED", client.attempt("Put", timeout=0.5, key=b"config", value=b"old"))
-        time.sleep(0.5)
+        time.sleep(0.5)  # The put gets older than any doubt about the clocks.
         self.check_that_it_stays_dead()
 
 
