@@ -1,6 +1,7 @@
 """Sends a round's calls and watches through etcd's gRPC API, and records them. Any thread may use it."""
 import time
 from dataclasses import replace
+from functools import partial
 
 import grpc
 
@@ -35,6 +36,10 @@ class Api:
             case "swap": return "Txn", dict(
                 compare=[dict(key=key, target="MOD", mod_revision=call.at)], failure=[dict(request_range=dict(key=key))],
                 success=[dict(request_put=dict(key=each, value=value)) for each in (key, self.prefix + call.second_key.encode())])
+            case "enqueue":
+                owner = dict(request_range=dict(self.range_of("mutex/"), sort_target="CREATE", sort_order="ASCEND", limit=1))
+                return "Txn", dict(compare=[dict(key=key, target="CREATE", create_revision=0)], failure=[dict(request_range=dict(key=key)), owner],
+                                   success=[dict(request_put=dict(key=key, lease=call.lease)), owner])
             case "compact": return "Compact", dict(revision=call.at)
             case "grant": return "LeaseGrant", dict(ID=call.lease, TTL=call.ttl)
             case "renew": return "LeaseKeepAlive", dict(ID=call.lease)
@@ -52,6 +57,7 @@ class Api:
             case "put": call.wrote, kvs = True, [reply.prev_kv] if reply.HasField("prev_kv") else []
             case "delete": call.wrote, kvs = reply.deleted > 0, reply.prev_kvs
             case "swap": call.wrote, kvs = reply.succeeded, reply.responses[0].response_range.kvs
+            case "enqueue": call.wrote, kvs = reply.succeeded, [kv for response in reply.responses for kv in response.response_range.kvs]
             case "renew" if reply.TTL <= 0: call.outcome = NO_LEASE
             case "inspect" if reply.TTL < 0: call.outcome = NO_LEASE
             case "lock": call.key = reply.key.removeprefix(self.prefix).decode()
@@ -59,19 +65,31 @@ class Api:
         if call.kind in ("get", *WRITES):
             call.revision, call.kvs = reply.header.revision, tuple(map(self.key_value, kvs))
 
-    def send(self, call, member, timeout):
-        """Makes one attempt, and returns its record."""
+    def stub_of(self, call, member):
+        """Returns the stub and the request."""
         method, fields = self.request_of(call)
         request, reply = TYPES[method]
-        stub = self.channels[member].unary_unary(PATHS[method][0], request.SerializeToString, reply.FromString)
-        call = replace(call, member=member, start=time.monotonic())
+        return self.channels[member].unary_unary(PATHS[method][0], request.SerializeToString, reply.FromString), request(**fields)
+
+    def record(self, call, await_reply):
         try:
-            self.read_reply(call, stub(request(**fields), timeout=timeout, wait_for_ready=True))
+            self.read_reply(call, await_reply())
         except grpc.RpcError as error:
             call.outcome, call.error = REFUSALS.get(error.details(), UNKNOWN), failure_of(error)
         call.end = time.monotonic()
         self.history.calls.append(call)
         return call
+
+    def send(self, call, member, timeout):
+        """Makes one attempt, and returns its record."""
+        stub, request = self.stub_of(call, member)
+        return self.record(replace(call, member=member, start=time.monotonic()), lambda: stub(request, timeout=timeout, wait_for_ready=True))
+
+    def begin(self, call, member, timeout):
+        """Starts one attempt. Returns a function that waits for its end, and returns its record."""
+        stub, request = self.stub_of(call, member)
+        call = replace(call, member=member, start=time.monotonic())
+        return partial(self.record, call, stub.future(request, timeout=timeout, wait_for_ready=True).result)
 
     def open_watch(self, member, keys, first, timeout=None, asks_progress=False):
         request, reply = TYPES["Watch"]

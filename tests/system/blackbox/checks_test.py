@@ -5,8 +5,8 @@ from random import Random
 
 from blackbox.checks import CHECKS
 from blackbox.coverage import MINIMUM, shortfall
-from blackbox.faults import NETWORK_FAULTS, PROCESS_FAULTS, schedule
-from blackbox.history import COMPACTED, FUTURE, NO_LEASE, OK, UNKNOWN, Call, History, KeyValue, Notice, Watch
+from blackbox.faults import KINDS, schedule
+from blackbox.history import COMPACTED, FUTURE, NO_LEASE, OK, UNKNOWN, Call, History, KeyValue, Notice, Outage, Watch
 
 A1, A2, B = KeyValue("data/a", 2, 2, 1, "x"), KeyValue("data/a", 3, 2, 2, "y"), KeyValue("data/b", 3, 3, 1, "y")
 LOG = {2: (A1,), 3: (A2, B), 4: (KeyValue("data/b", 4),),
@@ -34,10 +34,10 @@ CALLS = dict(
     compact=call(42, "compact", at=3), too_old=call(44, "get", key="data/", at=2, outcome=COMPACTED))
 
 
-def history(log=LOG, notices=NOTICES, **changes):
+def history(log=LOG, notices=NOTICES, outages=(), **changes):
     """A change is a new call, a dictionary of changed fields, or None to remove the call."""
     calls = CALLS | {name: replace(CALLS[name], **change) if isinstance(change, dict) else change for name, change in changes.items()}
-    return History(1, log, [each for each in calls.values() if each], [Watch("n1", "data/", 2, notices)])
+    return History(1, log, [each for each in calls.values() if each], [Watch("n1", "data/", 2, notices)], list(outages))
 
 
 def cancelled(after, compact_revision, time=50):
@@ -45,6 +45,20 @@ def cancelled(after, compact_revision, time=50):
 
 
 LOST_REPLY = dict(outcome=UNKNOWN, revision=0, wrote=False, kvs=())
+
+# Client 1 holds a Mutex. Its Unlock times out at n3 and succeeds elsewhere. It locks again, and client 3 waits behind it.
+FIRST, AGAIN, WAITER = (KeyValue(f"mutex/{lease}", revision, revision, 1, "", lease) for lease, revision in ((1, 11), (1, 13), (3, 14)))
+MUTEX = dict(
+    log=LOG | {11: (FIRST,), 12: (KeyValue("mutex/1", 12),), 13: (AGAIN,), 14: (WAITER,)}, outages=[Outage("n3", 51.5, 60)],
+    enqueue=call(50, "enqueue", key="mutex/1", lease=1, revision=11, wrote=True, kvs=(FIRST,)), hold=call(50, "mutex", key="mutex/1", lease=1),
+    abandoned=call(52, "delete", key="mutex/1", member="n3", outcome=UNKNOWN),
+    repeated=call(54, "delete", key="mutex/1", revision=12, wrote=True, kvs=(FIRST,)),
+    enqueue_again=call(56, "enqueue", key="mutex/1", lease=1, revision=13, wrote=True, kvs=(AGAIN,)),
+    hold_again=call(56, "mutex", key="mutex/1", lease=1),
+    enqueue_waiter=call(58, "enqueue", key="mutex/3", lease=3, revision=14, wrote=True, kvs=(AGAIN,)))
+# The abandoned Unlock is applied after the partition, so client 3 gets the Mutex too.
+LATE_UNLOCK = MUTEX | dict(log=MUTEX["log"] | {15: (KeyValue("mutex/1", 15),)}, second_hold=Call("mutex", key="mutex/3", lease=3, start=58, end=63),
+                           waited=call(62, "get", key="mutex/", revision=15, kvs=(WAITER,)))
 
 
 class Checks(unittest.TestCase):
@@ -122,6 +136,25 @@ class Checks(unittest.TestCase):
         self.finds("locks", "success without the lock", lock2=dict(start=17, end=18))
         self.finds("locks", "success without the lock", extra=call(30, "lock", key="locks/0/1", lease=1))
 
+    def test_a_mutex(self):
+        self.accepts(**MUTEX)
+        self.assertEqual(history(**MUTEX).relocks(), [MUTEX["enqueue_again"]])
+        self.finds("keys", "wrong reply", **MUTEX | dict(enqueue_waiter=replace(MUTEX["enqueue_waiter"], kvs=(WAITER,))))
+        self.finds("locks", "success without the lock", **MUTEX, early=call(58, "mutex", key="mutex/3", lease=3))
+        self.accepts(**MUTEX | dict(log=MUTEX["log"] | {15: (KeyValue("leases/1", 15), KeyValue("mutex/1", 15))}, revoke=call(61, "revoke", lease=1)))
+
+    def test_only_an_unlock_that_may_have_left_its_member_applies_late(self):
+        self.finds("locks", "two holders", **LATE_UNLOCK)
+        self.finds("locks", "vanished at revision 15", **LATE_UNLOCK)
+        self.finds("keys", "no call explains revision 15", **LATE_UNLOCK)
+        for outage in (Outage("n2", 51.5, 60), Outage("n3", 52.5, 60), Outage("n3", 51.5, 52.5)):
+            self.accepts(**LATE_UNLOCK | dict(outages=[outage]))
+
+    def test_a_stranded_put_never_applies(self):
+        late = dict(log=LOG | {11: (KeyValue("data/a", 11, 2, 3, "x"),)}, late=call(1, "put", key="data/a", value="x", member="n3", outcome=UNKNOWN))
+        self.accepts(**late)
+        self.finds("keys", "no call explains revision 11", **late, outages=[Outage("n3", 0, 3)])
+
     def test_elections(self):
         campaign = dict(kind="campaign", token=7)
         self.accepts(lock1=campaign, unlock=dict(kind="resign", at=7))
@@ -147,4 +180,4 @@ class Checks(unittest.TestCase):
         one, same, other = (list(schedule(Random(seed), 3)) for seed in (1, 1, 2))
         self.assertEqual(one, same)
         self.assertNotEqual(one, other)
-        self.assertEqual({kind for step in one for kind, _ in step.faults}, {*NETWORK_FAULTS, *PROCESS_FAULTS})
+        self.assertEqual({kind for step in one for kind, _ in step.faults}, set(KINDS))

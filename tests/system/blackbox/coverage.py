@@ -1,10 +1,11 @@
 """How much a round has done. A round that did too little proves nothing, and fails. Pure."""
 from collections import Counter
 
-from blackbox.history import COMPACTED, OK, UNKNOWN, WRITES
+from blackbox.history import BURST_KEY, COMPACTED, OK, UNKNOWN, WRITES
 
 MINIMUM = Counter({"reads": 100, "writes": 100, "unknown outcomes": 5, "locks": 3, "campaigns": 3, "holds by a repeat": 2, "renewals": 2,
-                   "expiries": 1, "compactions": 2, "refusals as compacted": 2, "events": 300, "progress notices": 5})
+                   "expiries": 1, "compactions": 2, "refusals as compacted": 2, "events": 300, "progress notices": 5,
+                   "mutex holds": 3, "locks after a stranded unlock": 1})
 
 
 def tally(history):
@@ -17,6 +18,9 @@ def tally(history):
         "locks": len(history.select("lock")),
         "campaigns": len(history.select("campaign")),
         "holds by a repeat": sum(call.is_repeat for call in history.select("lock", "campaign")),
+        "mutex holds": len(history.select("mutex")),
+        "locks after a stranded unlock": len(history.relocks()),
+        "writes of bursts": sum(kv.key == BURST_KEY for changes in history.log.copy().values() for kv in changes),
         "renewals": len(history.select("renew")),
         "expiries": len(ended - {f"leases/{call.lease}" for call in history.select("revoke", outcomes=(OK, UNKNOWN))}),
         "compactions": len(history.select("compact")),

@@ -1,7 +1,8 @@
 """What the clients saw in one round. Pure.
 
-Keys are relative to the round's prefix: data/N for plain keys, locks/N/LEASE for queues, and leases/LEASE for a marker that only the
-end of its lease deletes. Times are seconds on one monotonic clock, taken before a request is sent and after a reply has arrived.
+Keys are relative to the round's prefix: data/N for plain keys, locks/N/LEASE for the server's queues, mutex/LEASE for the queue that
+clients keep as Go's concurrency.Mutex does, and leases/LEASE for a marker that only the end of its lease deletes.
+Times are seconds on one monotonic clock, taken before a request is sent and after a reply has arrived.
 """
 import math
 from bisect import bisect_left, bisect_right
@@ -10,9 +11,10 @@ from functools import cached_property
 from itertools import accumulate
 from typing import NamedTuple
 
-# A call with the outcome UNKNOWN may take effect at any time after its start, or never.
+# A call with the outcome UNKNOWN may take effect at any time after its start, or never; but see History.is_stranded().
 OK, UNKNOWN, COMPACTED, FUTURE, NO_LEASE = "ok", "unknown", "compacted", "future revision", "lease not found"
-WRITES = ("put", "delete", "swap")
+WRITES = ("put", "delete", "swap", "enqueue")
+BURST_KEY = "data/burst"
 
 
 class KeyValue(NamedTuple):
@@ -27,7 +29,8 @@ class KeyValue(NamedTuple):
 
 @dataclass
 class Call:
-    kind: str  # get, put, delete, swap, compact, grant, renew, inspect, revoke, lock, campaign, unlock or resign
+    """The kind `enqueue` is the transaction of Go's Mutex.Lock(), and `mutex` is the whole of a successful Lock(), which is no request."""
+    kind: str  # get, put, delete, swap, enqueue, mutex, compact, grant, renew, inspect, revoke, lock, campaign, unlock or resign
     key: str = ""  # a prefix for get; the caller's key in the queue for locks and elections
     second_key: str = ""  # swap writes both keys
     value: str = ""
@@ -65,6 +68,14 @@ class Watch:
 
 
 @dataclass
+class Outage:
+    """The member reported no leader before `start` and after `end`, and no packet of another member reached it in between."""
+    member: str
+    start: float
+    end: float = math.inf
+
+
+@dataclass
 class History:
     """`log` has the changes of each revision after `base`, as the first watch reported them. The checks verify it against everything else.
 
@@ -73,9 +84,27 @@ class History:
     log: dict[int, tuple[KeyValue, ...]] = field(default_factory=dict)
     calls: list[Call] = field(default_factory=list)
     watches: list[Watch] = field(default_factory=list)
+    outages: list[Outage] = field(default_factory=list)
 
     def select(self, *kinds, outcomes=(OK,)):
         return [call for call in self.calls if call.kind in kinds and call.outcome in outcomes]
+
+    def is_stranded(self, call):
+        """The call began and ended at a member without a leader, so it never takes effect. In etcd too, any other call may apply late."""
+        return any(outage.member == call.member and outage.start < call.start and call.end < outage.end for outage in self.outages)
+
+    def undecided(self, *kinds):
+        """The calls that may or may not have taken effect."""
+        return [call for call in self.select(*kinds, outcomes=(UNKNOWN,)) if not self.is_stranded(call)]
+
+    def leaderless_member(self):
+        """While the round runs, the member whose outage has not ended, or None."""
+        return next((outage.member for outage in self.outages if outage.end == math.inf), None)
+
+    def relocks(self):
+        """The transactions of Mutex.Lock() that followed a stranded Unlock. That Unlock would delete their key if it were sent."""
+        unlocks = [call for call in self.select("delete", outcomes=(UNKNOWN,)) if self.is_stranded(call)]
+        return [call for call in self.select("enqueue") if any(unlock.key == call.key and unlock.end < call.start for unlock in unlocks)]
 
     @cached_property
     def last(self):

@@ -33,18 +33,28 @@ class FaultyCluster(KvbusEtcdForm):
         super().found_cluster(count)
         self.clients = {name: self.client(name) for name in self.ports}
 
+    def etcd_status(self, name, timeout):
+        """Returns None if the member does not answer."""
+        try:
+            return MESSAGES["StatusReply"].FromString(self.clients[name].channel.unary_unary(PATHS["Status"][0])(b"", timeout=timeout))
+        except grpc.RpcError:
+            return None
+
     def is_leader(self, name):
         """Only a guess, for the choice of victims."""
-        try:
-            status = MESSAGES["StatusReply"].FromString(self.clients[name].channel.unary_unary(PATHS["Status"][0])(b"", timeout=POLL_SECONDS))
-            return status.leader == status.header.member_id
-        except grpc.RpcError:
-            return False
+        status = self.etcd_status(name, POLL_SECONDS)
+        return status is not None and status.leader == status.header.member_id
+
+    def has_leader(self, name):
+        """Returns None if the member does not answer."""
+        status = self.etcd_status(name, PATIENCE)
+        return None if status is None else status.leader != 0
 
 
 class Round:
     def __init__(self, cluster, seed, number):
         self.cluster, self.seed, self.faults, self.tasks = cluster, f"{seed}/{number}", [], []
+        self.random = Random(f"{self.seed}/faults")
         self.history = History(revision_of(cluster.answer(cluster.clients["n1"], "Range", **ALL_KEYS, count_only=True)))
         self.api = Api({name: client.channel for name, client in cluster.clients.items()}, f"{number:09}/", self.history)
         self.recorder = Recorder(self.api)
@@ -96,7 +106,7 @@ class Round:
             for kind, positions in step.faults:
                 victims = [members[position] for position in positions]
                 self.faults.append(f"{time.monotonic():.3f} ({time.strftime('%T', time.gmtime())} UTC): {kind} {victims} for {step.seconds:.1f} s")
-                active.enter_context(impose(self.cluster, kind, victims))
+                active.enter_context(impose(self, kind, victims))
             time.sleep(step.seconds)
         time.sleep(step.calm_seconds)
 

@@ -32,7 +32,7 @@ def save_evidence(played, violations):
     directory, history = Path(tempfile.mkdtemp(prefix="kvbus-blackbox-")), played.history
     for log in played.cluster.dir.glob("*.log"):
         shutil.copy(log, directory)
-    for name, lines in dict(violations=violations, faults=played.faults, calls=history.calls, watches=history.watches,
+    for name, lines in dict(violations=violations, faults=played.faults, outages=history.outages, calls=history.calls, watches=history.watches,
                             revisions=sorted(history.log.items())).items():
         (directory / f"{name}.txt").write_text("".join(f"{line}\n" for line in lines))
     return directory

@@ -1,5 +1,5 @@
 """Linearizability. Revisions give the order, so no search is needed: each reply must fit its revision, and revisions must respect real time."""
-from blackbox.history import FUTURE, UNKNOWN, WRITES, KeyValue
+from blackbox.history import FUTURE, WRITES, KeyValue
 
 
 def put(state, revision, key, value, lease):
@@ -16,6 +16,10 @@ def model(call, state, revision):
         return (put(state, revision, call.key, call.value, call.lease),), old
     if call.kind == "delete":
         return tuple(KeyValue(kv.key, revision) for kv in old), old
+    if call.kind == "enqueue":
+        changes = () if old else (put(state, revision, call.key, call.value, call.lease),)
+        queue = [*(kv for kv in state.values() if kv.key.startswith("mutex/")), *changes]
+        return changes, (*old, min(queue, key=lambda kv: kv.create))
     if call.at != (old[0].mod if old else 0):
         return (), old
     return tuple(put(state, revision, key, call.value, 0) for key in (call.key, call.second_key)), ()
@@ -35,18 +39,25 @@ def check_replies(history):
             yield f"stale: a known revision is called a future one in {call}"
 
 
+def needs_author(history, revision):
+    """Other checks explain the server's queues and the ends of leases."""
+    changes = history.log[revision]
+    ends_lease = any(kv.key.startswith("leases/") and not kv.version for kv in changes)
+    return any(kv.key.startswith("data/" if ends_lease and not kv.version else ("data/", "mutex/", "leases/")) for kv in changes)
+
+
 def check_log(history):
-    """Each revision has one cause, and each call causes at most one revision. Other checks explain the queues and the ends of leases."""
+    """Each revision has one cause, and each call causes at most one revision."""
     authors = {}
     for call in history.select(*WRITES):
         if call.wrote and authors.setdefault(call.revision, call) is not call:
             yield f"two writes have one revision: {authors[call.revision]} and {call}"
-    unknown = history.select(*WRITES, outcomes=(UNKNOWN,))
+    unknown = history.undecided(*WRITES)
     for revision in range(history.base + 1, history.last + 1):
         changes = history.log.get(revision)
         if changes is None:
             yield f"no watch delivered revision {revision}"
-        elif revision not in authors and any(kv.key.startswith(("data/", "leases/") if kv.version else "data/") for kv in changes):
+        elif revision not in authors and needs_author(history, revision):
             author = next((call for call in unknown if call.start < history.first_seen(revision)
                            and model(call, history.states[revision - 1], revision)[0] == changes), None)
             if author:

@@ -2,7 +2,7 @@
 import math
 from itertools import combinations
 
-from blackbox.history import OK, UNKNOWN
+RELEASES = ("unlock", "resign", "delete")  # Go's Mutex.Unlock() is a plain delete.
 
 
 def queue_of(key):
@@ -16,13 +16,13 @@ def is_first(state, call):
 
 
 def earliest_release(history, hold):
-    """An earlier Unlock with an unknown outcome counts, since it may be applied late, as in etcd. A Resign names the one term that it ends."""
-    return min((call.start for call in history.select("unlock", "resign", outcomes=(OK, UNKNOWN))
-                if call.key == hold.key and call.at == hold.token and (call.outcome == UNKNOWN or call.end > hold.start)), default=math.inf)
+    """An earlier Unlock that is undecided counts, since it may be applied late, as in etcd. A Resign names the one term that it ends."""
+    releases = [*history.undecided(*RELEASES), *(call for call in history.select(*RELEASES) if call.end > hold.start)]
+    return min((call.start for call in releases if call.key == hold.key and call.at == hold.token), default=math.inf)
 
 
 def check(history):
-    holds = [(hold, earliest_release(history, hold)) for hold in history.select("lock", "campaign")]
+    holds = [(hold, earliest_release(history, hold)) for hold in history.select("lock", "campaign", "mutex")]
     for hold, released in holds:
         during = range(history.revision_before(hold.start), history.revision_after(hold.end) + 1)
         held = [revision for revision in during if is_first(history.states[revision], hold)]
