@@ -4,7 +4,7 @@ from pathlib import Path
 
 from etcd_deployments.configurations import CONFIGURATIONS
 from etcd_deployments.fixture import HOSTS, THREE, DeploymentCase, by_variables
-from harness.cluster import wait_for
+from harness.cluster import PATIENCE, wait_for
 from harness.processes import unit_of
 
 CHART = CONFIGURATIONS["bitnami_chart"]
@@ -46,8 +46,12 @@ class Bitnami(DeploymentCase):
         known = len(self.log(name))
         self.start_server(host)
         wait_for(lambda: re.search(f"{CONNECTED}|{EXCLUDED}", self.log(name)[known:]), lambda: f"a line about membership{self.logs()}")
+        if re.search(EXCLUDED, self.log(name)[known:]):  # The server may be exiting by itself, with an error.
+            self.nodes[name].terminate()
+            self.nodes.pop(name).wait(PATIENCE)
+            return False
         self.stop(name)
-        return not re.search(EXCLUDED, self.log(name)[known:])
+        return True
 
     def enrol(self, host):
         if self.member_id(host, self.pods):
