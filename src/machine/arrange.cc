@@ -33,9 +33,10 @@ bool takes_all(const RangeQuery& query) {
 
 RangeResult arrange_one(const RangeQuery& query, const AnswerBounds& bounds, Record record) {
     if (query.count_only || !passes(query, record)) return {.count = 1};
-    if (query.keys_only) record.value = {};
-    if (record.key.size() + record.value.size() + bounds.record_overhead > bounds.bytes_max)
+    if (record.key.size() + (query.keys_only ? 0 : record.value.size()) + bounds.record_overhead >
+        bounds.bytes_max)
         return {.code = Code::too_large, .count = 1};
+    if (query.keys_only && !bounds.page.views_values) record.value = {};
     return {.records = {record}, .count = 1};
 }
 
@@ -46,6 +47,9 @@ Arrangement::Arrangement(const RangeQuery& query, const AnswerBounds& bounds)
       takes_first_((query.sort_order == SortOrder::none && !has_filter_) ||
                    (query.sort_target == SortTarget::key && query.sort_order != SortOrder::descend)),
       limit_(query.limit == 0 ? no_limit : query.limit),
+      page_left_(bounds.page.is_cut && bounds.page.bytes_max != 0 && is_in_key_order(query)
+                     ? bounds.page.bytes_max
+                     : no_limit),
       is_sorted_(query.sort_target == SortTarget::key && query.sort_order != SortOrder::descend) {}
 
 std::uint64_t Arrangement::wanted_max() const {
@@ -64,7 +68,7 @@ bool Arrangement::before(const Record& a, const Record& b) const {
 
 // The room is taken at once: to move a hundred thousand records would take a turn of its own.
 bool Arrangement::expect(std::uint64_t count) {
-    if (has_filter_ || limit_ != no_limit) return true;
+    if (has_filter_ || limit_ != no_limit || page_left_ != no_limit) return true;
     too_large_ = count * bounds_.record_overhead > bounds_.bytes_max;
     if (!too_large_) records_.reserve(count);
     return !too_large_;
@@ -74,6 +78,11 @@ bool Arrangement::add(const Record& record) {
     if (query_.count_only) return false;
     if (has_filter_ && !passes(query_, record)) return true;
     if (cut_ && !before(record, records_[limit_ - 1])) return true;
+    if (page_left_ != no_limit) {
+        cut_ = !records_.empty() && bytes_of(record) > page_left_;
+        if (cut_) return false;
+        page_left_ -= std::min(page_left_, bytes_of(record));
+    }
     records_.push_back(record);
     // Of what a limit may cut off again, only the overhead counts before the end.
     if (limit_ == no_limit) {
@@ -163,7 +172,7 @@ void Arrangement::finish(RangeResult& result) {
     std::uint64_t bytes = 0;
     for (Record& record : records_) {
         bytes += bytes_of(record);
-        if (query_.keys_only) record.value = {};
+        if (query_.keys_only && !bounds_.page.views_values) record.value = {};
     }
     if (too_large_ || bytes > bounds_.bytes_max) {
         result.code = Code::too_large;

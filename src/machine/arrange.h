@@ -18,6 +18,7 @@ namespace kvbus::machine {
 struct AnswerBounds {
     std::uint64_t bytes_max = std::numeric_limits<std::uint64_t>::max();
     std::uint64_t record_overhead = 0;
+    PageBounds page{};
 };
 
 // Whether the answer holds every record of the range, with its value.
@@ -70,6 +71,7 @@ class Arrangement {
     std::uint64_t limit_;  // the largest number for none
     std::vector<Record> records_;
     std::uint64_t bytes_ = 0;  // of the records that cannot be cut off any more
+    std::uint64_t page_left_;  // bytes; no limit unless the answer is a page that may be cut
     bool too_large_ = false;
     bool cut_ = false;
 

@@ -82,6 +82,10 @@ void History::release_some(std::size_t events_max, const std::function<void(Key*
             soon != nullptr && soon->value->older != nullptr)
             soon->value->older->prefetch_content();  // a put will get that block, and fill it
         retained_.on_release(change.revision, [&] { return event_of(*change.key, *change.value); });
+        if (holds_.may_need(change.revision)) [[unlikely]] {
+            if (const auto previous = event_of(*change.key, *change.value).previous)
+                holds_.on_release(*previous, change.revision);
+        }
         changes_.pop_front();
         bytes_ -= weights::change;
         change.value->released = telling_.mark();

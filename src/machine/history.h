@@ -14,6 +14,7 @@
 
 #include "machine/chain.h"
 #include "machine/memory/value_heap.h"
+#include "machine/retention/held_ranges.h"
 #include "machine/retention/retained_events.h"
 #include "machine/sparse_queue.h"
 #include "machine/tally.h"
@@ -53,7 +54,8 @@ class History {
     void visit(Revision first, const std::function<bool(const Event&)>& visit, std::uint64_t skipped,
                const std::function<bool(std::size_t)>& visit_gap) const;
 
-    // The value of the key right after this revision, which is not below compacted(); nullptr if it had none.
+    // The value of the key right after this revision; nullptr if it had none. Below compacted(), a value that
+    // is released yields nullptr or a later value.
     [[nodiscard]] const Value* value_at(const Key& key, Revision revision) const;
 
     // An image (machine/image.h) of the changes, and of the released values that they replaced. Those that no
@@ -77,6 +79,8 @@ class History {
     }
 
     [[nodiscard]] RetainedEvents& retained() { return retained_; }
+    [[nodiscard]] HeldRanges& holds() { return holds_; }
+    [[nodiscard]] const HeldRanges& holds() const { return holds_; }
     [[nodiscard]] Revision compacted() const { return compacted_; }
     [[nodiscard]] Revision oldest() const;  // of the changes that are not compacted; none: all are
     [[nodiscard]] Revision newest() const;  // none: no change is held
@@ -107,6 +111,7 @@ class History {
     SparseQueue<Change> changes_;
     std::deque<Reserved> gaps_;  // in order; none is empty
     RetainedEvents retained_;
+    HeldRanges holds_;
     Revision newest_;
     Revision compacted_;
     std::uint64_t bytes_ = 0;  // of changes_, superseded values, tombstones and dead keys

@@ -35,6 +35,34 @@ RangeResult Keys::range(const RangeQuery& query, Revision now, const AnswerBound
     return value == nullptr ? RangeResult{} : arrange_one(query, bounds, record_of(*key, *value));
 }
 
+// Merges the keys, whose chains may lack the revision by now, with the copies of what they lack.
+RangeResult Keys::held_range(const std::string& hold, const RangeQuery& query,
+                             const AnswerBounds& bounds) const {
+    const KeySpan span{query.key, query.range_end};
+    const HeldRanges::Copies* copies = history_.holds().copies_for(hold, span, query.revision);
+    if (copies == nullptr) return {.code = Code::compacted};
+    Arrangement records(query, bounds);
+    auto copy = copies->lower_bound(span.key);
+    const auto add_copies_while = [&](const auto& is_due) {
+        for (; copy != copies->end() && is_due(copy->first); ++copy)
+            if (copy->second->is_current_at(query.revision) && !records.add(copy->second->record()))
+                return false;
+        return true;
+    };
+    const std::string end = span.is_point() ? std::string(span.key) + '\0' : std::string(span.range_end);
+    const bool wants_more = walk(find_range({span.key, end}), Which::all, [&](const Key& key) {
+        ++visited_;
+        if (!add_copies_while([&](std::string_view name) { return name < key.view(); })) return false;
+        const Value* value = value_at(key, query.revision);
+        return value == nullptr || value->mod_revision > query.revision ||
+               records.add(record_of(key, *value));
+    });
+    if (wants_more) add_copies_while([&](std::string_view name) { return span.contains(name); });
+    RangeResult result;
+    records.finish(result);
+    return result;
+}
+
 const Value* Keys::value_at(const Key& key, Revision revision) const {
     if (key.newest->mod_revision > revision) return history_.value_at(key, revision);
     return key.is_live() && (removals_.empty() || !is_covered(key, revision)) ? key.newest : nullptr;

@@ -98,6 +98,10 @@ class Keys {
     [[nodiscard]] RangeResult range(const RangeQuery& query, Revision now,
                                     const AnswerBounds& bounds = {}) const;
 
+    // The query's revision is compacted.
+    [[nodiscard]] RangeResult held_range(const std::string& hold, const RangeQuery& query,
+                                         const AnswerBounds& bounds) const;
+
     void visit_usage(KeySpan span, const std::function<bool(const KeyUsage&)>& visit) const;
 
     // Whether a condition holds for all live records of a range, which is more than one key; nothing when the
@@ -121,6 +125,7 @@ class Keys {
     void defragment(std::uint64_t bytes) { history_.defragment(bytes); }
     [[nodiscard]] std::uint64_t hole_bytes() const { return history_.hole_bytes(); }
     [[nodiscard]] RetainedEvents& retained_events() { return history_.retained(); }
+    [[nodiscard]] HeldRanges& holds() { return history_.holds(); }
     [[nodiscard]] Revision compacted() const { return history_.compacted(); }
     // The lowest revision whose changes are not compacted; none if there is no such change.
     [[nodiscard]] Revision oldest_event() const { return history_.oldest(); }

@@ -27,6 +27,12 @@ namespace {
 constexpr std::size_t events_released_per_command = 4;
 constexpr std::size_t events_released_per_batch = 256;
 
+AnswerBounds range_bounds(const Limits& limits, const PageBounds& page) {
+    const bool refuses_sooner = page.bytes_max != 0 && !page.is_cut;
+    return {refuses_sooner ? std::min(page.bytes_max, limits.range_bytes_max) : limits.range_bytes_max,
+            limits.answer_record_overhead, page};
+}
+
 }  // namespace
 
 // An operation that check() and Write know, and that always has an answer. The others follow.
@@ -323,16 +329,19 @@ void Machine::prefetch(std::span<const std::string_view> keys, Access access) co
     state_->contents.keys.prefetch(keys, access);
 }
 
-RangeResult Machine::range(const RangeQuery& query) const {
-    const Limits& limits = state_->limits;
-    return state_->contents.keys.range(query, state_->contents.revision,
-                                       {limits.range_bytes_max, limits.answer_record_overhead});
+RangeResult Machine::range(const RangeQuery& query, const PageBounds& page) const {
+    return state_->contents.keys.range(query, revision(), range_bounds(state_->limits, page));
 }
 
-std::unique_ptr<RangeScan> Machine::scan(const RangeQuery& query) const {
-    const Limits& limits = state_->limits;
+std::unique_ptr<RangeScan> Machine::scan(const RangeQuery& query, const PageBounds& page) const {
     return std::make_unique<RangeScan>(state_->contents.keys, query, revision(),
-                                       AnswerBounds{limits.range_bytes_max, limits.answer_record_overhead});
+                                       range_bounds(state_->limits, page));
+}
+
+RangeResult Machine::held_range(const std::string& hold, const RangeQuery& query,
+                                const PageBounds& page) const {
+    if (!query.revision || query.revision >= compacted()) return range(query, page);
+    return state_->contents.keys.held_range(hold, query, range_bounds(state_->limits, page));
 }
 
 void Machine::visit_usage(KeySpan span, const std::function<bool(const KeyUsage&)>& visit) const {

@@ -14,6 +14,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <vector>
 
@@ -71,6 +72,7 @@ struct Limits {
 };
 
 class Auth;         // machine/auth.h
+class HeldRanges;   // machine/retention/held_ranges.h
 class ImageSink;    // machine/image.h
 class TokensInUse;  // machine/tokens/tokens_in_use.h
 struct ImageHeader;
@@ -89,6 +91,21 @@ struct RangeResult {
     std::vector<Record> records;  // in the order that was asked for: of their keys, unless told otherwise
     std::uint64_t count = 0;      // keys in the range, whatever the limit and the filters
     bool more = false;            // the limit cut the records short
+};
+
+// How much of a range one answer holds, for a client that reads in pages.
+struct PageBounds {
+    std::uint64_t bytes_max = 0;  // of the records; 0: Limits::range_bytes_max
+    bool is_cut = false;          // in key order, `more` replaces too_large; the first record always fits
+    bool is_counted = true;       // if not, RangeResult::count means nothing
+    bool views_values = false;    // with keys_only: the records keep their values, which count as empty
+};
+
+// The records that a hold keeps readable (retention/held_ranges.h).
+struct HoldScope {
+    KeySpan span;
+    Revision first;
+    Revision last = revision_max;
 };
 
 // One change of one key. The changes of one revision follow each other in the order in which they were made.
@@ -190,9 +207,13 @@ class Machine {
     // A hint that these keys are about to be read or written; worth it for more than a few.
     void prefetch(std::span<const std::string_view> keys, Access access = Access::write) const;
 
-    [[nodiscard]] RangeResult range(const RangeQuery& query) const;
+    [[nodiscard]] RangeResult range(const RangeQuery& query, const PageBounds& page = {}) const;
     // The same in parts. The query has a range end, and outlives the scan.
-    [[nodiscard]] std::unique_ptr<RangeScan> scan(const RangeQuery& query) const;
+    [[nodiscard]] std::unique_ptr<RangeScan> scan(const RangeQuery& query, const PageBounds& page = {}) const;
+    // As range() without its count, but also at a compacted revision that the hold of this name covers.
+    [[nodiscard]] RangeResult held_range(const std::string& hold, const RangeQuery& query,
+                                         const PageBounds& page) const;
+    [[nodiscard]] HeldRanges& holds();
 
     // What each key of a range takes, removed ones too, in byte order until `visit` returns false.
     void visit_usage(KeySpan span, const std::function<bool(const KeyUsage&)>& visit) const;
@@ -255,6 +276,7 @@ class Machine {
     [[nodiscard]] std::uint64_t hole_bytes() const;
     void defragment(std::uint64_t bytes);  // of those holes; invalidates all records and scans
     [[nodiscard]] std::uint64_t retained_event_bytes() const;
+    [[nodiscard]] std::uint64_t held_bytes() const;
     void limit_retained_events(std::uint64_t bytes);
     // A stand-in that only authenticates, for the time in which a snapshot replaces this machine.
     [[nodiscard]] Machine without_data() const;

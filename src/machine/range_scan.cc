@@ -14,7 +14,8 @@ RangeScan::RangeScan(const Keys& keys, const RangeQuery& query, Revision now, co
       bounds_(bounds),
       records_(query, bounds_),
       result_{.code = keys.check_revision(query.revision, now)},
-      wants_records_(!query.count_only) {
+      wants_records_(!query.count_only),
+      is_counted_(!bounds.page.is_counted) {
     const KeySpan span{query.key, query.range_end};
     is_complete_ = result_.code != Code::ok || span.is_empty();
     if (is_complete_) return;
@@ -127,25 +128,6 @@ void RangeScan::add_records(const ZoneMap::Piece& piece, bool is_as_indexed) {
         }
         return needs_more();
     });
-}
-
-std::uint64_t RangeScan::content_bytes_min(const RangeQuery& query) const {
-    const KeySpan span{query.key, query.range_end};
-    if (has_filter(query) || query.keys_only || (!is_in_key_order(query) && query.limit != 0)) return 0;
-    if (revision_ < keys_.history_.newest() || keys_.touches_removal(span)) return 0;
-    std::uint64_t bytes = 0, left = query.limit == 0 ? UINT64_MAX : query.limit;
-    keys_.zones_.visit_pieces(span, [&](const ZoneMap::Piece& piece) {
-        if (piece.is_whole && piece.zone->live.keys < left) {
-            left -= piece.zone->live.keys;
-            bytes += piece.zone->live.bytes;
-            return true;
-        }
-        return keys_.visit_live(keys_.find_range(piece.span), [&](const Record& record) {
-            bytes += record.key.size() + record.value.size();
-            return --left > 0;
-        });
-    });
-    return bytes;
 }
 
 }  // namespace kvbus::machine

@@ -28,10 +28,6 @@ class RangeScan {
     [[nodiscard]] Revision revision() const { return revision_; }
     [[nodiscard]] RangeResult& result() { return result_; }
 
-    // Returns a lower bound on the size of the requested keys and values. The bound is exact for the current
-    // revision in key order, but 0 with a filter, keys_only or an unswept removal, and for the past.
-    [[nodiscard]] std::uint64_t content_bytes_min(const RangeQuery& query) const;
-
   private:
     void read_in_order(OwnedSpan span);
     void read_best_first(const OwnedSpan& span);
@@ -48,7 +44,7 @@ class RangeScan {
     std::vector<OwnedSpan> unread_;  // Used as a stack.
     std::uint64_t budget_ = 0;       // The current part may visit this many more keys.
     bool wants_records_;
-    bool is_counted_ = false;  // If false, the count grows with each piece.
+    bool is_counted_;  // If false, the count grows with each piece.
     bool may_reorder_ = false;
     bool is_complete_ = false;
 };

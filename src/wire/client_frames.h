@@ -5,6 +5,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -68,10 +69,28 @@ enum class RequestType : std::uint8_t {
 };
 constexpr RequestType unknown_type{};  // in a reply to a request whose type could not be read
 
+// Asks for a range as one step of a reply that is sent in pages. A node of release 0.23 ignores it.
+struct RangePaging {
+    std::uint64_t bytes_max = 0;  // of the records; 0: the node's limit
+    bool is_cut = false;          // in key order, a longer answer is cut short instead of too_large
+    bool continues = false;       // the count is not needed, and the hold may supply a compacted revision
+    bool with_sizes = false;      // with keys_only: each value is its own size, in value_size_bytes
+    bool only_holds = false;      // nothing is read, so no permission is needed
+    bool ends_hold = false;       // with only_holds
+    // Each request begins, narrows or renews this hold of its connection (machine/retention/held_ranges.h).
+    std::uint64_t hold = 0;  // 0: none
+    std::string hold_key{};
+    std::string hold_range_end{};
+    Revision hold_first{};  // none: the node's revision
+    Revision hold_last{};   // none: all later ones
+};
+constexpr std::size_t value_size_bytes = sizeof(std::uint32_t);  // big-endian
+
 struct RangeRequest {
     machine::RangeQuery query;
     bool serializable = false;  // answered at once from the node's own map
     bool with_ttl = false;      // the records of the reply are RecordWithTtl
+    std::shared_ptr<const RangePaging> paging{};
 };
 struct RecordWithTtl : machine::Record {
     std::chrono::milliseconds ttl{};  // as in KeyValue

@@ -24,6 +24,14 @@ std::uint64_t Machine::retained_event_bytes() const {
     return state_->contents.keys.retained_events().bytes();
 }
 
+HeldRanges& Machine::holds() {
+    return state_->contents.keys.holds();
+}
+
+std::uint64_t Machine::held_bytes() const {
+    return state_->contents.keys.holds().bytes();
+}
+
 void Machine::limit_retained_events(std::uint64_t bytes) {
     state_->contents.keys.retained_events().limit(bytes);
 }

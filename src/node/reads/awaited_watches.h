@@ -1,7 +1,11 @@
 // Tracks the cursors of watches that are between a reply and their next request. A watch that resumes within
 // `patience` is keeping up, so its next events must survive compaction. Owned by the loop thread.
+//
+// A reply that ends within a revision also keeps that revision's first events for `patience`. etcd's API
+// sends a large revision as one message, so it reads the revision twice: for its size, and for its events.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 
@@ -18,6 +22,7 @@ class AwaitedWatches {
         Awaited& awaited = by_position_[next];
         ++awaited.watches;
         awaited.last_period = period_ + periods;
+        if (next.offset > 0) split_revisions_[next.revision] = awaited.last_period;
     }
 
     void resumed(WatchPosition from) {
@@ -30,9 +35,14 @@ class AwaitedWatches {
             ++period_;
             period_end_ = now + patience / periods;
             std::erase_if(by_position_, [&](const auto& each) { return each.second.last_period < period_; });
+            std::erase_if(split_revisions_, [&](const auto& each) { return each.second < period_; });
         }
-        return by_position_.empty() ? WatchPosition::none() : by_position_.begin()->first;
+        return std::min(
+            by_position_.empty() ? WatchPosition::none() : by_position_.begin()->first,
+            has_split_revision() ? WatchPosition{split_revisions_.begin()->first} : WatchPosition::none());
     }
+
+    [[nodiscard]] bool has_split_revision() const { return !split_revisions_.empty(); }
 
   private:
     static constexpr int periods = 10;  // Counting periods lets a stall of this node use up only one.
@@ -43,6 +53,7 @@ class AwaitedWatches {
     };
 
     std::map<WatchPosition, Awaited> by_position_;
+    std::map<Revision, std::uint64_t> split_revisions_;  // The value is the last period.
     std::uint64_t period_ = 0;
     Instant period_end_{};
 };

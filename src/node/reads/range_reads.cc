@@ -5,10 +5,13 @@
 #include <vector>
 
 #include "base/sometimes.h"
-#include "wire/ranges/size_note.h"
+#include "machine/retention/held_ranges.h"
+#include "wire/big_endian.h"
 
 namespace kvbus::node {
 namespace {
+
+constexpr Duration range_hold_check_interval = std::chrono::seconds{1};
 
 std::size_t content_bytes(const machine::RangeResult& result) {
     std::size_t bytes = 0;
@@ -36,31 +39,90 @@ std::vector<wire::RecordWithTtl> with_ttl(const machine::Machine& machine, const
     return extended;
 }
 
+machine::PageBounds page_bounds(const wire::RangeRequest& request) {
+    if (!request.paging) return {};
+    const wire::RangePaging& paging = *request.paging;
+    return {paging.bytes_max, paging.is_cut, !paging.continues, paging.with_sizes};
+}
+
+bool asks_for_sizes(const wire::RangeRequest& request) {
+    return request.paging && request.paging->with_sizes && request.query.keys_only;
+}
+
+// Makes each value a view of its size. The result owns those bytes.
+[[nodiscard]] std::vector<char> replace_values_by_sizes(std::span<machine::Record> records) {
+    std::vector<char> sizes(records.size() * wire::value_size_bytes);
+    char* next = sizes.data();
+    for (machine::Record& record : records) {
+        wire::store_big_endian(next, static_cast<std::uint32_t>(record.value.size()));
+        record.value = {std::exchange(next, next + wire::value_size_bytes), wire::value_size_bytes};
+    }
+    return sizes;
+}
+
+std::string hold_name(const Asker& asker, const wire::RangePaging& paging) {
+    return std::to_string(paging.hold) + ' ' + std::string(asker.route.address.view());
+}
+
 }  // namespace
 
-std::size_t RangeReads::serve(const Asker& asker, Instant deadline, const wire::RangeRequest& request) {
+void RangeReads::serve_hold(Instant now, const Asker& asker, const wire::RangePaging& paging) {
+    if (paging.ends_hold) {
+        machine_.holds().end(hold_name(asker, paging));
+    } else {
+        renew_hold(now, asker, paging);
+    }
+    answers_.reply(asker, wire::append_range_reply, machine::RangeResult{}, false);
+}
+
+void RangeReads::renew_hold(Instant now, const Asker& asker, const wire::RangePaging& paging) {
+    if (paging.hold == 0) return;
+    const machine::HoldScope scope{
+        {paging.hold_key, paging.hold_range_end},
+        std::min(machine_.revision(), paging.hold_first ? paging.hold_first : machine::revision_max),
+        paging.hold_last ? paging.hold_last : machine::revision_max};
+    machine_.holds().hold(hold_name(asker, paging), scope, machine_.compacted(), now + hold_life);
+}
+
+machine::RangeResult RangeReads::read_at_once(const Asker& asker, const wire::RangeRequest& request) const {
+    if (!request.paging || !request.paging->continues)
+        return machine_.range(request.query, page_bounds(request));
+    return machine_.held_range(hold_name(asker, *request.paging), request.query, page_bounds(request));
+}
+
+std::size_t RangeReads::serve(Instant now, const Asker& asker, Instant deadline,
+                              const wire::RangeRequest& request) {
+    if (request.paging) renew_hold(now, asker, *request.paging);
     if (!answers_.admit_reply(asker)) return 0;
     const machine::RangeQuery& query = request.query;
-    if (query.range_end.empty()) {
-        answer(asker, request, machine_.range(query));
-        return 0;
+    if (query.range_end.empty() || (query.revision && query.revision < machine_.compacted())) {
+        const std::size_t bytes = answer(asker, request, read_at_once(asker, request));
+        return query.range_end.empty() ? 0 : bytes;
     }
     reads_.push_back({asker, deadline, answers_.head(asker),
                       machine::OwnedSpan::of({query.key, query.range_end}), request});
     Read& read = reads_.back();
     read.request.query.key = read.span.key;
     read.request.query.range_end = read.span.range_end;
-    read.scan = machine_.scan(read.request.query);
+    read.scan = machine_.scan(read.request.query, page_bounds(request));
     if (!read.scan->advance(keys_per_part_)) return 0;
-    const machine::RangeResult& result = read.scan->result();
-    if (records_of_part(result.records, keys_per_part_) < result.records.size()) return 0;
-    const std::size_t bytes = content_bytes(result);
-    answer(asker, request, result);
+    if (!is_one_part(read)) return 0;
+    const std::size_t bytes = answer(asker, request, std::move(read.scan->result()));
     reads_.pop_back();
     return bytes;
 }
 
+// A refusal has no records, and the values of sizes are not encoded.
+bool RangeReads::is_one_part(const Read& read) const {
+    const std::vector<machine::Record>& records = read.scan->result().records;
+    return asks_for_sizes(read.request) || records_of_part(records, keys_per_part_) == records.size();
+}
+
 void RangeReads::advance(Instant now) {
+    if (now >= next_hold_check_) {
+        next_hold_check_ = now + range_hold_check_interval;
+        machine_.holds().end_expired(now);
+    }
     if (reads_.empty()) return;
     if (do_part(reads_.front(), now)) return reads_.pop_front();
     reads_.splice(reads_.end(), reads_, reads_.begin());
@@ -72,11 +134,11 @@ bool RangeReads::do_part(Read& read, Instant now) {
         answers_.error(read.asker, Code::timeout,
                        "range: not read within the timeout; narrow the range, or allow more time");
     } else if (!read.scan || read.scan->revision() < machine_.compacted()) {
-        answer(read.asker, read.request, machine_.range(read.request.query));
+        answer(read.asker, read.request, read_at_once(read.asker, read.request));
     } else if (!read.scan->advance(keys_per_part_)) {
         return false;
-    } else if (read.scan->result().code != Code::ok) {
-        answer(read.asker, read.request, read.scan->result());
+    } else if (read.scan->result().code != Code::ok || asks_for_sizes(read.request)) {
+        answer(read.asker, read.request, std::move(read.scan->result()));
     } else {
         return encode_part(read);
     }
@@ -87,9 +149,7 @@ bool RangeReads::encode_part(Read& read) {
     const machine::RangeResult& result = read.scan->result();
     if (read.reply.empty()) {
         const std::size_t bytes = content_bytes(result);
-        if (refuse_if_too_large(read.asker, read.request.query, result) ||
-            !answers_.admit_reply(read.asker, bytes))
-            return true;
+        if (refuse_if_too_large(read.asker, result) || !answers_.admit_reply(read.asker, bytes)) return true;
         wire::begin_range_reply(read.reply, read.head, result);
         read.reply.reserve(read.reply.size() + bytes +
                            result.records.size() * machine::Limits{}.answer_record_overhead);
@@ -109,31 +169,32 @@ bool RangeReads::encode_part(Read& read) {
 }
 
 // A small memory budget lowers the state machine's limit. A single record always passes.
-bool RangeReads::refuse_if_too_large(const Asker& asker, const machine::RangeQuery& query,
-                                     const machine::RangeResult& result) {
+bool RangeReads::refuse_if_too_large(const Asker& asker, const machine::RangeResult& result) {
     if (result.code != Code::too_large &&
         (result.records.size() < 2 || content_bytes(result) <= reply_bytes_max_))
         return false;
-    answers_.error(
-        asker, Code::too_large,
-        "range: the answer would take more than " + std::to_string(reply_bytes_max_ >> 20) +
-            " MiB; narrow the range, or give a limit and go on from the last key" +
-            wire::size_note(query.range_end.empty() ? 0 : machine_.scan(query)->content_bytes_min(query)));
+    answers_.error(asker, Code::too_large,
+                   "range: the answer would take more than " + std::to_string(reply_bytes_max_ >> 20) +
+                       " MiB; narrow the range, or give a limit and go on from the last key");
     return true;
 }
 
-void RangeReads::answer(const Asker& asker, const wire::RangeRequest& request,
-                        const machine::RangeResult& result) {
-    if (refuse_if_too_large(asker, request.query, result)) return;
-    if (result.code != Code::ok)
-        return answers_.error(asker, result.code,
-                              explain_revision(result.code, machine_, request.query.revision),
-                              result.code == Code::compacted ? machine_.compacted() : Revision{});
-    if (request.with_ttl)
-        return answers_.large_reply(asker, content_bytes(result), wire::append_range_reply_with_ttl, result,
-                                    with_ttl(machine_, time_left_, result.records, request.query.revision));
-    answers_.large_reply(asker, content_bytes(result), wire::append_range_reply, result,
-                         request.query.keys_only);
+std::size_t RangeReads::answer(const Asker& asker, const wire::RangeRequest& request,
+                               machine::RangeResult result) {
+    std::vector<char> sizes;
+    if (asks_for_sizes(request)) sizes = replace_values_by_sizes(result.records);
+    if (refuse_if_too_large(asker, result)) return 0;
+    const std::size_t bytes = content_bytes(result);
+    if (result.code != Code::ok) {
+        answers_.error(asker, result.code, explain_revision(result.code, machine_, request.query.revision),
+                       result.code == Code::compacted ? machine_.compacted() : Revision{});
+    } else if (request.with_ttl) {
+        answers_.large_reply(asker, bytes, wire::append_range_reply_with_ttl, result,
+                             with_ttl(machine_, time_left_, result.records, request.query.revision));
+    } else {
+        answers_.large_reply(asker, bytes, wire::append_range_reply, result, false);
+    }
+    return bytes;
 }
 
 void RangeReads::invalidate_scans() {

@@ -3,6 +3,8 @@
 //
 // If that revision is compacted meanwhile, the read restarts and completes in one iteration. A read of the
 // current revision therefore never fails as compacted.
+//
+// A client that reads in pages may hold its revision (machine/retention/held_ranges.h).
 #pragma once
 
 #include <cstddef>
@@ -23,8 +25,10 @@ class RangeReads {
   public:
     // Encoding this much costs as much as visiting a key.
     static constexpr std::uint64_t bytes_per_key = 256;
+    // A hold that is not renewed ends after this time, which outlasts a write's timeout and a short pause.
+    static constexpr Duration hold_life = std::chrono::seconds{15};
 
-    RangeReads(const machine::Machine& machine, const TimeLeft& time_left, Answers& answers,
+    RangeReads(machine::Machine& machine, const TimeLeft& time_left, Answers& answers,
                std::uint64_t keys_per_part, const std::uint64_t& reply_bytes_max)
         : machine_(machine),
           time_left_(time_left),
@@ -33,7 +37,8 @@ class RangeReads {
           reply_bytes_max_(reply_bytes_max) {}
 
     // Answers the request or runs its first part. Returns the bytes sent for a range, or else 0.
-    std::size_t serve(const Asker& asker, Instant deadline, const wire::RangeRequest& request);
+    std::size_t serve(Instant now, const Asker& asker, Instant deadline, const wire::RangeRequest& request);
+    void serve_hold(Instant now, const Asker& asker, const wire::RangePaging& paging);
     void advance(Instant now);
 
     void invalidate_scans();
@@ -58,16 +63,21 @@ class RangeReads {
     // Both return true once the read is answered.
     bool do_part(Read& read, Instant now);
     bool encode_part(Read& read);
-    [[nodiscard]] bool refuse_if_too_large(const Asker& asker, const machine::RangeQuery& query,
-                                           const machine::RangeResult& result);
-    void answer(const Asker& asker, const wire::RangeRequest& request, const machine::RangeResult& result);
+    [[nodiscard]] bool is_one_part(const Read& read) const;
+    void renew_hold(Instant now, const Asker& asker, const wire::RangePaging& paging);
+    [[nodiscard]] machine::RangeResult read_at_once(const Asker& asker,
+                                                    const wire::RangeRequest& request) const;
+    [[nodiscard]] bool refuse_if_too_large(const Asker& asker, const machine::RangeResult& result);
+    // Returns the bytes of the keys and values that it has sent.
+    std::size_t answer(const Asker& asker, const wire::RangeRequest& request, machine::RangeResult result);
 
-    const machine::Machine& machine_;
+    machine::Machine& machine_;
     const TimeLeft& time_left_;
     Answers& answers_;
     std::uint64_t keys_per_part_;
     const std::uint64_t& reply_bytes_max_;  // Changes with the memory budget.
     std::list<Read> reads_;
+    Instant next_hold_check_{};
 };
 
 }  // namespace kvbus::node

@@ -61,6 +61,9 @@ Reads::Reads(const Config& config, Replica& replica, const Alarms& alarms, Snaps
       lock_queues_(config.campaigns_max) {}
 
 void Reads::serve_read(Asker asker, Instant deadline, const Query& query) {
+    const auto* range = std::get_if<wire::RangeRequest>(&query);
+    if (range != nullptr && range->paging && range->paging->only_holds)
+        return ranges_.serve_hold(now_, asker, *range->paging);
     if (mutated(Mutant::local_read)) return answer_read(asker, deadline, query);
     const bool is_serializable = asks_serializable(query);
     if (is_serializable && !must_wait(query)) return answer_read(asker, deadline, query);
@@ -349,7 +352,7 @@ void Reads::answer_read(const Asker& asker, Instant deadline, const Query& query
     ++counters_.reads_served;
     const Overloaded answer{
         [&](const wire::RangeRequest& range) {
-            scan_cost_ += ranges_.serve(asker, deadline, range) / RangeReads::bytes_per_key;
+            scan_cost_ += ranges_.serve(now_, asker, deadline, range) / RangeReads::bytes_per_key;
         },
         [&](const wire::LeaseStatusRequest& request) {
             answer_lease_status(asker, deadline, request, lease_times_.known(now_, request.lease));

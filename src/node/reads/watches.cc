@@ -185,6 +185,7 @@ void Watches::update_oldest_needed(Instant now, Revision revision) {
         return;
     oldest_needed_ = std::min({awaited, recent_.oldest_position(), distant_.oldest_position(),
                                caught_up_.empty() ? WatchPosition::none() : WatchPosition::after(revision)});
+    oldest_needed_.offset = 0;  // The revision may be read twice (awaited_watches.h).
 }
 
 void Watches::serve(Instant now, const machine::Machine& machine, Answers& answers) {

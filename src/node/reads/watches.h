@@ -62,6 +62,8 @@ class Watches {
     [[nodiscard]] WatchPosition oldest_needed() const {
         return std::min(oldest_needed_, oldest_for_failover_);
     }
+    // Whether a watch is reading a revision that takes several replies.
+    [[nodiscard]] bool has_split_revision() const { return awaited_.has_split_revision(); }
     [[nodiscard]] Instant deadline() const;
     [[nodiscard]] std::size_t size() const { return size_; }
     [[nodiscard]] bool has_waiters() const { return !caught_up_.empty(); }

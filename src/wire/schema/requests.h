@@ -217,7 +217,7 @@ void fields(auto& io, Of<machine::Migrate> auto& command) {
 // --- reads -------------------------------------------------------------------------------------------------
 
 void query_fields(auto& io, Of<machine::RangeQuery> auto& query, decltype(&query.keys_only) serializable,
-                  decltype(&query.keys_only) with_ttl) {
+                  decltype(&query.keys_only) with_ttl, bool has_later_field = false) {
     using machine::SortOrder, machine::SortTarget;
     key_range_fields(io, query);
     io("limit", query.limit);
@@ -225,7 +225,7 @@ void query_fields(auto& io, Of<machine::RangeQuery> auto& query, decltype(&query
     const bool is_sorted = query.sort_order != SortOrder::none || query.sort_target != SortTarget::key;
     const bool is_filtered = query.mod_revision_min || query.mod_revision_max || query.create_revision_min ||
                              query.create_revision_max;
-    if (!io.rare(query.revision || is_sorted || is_filtered)) return;
+    if (!io.rare(query.revision || is_sorted || is_filtered || has_later_field)) return;
     io("revision", query.revision);
     io("sort_order", query.sort_order, UpTo<SortOrder::descend>{"be 0 none, 1 ascending or 2 descending"});
     io("sort_target", query.sort_target,
@@ -236,10 +236,23 @@ void query_fields(auto& io, Of<machine::RangeQuery> auto& query, decltype(&query
     io("create_revision_max", query.create_revision_max);
 }
 
+void fields(auto& io, Of<RangePaging> auto& paging) {
+    io("bytes_max", paging.bytes_max);
+    io("options",
+       options(&paging.is_cut, &paging.continues, &paging.with_sizes, &paging.only_holds, &paging.ends_hold));
+    if (!io.rare(paging.hold != 0)) return;
+    io("hold", paging.hold);
+    io("hold_key", paging.hold_key, key_size);
+    io("hold_range_end", paging.hold_range_end, range_end_size);
+    io("hold_first", paging.hold_first);
+    io("hold_last", paging.hold_last);
+}
+
 template <>
 inline constexpr AnsweredBy<machine::RangeAnswer> kind_of<RangeRequest>{RequestType::range, "range"};
 void fields(auto& io, Of<RangeRequest> auto& range) {
-    query_fields(io, range.query, &range.serializable, &range.with_ttl);
+    query_fields(io, range.query, &range.serializable, &range.with_ttl, range.paging != nullptr);
+    if (io.rare(range.paging != nullptr)) io("paging", content(range.paging));
 }
 
 template <>

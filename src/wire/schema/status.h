@@ -175,7 +175,7 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
        gauge("fragmented_bytes", "Holes between values, which defragmentation frees."));
     io("log_cache_bytes", status.log_cache_bytes, gauge("log_cache_bytes", "Raft entries in memory."));
     io("watch_cache_bytes", status.watch_cache_bytes,
-       gauge("watch_cache_bytes", "Compacted events retained for watches."));
+       gauge("watch_cache_bytes", "Compacted events and records retained for watches and large replies."));
     io("snapshot_queue_bytes", status.snapshot_queue_bytes,
        gauge("snapshot_queue_bytes", "Snapshot chunks that wait for the disk."));
     io("network_buffer_bytes", status.network_buffer_bytes,

@@ -166,20 +166,4 @@ TEST_F(MachineMemory, ReplicasAgreeWhateverTheySweepMoveOrRebuild) {
 
 }  // namespace
 
-TEST_F(MachineMemory, TheSizeOfARangeIsKnownWithoutReadingIt) {
-    write(9000, 100);
-    const auto size_of = [&](const RangeQuery& query) {
-        return machine.scan(query)->content_bytes_min(query);
-    };
-    for (const std::uint64_t limit : {0, 1, 3000, 20'000}) {
-        const RangeQuery query{"k2", "k8", limit};
-        std::uint64_t bytes = 0;
-        for (const Record& record : machine.range(query).records)
-            bytes += record.key.size() + record.value.size();
-        EXPECT_EQ(size_of(query), bytes);
-    }
-    EXPECT_EQ(size_of({.key = "k", .range_end = "l", .keys_only = true}), 0U);
-    EXPECT_EQ(size_of({.key = "k", .range_end = "l", .revision = Revision{2}}), 0U);
-}
-
 }  // namespace kvbus::machine

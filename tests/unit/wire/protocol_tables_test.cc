@@ -137,8 +137,9 @@ TEST(ProtocolTables, PartsOfRequestsAndReplies) {
         "part",
         {"*session* | " + cell_by([&](auto& io) { session_fields(io, session); }),
          "*error* | " + cell_by([&](auto& io) { error_fields(io, error.message, error.first_revision); }),
-         "comparison | " + cell_of<machine::Compare>(), "record | " + cell_of<KeyValue>(),
-         "event | " + cell_of<WatchEvent>(), "member | " + cell_of<Member>(), "alarm | " + cell_of<Alarm>(),
+         "comparison | " + cell_of<machine::Compare>(), "paging | " + cell_of<RangePaging>(),
+         "record | " + cell_of<KeyValue>(), "event | " + cell_of<WatchEvent>(),
+         "member | " + cell_of<Member>(), "alarm | " + cell_of<Alarm>(),
          "latencies | " + cell_of<Latencies>(), "requests of a type | " + cell_of<RequestLatencies>(),
          "peer | " + cell_of<PeerStatus>(), "connection | " + cell_of<ClientConnection>(),
          "setting | " + cell_of<NodeSetting>(), "usage of a prefix | " + cell_of<PrefixUsage>()});
