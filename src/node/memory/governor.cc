@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "machine/retention/held_ranges.h"
+
 namespace kvbus::node {
 namespace {
 
@@ -11,6 +13,9 @@ constexpr Duration measurement_interval_min = std::chrono::milliseconds{5};
 constexpr Duration measurement_interval_max = std::chrono::milliseconds{100};
 constexpr Duration idle_measurement_interval = std::chrono::seconds{1};
 constexpr Duration exhaustion_grace = std::chrono::seconds{1};  // The earlier stages need time to work.
+// Buffers yield before history does. etcd's API needs 2 s to tell that a client has stopped reading.
+constexpr Duration history_grace = std::chrono::seconds{3};
+constexpr std::uint64_t no_quota_copies_max = 1 << 30;
 constexpr std::uint64_t recovery_share = 16;        // Writes resume once 1/16 of the headroom is free.
 constexpr std::uint64_t history_min_divisor = 32;   // Paged reads and watch failovers need some history.
 constexpr std::uint64_t quota_margin_divisor = 10;  // History alone must not raise or sustain the alarm.
@@ -31,9 +36,26 @@ bool MemoryGovernor::turn(Instant now) {
         reads_.on_values_moved();
         replica_.machine.defragment(bytes);
     }
-    if (now < next_measurement_) return false;
-    measure(now);
-    return true;
+    const bool is_due = now >= next_measurement_;
+    if (is_due) measure(now);
+    if (is_due || replica_.machine.held_bytes() > 0 || reads_.watches().has_split_revision()) limit_copies();
+    return is_due;
+}
+
+// Copies of compacted records take the place of history, so a large reply may borrow the unused quota.
+void MemoryGovernor::limit_copies() {
+    machine::Machine& machine = replica_.machine;
+    const std::uint64_t quota = config_.memory_limit_bytes, cache = config_.memory.watch_cache;
+    const std::uint64_t unused = quota - std::min(quota, machine.memory_bytes());
+    const std::uint64_t for_replies = pressure_ >= Pressure::drops_history
+                                          ? cache / 2
+                                          : cache + (quota == 0 ? no_quota_copies_max : unused);
+    machine.holds().limit(for_replies);
+    const std::uint64_t usual = pressure_ >= Pressure::shrinks_caches
+                                    ? cache / 2
+                                    : std::min(cache + unused, MemoryBudget{}.watch_cache);
+    machine.limit_retained_events(
+        reads_.watches().has_split_revision() ? std::max(usual, for_replies - machine.held_bytes()) : usual);
 }
 
 // A range that is read in parts would have to start again, so it gets some grace.
@@ -50,16 +72,14 @@ void MemoryGovernor::measure(Instant now) {
             ? config_.process_memory->measure(state + replica_.core.log_bytes(), pressure_ != Pressure::none)
             : 0;
     pressure_ = pressure_at(now, resident);
+    short_since_ = pressure_ >= Pressure::drops_history ? std::min(short_since_, now) : never;
+    history_yields_ = short_since_ != never && (now - short_since_ >= history_grace || is_filled_by_state() ||
+                                                exhausted_since_ <= now - exhaustion_grace / 2);
     const std::uint64_t target = budget.ceiling - budget.headroom / 4;
     state_that_fits_ = state - std::min(state, resident - std::min(resident, target));
 
     const bool shrinks = pressure_ >= Pressure::shrinks_caches;
-    const std::uint64_t unused_quota =
-        config_.memory_limit_bytes - std::min(config_.memory_limit_bytes, state);
     replica_.core.set_log_window(config_.raft.log_window_bytes / (shrinks ? 4 : 1));
-    replica_.machine.limit_retained_events(
-        shrinks ? budget.watch_cache / 2
-                : std::min(budget.watch_cache + unused_quota, MemoryBudget{}.watch_cache));
     ports_.replies.conserve_memory(shrinks);
     answers_.throttle(pressure_ >= Pressure::slows_writers);
     const Alarms::Exhaustion exhaustion{resident, budget.ceiling - budget.headroom / recovery_share};
@@ -83,6 +103,11 @@ void MemoryGovernor::warn_of_early_compaction(Instant now) {
              "Raise --memory-limit on all members");
 }
 
+// With a quota close to the budget, the state itself fills the process, and waiting only lets it grow.
+bool MemoryGovernor::is_filled_by_state() const {
+    return replica_.machine.memory_bytes() + config_.memory.headroom / 2 > config_.memory.ceiling;
+}
+
 Pressure MemoryGovernor::pressure_at(Instant now, std::uint64_t resident) {
     const MemoryBudget& budget = config_.memory;
     if (budget.ceiling == 0) return Pressure::none;
@@ -90,9 +115,7 @@ Pressure MemoryGovernor::pressure_at(Instant now, std::uint64_t resident) {
     const bool is_exhausted =
         left <= (pressure_ == Pressure::rejects_writes ? budget.headroom / recovery_share : 0);
     exhausted_since_ = is_exhausted ? std::min(exhausted_since_, now) : never;
-    // With a quota close to the budget, the state itself fills the process, and waiting only lets it grow.
-    const bool is_filled_by_state = replica_.machine.memory_bytes() + budget.headroom / 2 > budget.ceiling;
-    if (is_exhausted && (is_filled_by_state || now - exhausted_since_ >= exhaustion_grace))
+    if (is_exhausted && (is_filled_by_state() || now - exhausted_since_ >= exhaustion_grace))
         return Pressure::rejects_writes;
     if (left > budget.headroom * 3 / 8) return Pressure::none;
     if (left > budget.headroom / 4 || pressure_ == Pressure::none) return Pressure::shrinks_caches;
@@ -101,7 +124,7 @@ Pressure MemoryGovernor::pressure_at(Instant now, std::uint64_t resident) {
 
 std::uint64_t MemoryGovernor::state_bytes_max(bool is_catching_up) const {
     const std::uint64_t quota = config_.memory_limit_bytes, by_quota = quota - quota / quota_margin_divisor;
-    if (pressure_ < Pressure::drops_history || is_catching_up) return by_quota;
+    if (!history_yields_ || is_catching_up) return by_quota;
     return std::min(by_quota, state_that_fits_ + 1);
 }
 
@@ -154,7 +177,7 @@ void MemoryGovernor::add_figures(wire::NodeStatus& status) const {
     status.saved_replies_bytes = machine.saved_reply_bytes();
     status.fragmented_bytes = machine.hole_bytes();
     status.log_cache_bytes = replica_.core.log_bytes();
-    status.watch_cache_bytes = machine.retained_event_bytes();
+    status.watch_cache_bytes = machine.retained_event_bytes() + machine.held_bytes();
     status.snapshot_queue_bytes = ports_.disk.usage().chunk_bytes_waiting;
     status.network_buffer_bytes = answers_.bytes_in_flight() + ports_.replies.buffered_bytes();
 }

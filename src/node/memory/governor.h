@@ -50,6 +50,8 @@ class MemoryGovernor {
     };
 
     void measure(Instant now);
+    void limit_copies();
+    [[nodiscard]] bool is_filled_by_state() const;
     void warn_of_early_compaction(Instant now);
     [[nodiscard]] Pressure pressure_at(Instant now, std::uint64_t resident);
     [[nodiscard]] bool should_defragment() const;
@@ -61,9 +63,11 @@ class MemoryGovernor {
     Reads& reads_;
     Answers& answers_;
     Pressure pressure_ = Pressure::none;
-    std::uint64_t state_that_fits_ = 0;  // Applies from Pressure::drops_history on.
+    std::uint64_t state_that_fits_ = 0;  // Applies while `history_yields_`.
     std::uint64_t applied_bytes_ = 0;    // Reset in each iteration.
     Instant next_measurement_{};
+    Instant short_since_ = never;  // The pressure has been at least drops_history since then.
+    bool history_yields_ = false;
     Instant exhausted_since_ = never;
     std::vector<Waiting> waiting_;
     Revision warned_through_;

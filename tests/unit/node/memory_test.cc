@@ -70,6 +70,8 @@ TEST_F(MemoryPressure, IsAnsweredInStages) {
     leave(500'000);
     EXPECT_LE(status(1).log_cache_bytes, 2048U);
     EXPECT_FALSE(status(1).compacted);
+    leave(300'000, 2500ms);
+    EXPECT_FALSE(status(1).compacted) << "buffers get time to yield";
     leave(300'000);
     EXPECT_EQ(status(2).history_bytes, 0U);
     EXPECT_EQ(code_of({write, write}), Code::ok);
