@@ -48,6 +48,9 @@ class Responder {
     virtual void begin(Content content) = 0;
     virtual void write(std::string_view piece) = 0;
     virtual void end(const Status& status) = 0;
+    virtual void join_writes(std::size_t /*bytes*/) {
+    }                          // The next writes, of that size together, are one chunk.
+    virtual void abort() = 0;  // Ends a streamed response so that the client sees that it is incomplete.
 
     // After it has returned true, Receiver::drained() is called once everything is sent.
     [[nodiscard]] virtual bool is_congested() = 0;

@@ -19,6 +19,7 @@ namespace beast = boost::beast::http;
 
 constexpr std::size_t head_bytes_max = 16 << 10;
 constexpr std::size_t read_ahead_max = 64 << 10;
+constexpr std::string_view line_end = "\r\n";
 
 std::string lower_case(std::string_view text) {
     std::string lower(text);
@@ -67,6 +68,7 @@ class Http1 final : public Protocol, Responder {
         std::string unparsed_head;
         std::size_t head_bytes = 0;
         std::size_t body_bytes = 0;  // It counts the parsed bytes, including chunk headers.
+        std::size_t chunk_left = 0;  // The response's current chunk lacks this many bytes.
         bool is_version_1_0 = false;
         bool is_last = false;
         bool is_head_only = false;
@@ -224,15 +226,26 @@ class Http1 final : public Protocol, Responder {
         if (request_.is_version_1_0 || piece.empty()) {
             output_.append(piece);
         } else {
-            std::array<char, 16> digits{};
-            constexpr std::string_view line_end = "\r\n";
-            output_.append(
-                {digits.data(), std::to_chars(digits.begin(), digits.end(), piece.size(), 16).ptr});
-            output_.append(line_end);
+            if (request_.chunk_left == 0) join_writes(piece.size());
             output_.append(piece, line_end.size());
-            output_.append(line_end);
+            request_.chunk_left -= piece.size();
+            if (request_.chunk_left == 0) output_.append(line_end);
         }
         host_.wake();  // The host counts the unsent bytes now.
+    }
+
+    void join_writes(std::size_t bytes) override {
+        if (request_.is_version_1_0 || bytes == 0) return;
+        std::array<char, 16> digits{};
+        output_.append({digits.data(), std::to_chars(digits.begin(), digits.end(), bytes, 16).ptr});
+        output_.append(line_end);
+        request_.chunk_left = bytes;
+    }
+
+    // The connection closes without the last chunk.
+    void abort() override {
+        request_.is_last = request_.is_answered = true;
+        host_.wake();
     }
 
     void end(const Status& /*status*/) override {

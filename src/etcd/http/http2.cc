@@ -99,6 +99,11 @@ class Http2Stream final : public Responder {
         resume();
     }
 
+    void abort() override {
+        nghttp2_submit_rst_stream(shared_.session, NGHTTP2_FLAG_NONE, id_, NGHTTP2_INTERNAL_ERROR);
+        shared_.host.wake();
+    }
+
     bool is_congested() override {
         const bool has_memory =
             shared_.unsent <

@@ -101,6 +101,7 @@ class ClientCall : private etcd::Responder {
     void begin(etcd::Content content) override;
     void write(std::string_view piece) override;
     void end(const etcd::Status& status) override;
+    void abort() override { end({etcd::GrpcCode::internal, "the response is incomplete"}); }
     [[nodiscard]] bool is_congested() override;
     [[nodiscard]] std::size_t unsent_on_connection() const override {
         return unread_bytes_ + connection_.backlog.amount();

@@ -102,6 +102,21 @@ TEST(Http1, ClosesWhereTheNextRequestCannotBeFound) {
     }
 }
 
+TEST(Http1, JoinsWritesIntoAChunkAndClosesWithinOneToAbort) {
+    Peer peer(make_http1);
+    peer.send("GET /later HTTP/1.1\r\n\r\n");
+    Responder& response = *peer.requests.at(0)->responder;
+    response.begin(Content::json);
+    response.join_writes(3);
+    for (const char* piece : {"a", "bc", "d"})
+        response.write(piece);
+    response.join_writes(2);
+    response.write("e");
+    response.abort();
+    EXPECT_THAT(peer.send(""), testing::EndsWith("\r\n3\r\nabc\r\n1\r\nd\r\n2\r\ne"));
+    EXPECT_TRUE(peer.protocol->is_over());
+}
+
 TEST(Http1, StopsReadingForAReceiverThatIsFull) {
     Peer peer(make_http1);
     EXPECT_EQ(peer.send("POST /full HTTP/1.1\r\nContent-Length: 999999\r\n\r\n" + std::string(70'000, 'x')),
