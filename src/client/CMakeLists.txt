@@ -14,7 +14,7 @@ kvbus_library(client
   PRIVATE_DEPENDS kvbus_zmq)
 
 if(NOT KVBUS_CLIENT_ONLY)
-  kvbus_library(client_extensions SOURCES extensions.cc DEPENDS kvbus_client)
+  kvbus_library(client_extensions SOURCES extensions.cc paging/page_reads.cc DEPENDS kvbus_client)
 endif()
 
 # A program that has no use for passwords need not link libsodium.

@@ -43,8 +43,8 @@ kvbus_library(etcd
           services/observer.cc services/translation.cc snapshot/snapshot_file.cc snapshot/snapshot_stream.cc
           snapshot/user_buckets.cc
           watch/encoded_events.cc watch/feeds.cc watch/relayed_watch.cc watch/watch_cursor.cc watch/watch_stream.cc
-          replies/reply_budget.cc replies/large_reply.cc replies/sending.cc replies/spare_mappings.cc
-          ranges/paged_calls.cc ranges/range_reader.cc ranges/range_stream.cc ranges/reply_filler.cc limits/request_shape.cc
+          watch/large_revision.cc replies/layout.cc replies/paged_reply.cc
+          ranges/paged_calls.cc ranges/key_order_pages.cc ranges/range_stream.cc ranges/record_list.cc limits/request_shape.cc
           limits/shared_limits.cc threads/api_loop.cc threads/startup.cc native/native_streams.cc
   DEPENDS kvbus_etcd_http kvbus_etcd_messages kvbus_etcd_tls kvbus_bolt kvbus_client_extensions kvbus_config kvbus_process
           kvbus_etcd_native kvbus_listener kvbus_net

@@ -67,7 +67,7 @@ void Gateway::poll_for(PollSet& polled) {
 Instant Gateway::deadline() const {
     // Another thread may free what these wait for.
     constexpr Duration shared_limit_pause = std::chrono::milliseconds{5};
-    const bool awaits_shared_limit = !unstarted_streams.empty() || json_calls.waiting() > 0;
+    const bool awaits_shared_limit = json_calls.waiting() > 0;
     Instant first =
         std::min({tasks.deadline(), batcher.deadline(), renewals.deadline(), native_streams.deadline(now),
                   awaits_shared_limit ? now() + shared_limit_pause : never});
@@ -92,8 +92,6 @@ void Gateway::send(Instant time) {
         renew();
     if (batcher.should_flush(time, admission.waiting(), admission.in_flight()))
         admission.admit_waiting([](Call& call) { call.admit(); });
-    while (!unstarted_streams.empty() && unstarted_streams.front()())
-        unstarted_streams.pop_front();
     for (client::Driven* loop : client_loops)
         loop->send(time);
 }

@@ -64,8 +64,7 @@ struct Gateway final : client::Driven {
     Admission<Call> admission{admitted_calls_max, admitted_bytes_max};
     Admission<Call> stream_requests{admitted_calls_max, stream_request_bytes_max};
     Admission<Call> json_calls{0, SIZE_MAX};
-    // The calls of RangeStream that wait for max-reply-memory. Each returns whether it has started.
-    std::list<std::function<bool()>> unstarted_streams;
+    std::uint64_t holds = 0;  // It numbers the holds of replies (ranges/revision_hold.h).
     CallBatcher batcher;
     StallTracker stalls;
     LogGate slow_call_gate{std::chrono::seconds{1}};

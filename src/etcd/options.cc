@@ -61,7 +61,8 @@ constexpr Setting settings[] = {
     {"quota-backend-bytes", "SIZE",
      "Refuse a put with which the state would take more memory (default: none; see kvd's memory-limit)"},
     {"max-reply-memory", "SIZE",
-     "Memory for all replies above 1 MiB together (default: half of what the buffers may take)"},
+     "Memory for sorting large ranges that are not in key order (default: a quarter of what the buffers may "
+     "take)"},
     {"api-threads", "N",
      "Threads that serve etcd's clients (default: three for every four cores, from 1 to 8)"},
     {"await-migration", "",

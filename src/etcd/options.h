@@ -46,7 +46,7 @@ struct Options {
     std::uint32_t learners_max = 0;
     std::size_t request_bytes_max = wire::limits::usual_request_bytes;
     std::uint64_t quota_bytes = 0;     // 0 means no quota.
-    std::size_t reply_memory_max = 0;  // All large replies share it; 0 means automatic.
+    std::size_t reply_memory_max = 0;  // Sorted ranges share it; 0 means automatic.
     LogLevel log_level = LogLevel::info;
     LogFormat log_format = LogFormat::text;
 

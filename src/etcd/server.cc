@@ -36,7 +36,7 @@ class Acceptor final : public Server {
     ~Acceptor() override {
         Acceptor::stop();
         if (thread_.joinable()) thread_.join();
-        const auto pools = {&shared_.workers, &shared_.password_workers, &shared_.reply_workers};
+        const auto pools = {&shared_.workers, &shared_.password_workers};
         std::ranges::for_each(pools, &Workers::stop);
         std::ranges::for_each(loops_, &ApiLoop::join);
         std::ranges::for_each(pools, &Workers::drop_jobs);
@@ -136,14 +136,21 @@ class Acceptor final : public Server {
         });
     }
 
+    // malloc keeps the buffers of large replies for the threads that have used them.
+    void trim_after_burst() {
+        constexpr std::uint64_t burst_bytes = 1 << 20;
+        const std::uint64_t sent = shared_.meter.sent_bytes;
+        const bool is_burst = sent - std::exchange(sent_bytes_, sent) >= burst_bytes;
+        if (std::exchange(was_burst_, is_burst) && !is_burst) malloc_trim(0);
+    }
+
     Result<void> tick(Instant now) {
         next_tick_ = now + tick_interval;
         is_full_ = false;
         if (const std::uint64_t memory = memory_.exchange(0)) shared_.set_memory(memory);
-        shared_.reply_budget.release_idle_spares(now);
         // A node in this process returns free memory itself, and must not end for the sake of its API.
         if (!options_.is_in_process) {
-            if (shared_.reply_budget.has_become_idle()) malloc_trim(0);
+            trim_after_burst();
             for (const LoopReport& report : reports_)
                 if (!report.fatal_error.empty()) return Error{Code::wrong_cluster, report.fatal_error};
         } else if (!reports_.front().fatal_error.empty() && !reports_.front().has_leader &&
@@ -199,6 +206,8 @@ class Acceptor final : public Server {
     Ports ports_{options_};
     RevisionCompactor compactor_{monotonic_now()};
     Instant next_tick_ = at_once;
+    std::uint64_t sent_bytes_ = 0;  // This was the total at the last tick.
+    bool was_burst_ = false;
     bool is_full_ = false;
     LogGate full_gate_{std::chrono::minutes{1}};
     LogGate key_gate_{std::chrono::minutes{1}};

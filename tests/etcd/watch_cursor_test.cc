@@ -44,6 +44,24 @@ TEST(WatchCursor, HoldsARevisionBackUntilItIsWhole) {
     EXPECT_THAT(sent_revisions(advance(cursor, {}, 4)), ElementsAre(Revisions{3, 3}));
 }
 
+TEST(WatchCursor, MeasuresALargeRevisionInsteadOfKeepingIt) {
+    const Revisions many(20'000, 3);
+    WatchCursor cursor({}, Revision{3}, Revision{1});
+    EXPECT_THAT(sent_revisions(advance(cursor, many, 3)), ElementsAre());
+    cursor.discard_partial_revision();
+    EXPECT_THAT(sent_revisions(advance(cursor, many, 3)), ElementsAre());
+    EXPECT_EQ(cursor.measured(), nullptr);
+    EXPECT_THAT(sent_revisions(advance(cursor, {3, 4}, 5)), ElementsAre());
+    cursor.discard_partial_revision();
+    ASSERT_NE(cursor.measured(), nullptr);
+    EXPECT_EQ(cursor.measured()->events, many.size() + 1);
+    const std::size_t each =
+        encode_events({{.kv = {.key = "k", .mod_revision = Revision{3}}}}).front().field.size();
+    EXPECT_EQ(cursor.measured()->bytes, (many.size() + 1) * each);
+    cursor.skip_measured();
+    EXPECT_THAT(sent_revisions(advance(cursor, {4}, 5)), ElementsAre(Revisions{4}));
+}
+
 TEST(WatchCursor, SkipsWhatASharedFeedRepeats) {
     WatchCursor cursor({}, Revision{5}, Revision{1});
     EXPECT_THAT(sent_revisions(advance(cursor, {3, 4}, 4)), ElementsAre());

@@ -24,13 +24,13 @@ constexpr std::size_t workers_max = 4;                 // The limit applies to e
 
 // How etcd's API divides the memory that it may take. Each share is for all threads together.
 struct BufferShares {
-    std::size_t large_replies = 0;
+    std::size_t sorting = 0;   // the keys of large ranges that are not in key order
     std::size_t unsent = 0;    // replies and events that clients have not read
     std::size_t held = 0;      // requests before their admission, and what observers keep
     std::size_t admitted = 0;  // requests in flight
     std::size_t waiting = 0;   // requests that wait for a lock or a worker
     std::size_t watch_keys = 0;
-    std::size_t workers = 0;  // This many workers may hash passwords, and as many may read pages.
+    std::size_t workers = 0;  // This many workers may hash passwords.
 };
 
 // The longest request and its record always fit. `reply_memory` is the setting max-reply-memory, or 0.

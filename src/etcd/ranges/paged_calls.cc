@@ -1,124 +1,146 @@
 #include "etcd/ranges/paged_calls.h"
 
+#include <algorithm>
 #include <utility>
 
-#include "etcd/ranges/reply_filler.h"
-#include "etcd/replies/sending.h"
+#include "etcd/ranges/record_list.h"
+#include "etcd/replies/pacer.h"
+#include "etcd/replies/paged_reply.h"
 #include "etcd/services/translation.h"
 
 namespace kvbus::etcd {
 namespace {
 
-// The repeated field of a call's reply. The loop thread adds the other fields, since it owns the header.
-struct ReplyList {
-    const Caller& caller;
-    bool is_grpc;
-    std::shared_ptr<LargeReply> encoded{};
-
-    // A reply that runs out of budget frees what it has, and begins again when it may wait for memory.
-    std::optional<Status> fill(const StoreView& view,
-                               const std::function<std::optional<Status>(RangeReader&)>& add) {
-        const auto attempt = [&](bool may_wait) {
-            encoded = std::make_shared<LargeReply>(caller.gateway.shared.reply_budget, is_grpc);
-            if (may_wait) encoded->claim().take_right_to_wait();
-            RangeReader reader{caller, *encoded, view};
-            std::optional<Status> failure = add(reader);
-            encoded->claim().yield_right_to_wait();
-            return failure;
-        };
-        const std::optional<Status> failure = attempt(false);
-        return failure == Status(budget_exhausted) ? attempt(true) : failure;
+// Leaves the same writes, comparisons and counts. Returns the oldest revision that an operation names.
+Revision drop_records(Txn& txn) {
+    Revision oldest = machine::revision_max;
+    for (auto* branch : {&txn.success, &txn.failure}) {
+        for (TxnOperation& each : *branch) {
+            if (auto* get = std::get_if<TxnGet>(&each.body)) {
+                get->options.count_only = true;
+                if (get->options.revision) oldest = std::min(oldest, get->options.revision);
+            }
+            if (auto* put = std::get_if<TxnPut>(&each.body)) put->options.prev_kv = false;
+            if (auto* remove = std::get_if<TxnRemove>(&each.body)) remove->options.prev_kv = false;
+            if (auto* inner = std::get_if<Txn>(&each.body)) oldest = std::min(oldest, drop_records(*inner));
+        }
     }
+    return oldest;
+}
+
+// Finds the lists that `bare` lacks. The view follows the writes.
+void plan_lists(const Txn& txn, pb::TxnReply& bare, StoreView& view, std::vector<ReplyPlan::List>& lists) {
+    const std::vector<TxnOperation>& branch = bare.succeeded() ? txn.success : txn.failure;
+    KV_CHECK(std::cmp_equal(branch.size(), bare.responses_size()));
+    auto response = bare.mutable_responses()->begin();
+    for (const TxnOperation& each : branch) {
+        pb::OperationReply& reply = *response++;
+        if (const auto* get = std::get_if<TxnGet>(&each.body)) {
+            if (!get->options.count_only && reply.response_range().count() > 0)
+                lists.push_back({reply.mutable_response_range(),
+                                 pb::RangeReply::kKvsFieldNumber,
+                                 {get->key, get->options, view}});
+        } else if (const auto* put = std::get_if<TxnPut>(&each.body)) {
+            if (put->options.prev_kv)
+                lists.push_back(
+                    {reply.mutable_response_put(), pb::PutReply::kPrevKvFieldNumber, {put->key, {}, view}});
+            view.written->push_back({put->key, {}});
+        } else if (const auto* remove = std::get_if<TxnRemove>(&each.body)) {
+            if (remove->options.prev_kv && reply.response_delete_range().deleted() > 0)
+                lists.push_back({reply.mutable_response_delete_range(),
+                                 pb::DeleteReply::kPrevKvsFieldNumber,
+                                 {remove->key, {.range_end = remove->options.range_end}, view}});
+            view.written->push_back({remove->key, remove->options.range_end});
+        } else {
+            plan_lists(std::get<Txn>(each.body), *reply.mutable_response_txn(), view, lists);
+        }
+        view.writes = view.written->size();
+    }
+}
+
+// Returns the smallest range that includes all lists, of which there is at least one.
+machine::OwnedSpan span_of(const std::vector<ReplyPlan::List>& lists) {
+    machine::OwnedSpan all{lists.front().selection.key, {}};
+    for (const ReplyPlan::List& list : lists) {
+        const auto& [key, options, view] = list.selection;
+        const std::string end = options.range_end.empty() ? client::key_after(key) : options.range_end;
+        all.key = std::min(all.key, key);
+        if (!all.view().is_open_ended())
+            all.range_end = end == open_end() ? end : std::max(all.range_end, end);
+    }
+    return all;
+}
+
+// The hold begins before the write, which may compact the very records that it replaces. `unwrap` may make a
+// part of the transaction's reply the whole.
+void run_in_pages(Call& call, const std::shared_ptr<const Txn>& txn, void (*unwrap)(ReplyPlan&) = nullptr) {
+    const auto bare = std::make_shared<Txn>(*txn);
+    const Revision oldest = drop_records(*bare);
+    const RevisionHold hold(call, {open_end(), open_end()}, oldest);
+    auto answer = [&call, txn, unwrap, oldest, hold = hold](Result<TxnResult>& done) mutable {
+        if (!done) {
+            hold.end();
+            return call.fail(done.error());
+        }
+        StoreView view{revision_before(*done), done->revision,
+                       std::make_shared<std::vector<machine::OwnedSpan>>()};
+        const auto reply = std::make_shared<pb::TxnReply>(reply_of(*done));
+        ReplyPlan plan{
+            reply, reply->mutable_header(), {}, view.before == view.after ? Revision{} : view.after};
+        plan_lists(*txn, *reply, view, plan.lists);
+        hold.narrow(std::min(oldest, view.before), view.after);
+        if (!plan.lists.empty()) hold.narrow(span_of(plan.lists));
+        if (unwrap != nullptr) unwrap(plan);
+        answer_in_pages(call, std::move(plan), hold);
+    };
+    hold.begin([&call, bare, answer] { call.client().txn_async(*bare, call.on_result(answer)); });
+}
+
+void unwrap_delete(ReplyPlan& plan) {
+    pb::DeleteReply* only =
+        static_cast<pb::TxnReply&>(*plan.reply).mutable_responses(0)->mutable_response_delete_range();
+    plan.reply = {plan.reply, only};
+    plan.header = only->mutable_header();
+}
+
+// A delete whose reply could never be sent deletes nothing.
+struct DeleteCheck {
+    RevisionHold hold;
+    RecordList records;
+    std::shared_ptr<const Txn> remove;
 };
 
-// `job` fills a ReplyList, which becomes `field`, and returns the rest of the Reply.
-template <class Reply, class Job>
-void answer_in_pages(Call& call, int field, Job job) {
-    using Parts = std::pair<Reply, std::shared_ptr<LargeReply>>;
-    const auto read = [job = std::move(job),
-                       is_grpc = call.is_grpc()](const Caller& caller) -> OrStatus<Parts> {
-        ReplyList list{caller, is_grpc};
-        const OrStatus<Reply> rest = job(list);
-        if (auto failure = failure_of(rest)) return *failure;
-        return Parts{std::get<Reply>(rest), list.encoded};
-    };
-    call.on_worker(call.gateway().shared.reply_workers, {}, read, [&call, field](Parts& parts) {
-        auto& [rest, encoded] = parts;
-        call.complete(*rest.mutable_header());
-        encoded->end_list({}, rest, field);
-        answer_large(call, std::move(encoded));
-    });
-}
-
-// No client takes this code for a refusal, or repeats the call because of it.
-Status applied_without_reply(Revision revision, const Status& why) {
-    return {GrpcCode::unknown, "kvbus: the write was applied at revision " + std::to_string(revision.value) +
-                                   ", but the records of its reply cannot be returned: " + why.text};
-}
-
-OrStatus<pb::RangeReply> paged_range(ReplyList& list, const std::string& key, const GetOptions& options,
-                                     Revision revision_min) {
-    OrStatus<RangeSummary> outcome;
-    const auto add = [&](RangeReader& reader) {
-        return failure_of(outcome = add_range_records(reader, key, options));
-    };
-    if (auto failure = list.fill({.revision_min = revision_min}, add)) return *failure;
-    const auto& summary = std::get<RangeSummary>(outcome);
-    GetResult rest{.header = summary.header, .count = summary.count, .more = summary.more};
-    return reply_of(rest);
-}
-
-// The records are read first. So a reply that is too large deletes nothing, and the history need not hold the
-// deleted records, unless the range has changed in between.
-OrStatus<pb::DeleteReply> paged_delete(ReplyList& list, const std::string& key,
-                                       const RemoveOptions& options) {
-    OrStatus<RangeSummary> outcome;
-    const auto add = [&](RangeReader& reader) {
-        return failure_of(outcome = add_deleted_records(reader, key, options));
-    };
-    if (auto failure = list.fill({}, add)) return *failure;
-    const auto seen = std::get<RangeSummary>(outcome);
-
-    Compare has_no_later_put = mod_revision_of(key, Relation::less, seen.header.revision.value + 1);
-    has_no_later_put.range_end = options.range_end;
-    const TxnOperation remove{TxnRemove{key, {.range_end = options.range_end}}};
-    Result<TxnResult> done = list.caller.client.txn({{has_no_later_put}, {remove}, {remove}});
-    if (!done) return status_of(done.error());
-    const auto& removed = std::get<RemoveResult>(done->results.at(0).body);
-    if (!done->succeeded || removed.deleted != seen.count) {
-        if (auto failure = list.fill({.before = revision_before(*done)}, add))
-            return applied_without_reply(done->revision, *failure);
-    }
-    return reply_of(*done).responses(0).response_delete_range();
-}
-
-OrStatus<pb::TxnReply> paged_txn(ReplyList& list, const Txn& txn) {
-    Result<TxnResult> done = list.caller.client.txn(without_records(txn));
-    if (!done) return status_of(done.error());
-    const StoreView view{.before = revision_before(*done), .after = done->revision};
-    pb::TxnReply bare = reply_of(*done);
-    if (auto failure = list.fill(view, [&](RangeReader& reader) { return add_responses(reader, txn, bare); }))
-        return view.before == view.after ? *failure : applied_without_reply(view.after, *failure);
-    bare.clear_responses();
-    return bare;
+void delete_if_small_enough(Call& call, const std::shared_ptr<DeleteCheck>& check) {
+    check->records.measure_page(check->hold, page_bytes_max,
+                                [&call, check](const std::optional<Status>& failure) {
+                                    if (!failure && !check->records.is_measured())
+                                        return delete_if_small_enough(call, check);
+                                    check->hold.end();
+                                    if (failure) return call.finish(*failure);
+                                    run_in_pages(call, check->remove, unwrap_delete);
+                                });
 }
 
 }  // namespace
 
 void range_in_pages(Call& call, const std::string& key, const GetOptions& options) {
-    const auto job = [key, options, revision_min = call.gateway().shared.highest_revision_sent()](
-                         ReplyList& list) { return paged_range(list, key, options, revision_min); };
-    answer_in_pages<pb::RangeReply>(call, pb::RangeReply::kKvsFieldNumber, job);
+    const auto reply = std::make_shared<pb::RangeReply>();
+    const Selection selection{key, options, {.revision_min = call.gateway().shared.highest_revision_sent()}};
+    answer_in_pages(
+        call, {reply, reply->mutable_header(), {{reply.get(), pb::RangeReply::kKvsFieldNumber, selection}}},
+        RevisionHold(call, {key, options.range_end}, options.revision));
 }
 
 void delete_in_pages(Call& call, const std::string& key, const RemoveOptions& options) {
-    const auto job = [key, options](ReplyList& list) { return paged_delete(list, key, options); };
-    answer_in_pages<pb::DeleteReply>(call, pb::DeleteReply::kPrevKvsFieldNumber, job);
+    delete_if_small_enough(
+        call, std::shared_ptr<DeleteCheck>(
+                  new DeleteCheck{{call, {key, options.range_end}, {}},
+                                  {{key, {.range_end = options.range_end}}, call.gateway().shared.sort_bytes},
+                                  std::make_shared<const Txn>(Txn{{}, {{TxnRemove{key, options}}}, {}})}));
 }
 
 void txn_in_pages(Call& call, const std::shared_ptr<const Txn>& txn) {
-    const auto job = [txn](ReplyList& list) { return paged_txn(list, *txn); };
-    answer_in_pages<pb::TxnReply>(call, pb::TxnReply::kResponsesFieldNumber, job);
+    run_in_pages(call, txn);
 }
 
 }  // namespace kvbus::etcd

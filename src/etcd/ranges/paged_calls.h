@@ -1,5 +1,5 @@
-// Serves requests whose records are more than one answer of a node holds. The node has refused them as
-// too_large, and applied nothing. Called on the loop thread; workers read the pages.
+// Serves requests whose records are more than one answer of a node should hold. The node has applied nothing
+// of them. Owned by the loop thread.
 //
 // Invariant: once a write is applied, the call ends with its reply, a timeout, or an error that says so.
 #pragma once

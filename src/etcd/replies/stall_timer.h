@@ -1,4 +1,4 @@
-// Notices a client that has stopped reading, so that its share of the reply budget goes to others. Pure.
+// Notices a client that has stopped reading, so that it does not hold memory or history for ever. Pure.
 #pragma once
 
 #include <utility>

@@ -48,8 +48,7 @@ Call::Call(Gateway& gateway, const Method& method, RequestHead head, const Origi
       kept_(gateway.shared.held_bytes, origin.held_bytes),
       waiting_call_(gateway.shared.waiting_calls, origin.waiting_calls),
       waiting_bytes_(gateway.shared.waiting_bytes, origin.waiting_bytes) {
-    if (method.reads)
-        reads_ = method.has_reply_stream && method.run != nullptr ? origin.range_streams : origin.reads;
+    if (method.reads) reads_ = origin.reads;
 }
 
 Call::~Call() {
@@ -120,7 +119,7 @@ void Call::stop() {
 Handler& Call::continue_with(std::unique_ptr<Handler> handler) {
     KV_CHECK(!handler_);
     gateway_.long_lived_calls.push_back(weak_from_this());
-    leave_ordinary_calls();  // From now on the client sets the pace, and the reply budget is the limit.
+    leave_ordinary_calls();  // From now on the client sets the pace.
     end_wait();
     handler_ = std::move(handler);
     return *handler_;
@@ -252,6 +251,13 @@ void Call::send_encoded(std::string_view bytes) {
     responder_->write(bytes);
 }
 
+void Call::begin_message(std::size_t bytes) {
+    if (!is_open()) return;
+    begin_response();
+    responder_->join_writes(bytes);
+    is_within_message_ = true;
+}
+
 void Call::note_reply_size(std::size_t bytes) {
     if (reads_) reads_->replied(bytes);
 }
@@ -273,6 +279,7 @@ void Call::finish(const Status& status) {
 
 void Call::send_status(const Status& status) {
     if (head_.is_grpc) return responder_->end(status);
+    if (is_within_message_) return responder_->abort();
     const bool has_failed = status.code != GrpcCode::ok;
     if (response_ == ResponseState::pending && has_failed)
         return responder_->respond(http_status_of(status.code), Content::json,

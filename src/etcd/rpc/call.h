@@ -99,7 +99,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     [[nodiscard]] std::size_t unsent_on_connection() const { return responder_->unsent_on_connection(); }
 
     [[nodiscard]] bool has_too_much_unread() const;  // If so, further reads on the connection are refused.
-    // Returns how much may be sent at once. A larger reply draws on the budget of large replies.
+    // Returns how much may be sent at once, however little memory is left.
     [[nodiscard]] std::size_t output_piece_bytes() const;
 
     // Fills in the header, but keeps a revision that is already set.
@@ -121,6 +121,10 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
         finish({});
     }
     void send_encoded(std::string_view bytes);  // Sends a piece of a reply.
+    // These enclose the pieces of one message, whose size is 0 if it is unknown. If the call ends in between,
+    // its client sees an error.
+    void begin_message(std::size_t bytes = 0);
+    void end_message() { is_within_message_ = false; }
     void note_reply_size(std::size_t bytes);
     void note_keys(std::string_view key, std::string_view range_end);  // for the log of slow calls
     void note_decoded_size(std::size_t bytes);  // Charges memory beyond the request's encoded size.
@@ -253,6 +257,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     BodyState body_ = BodyState::arriving;
     DispatchState dispatch_ = DispatchState::idle;
     ResponseState response_ = ResponseState::pending;
+    bool is_within_message_ = false;
     std::atomic<bool> is_abandoned_ = false;  // Workers read this flag.
 
     // The slots that the call holds, in any combination. An abandoned call keeps them until it is destroyed.

@@ -23,7 +23,6 @@ struct Origin {
     std::string certificate_name{};  // the common name, if the client has sent a certificate
     PortKind port = PortKind::client;
     std::shared_ptr<ClientRecord> client = std::make_shared<ClientRecord>();
-    std::shared_ptr<ReadWindow<Call>> range_streams;  // This window has a fixed size.
     std::shared_ptr<ReadWindow<Call>> reads = std::make_shared<ReadWindow<Call>>();
     // These are the connection's accounts with the quotas of SharedState.
     Quota::Account held_bytes = std::make_shared<std::size_t>();

@@ -2,18 +2,19 @@
 #include <algorithm>
 #include <utility>
 
-#include "client/extensions.h"
+#include "client/paging/page_reads.h"
 #include "etcd/ranges/paged_calls.h"
-#include "etcd/replies/sending.h"
 #include "etcd/services/services.h"
 #include "etcd/services/translation.h"
-#include "wire/ranges/size_note.h"
+#include "machine/query/order.h"
 
 namespace kvbus::etcd {
 namespace {
 
 // After this time, a serializable read falls back to the local node.
 constexpr Duration first_read_timeout = std::chrono::milliseconds{500};
+
+constexpr std::size_t whole_range_bytes_max = 1 << 20;  // A longer range is sent in pages.
 
 constexpr auto as_reply = [](auto& result) { return reply_of(result); };
 
@@ -40,19 +41,25 @@ std::size_t memory_of_parts(const Txn& txn) {
     return bytes;
 }
 
-// The write is applied, so its reply is sent even if it exceeds the budget.
-void answer_write(Call& call, auto reply) {
-    if (!answer_within_budget(call, reply)) call.answer(reply);
+// Returns false if there is no memory for the whole reply. It must then be read again, at its client's pace.
+bool answer_if_it_fits(Call& call, auto reply) {
+    const Quota& unsent = call.gateway().shared.unsent_bytes;
+    const std::size_t bytes = reply.ByteSizeLong();
+    if (bytes > call.output_piece_bytes() && unsent.used() + bytes > unsent.capacity()) return false;
+    call.answer(reply);
+    return true;
+}
+
+// A node sorts faster than the API, up to its own limit.
+wire::RangePaging whole_range_paging(const GetOptions& options) {
+    const bool may_be_long = !options.range_end.empty() && !options.count_only && options.limit != 1;
+    return {.bytes_max = may_be_long && machine::is_in_key_order(options) ? whole_range_bytes_max : 0};
 }
 
 void answer_range(Call& call, const std::string& key, const GetOptions& options, Result<GetResult>& result) {
     if (call.has_too_much_unread()) return call.finish(errors::too_many_requests);
     if (!result && result.error().code != Code::too_large) return call.fail(result.error());
-    if (result && answer_within_budget(call, reply_of(*result))) return;
-    const std::size_t bytes = result ? 0 : wire::noted_size(result.error().message);
-    if (const auto refusal = LargeReply(call.gateway().shared.reply_budget, call.is_grpc()).refusal_of(bytes))
-        return call.finish(*refusal);
-    range_in_pages(call, key, options);
+    if (!result || !answer_if_it_fits(call, reply_of(*result))) range_in_pages(call, key, options);
 }
 
 // Reads from the node that the client library chooses, which is a remote one while the local node has no
@@ -89,16 +96,18 @@ struct SerializableRead {
 
 void read_linearizable(Call& call, const std::string& key, GetOptions options) {
     options.serializable = false;
-    call.client().get_async(key, options, call.on_result([&call, key, options](Result<GetResult>& result) {
-        answer_range(call, key, options, result);
-    }));
+    client::read_page(call.client(), key, options, whole_range_paging(options),
+                      call.on_result([&call, key, options](Result<GetResult>& result) {
+                          answer_range(call, key, options, result);
+                      }));
 }
 
 void read_serializable(Call& call, const std::string& key, const GetOptions& options) {
     SerializableRead<GetResult>{
         call,
         [&call, key, options](const client::ReadTarget& target, Client::OnGet done) {
-            client::read_serializable(call.client(), key, options, target, std::move(done));
+            client::read_page(call.client(), key, options, whole_range_paging(options), std::move(done),
+                              target);
         },
         [&call, key, options](Result<GetResult>& result) { answer_range(call, key, options, result); },
         [&call, key, options] { read_linearizable(call, key, options); }}
@@ -108,8 +117,8 @@ void read_serializable(Call& call, const std::string& key, const GetOptions& opt
 void answer_txn(Call& call, const std::shared_ptr<const Txn>& txn, bool writes_nothing,
                 Result<TxnResult>& result) {
     if (writes_nothing && call.has_too_much_unread()) return call.finish(errors::too_many_requests);
-    if (result && !writes_nothing) return answer_write(call, reply_of(*result));
-    if (result && answer_within_budget(call, reply_of(*result))) return;
+    if (result && !writes_nothing) return call.answer(reply_of(*result));
+    if (result && answer_if_it_fits(call, reply_of(*result))) return;
     if (result || result.error().code == Code::too_large) return txn_in_pages(call, txn);
     // After validate(), the node can find only one thing invalid: more operations than its max-txn-ops.
     call.finish(result.error().code == Code::invalid_argument ? errors::too_many_operations
@@ -152,7 +161,7 @@ void delete_range(Call& call, pb::Delete& request) {
     if (const auto error = validate(request)) return call.finish(*error);
     const RemoveOptions options = options_of(request);
     auto answer = [&call, key = request.key(), options](Result<RemoveResult>& result) {
-        if (result) return answer_write(call, reply_of(*result));
+        if (result) return call.answer(reply_of(*result));
         if (options.prev_kv && result.error().code == Code::too_large)
             return delete_in_pages(call, key, options);
         call.fail(result.error());

@@ -8,7 +8,6 @@
 #include <pthread.h>
 
 #include "base/clock.h"
-#include "etcd/ranges/range_stream.h"
 #include "etcd/rpc/router.h"
 #include "net/sockets.h"
 
@@ -164,15 +163,13 @@ void ApiLoop::adopt(int fd, const TlsContext& tls, PortKind port) {
 
 const Origin& ApiLoop::origin_of(Accepted& accepted) const {
     if (accepted.origin) return *accepted.origin;
-    Origin& origin = accepted.origin.emplace(
-        Origin{.port = accepted.port, .range_streams = std::make_shared<ReadWindow<Call>>()});
+    Origin& origin = accepted.origin.emplace(Origin{.port = accepted.port});
     if (accepted.listed) origin.client = accepted.listed->record();
     origin.host = origin.client->host;
     const TlsStream* tls = accepted.connection->tls();
     if (tls != nullptr) origin.certificate_name = tls->common_name();
     gateway_.shared.clients.note_user(origin.client->id,
                                       origin.certificate_name.substr(0, wire::limits::user_name_bytes_max));
-    accepted.origin->range_streams->limit_calls(range_streams_per_connection(gateway_.shares.large_replies));
     return *accepted.origin;
 }
 

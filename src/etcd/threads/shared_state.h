@@ -9,7 +9,6 @@
 #include "etcd/monitoring/call_meter.h"
 #include "etcd/monitoring/client_table.h"
 #include "etcd/options.h"
-#include "etcd/replies/reply_budget.h"
 #include "etcd/rpc/workers.h"
 
 namespace kvbus::etcd {
@@ -25,12 +24,11 @@ class SharedState {
     void set_memory(std::uint64_t bytes) {
         memory_ = bytes;
         const BufferShares now = shares();
-        reply_budget.set_capacity(now.large_replies);
+        sort_bytes.set_capacity(now.sorting);
         unsent_bytes.set_capacity(now.unsent);
         held_bytes.set_capacity(now.held);
         waiting_bytes.set_capacity(now.waiting);
         password_workers.limit(now.workers);
-        reply_workers.limit(now.workers);
     }
     [[nodiscard]] BufferShares shares() const {
         return divide_buffers(memory_, options.request_bytes_max, options.reply_memory_max);
@@ -45,7 +43,7 @@ class SharedState {
     }
 
     const Options& options;
-    ReplyBudget reply_budget{0};
+    Quota sort_bytes{0};
     Quota unsent_bytes{0};
     Quota held_bytes{0};
     Quota waiting_bytes{0};
@@ -62,7 +60,6 @@ class SharedState {
     std::atomic<std::size_t> refused_bytes = 0;
     Workers workers;
     Workers password_workers;
-    Workers reply_workers;  // These may block on the reply budget.
 
   private:
     std::atomic<std::uint64_t> memory_ = 0;

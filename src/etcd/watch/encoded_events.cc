@@ -1,5 +1,7 @@
 #include "etcd/watch/encoded_events.h"
 
+#include "base/check.h"
+#include "etcd/rpc/codec.h"
 #include "etcd/services/translation.h"
 
 namespace kvbus::etcd {
@@ -18,6 +20,12 @@ std::vector<EncodedEvent> encode_events(const std::vector<WatchEvent>& events) {
         encoded.push_back({revision, reply.SerializeAsString()});
     }
     return encoded;
+}
+
+std::string json_element_of(const EncodedEvent& event) {
+    pb::WatchReply reply;
+    KV_CHECK(reply.ParseFromString(event.field));
+    return ',' + json_of(reply.events(0));
 }
 
 }  // namespace kvbus::etcd

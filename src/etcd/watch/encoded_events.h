@@ -14,5 +14,6 @@ struct EncodedEvent {
 };
 
 [[nodiscard]] std::vector<EncodedEvent> encode_events(const std::vector<WatchEvent>& events);
+[[nodiscard]] std::string json_element_of(const EncodedEvent& event);  // It begins with a comma.
 
 }  // namespace kvbus::etcd

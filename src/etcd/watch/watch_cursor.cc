@@ -7,13 +7,22 @@
 namespace kvbus::etcd {
 namespace {
 
-constexpr std::size_t full_reply_bytes = 3 << 19;  // This is etcd's limit; most clients accept 4 MiB.
+constexpr std::size_t full_reply_bytes = 3 << 19;    // This is etcd's limit; most clients accept 4 MiB.
+constexpr std::size_t partial_bytes_max = 64 << 10;  // Each of many watches may keep this much.
+
+std::size_t bytes_of(std::span<const EncodedEvent> events) {
+    std::size_t bytes = 0;
+    for (const EncodedEvent& event : events)
+        bytes += event.field.size();
+    return bytes;
+}
 
 }  // namespace
 
-WatchCursor::WatchCursor(const pb::WatchCreate& request, Revision next, Revision present)
+WatchCursor::WatchCursor(const pb::WatchCreate& request, Revision next, Revision present, bool is_json)
     : first_wanted_(revision_of(request.start_revision())),
       may_fragment_(request.fragment()),
+      is_json_(is_json),
       next_(next),
       present_(present) {}
 
@@ -22,7 +31,13 @@ WatchCursor::Step WatchCursor::advance(std::span<const EncodedEvent> events, Rev
     const auto first_from = [](auto& sorted, Revision revision) {
         return std::ranges::lower_bound(sorted, revision, {}, &EncodedEvent::revision);
     };
-    events = {first_from(events, next_), events.end()};
+    events = {first_from(events, std::max(next_, first_wanted_)), events.end()};
+    if (is_measuring()) {
+        measure({events.begin(), first_from(events, Revision{next_.value + 1})});
+        is_measured_ = batch_next > next_;
+        large_.is_fragmented = may_fragment_ && (is_json_ || large_.bytes > full_reply_bytes);
+        return {};
+    }
     const bool continues_revision = !partial_.empty();
     if (continues_revision) {
         partial_.insert(partial_.end(), events.begin(), events.end());
@@ -33,11 +48,31 @@ WatchCursor::Step WatchCursor::advance(std::span<const EncodedEvent> events, Rev
     skip_to(step.was_cut ? after_last : batch_next);
     const auto whole = events.first(static_cast<std::size_t>(first_from(events, next_) - events.begin()));
     for (const EncodedEvent& event : whole)
-        if (event.revision >= first_wanted_) add(step.replies, event);
+        add(step.replies, event);
     const auto rest = step.was_cut ? events.last(0) : events.subspan(whole.size());
-    if (!continues_revision || rest.size() < partial_.size())
-        partial_ = std::vector<EncodedEvent>(rest.begin(), rest.end());
+    const bool is_large = bytes_of(rest) > partial_bytes_max;
+    if (is_large) measure(rest);
+    partial_ = is_large ? std::vector<EncodedEvent>() : std::vector<EncodedEvent>(rest.begin(), rest.end());
     return step;
+}
+
+// A fragment is a message of its own, which becomes JSON as a whole.
+void WatchCursor::measure(std::span<const EncodedEvent> events) {
+    large_.is_json = is_json_ && !may_fragment_;
+    large_.events += events.size();
+    for (const EncodedEvent& event : events)
+        large_.bytes += large_.is_json ? json_element_of(event).size() : event.field.size();
+}
+
+void WatchCursor::skip_measured() {
+    ++next_.value;
+    is_measured_ = false;
+    large_ = {};
+}
+
+void WatchCursor::discard_partial_revision() {
+    partial_ = {};
+    if (!is_measured_) large_ = {};
 }
 
 void WatchCursor::add(std::vector<Reply>& replies, const EncodedEvent& event) const {

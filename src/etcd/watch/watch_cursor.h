@@ -1,10 +1,12 @@
 // Tracks how far the events of one watch have been sent, and builds its next replies. Pure.
 //
 // Invariant: each event before next() was given out once, and a revision is given out whole, since clients
-// resume behind the revision of the last event that they have.
+// resume behind the revision of the last event that they have. A revision that takes several batches
+// is kept only while it is small. A larger one is measured, and the caller sends it (large_revision.h).
 #pragma once
 
 #include <algorithm>
+#include <cstddef>
 #include <span>
 #include <string>
 #include <vector>
@@ -20,7 +22,7 @@ class WatchCursor {
   public:
     // `present` is the store's revision at the watch's creation. As in etcd, each later one has its own
     // reply.
-    WatchCursor(const pb::WatchCreate& request, Revision next, Revision present);
+    WatchCursor(const pb::WatchCreate& request, Revision next, Revision present, bool is_json = false);
 
     struct Reply {
         Revision revision;  // This is the revision of the last event.
@@ -35,19 +37,35 @@ class WatchCursor {
     };
     [[nodiscard]] Step advance(std::span<const EncodedEvent> events, Revision batch_next, Revision last = {});
 
+    // The size of the revision next(), in the form in which it will be sent.
+    struct Measured {
+        std::size_t events = 0;
+        std::size_t bytes = 0;
+        bool is_json = false;        // If not, the bytes are those of EncodedEvent::field.
+        bool is_fragmented = false;  // Each page will be a message.
+    };
+    // While it is not null, the cursor takes no batch. skip_measured() moves on.
+    [[nodiscard]] const Measured* measured() const { return is_measured_ ? &large_ : nullptr; }
+    void skip_measured();
+    [[nodiscard]] bool is_measuring() const { return large_.events > 0 && !is_measured_; }
+
     [[nodiscard]] Revision next() const { return next_; }
-    [[nodiscard]] bool is_within_revision() const { return !partial_.empty(); }
+    [[nodiscard]] bool is_within_revision() const { return !partial_.empty() || large_.events > 0; }
     void skip_to(Revision revision) { next_ = std::max(next_, revision); }  // No event may be skipped.
-    void discard_partial_revision() { partial_.clear(); }
+    void discard_partial_revision();
 
   private:
     void add(std::vector<Reply>& replies, const EncodedEvent& event) const;
+    void measure(std::span<const EncodedEvent> events);
 
     Revision first_wanted_;
     bool may_fragment_;
+    bool is_json_;
+    bool is_measured_ = false;
     Revision next_;
     Revision present_;
     std::vector<EncodedEvent> partial_;  // These are the events so far of the revision `next_`.
+    Measured large_;                     // It replaces `partial_` for a large revision.
 };
 
 }  // namespace kvbus::etcd

@@ -2,16 +2,20 @@
 // answer to a progress request keep their order.
 //
 // A slow client's watch is stopped, and later restarted from its cursor. Its events wait in the MVCC history.
+// So do those of all other watches while the stream carries a large revision.
 #include <algorithm>
 #include <deque>
 #include <map>
 #include <optional>
 #include <utility>
 
+#include "etcd/replies/layout.h"
 #include "etcd/services/services.h"
 #include "etcd/services/translation.h"
+#include "etcd/watch/large_revision.h"
 #include "etcd/watch/relayed_watch.h"
 #include "etcd/watch/watch_cursor.h"
+#include "etcd/watch/watch_request.h"
 #include "wire/watch_limit.h"
 
 namespace kvbus::etcd {
@@ -24,29 +28,6 @@ constexpr int resumed_at_once = 4, resumed_per_batch = 2;
 constexpr Duration last_notices_wait_max = std::chrono::seconds{1};
 // Above this, a received batch is dropped and read again.
 constexpr std::size_t unsent_events_max = 16 << 20;
-
-std::size_t key_bytes_of(const pb::WatchCreate& request) {
-    return request.key().size() + request.range_end().size();
-}
-
-WatchOptions watch_options(const pb::WatchCreate& request, Revision from) {
-    const auto filters = [&](pb::WatchCreate::Filter kind) {
-        return std::ranges::count(request.filters(), kind) > 0;
-    };
-    return {.range_end = request.range_end(),
-            .revision = from,
-            .prev_kv = request.prev_kv(),
-            .no_put = filters(pb::WatchCreate::NOPUT),
-            .no_delete = filters(pb::WatchCreate::NODELETE),
-            .progress = true};
-}
-
-// The values that the compacted revision replaced are gone.
-std::vector<WatchEvent> without_previous_at(Revision compacted, std::vector<WatchEvent> events) {
-    for (WatchEvent& event : events)
-        if (event.kv.mod_revision == compacted) event.previous.reset();
-    return events;
-}
 
 class WatchStream final : public Handler {
   public:
@@ -65,11 +46,15 @@ class WatchStream final : public Handler {
         if (request.has_cancel_request() && watches_.contains(id)) cancel(id, {});
     }
 
-    [[nodiscard]] bool is_ready() const override { return state_ == State::ready; }
+    [[nodiscard]] bool is_ready() const override { return state_ == State::ready && !large_; }
 
-    void drained() override { resume(resumed_at_once, std::exchange(sent_bytes_, 0)); }
+    void drained() override {
+        if (large_) return large_->advance();
+        resume(resumed_at_once, std::exchange(sent_bytes_, 0));
+    }
 
     void tick(Instant now) override {
+        if (large_) large_->tick(now);
         resume(resumed_at_once);
         if (stop_by_ != never && (now >= stop_by_ || !has_due_notices()))
             return call_.finish(errors::stopped);
@@ -130,8 +115,10 @@ class WatchStream final : public Handler {
 
     void send(WatchId id, pb::WatchReply reply) {
         reply.set_watch_id(id);
-        call_.send(reply);
+        call_.complete(*reply.mutable_header());
         highest_revision_sent_ = std::max(highest_revision_sent_, revision_of(reply.header().revision()));
+        if (large_) return after_large_.push_back(std::move(reply));
+        call_.send(reply);
     }
 
     void send_events(WatchId id, const WatchCursor::Reply& events) {
@@ -232,7 +219,7 @@ class WatchStream final : public Handler {
 
     void confirm(Entry& watch, Revision next, Revision present) {
         transition(watch.state, WatchState::starting, WatchState::running);
-        watch.cursor.emplace(watch.request, next, present);
+        watch.cursor.emplace(watch.request, next, present, !call_.is_grpc());
         auto reply = reply_at<pb::WatchReply>(present);
         reply.set_created(true);
         send(watch.id, std::move(reply));
@@ -279,10 +266,14 @@ class WatchStream final : public Handler {
     // While memory is exhausted, a client gets only as much as it has just read.
     void resume(int count, std::size_t read_bytes = 0) {
         Quota& unsent = call_.gateway().shared.unsent_bytes;
-        for (; count > 0 && !paused_.empty() && !call_.is_congested(); paused_.pop_front()) {
+        for (; count > 0 && !paused_.empty() && !large_ && !call_.is_congested(); paused_.pop_front()) {
             const auto found = watches_.find(paused_.front());
             if (found == watches_.end() || found->second.state != WatchState::paused) continue;
             Entry& watch = found->second;
+            if (watch.cursor->measured() != nullptr) {
+                begin_large(watch);
+                continue;
+            }
             if (unsent.is_exhausted() && watch.batch_bytes > std::exchange(read_bytes, 0)) return;
             watch.reserved.emplace(unsent, std::make_shared<std::size_t>()).set(watch.batch_bytes);
             transition(watch.state, WatchState::paused, WatchState::running);
@@ -312,7 +303,7 @@ class WatchStream final : public Handler {
     [[nodiscard]] bool has_capacity_for(std::size_t bytes, std::size_t reserved) const {
         const Quota& unsent = call_.gateway().shared.unsent_bytes;
         const std::size_t unsent_max = unsent.is_scarce() ? stream_unsent_max : unsent_events_max;
-        if (call_.is_congested() && call_.unsent_on_connection() > unsent_max) return false;
+        if (large_ || (call_.is_congested() && call_.unsent_on_connection() > unsent_max)) return false;
         return !unsent.is_exhausted() || bytes <= reserved + call_.output_piece_bytes();
     }
 
@@ -322,7 +313,8 @@ class WatchStream final : public Handler {
         watch.batch_bytes = 0;
         for (const EncodedEvent& event : batch.encoded_events())
             watch.batch_bytes += event.field.size();
-        if (!batch.events.empty() && !has_capacity_for(watch.batch_bytes, reserved))
+        if (!batch.events.empty() && !watch.cursor->is_measuring() &&
+            !has_capacity_for(watch.batch_bytes, reserved))
             return pause(watch, paused_);
         if (!batch.events.empty()) sent_bytes_ = watch.batch_bytes;
         const Revision first = revision_of(watch.request.start_revision());
@@ -339,17 +331,60 @@ class WatchStream final : public Handler {
             watch.notice = Notice::unneeded;
         }
         if (step.was_cut) return pause(watch, beyond_progress_);
-        if (!step.replies.empty() && call_.is_congested()) pause(watch, paused_);
+        if (watch.cursor->measured() != nullptr || (!step.replies.empty() && call_.is_congested()))
+            pause(watch, paused_);
     }
 
-    // When a stream is unavailable, clients log in again and resume its watches.
+    // The watch stays paused meanwhile, but in no queue.
+    void begin_large(Entry& watch) {
+        const Revision revision = watch.cursor->next();
+        if (progress_ && revision > progress_) return beyond_progress_.push_back(watch.id);
+        WatchOptions options = watch_options(watch.request, revision);
+        if (watch.begins_at_compaction && signed_of(revision) == watch.request.start_revision())
+            options.prev_kv = false;
+        auto head = reply_at<pb::WatchReply>(revision);
+        head.set_watch_id(watch.id);
+        highest_revision_sent_ = std::max(highest_revision_sent_, revision);
+        large_ = std::make_unique<LargeRevision>(
+            call_, watch.request.key(), options, std::move(head), *watch.cursor->measured(),
+            [this, &watch](const std::optional<Error>& failure) { end_large(watch, failure); });
+        large_->advance();
+    }
+
+    // No message can follow one that is cut short, so the stream ends, and its client resumes.
+    void end_large(Entry& watch, const std::optional<Error>& failure) {
+        if (failure && large_->has_begun())
+            return call_.finish(
+                {GrpcCode::unavailable, "kvbus: a large revision is cut short: " + failure->message});
+        large_.reset();
+        for (pb::WatchReply& reply : std::exchange(after_large_, {}))
+            call_.send(reply);
+        const bool was_behind = is_behind(watch);
+        if (!failure) {
+            watch.cursor->skip_measured();
+            watch.notice = Notice::unneeded;
+            paused_.push_back(watch.id);
+        }
+        const bool has_arrived = was_behind && (failure || !is_behind(watch));
+        if (failure) end(watch, *failure);
+        if (has_arrived) count_down();
+        resume(resumed_at_once);
+        call_.take_requests();
+    }
+
+    // When a stream is unavailable, clients log in again and resume its watches. An anonymous one loses its
+    // permission when authentication is enabled.
     void end(const Entry& watch, const Error& error) {
         if (error.code == Code::compacted) return cancel_as_compacted(watch, error);
         call_.note_refusal(status_of(error));
-        if (error.code != Code::permission_denied && !wire::is_watch_limit(error))
+        const bool is_denied = error.code == Code::permission_denied;
+        if (is_denied && call_.is_anonymous())
+            return call_.finish({GrpcCode::unavailable, "kvbus: authentication is enabled now; log in"});
+        if (!is_denied && !wire::is_watch_limit(error) && error.code != Code::too_large)
             return call_.finish({GrpcCode::unavailable, "kvbus: " + error.message});
         pb::WatchReply reply;
-        reply.set_cancel_reason(cancel_reason_of(status_of(error)));
+        reply.set_cancel_reason(
+            cancel_reason_of(error.code == Code::too_large ? Status(reply_too_large) : status_of(error)));
         cancel(watch.id, std::move(reply));
     }
 
@@ -442,6 +477,8 @@ class WatchStream final : public Handler {
     std::map<WatchId, Entry> watches_;
     std::deque<WatchId> paused_;           // These resume when the client has read.
     std::deque<WatchId> beyond_progress_;  // These resume when the progress request is answered.
+    std::unique_ptr<LargeRevision> large_;
+    std::vector<pb::WatchReply> after_large_;  // These replies without events wait for its end.
     std::size_t sent_bytes_ = 0;  // This is the size of the latest batch, until the client has read it.
     WatchId next_id_ = 0;
     Instant next_notices_;

@@ -15,6 +15,8 @@ constexpr std::uint64_t default_streams_min = 4096, default_streams_max = 65536;
 // The kernel holds about this much for 150 busy connections. A cgroup counts it, and the process cannot see
 // it.
 constexpr std::uint64_t socket_buffers_max = 32 << 20;
+constexpr std::uint64_t short_headroom_divisor =
+    8;  // A member is short when a quarter of the headroom is left.
 constexpr std::uint64_t assumed_budget = 1 << 30;  // It applies when no budget is known.
 
 }  // namespace
@@ -79,12 +81,13 @@ std::uint64_t etcd_history_bytes(const Flags& flags, std::uint64_t memory_limit)
 }
 
 // The API gets a third of the headroom, and borrows the quota that the state does not use.
-std::uint64_t api_memory(const node::MemoryBudget& budget, std::uint64_t state_bytes) {
+std::uint64_t api_memory(const node::MemoryBudget& budget, std::uint64_t state_bytes, bool is_short) {
     if (budget.ceiling == 0) return (budget.total != 0 ? budget.total : assumed_budget) / 2;
     const std::uint64_t node_buffers = std::min(budget.headroom / 3 * 2, node_buffers_max);
     const std::uint64_t taken = state_bytes + node_buffers;
     const std::uint64_t share = std::max(budget.ceiling, taken + 1) - taken;
-    return share - std::min(share / 2, socket_buffers_max);
+    const std::uint64_t usual = share - std::min(share / 2, socket_buffers_max);
+    return is_short ? std::min(usual, budget.headroom / short_headroom_divisor) : usual;
 }
 
 // The node builds four replies at once, and a reply has as many copies on its way through the API. Together

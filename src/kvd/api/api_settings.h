@@ -15,9 +15,11 @@ namespace kvbus::kvd {
 // etcd keeps its history until a compaction, so under kvbus-etcd only the quota bounds the history.
 [[nodiscard]] std::uint64_t etcd_history_bytes(const Flags& flags, std::uint64_t memory_limit);
 
-// The part of the budget that is free for the buffers of etcd's API.
-[[nodiscard]] std::uint64_t api_memory(const node::MemoryBudget& budget, std::uint64_t state_bytes);
-// Replaces MemoryBudget::range_reply. The API reads a larger range in pages.
+// The part of the budget that is free for the buffers of etcd's API. While the member `is_short` of memory,
+// they yield before its history does.
+[[nodiscard]] std::uint64_t api_memory(const node::MemoryBudget& budget, std::uint64_t state_bytes,
+                                       bool is_short = false);
+// Replaces MemoryBudget::range_reply. The API sorts a larger range itself.
 [[nodiscard]] std::uint64_t range_reply_beside_api(const node::MemoryBudget& budget);
 
 }  // namespace kvbus::kvd

@@ -8,6 +8,7 @@
 #include "bus/local/local_port.h"
 #include "client/key_files.h"
 #include "kvd/api/api_settings.h"
+#include "node/memory/governor.h"
 
 namespace kvbus::kvd {
 namespace {
@@ -58,7 +59,11 @@ void HostedApi::turn(Instant now) {
     using enum etcd::LeaderState;
     if (now >= next_memory_update_) {
         next_memory_update_ = now + memory_update_interval;
-        server_->set_memory(api_memory(config_.memory, node_.machine().memory_bytes()));
+        const machine::Machine& machine = node_.machine();
+        const auto pressure = static_cast<node::Pressure>(node_.status(now).memory_pressure);
+        server_->set_memory(api_memory(
+            config_.memory, machine.memory_bytes() + machine.held_bytes() + machine.retained_event_bytes(),
+            pressure >= node::Pressure::drops_history));
     }
     const etcd::LeaderState before = leader_;
     if (node_.core().role().leader) {

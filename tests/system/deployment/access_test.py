@@ -86,8 +86,10 @@ class Access(DeploymentCase):
         watch, renewals = self.begin_watch(anonymous, **KEY), anonymous.stream("LeaseKeepAlive")
         self.assertEqual(renewals.send(ID=7).next()["TTL"], "600")
         self.sh("kvctl auth enable; kvctl put app/k secret --ignore-lease")
-        for reply in (anonymous.attempt("LeaseRevoke", ID=7), renewals.send(ID=7).next(), watch.next()):
+        for reply in (anonymous.attempt("LeaseRevoke", ID=7), renewals.send(ID=7).next()):
             self.assertTrue(is_refusal(reply), reply)
+        self.assertEqual(watch.next(), "UNAVAILABLE: kvbus: authentication is enabled now; log in")
+        self.assertTrue(is_refusal(anonymous.watch(**KEY).next()))
 
     def test_the_rights_of_the_gateway_are_not_those_of_anonymous_callers(self):
         self.serve_with_users().add_user("a", b"app")

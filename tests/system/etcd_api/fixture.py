@@ -57,7 +57,6 @@ class EtcdCase(SecureCase):
         super().setUp()
         self.env["PATH"] += f":{DEBIANS}"
         self.ports = {}
-        self.has_kvetcd |= ".large_replies_test." in self.id()  # Its bounds on memory are those of a process without data.
 
     def needs_etcd(self):
         if self.attempt("command -v etcd && command -v etcdctl").returncode != 0:

@@ -5,8 +5,6 @@ import random
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-import grpc
-
 from deployment.fixture import DeploymentCase, revision_of
 from etcd_api.fixture import Http2, figure_of, grpc_message, prefix
 from etcd_api.grpc_client import PATHS, TYPES, as_dict
@@ -19,6 +17,8 @@ LARGE, SMALL = dict(key=b"large/", range_end=b"large0"), dict(key=b"s/", range_e
 
 
 class LargeCase(DeploymentCase):
+    has_kvetcd = True  # The bounds on memory are those of a process without data.
+
     def serve_megabytes(self, megabytes, **options):
         self.serve(**options)
         self.etcd, self.count = self.client(), megabytes * 10**6 // VALUE_BYTES
@@ -47,12 +47,12 @@ class LargeCase(DeploymentCase):
 
 
 class Memory(LargeCase):
-    def test_a_range_costs_little_more_than_its_size(self):
-        self.serve_megabytes(MEGABYTES, section='max-reply-memory = "2GiB"\n')
+    def test_a_range_costs_only_a_few_pages(self):
+        self.serve_megabytes(MEGABYTES)
         reply = self.ask("Range", **LARGE)
         self.assertEqual((reply.count, reply.more), (self.count, False))
         self.assert_all(reply.kvs)
-        self.assert_peak_below(self.idle + 1.25 * MEGABYTES * 10**6 / MIB)
+        self.assert_peak_below(self.idle + 24)
 
     def test_a_stream_waits_for_its_reader_and_keeps_its_revision(self):
         self.serve_megabytes(MEGABYTES)
@@ -72,33 +72,27 @@ class Memory(LargeCase):
 
 
 class Budget(LargeCase):
-    def test_concurrent_ranges_take_turns(self):
-        self.serve_megabytes(50, section='max-reply-memory = "64MiB"\n')
+    def test_concurrent_ranges_need_no_budget(self):
+        self.serve_megabytes(50, section='max-reply-memory = "16MiB"\n')
         with ThreadPoolExecutor(6) as pool:
             self.assertEqual(list(pool.map(lambda _: len(self.ask("Range", **LARGE).kvs), range(6))), [self.count] * 6)
-        self.assert_peak_below(self.idle + 64 + 48)
+        self.assert_peak_below(self.idle + 64)
 
-    def test_a_reply_beyond_it_is_refused_and_an_applied_write_says_so(self):
+    def test_sorting_beyond_it_is_refused_and_an_applied_write_says_so(self):
         self.serve_megabytes(20, section='max-reply-memory = "16MiB"\n')
-        refusal = "^RESOURCE_EXHAUSTED: .* more than 16 MiB .*max-reply-memory"
-        self.assertRegex(self.etcd.attempt("Range", **LARGE), refusal)
-        if not IS_SANITIZED:
-            self.assertLess(self.mib("VmHWM"), self.idle + 8, "the range was read before its refusal")
-        self.assertRegex(self.etcd.attempt("Txn", success=[dict(request_range=LARGE)]), refusal)
-        self.assertRegex(self.etcd.attempt("DeleteRange", **LARGE, prev_kv=True), refusal)
-        self.assertEqual(sum(len(each.range_response.kvs) for each in self.ask("RangeStream", **LARGE)), self.count)
-        failure = self.etcd.attempt("Txn", success=[dict(request_put=dict(key=b"k")), dict(request_range=LARGE)])
+        by_value, refusal = dict(LARGE, sort_target="VALUE"), "^RESOURCE_EXHAUSTED: .*max-reply-memory"
+        self.assertRegex(self.etcd.attempt("Range", **by_value), refusal)
+        self.assertRegex(self.etcd.attempt("Txn", success=[dict(request_range=by_value)]), refusal)
+        self.assertEqual(len(self.ask("Range", **LARGE, sort_target="MOD").kvs), self.count)
+        failure = self.etcd.attempt("Txn", success=[dict(request_put=dict(key=b"k")), dict(request_range=by_value)])
         self.assertRegex(failure, f"^UNKNOWN: .* applied at revision {self.ask('Range', key=b'k').kvs[0].mod_revision},")
         self.says("kvetcd --check-config --max-reply-memory 1MiB", 3, "max-reply-memory: is at least 16MiB")
 
-    def test_an_unread_reply_holds_its_share_until_its_client_leaves(self):
+    def test_an_unread_reply_delays_no_other(self):
         self.serve_megabytes(12, section='max-reply-memory = "16MiB"\n')
         stalled = Http2(self.raw())
         stalled.open(PATHS["Range"][0], grpc_message(TYPES["Range"][0](**LARGE).SerializeToString()), Http2.END_STREAM)
         next(frame for frame in stalled.frames() if frame[0] == Http2.DATA)
-        self.assertRegex(str(self.etcd.attempt("Range", **LARGE))[:200], "^RESOURCE_EXHAUSTED: .*other large replies")
-        self.assertEqual(len(self.ask("Range", **LARGE, limit=5).kvs), 5)
-        stalled.send(Http2.RST_STREAM, 0, stalled.stream, bytes(4))
         self.assert_all(self.ask("Range", **LARGE).kvs)
 
 
@@ -129,12 +123,12 @@ class Ranges(LargeCase):
                                  (dict(revision=9999), "future revision"), (dict(key=b""), "key is not provided")):
             self.assertIn(failure, self.etcd.attempt("RangeStream", **LARGE | options))
 
-    def test_a_compaction_ends_a_stream(self):
+    def test_a_stream_outlasts_a_compaction(self):
         self.serve_megabytes(60)
         stream = self.ask("RangeStream", **LARGE)
-        next(stream)
-        self.etcd.Compact(revision=self.put("k", "v"))
-        self.assertRaisesRegex(grpc.RpcError, "has been compacted", list, stream)
+        first = next(stream)
+        self.etcd.Compact(revision=revision_of(self.etcd.DeleteRange(**LARGE)))
+        self.assertEqual(sum(len(each.range_response.kvs) for each in [first, *stream]), self.count)
 
 
 def random_operations(dice, unwritten, depth=2):
@@ -198,6 +192,8 @@ class Writes(LargeCase):
 
 
 class Stop(DeploymentCase):
+    has_kvetcd = True
+
     def test_watches_get_their_progress(self):
         self.serve()
         asking, plain = (self.begin_watch(self.client(), key=b"quiet", progress_notify=asks) for asks in (True, False))
@@ -211,11 +207,11 @@ class HugeReplies(LargeCase):
     def test_a_page_of_kubernetes_above_512_mib(self):
         self.serve_megabytes(550)
         self.assert_all(self.ask("Range", **LARGE, limit=10_000).kvs)
-        self.assert_peak_below(1.3 * 550 * 10**6 / MIB)
+        self.assert_peak_below(self.idle + 24)
 
     def test_a_reply_beyond_the_limit_of_grpc(self):
-        self.serve_megabytes(20, section='max-reply-memory = "3GiB"\n')
+        self.serve_megabytes(20)
         start = time.monotonic()
         self.assertRegex(self.etcd.attempt("Txn", success=[dict(request_range=LARGE)] * 110), "^RESOURCE_EXHAUSTED: .* 2047 MiB")
         print(f"\nrefused after {time.monotonic() - start:.1f} s")
-        self.assert_peak_below(2200)
+        self.assert_peak_below(self.idle + 24)

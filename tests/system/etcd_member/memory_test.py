@@ -66,31 +66,31 @@ class Cgroup(MemberCase):
         self.assertLessEqual(set(load.counts["large puts"]), {OK, "too many requests"})
         self.assertGreater(load.counts["large puts"][OK], 40)
 
-    def test_a_large_range_gets_only_what_the_state_leaves(self):
+    def test_a_large_range_is_served_beside_a_full_state(self):
         load = self.run_within(512)
         self.assertEqual(load.fill(b"a/", 100_000, 125 * MB), OK)
         load.ranges(1, load.keys(b"a/"))
         self.assertEqual(load.counts["large ranges"], {OK: 1})
         self.assertEqual(load.fill(b"b/", 100_000, 225 * MB), OK)
         load.ranges(1, load.keys(b"a/"))
-        self.assertEqual(load.counts["large ranges"], {OK: 1, "max-reply-memory": 1})
+        self.assertEqual(load.counts["large ranges"], {OK: 2})
         self.assert_peak_below(512)
 
     def test_budget_and_quota_follow_the_limit(self):
         load = self.run_within(128)
 
-        def reads_all():
-            return "kvs" in load.client.attempt("Range", **under(b"a/"))
+        def sorts_all():
+            return "kvs" in load.client.attempt("Range", **under(b"a/"), sort_target="VALUE")
 
         self.assertEqual(load.fill(b"a/", 100_000, 50 * MB), NO_SPACE)
-        self.assertFalse(reads_all())
+        self.assertFalse(sorts_all())
         self.change_limit(512, quota=384)
         wait_for(lambda: load.write("put", [b"key"], 100) == OK, lambda: "writes to resume")
         self.assertEqual(load.fill(b"b/", 100_000, 20 * MB), OK)
-        wait_for(reads_all, lambda: "room for a large reply")
+        wait_for(sorts_all, lambda: "room for sorting")
         self.change_limit(136, quota=40)
         wait_for(lambda: load.write("put", [b"key"], 100) == NO_SPACE, lambda: "the lower quota")
-        wait_for(lambda: not reads_all(), lambda: "less room for large replies")
+        wait_for(lambda: not sorts_all(), lambda: "less room for sorting")
         load.verify(b"", 100_000)
 
     def test_slow_readers_are_disconnected_and_a_prompt_watcher_misses_nothing(self):

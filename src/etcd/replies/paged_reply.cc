@@ -1,0 +1,144 @@
+#include "etcd/replies/paged_reply.h"
+
+#include <deque>
+#include <utility>
+
+#include "etcd/ranges/record_list.h"
+#include "etcd/replies/layout.h"
+#include "etcd/replies/pacer.h"
+#include "etcd/services/translation.h"
+
+namespace kvbus::etcd {
+namespace {
+
+// No client takes this code for a refusal, or repeats the call because of it.
+Status applied_without_reply(Revision revision, const Status& why) {
+    return {GrpcCode::unknown, "kvbus: the write was applied at revision " + std::to_string(revision.value) +
+                                   ", but the records of its reply cannot be returned: " + why.text};
+}
+
+class PagedReply final : public Handler {
+  public:
+    PagedReply(Call& call, ReplyPlan plan, RevisionHold hold)
+        : call_(call), plan_(std::move(plan)), hold_(std::move(hold)), pacer_(call) {
+        for (ReplyPlan::List& list : plan_.lists)
+            lists_.emplace_back(std::move(list.selection), call.gateway().shared.sort_bytes);
+    }
+
+    void drained() override {
+        if (pacer_.has_output()) return send();
+        measure();
+    }
+
+    void tick(Instant now) override {
+        if (pacer_.is_stalled(now)) return fail(errors::timed_out);
+        if (pacer_.take_renewal(now)) hold_.renew();
+        drained();
+    }
+
+    void abandoned() override { hold_.end(); }
+    [[nodiscard]] bool delay_stop() override { return true; }
+
+  private:
+    void measure() {
+        for (; next_ < lists_.size() && lists_[next_].is_measured(); ++next_)
+            add_gap(plan_.lists[next_], lists_[next_]);
+        if (next_ == lists_.size()) return begin();
+        const std::size_t bytes = pacer_.begin_page();
+        if (bytes == 0) return;
+        lists_[next_].measure_page(hold_, bytes, [this](const std::optional<Status>& failure) {
+            pacer_.end_page();
+            if (failure) return fail(*failure);
+            measure();
+        });
+    }
+
+    void add_gap(const ReplyPlan::List& planned, const RecordList& list) {
+        gaps_.push_back({planned.owner, planned.field, list.size(), list.bytes()});
+        auto* range = dynamic_cast<pb::RangeReply*>(planned.owner);
+        if (range == nullptr) return;
+        range->set_more(list.summary().more);
+        if (plan_.header->revision() != 0) return;
+        plan_.header->set_revision(signed_of(list.summary().header.revision));
+        range->set_count(static_cast<std::int64_t>(list.summary().count));
+    }
+
+    // The text before the first list waits for that list's first page, so that a failure is a plain error.
+    void begin() {
+        if (layout_.bytes == 0) {
+            std::size_t bytes = 0;
+            for (const Gap& gap : gaps_)
+                bytes += gap.bytes;
+            if (bytes > large_reply_bytes_max) return fail(reply_too_large);
+            call_.note_reply_size(bytes);
+            call_.complete(*plan_.header);
+            layout_ = lay_out(*plan_.reply, gaps_, call_.is_grpc());
+            text_ = std::move(layout_.texts.front());
+        }
+        send();
+    }
+
+    void send() {
+        for (; sent_ < lists_.size() && lists_[sent_].is_read(); ++sent_) {
+            text_ += layout_.texts[sent_ + 1];
+            is_within_list_ = false;
+        }
+        if (sent_ == lists_.size()) return complete();
+        RecordList& list = lists_[sent_];
+        const std::size_t bytes = pacer_.begin_page(list.bytes() / list.size());
+        if (bytes == 0) return;
+        list.read_page(hold_, bytes, [this](OrStatus<std::vector<KeyValue>> page) {
+            pacer_.end_page();
+            if (const auto* failure = std::get_if<Status>(&page)) return fail(*failure);
+            send_page(std::get<0>(page));
+            send();
+        });
+    }
+
+    void send_page(std::span<KeyValue> records) {
+        if (records.empty()) return;
+        if (lists_.size() == 1 && !lists_.front().is_sorted()) hold_.skip_to(records.back().key);
+        const std::string text = encode_elements(records, gaps_[sent_].field, call_.is_grpc());
+        const bool drops_comma = !std::exchange(is_within_list_, true) && !call_.is_grpc();
+        send_text();
+        call_.send_encoded(std::string_view(text).substr(drops_comma ? 1 : 0));
+    }
+
+    void send_text() {
+        if (!pacer_.has_output()) call_.begin_message();
+        pacer_.note_output();
+        call_.send_encoded(std::exchange(text_, {}));
+    }
+
+    void complete() {
+        hold_.end();
+        send_text();
+        call_.end_message();
+        call_.finish({});
+    }
+
+    void fail(const Status& why) {
+        hold_.end();
+        call_.finish(plan_.applied_at ? applied_without_reply(plan_.applied_at, why) : why);
+    }
+
+    Call& call_;
+    ReplyPlan plan_;
+    RevisionHold hold_;
+    Pacer pacer_;
+    std::deque<RecordList> lists_;
+    std::vector<Gap> gaps_;  // These belong to the lists that are measured.
+    Layout layout_;
+    std::string text_;      // It is sent before the next record.
+    std::size_t next_ = 0;  // This list is being measured.
+    std::size_t sent_ = 0;  // This many lists are sent.
+    bool is_within_list_ = false;
+};
+
+}  // namespace
+
+void answer_in_pages(Call& call, ReplyPlan plan, const RevisionHold& hold) {
+    call.continue_with(std::make_unique<PagedReply>(call, std::move(plan), hold)).drained();
+}
+
+}  // namespace kvbus::etcd
