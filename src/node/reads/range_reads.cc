@@ -95,10 +95,12 @@ std::size_t RangeReads::serve(Instant now, const Asker& asker, Instant deadline,
     if (request.paging) renew_hold(now, asker, *request.paging);
     if (!answers_.admit_reply(asker)) return 0;
     const machine::RangeQuery& query = request.query;
-    if (query.range_end.empty() || (query.revision && query.revision < machine_.compacted())) {
-        const std::size_t bytes = answer(asker, request, read_at_once(asker, request));
-        return query.range_end.empty() ? 0 : bytes;
+    if (query.range_end.empty() && !request.paging) {
+        answer(asker, request, machine_.range(query));
+        return 0;
     }
+    if (query.range_end.empty() || (query.revision && query.revision < machine_.compacted()))
+        return answer_page(asker, request, read_at_once(asker, request));
     reads_.push_back({asker, deadline, answers_.head(asker),
                       machine::OwnedSpan::of({query.key, query.range_end}), request});
     Read& read = reads_.back();
@@ -107,7 +109,7 @@ std::size_t RangeReads::serve(Instant now, const Asker& asker, Instant deadline,
     read.scan = machine_.scan(read.request.query, page_bounds(request));
     if (!read.scan->advance(keys_per_part_)) return 0;
     if (!is_one_part(read)) return 0;
-    const std::size_t bytes = answer(asker, request, std::move(read.scan->result()));
+    const std::size_t bytes = answer_page(asker, request, std::move(read.scan->result()));
     reads_.pop_back();
     return bytes;
 }
@@ -134,11 +136,11 @@ bool RangeReads::do_part(Read& read, Instant now) {
         answers_.error(read.asker, Code::timeout,
                        "range: not read within the timeout; narrow the range, or allow more time");
     } else if (!read.scan || read.scan->revision() < machine_.compacted()) {
-        answer(read.asker, read.request, read_at_once(read.asker, read.request));
+        answer_page(read.asker, read.request, read_at_once(read.asker, read.request));
     } else if (!read.scan->advance(keys_per_part_)) {
         return false;
     } else if (read.scan->result().code != Code::ok || asks_for_sizes(read.request)) {
-        answer(read.asker, read.request, std::move(read.scan->result()));
+        answer_page(read.asker, read.request, std::move(read.scan->result()));
     } else {
         return encode_part(read);
     }
@@ -179,22 +181,25 @@ bool RangeReads::refuse_if_too_large(const Asker& asker, const machine::RangeRes
     return true;
 }
 
-std::size_t RangeReads::answer(const Asker& asker, const wire::RangeRequest& request,
-                               machine::RangeResult result) {
+std::size_t RangeReads::answer_page(const Asker& asker, const wire::RangeRequest& request,
+                                    machine::RangeResult result) {
     std::vector<char> sizes;
     if (asks_for_sizes(request)) sizes = replace_values_by_sizes(result.records);
-    if (refuse_if_too_large(asker, result)) return 0;
-    const std::size_t bytes = content_bytes(result);
-    if (result.code != Code::ok) {
-        answers_.error(asker, result.code, explain_revision(result.code, machine_, request.query.revision),
-                       result.code == Code::compacted ? machine_.compacted() : Revision{});
-    } else if (request.with_ttl) {
-        answers_.large_reply(asker, bytes, wire::append_range_reply_with_ttl, result,
-                             with_ttl(machine_, time_left_, result.records, request.query.revision));
-    } else {
-        answers_.large_reply(asker, bytes, wire::append_range_reply, result, false);
-    }
-    return bytes;
+    answer(asker, request, result);
+    return content_bytes(result);
+}
+
+void RangeReads::answer(const Asker& asker, const wire::RangeRequest& request,
+                        const machine::RangeResult& result) {
+    if (refuse_if_too_large(asker, result)) return;
+    if (result.code != Code::ok)
+        return answers_.error(asker, result.code,
+                              explain_revision(result.code, machine_, request.query.revision),
+                              result.code == Code::compacted ? machine_.compacted() : Revision{});
+    if (request.with_ttl)
+        return answers_.large_reply(asker, content_bytes(result), wire::append_range_reply_with_ttl, result,
+                                    with_ttl(machine_, time_left_, result.records, request.query.revision));
+    answers_.large_reply(asker, content_bytes(result), wire::append_range_reply, result, false);
 }
 
 void RangeReads::invalidate_scans() {

@@ -69,7 +69,9 @@ class RangeReads {
                                                     const wire::RangeRequest& request) const;
     [[nodiscard]] bool refuse_if_too_large(const Asker& asker, const machine::RangeResult& result);
     // Returns the bytes of the keys and values that it has sent.
-    std::size_t answer(const Asker& asker, const wire::RangeRequest& request, machine::RangeResult result);
+    std::size_t answer_page(const Asker& asker, const wire::RangeRequest& request,
+                            machine::RangeResult result);
+    void answer(const Asker& asker, const wire::RangeRequest& request, const machine::RangeResult& result);
 
     machine::Machine& machine_;
     const TimeLeft& time_left_;
