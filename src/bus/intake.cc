@@ -7,7 +7,7 @@ namespace {
 
 // More would delay the timers and the other sockets.
 constexpr std::size_t frames_per_turn = 256;
-constexpr std::size_t bytes_per_turn = 16 << 20;
+constexpr std::size_t bytes_per_turn = 1 << 20;
 
 constexpr std::size_t overhead = 128;
 

@@ -51,14 +51,15 @@ struct CallState {
     Instant sent_at;                 // the latest try
     std::uint64_t sent_in_term = 0;  // of the newest leader known then; 0: none
 
-    EndpointId only;             // asks this endpoint, and no other
-    EndpointId asked;            // by the latest try
-    EndpointId abandoned_at;     // a stalled node that may still answer an earlier try
-    bool internal = false;       // the session's own
-    bool maybe_applied = false;  // a try that is over may have had its effect
-    bool timed_out = false;      // a try got no result in its time
-    Instant held_until = never;  // by the node, if the latest try has all the time that the call has left
-    bool outstanding = false;    // the latest try is not answered
+    EndpointId only;               // asks this endpoint, and no other
+    EndpointId asked;              // by the latest try
+    EndpointId abandoned_at;       // a stalled node that may still answer an earlier try
+    bool internal = false;         // the session's own
+    bool maybe_applied = false;    // a try that is over may have had its effect
+    bool timed_out = false;        // a try got no result in its time
+    Instant held_until = never;    // by the node, if the latest try has all the time that the call has left
+    std::uint64_t paced_cost = 0;  // of the latest try of a write, while the WritePacer counts it
+    bool outstanding = false;      // the latest try is not answered
     std::optional<Error> last_error;  // that answered the latest try, when it is not outstanding
 
     Instant due = never;  // when something must be done about the call, where it is now

@@ -114,7 +114,7 @@ void Session::close() {
             fail(slot, {Code::closed, "the client was closed while the call was under way"});
         }
     };
-    for (CallList* list : {&queued_, &held_, &backoff_})
+    for (CallList* list : {&queued_, &held_, &paced_, &backoff_})
         close_all(*list);
     for (Lists& endpoint : lists_) {
         close_all(endpoint.pinned);
@@ -131,7 +131,8 @@ bool Session::has_frame(Instant now, EndpointId endpoint) {
         lists(endpoint).hold.is_due)
         return true;
     if (!check_.has_passed()) return !queued_.empty() && check_.has_question_for(endpoint);
-    const bool waiting = !queued_.empty() || (!held_.empty() && !sequences_.full());
+    const bool waiting =
+        !queued_.empty() || (!held_.empty() && !sequences_.full()) || (!paced_.empty() && pacer_.may_send());
     return waiting && endpoints_.target(now) == endpoint;
 }
 
@@ -158,7 +159,8 @@ std::string_view Session::next_frame(Instant now, EndpointId endpoint) {
     append_hold_if_due(now, endpoint);
     append_cancellations(endpoint);
     const bool room = pack_all(now, endpoint, lists(endpoint).pinned);
-    if (room && check_.has_passed() && endpoints_.target(now) == endpoint && pack_held(now, endpoint)) {
+    if (room && check_.has_passed() && endpoints_.target(now) == endpoint && pack_paced(now, endpoint) &&
+        pack_held(now, endpoint)) {
         (void)pack_all(now, endpoint, queued_);
     }
     const bool has_calls = frame_requests_ > preamble;
@@ -187,6 +189,13 @@ bool Session::pack_held(Instant now, EndpointId endpoint) {
     return true;
 }
 
+bool Session::pack_paced(Instant now, EndpointId endpoint) {
+    while (!paced_.empty() && pacer_.may_send())
+        if (!pack(now, endpoint, paced_.head)) return false;
+    if (paced_.empty()) backlog_limit_.note_empty();
+    return true;
+}
+
 // Moves a call from its list into the frame; a write for which no sequence number is left is held instead.
 bool Session::pack(Instant now, EndpointId endpoint, Slot slot) {
     Call& call = calls_[slot];
@@ -211,12 +220,25 @@ bool Session::pack(Instant now, EndpointId endpoint, Slot slot) {
     if (frame_has_call_ && frame_.size() + bytes > wire::limits::client_frame_bytes_max) return false;
 
     calls_.remove(slot);
+
+    // A gateway limits its calls itself, and fairly.
+    const bool is_paced = call.operation.is_write() && !call.operation.identity && !call.only &&
+                          !call.operation.is_campaign() && !call.operation.is_keep_alive();
+    if (is_paced && !pacer_.may_send()) {
+        calls_.append(paced_, slot, call.deadline);
+        next_shedding_ = std::min(next_shedding_, now + shedding_interval);
+        return true;
+    }
     const bool needs_sequence = call.operation.is_write() && !call.sequence;
     if (needs_sequence && sequences_.full()) {
         calls_.append(held_, slot, call.deadline);
         return true;
     }
     if (needs_sequence) call.sequence = sequences_.open();
+    if (is_paced) {
+        call.paced_cost = call.operation.bytes() + request_overhead_cost;
+        pacer_.note_sent(call.paced_cost);
+    }
     if (needs_bearer) append_bearer(call.operation.identity);
     append_request(now, endpoint, slot);
     return true;
@@ -292,8 +314,13 @@ void Session::complete(Slot slot, wire::Reply&& reply) {
     if (call.internal) {
         refreshing_ = false;
     } else {
+        if (call.paced_cost > 0 && !std::holds_alternative<Error>(reply.body)) {
+            pacer_.note_applied(call.paced_cost);
+            backlog_limit_.note_served(call.paced_cost);
+        }
         completions_.push_back({call.token, std::move(reply)});
     }
+    end_try(call);
     if (call.sequence) sequences_.close(call.sequence);
     if (!call.operation.is_watch()) bytes_ -= call.operation.bytes();
     if (call.operation.is_watch()) --watches_;

@@ -18,7 +18,8 @@
 //
 // Each endpoint has its own `pinned` and `sent`. The deadline and close() complete a call on any list. A read
 // for the local node begins on that node's `pinned`, and is queued for further tries. An idle watch may wait
-// on `parked` instead of `sent`, without a deadline (session_holds.cc).
+// on `parked` instead of `sent`, without a deadline (session_holds.cc). A write waits on `paced` while its
+// node has no memory for more.
 //
 // Always true: each call submitted is completed exactly once; a write goes out under the same (client,
 // sequence) in every try; a write that may have been applied never completes as one that was not.
@@ -35,6 +36,7 @@
 #include <kvbus/error.h>
 #include <kvbus/types.h>
 
+#include "base/queues/backlog_limit.h"
 #include "base/random.h"
 #include "base/time.h"
 #include "client/call_table.h"
@@ -43,6 +45,7 @@
 #include "client/sequence_window.h"
 #include "client/stored_operation.h"
 #include "client/timing/try_timeout.h"
+#include "client/timing/write_pacer.h"
 #include "wire/client_frames.h"
 
 namespace kvbus::client {
@@ -150,6 +153,8 @@ class Session {
         Instant hold_sent_at = never;  // the oldest unanswered request, also of an abandoned hold
         Instant probe_at = never;      // when `sent` is next searched for an overdue call
     };
+    static constexpr Duration shedding_interval = std::chrono::milliseconds{100};
+
     struct Patience {  // with a try
         Instant until;
         Duration hold;         // of it the node may take so much
@@ -160,9 +165,10 @@ class Session {
     [[nodiscard]] Lists& lists(EndpointId endpoint);
     void start(Instant now, Token token, StoredOperation& operation, Instant deadline, EndpointId only,
                bool internal);
-    // These three return false when the frame is full.
+    // These four return false when the frame is full.
     [[nodiscard]] bool pack_all(Instant now, EndpointId endpoint, CallList& from);
     [[nodiscard]] bool pack_held(Instant now, EndpointId endpoint);
+    [[nodiscard]] bool pack_paced(Instant now, EndpointId endpoint);
     [[nodiscard]] bool pack(Instant now, EndpointId endpoint, Slot slot);
     [[nodiscard]] Patience patience_of(Instant now, EndpointId endpoint, const Call& call);
     void append_cancellations(EndpointId endpoint);
@@ -183,6 +189,9 @@ class Session {
     void try_again(Slot slot);
     void try_later(Instant now, Slot slot);
     void expire(Slot slot);
+    void end_try(Call& call);
+    void shed_paced(Instant now);
+    void shed(Slot slot);
     void cancel_stopped(EndpointId endpoint);
     void tick_sent(Instant now, EndpointId endpoint);
     void drop_foreign(Instant now, EndpointId endpoint);
@@ -225,6 +234,10 @@ class Session {
     SequenceWindow sequences_;
     CallList queued_;  // to be sent to whatever endpoint is the target
     CallList held_;    // writes that wait for the sequence window
+    CallList paced_;
+    WritePacer pacer_;
+    BacklogLimit backlog_limit_;  // of paced_
+    Instant next_shedding_ = never;
     CallList backoff_;
     std::deque<Lists> lists_;  // by endpoint; a deque keeps their addresses
     std::vector<Completion> completions_;

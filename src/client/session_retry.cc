@@ -115,6 +115,11 @@ void Session::answered(Instant now, EndpointId from, wire::Reply&& reply) {
     // What a node without a leader tells is true, but little will come of asking it again.
     if (call.operation.is_watch() && !reply.head.header.leader)
         endpoints_.suspect(from, now + options_.try_timeout);
+    // The node is still busy while a write takes most of the time that a first try would get.
+    if (now < lists(from).busy_until && call.operation.is_write() &&
+        now - call.sent_at > options_.try_timeout / 2)
+        lists(from).busy_until = now + busy_time;
+
     calls_.remove(slot);
     if (call.internal) learn_members(now, reply.head.header, std::get<wire::MembersReply>(reply.body));
     complete(slot, std::move(reply));
@@ -142,7 +147,9 @@ void Session::heard_unasked(Instant now, EndpointId from, const wire::Reply& rep
 void Session::refused(Instant now, Slot slot, Error error) {
     Call& call = calls_[slot];
     calls_.remove(slot);
-    call.outstanding = false;
+    const bool was_paced = call.paced_cost > 0;
+    end_try(call);
+    if (was_paced && error.code == Code::overloaded && !wire::is_shed_write(error)) pacer_.note_overloaded();
     if (call.only) return fail(slot, std::move(error));
     // The local node may not have applied a new user or password yet.
     const bool is_local_try =
@@ -183,10 +190,36 @@ bool Session::awaits_newer_cursor(Instant now, Slot slot) {
     return true;
 }
 
+void Session::end_try(Call& call) {
+    call.outstanding = false;
+    pacer_.note_returned(std::exchange(call.paced_cost, 0));
+}
+
+// The newest writes fail, so that the others are sent with enough time left.
+void Session::shed_paced(Instant now) {
+    if (now < next_shedding_) return;
+    next_shedding_ = paced_.empty() ? never : now + shedding_interval;
+    const auto cost_of = [this](Slot slot) { return calls_[slot].operation.bytes() + request_overhead_cost; };
+    std::uint64_t queued = 0;
+    for (Slot slot = paced_.head; slot != no_slot; slot = calls_[slot].next)
+        queued += cost_of(slot);
+    for (const std::uint64_t limit = backlog_limit_.queue_max(now, queued, pacer_.in_flight());
+         queued > limit;) {
+        const Slot slot = paced_.tail;
+        queued -= cost_of(slot);
+        calls_.remove(slot);
+        shed(slot);
+    }
+}
+
+void Session::shed(Slot slot) {
+    fail(slot, failure_from_answer(calls_[slot], {Code::overloaded, std::string(wire::shed_write_message)}));
+}
+
 // The latest try is over without an answer.
 void Session::unanswered(Slot slot) {
     Call& call = calls_[slot];
-    call.outstanding = false;
+    end_try(call);
     call.maybe_applied = true;
     if (!call.abandoned_at && endpoints_.is_connected(call.asked)) call.abandoned_at = call.asked;
     if (call.only) {
@@ -216,6 +249,9 @@ void Session::expire(Slot slot) {
 
 void Session::tick(Instant now) {
     conclude_check(now);
+    shed_paced(now);
+    for (const Slot slot : calls_.take_due(paced_, now))
+        shed(slot);
     for (CallList* list : {&queued_, &held_}) {
         for (const Slot slot : calls_.take_due(*list, now))
             expire(slot);
@@ -269,7 +305,8 @@ void Session::tick_sent(Instant now, EndpointId endpoint) {
 
 Instant Session::deadline() const {
     if (!completions_.empty() || has_cancellations_) return Instant{};
-    Instant earliest = std::min({queued_.earliest, held_.earliest, backoff_.earliest, check_.deadline()});
+    Instant earliest = std::min({queued_.earliest, held_.earliest, paced_.earliest, next_shedding_,
+                                 backoff_.earliest, check_.deadline()});
     for (const Lists& endpoint : lists_) {
         earliest = std::min({earliest, endpoint.pinned.earliest, endpoint.sent.earliest, endpoint.probe_at,
                              endpoint.hold.due});
@@ -285,7 +322,7 @@ void Session::drop_foreign(Instant now, EndpointId endpoint) {
         if (calls_[slot].only) {
             calls_.append(lists(endpoint).sent, slot, calls_[slot].deadline);
         } else {
-            calls_[slot].outstanding = false;
+            end_try(calls_[slot]);
             try_again(slot);
         }
     }
@@ -300,7 +337,7 @@ void Session::conclude_check(Instant now) {
 }
 
 void Session::fail_unsent(const Error& error) {
-    for (CallList* list : {&queued_, &held_, &backoff_}) {
+    for (CallList* list : {&queued_, &held_, &paced_, &backoff_}) {
         for (const Slot slot : calls_.take_all(*list))
             fail(slot, failure_from_answer(calls_[slot], error));
     }

@@ -33,6 +33,7 @@ class StoredOperation : private wire::EncodedRequest {
     [[nodiscard]] bool is_local_read() const { return is_local_read_; }
     // Whether the node answers without a round trip to other nodes.
     [[nodiscard]] bool is_direct() const { return is_direct_; }
+    [[nodiscard]] bool is_keep_alive() const { return type() == wire::RequestType::lease_keep_alive; }
     [[nodiscard]] bool is_campaign() const { return type() == wire::RequestType::campaign; }
     [[nodiscard]] bool is_member_change() const { return type() == wire::RequestType::member_change; }
 

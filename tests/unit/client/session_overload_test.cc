@@ -59,6 +59,23 @@ TEST_F(SessionOverload, ABusyNodeGetsOneMoreTryWithAllTheTimeLeft) {
     EXPECT_LT(one_sent_to(1).timeout_ms, 1000U) << "a node that falls silent must be left again";
 }
 
+TEST_F(SessionOverload, WritesWaitInTheClientWhileTheNodeHasNoMemoryForThem) {
+    start_with_one_node(false);
+    const std::string value(100'000, 'v');
+    for (int count = 0; count < 10; ++count)
+        put("k", value);
+    const std::vector<wire::Request> first = sent_to(1);
+    ASSERT_EQ(first.size(), 10U);
+    for (std::size_t index = 4; index < first.size(); ++index)
+        refuse(1, first[index], Code::overloaded);
+    advance(100ms);
+    get("k");
+    EXPECT_TRUE(std::holds_alternative<wire::RangeRequest>(one_sent_to(1).body)) << "reads do not wait";
+
+    answer(1, first[0]);
+    EXPECT_EQ(sent_to(1).size(), 2U) << "one takes its place, and the limit grows";
+}
+
 TEST_F(SessionOverload, AStoppedWriteIsCancelledAtItsNode) {
     start_with_one_node(true);
     std::stop_source stop;
