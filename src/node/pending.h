@@ -59,7 +59,7 @@ struct HeldWrite {
     PendingWrite write;
 };
 
-// Writes of one connection share a flow. All those that one member forwards count as one host's.
+// Requests of one connection share a flow. All those that one member forwards count as one host's.
 [[nodiscard]] inline Flow flow_of(const Asker& asker) {
     if (asker.forwarded_by) return {asker.forwarded_by.value, asker.connection};
     return {hash_bytes(asker.host()), hash_bytes(asker.route.address.view()) + asker.connection};

@@ -68,16 +68,17 @@ void Reads::serve_read(Asker asker, Instant deadline, const Query& query) {
     const bool is_serializable = asks_serializable(query);
     if (is_serializable && !must_wait(query)) return answer_read(asker, deadline, query);
     if (!answers_.admit_request(asker, 0)) return;
-    Group& group = is_serializable ? backlog_.emplace_back() : gathering_;
-    if (!is_serializable && group.reads.empty()) group.reads.reserve(gathered_last_);
-    group.add({std::move(asker), deadline, query});
+    if (is_serializable) return postpone({std::move(asker), deadline, query});
+    if (gathering_.reads.empty()) gathering_.reads.reserve(gathered_last_);
+    gathering_.add({std::move(asker), deadline, query});
 }
 
 void Reads::serve_txn(Asker asker, Instant deadline, const machine::Command& txn) {
     const std::size_t bytes = wire::command_bytes_max(txn);
     if (!answers_.admit_request(asker, bytes)) return;
-    Group& group = std::get<machine::Txn>(txn.operation).serializable ? backlog_.emplace_back() : gathering_;
-    group.add({std::move(asker), deadline, std::make_shared<const wire::OwnedCommand>(txn), bytes});
+    Pending read{std::move(asker), deadline, std::make_shared<const wire::OwnedCommand>(txn), bytes};
+    if (std::get<machine::Txn>(txn.operation).serializable) return postpone(std::move(read));
+    gathering_.add(std::move(read));
 }
 
 // A watch waits for a ReadIndex if the local state may be too old to have its revision or its permission.
@@ -214,12 +215,9 @@ void Reads::expire(Instant now) {
         }
     }
     std::erase_if(groups_, std::mem_fn(&Group::empty));
-    std::erase_if(backlog_, [&](const Group& scan) {
-        if (!is_late(scan.reads.front())) return false;
+    for (const Group& scan : backlog_.take_if([&](const Group& each) { return is_late(each.reads.front()); }))
         answers_.fail(scan.reads.front(), Code::timeout,
                       "the read waited too long behind other large reads; try another node");
-        return true;
-    });
 }
 
 void Reads::refuse_waiting_for_entries(const Error& why) {
@@ -284,7 +282,7 @@ void Reads::answer_group(Group& group) {
         replica_.machine.prefetch(std::span(keys).first(keyed), Access::read);
         for (Pending& read : reads) {
             if (must_wait(read.query)) {
-                backlog_.emplace_back().add(std::move(read));
+                postpone(std::move(read));
             } else {
                 answer_pending(read);
             }
@@ -300,10 +298,19 @@ bool Reads::must_wait(const Query& query) const {
     return (!may_scan() || !backlog_.empty()) && is_scan(query);
 }
 
+// The cost of a scan is not known beforehand, so each takes a whole turn of its caller.
+void Reads::postpone(Pending&& scan) {
+    const Flow flow = flow_of(scan.asker);
+    Group group;
+    group.add(std::move(scan));
+    backlog_.push(flow, FairQueue<Group>::turn_cost, std::move(group));
+}
+
 void Reads::answer_backlog() {
-    for (; !backlog_.empty() && may_scan(); backlog_.pop_front()) {
-        backlog_.front().restore_views();
-        answer_pending(backlog_.front().reads.front());
+    while (!backlog_.empty() && may_scan()) {
+        Group scan = backlog_.pop();
+        scan.restore_views();
+        answer_pending(scan.reads.front());
     }
 }
 

@@ -5,7 +5,8 @@
 // gathering_ -> submit() -> groups_ -> granted() -> the index is applied -> answer()
 //
 // A *scan* is a read that may visit many keys. Once an iteration has spent its budget for scans, further ones
-// wait in backlog_, where writes and point reads overtake them. See range_reads.h for large ranges.
+// wait in backlog_, where callers take turns, and writes and point reads overtake them. See range_reads.h for
+// large ranges.
 #pragma once
 
 #include <cstdint>
@@ -111,6 +112,7 @@ class Reads {
     void answer_group(Group& group);
     [[nodiscard]] bool must_wait(const Query& query) const;
     [[nodiscard]] bool may_scan() const;
+    void postpone(Pending&& scan);
     void answer_backlog();
     void answer_pending(const Pending& read);
     void answer_read(const Asker& asker, Instant deadline, const Query& query);
@@ -136,7 +138,7 @@ class Reads {
     Group gathering_;
     std::size_t gathered_last_ = 0;  // Predicts the size of the next group.
     std::deque<Group> groups_;
-    std::deque<Group> backlog_;    // Each group holds one scan.
+    FairQueue<Group> backlog_;     // Each group holds one scan.
     std::uint64_t scan_cost_ = 0;  // Counts the keys visited in this iteration.
     Instant now_{};
     std::uint64_t auth_revision_ = 0;  // Waiting requests were last authorized at this revision.

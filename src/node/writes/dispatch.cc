@@ -17,6 +17,10 @@ namespace {
 // one user's share. Under memory pressure, both are much smaller.
 constexpr std::uint64_t queue_eighths = 3, window_eighths = 2, throttle_divisor = 10;
 
+// The search for late writes visits the whole queue, and must not take the time of a node that is short of
+// it.
+constexpr std::chrono::microseconds shedding_pause_per_write{5};
+
 std::uint64_t cost_max(const Config& config, const Answers& answers, std::uint64_t eighths) {
     return config.in_flight_bytes_max / 8 * eighths / (answers.is_throttled() ? throttle_divisor : 1);
 }
@@ -51,7 +55,7 @@ bool Writes::may_dispatch(Instant now) const {
 void Writes::dispatch_queued(Instant now) {
     while (!queue_.empty() && may_dispatch(now)) {
         HeldWrite held = queue_.pop();
-        if (held.write.deadline <= now) {
+        if (held.write.deadline <= (queue_.empty() ? now : earliest_feasible_deadline(now))) {
             refuse_as_late(held.write);
             continue;
         }
@@ -116,12 +120,15 @@ void Writes::drop_unwanted(Instant now) {
 
 // A write that has waited needs time to spare. Otherwise the writes that are served would all just miss their
 // deadlines.
+Instant Writes::earliest_feasible_deadline(Instant now) const {
+    return now + (replica_.role.leader ? window_.expected_latency() * 3 / 2 : Duration{});
+}
+
 void Writes::shed(Instant now) {
-    if (queue_.empty()) return;
-    const Duration latency = replica_.role.leader ? window_.expected_latency() : Duration{};
-    const auto is_late = [&](const HeldWrite& held) {
-        return held.write.deadline - now <= latency + latency / 2;
-    };
+    if (queue_.empty() || now < next_shedding_) return;
+    next_shedding_ = now + static_cast<Duration::rep>(queue_.size()) * shedding_pause_per_write;
+    const Instant earliest = earliest_feasible_deadline(now);
+    const auto is_late = [earliest](const HeldWrite& held) { return held.write.deadline <= earliest; };
     for (const HeldWrite& held : queue_.take_if(is_late))
         refuse_as_late(held.write);
 

@@ -98,6 +98,7 @@ class Writes {
         if (write.dispatched != never)
             window_.note_completed(now, write.cost(), write.dispatched, write.was_unloaded);
     }
+    [[nodiscard]] Instant earliest_feasible_deadline(Instant now) const;
     void shed(Instant now);
     void refuse_as_late(const PendingWrite& write);
 
@@ -132,6 +133,7 @@ class Writes {
 
     FairQueue<HeldWrite> queue_;
     BacklogLimit backlog_limit_;
+    Instant next_shedding_{};
     WriteWindow window_{config_.raft.election_timeout_min};
     Cancellations cancellations_;
     bool has_new_leader_ = false;  // since the last drop_unwanted()

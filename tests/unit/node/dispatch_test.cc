@@ -158,6 +158,21 @@ TEST_F(Dispatch, AQuietClientOvertakesAFlood) {
     }
 }
 
+TEST_F(Dispatch, AQuietClientsScanOvertakesThoseOfAFlood) {
+    for (std::uint64_t key = 0; key < 1000; ++key)
+        cluster_.request(1, "writer", put(key, "k" + std::to_string(key), "v"));
+    cluster_.settle();
+    const wire::Request scan{.body =
+                                 wire::RangeRequest{{.key = "k", .range_end = "l", .keys_only = true}, true}};
+    for (int count = 0; count < 100; ++count)
+        cluster_.request(1, "flood", scan);
+    cluster_.request(1, "quiet", scan);
+    for (int turn = 0; turn < 3; ++turn)
+        cluster_.step();
+    EXPECT_EQ(cluster_.replies(1, "quiet").size(), 1U);
+    EXPECT_LT(cluster_.replies(1, "flood").size(), 50U);
+}
+
 // The window grows until the memory of the node limits it, to four of these writes in each round.
 TEST(Overload, IsRefusedEarlyAtTheExpenseOfItsSender) {
     Config config;
