@@ -73,6 +73,7 @@ class Loop final : public Driven {
     void poll_for(PollSet& polled) override;
     [[nodiscard]] Instant deadline() const override;
     void receive(Instant now, const PollSet& polled) override;  // runs the callbacks
+    [[nodiscard]] std::size_t unread_bytes() const override { return links_.front()->unread_bytes(); }
     void send(Instant now) override {
         for (const auto& links : links_)
             links->send(now);

@@ -127,7 +127,8 @@ Duration ClusterView::time_since(Instant event, Instant now) const {
 }
 
 Duration ClusterView::time_without_leader(Instant now) const {
-    return leader_state_ == LeaderState::known ? Duration{} : time_since(leader_seen_, now);
+    return leader_state_ == LeaderState::known && outage_.empty() ? Duration{}
+                                                                  : time_since(leader_seen_, now);
 }
 
 const wire::NodeStatus* ClusterView::own_status() const {

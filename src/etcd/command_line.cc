@@ -32,8 +32,8 @@ void declare_flags(CLI::App& app) {
     app.name("kvetcd")->description(
         "kvetcd: serves etcd's v3 API, by gRPC and by JSON, from a kvbus cluster.");
     app.footer(
-        "Example: kvetcd --config /etc/kvbus/kvd.toml\n         kvd dev --etcd     (three nodes with a "
-        "kvetcd each)");
+        "Example: kvetcd --config /etc/kvbus/kvd.toml\n         kvd dev --etcd     (three members that serve "
+        "etcd's API themselves)");
     app.allow_extras()->set_help_flag();
     // Each group begins at one setting of the table.
     const std::map<std::string_view, std::string> groups{{"listen-client-urls", "Port options"},

@@ -11,6 +11,13 @@
 namespace kvbus::etcd {
 namespace {
 
+// A node that is short of processor time reads its requests late, and in the order of their arrival. So it
+// gets about a thousand small calls at a time, and the others wait where callers take turns. While it is
+// behind, which may be because of watches, it still gets one call in each iteration.
+constexpr std::uint64_t batch_cost_max = 5 << 18;
+constexpr std::size_t unread_by_node_max = 64 << 10;
+constexpr Duration node_pause = std::chrono::milliseconds{1};  // The node does not say when it has read.
+
 // As in etcd, a call has time for the disks and for an election. A node holds a request for at most a minute.
 std::chrono::milliseconds call_timeout(const Options& options) {
     const Duration wanted = std::chrono::seconds{5} + 2 * options.election_timeout;
@@ -68,9 +75,9 @@ Instant Gateway::deadline() const {
     // Another thread may free what these wait for.
     constexpr Duration shared_limit_pause = std::chrono::milliseconds{5};
     const bool awaits_shared_limit = json_calls.waiting() > 0;
-    Instant first =
-        std::min({tasks.deadline(), batcher.deadline(), renewals.deadline(), native_streams.deadline(now),
-                  awaits_shared_limit ? now() + shared_limit_pause : never});
+    Instant first = std::min(
+        {tasks.deadline(), batcher.deadline(), renewals.deadline(), native_streams.deadline(now),
+         awaits_shared_limit ? now() + shared_limit_pause : never, awaits_node ? now() + node_pause : never});
     for (const client::Driven* loop : client_loops)
         first = std::min(first, loop->deadline());
     return first;
@@ -90,10 +97,22 @@ void Gateway::send(Instant time) {
     stream_requests.admit_waiting([](Call& call) { call.admit(); });
     for (const RenewalBatch::Send& renew : renewals.take_due(time))
         renew();
-    if (batcher.should_flush(time, admission.waiting(), admission.in_flight()))
-        admission.admit_waiting([](Call& call) { call.admit(); });
+    awaits_node = false;
+    if (batcher.should_flush(time, admission.waiting(), admission.in_flight())) {
+        admission.admit_waiting([](Call& call) { call.admit(); }, unread_by_node() > unread_by_node_max
+                                                                      ? request_overhead_cost
+                                                                      : batch_cost_max);
+        awaits_node = admission.waiting() > 0 && admission.has_capacity();
+    }
     for (client::Driven* loop : client_loops)
         loop->send(time);
+}
+
+std::size_t Gateway::unread_by_node() const {
+    std::size_t bytes = 0;
+    for (const client::Driven* loop : client_loops)
+        bytes += loop->unread_bytes();
+    return bytes;
 }
 
 void Gateway::divide_calls() {

@@ -51,6 +51,7 @@ struct Gateway final : client::Driven {
     // Returns the node's alarms, or else NOSPACE while the last refused write would still exceed the quota.
     [[nodiscard]] std::vector<Alarm> alarms_with(std::vector<Alarm> of_node) const;
 
+    [[nodiscard]] std::size_t unread_by_node() const;  // in bytes; 0 in a separate kvetcd
     void divide_calls();          // Updates the limits of the groups in limits/shared_limits.h.
     void end_long_lived_calls();  // Ends streams and pending lock calls at a shutdown.
 
@@ -66,6 +67,7 @@ struct Gateway final : client::Driven {
     Admission<Call> json_calls{0, SIZE_MAX};
     std::uint64_t holds = 0;  // It numbers the holds of replies (ranges/revision_hold.h).
     CallBatcher batcher;
+    bool awaits_node = false;  // Calls wait only until the node has read the earlier ones.
     StallTracker stalls;
     LogGate slow_call_gate{std::chrono::seconds{1}};
     LogGate quota_gate{std::chrono::minutes{1}};

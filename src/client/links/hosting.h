@@ -22,6 +22,9 @@ class Driven {
     [[nodiscard]] virtual Instant deadline() const = 0;
     virtual void receive(Instant now, const PollSet& polled) = 0;
     virtual void send(Instant now) = 0;
+
+    // Of requests that a node in this process has not read yet.
+    [[nodiscard]] virtual std::size_t unread_bytes() const { return 0; }
 };
 
 // Returns a pipe to an endpoint without blocking, or null if no endpoint will ever be reachable again.

@@ -75,6 +75,13 @@ class PipeLinks final : public Driven {
         }
     }
 
+    [[nodiscard]] std::size_t unread_bytes() const override {
+        std::size_t bytes = 0;
+        for (const Link& link : links_)
+            bytes += link.pipe ? link.pipe->requests.bytes() : 0;
+        return bytes;
+    }
+
   private:
     struct Link {
         std::shared_ptr<FramePipe> pipe;

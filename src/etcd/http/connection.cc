@@ -10,7 +10,8 @@ namespace {
 
 using End = Transfer::End;
 
-constexpr std::size_t turn_bytes = 256 << 10;  // Each direction yields to other connections after this much.
+// Each direction yields to other connections after so much. Input may be hundreds of calls, and costs more.
+constexpr std::size_t turn_bytes = 256 << 10, turn_input_bytes = 64 << 10;
 constexpr std::size_t idle_output_max = 16 << 10;
 constexpr std::string_view http2_start = "PRI ";
 
@@ -48,7 +49,7 @@ bool Connection::wants_input() const {
 
 End Connection::read_some() {
     std::array<char, 64 << 10> buffer;
-    for (std::size_t total = 0; may_read_ && wants_input() && total < turn_bytes;) {
+    for (std::size_t total = 0; may_read_ && wants_input() && total < turn_input_bytes;) {
         const Transfer read = tls_ ? tls_->read(buffer) : read_socket(fd_, buffer);
         may_read_ = read.may_have_more || read.end == End::needs_writable;
         if (read.end != End::none) return read.end;

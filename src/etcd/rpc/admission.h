@@ -40,11 +40,13 @@ class Admission {
     }
 
     // Only calls that find no capacity at once pay for the fair queue. `admit` may add further calls.
-    void admit_waiting(const auto& admit) {
-        while (waiting() > 0) {
-            if (!queue_.empty() || !has_capacity()) queue_arrivals();
-            if (!has_capacity()) return;
+    void admit_waiting(const auto& admit, std::uint64_t cost_max = UINT64_MAX) {
+        for (std::uint64_t cost = 0; waiting() > 0;) {
+            const bool is_full = !has_capacity() || cost >= cost_max;
+            if (!queue_.empty() || is_full) queue_arrivals();
+            if (is_full) return;
             const Waiting next = take_next();
+            cost += next.cost;
             if (const std::shared_ptr<Waiter> waiter = next.waiter.lock()) {
                 backlog_limit_.note_served(next.cost);
                 admit(*waiter);

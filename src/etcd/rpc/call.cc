@@ -133,7 +133,11 @@ void Call::receive(std::string_view piece) {
     advance();
     // A share that has just shrunk is overdrawn, which is not the fault of a connection that holds little.
     constexpr std::size_t always_held_bytes = 32 << 10;
-    if (held_.of_connection() > always_held_bytes && held_.is_excessive()) finish(errors::too_many_requests);
+    if (held_.of_connection() <= always_held_bytes || !held_.is_excessive()) return;
+    // Beyond its first window, a request has had its turn to upload. Refusing those would let none complete.
+    constexpr std::size_t first_window_bytes = 64 << 10;
+    const bool has_had_turn = head_.is_grpc && held_.amount() > first_window_bytes;
+    if (!has_had_turn || gateway_.shared.held_bytes.is_exhausted()) finish(errors::too_many_requests);
 }
 
 void Call::end_of_body() {

@@ -93,8 +93,6 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void authorize(std::function<void()> then) { authorize(method_.name(), std::move(then)); }
     [[nodiscard]] bool is_open() const { return response_ != ResponseState::ended; }
     [[nodiscard]] bool is_grpc() const { return head_.is_grpc; }
-    [[nodiscard]] bool needs_leader() const { return head_.needs_leader; }
-    [[nodiscard]] bool lacks_leader() const;  // It requires one, and may not begin without.
     [[nodiscard]] bool is_congested() const { return !is_open() || responder_->is_congested(); }
     [[nodiscard]] std::size_t unsent_on_connection() const { return responder_->unsent_on_connection(); }
 
@@ -196,6 +194,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void act_as(const CertificateUsers::Identity& identity);
     void check_root_again();
 
+    [[nodiscard]] bool lacks_leader() const;  // It requires one, and may not begin without.
     [[nodiscard]] bool needs_authorization() const;
     void cancel(const Status& status);
     [[nodiscard]] bool takes_requests() const {

@@ -11,7 +11,7 @@
 namespace kvbus::etcd {
 namespace {
 
-// After this time, a serializable read falls back to the local node.
+// After this time, a serializable read of a separate kvetcd falls back to the local node.
 constexpr Duration first_read_timeout = std::chrono::milliseconds{500};
 
 constexpr std::size_t whole_range_bytes_max = 1 << 20;  // A longer range is sent in pages.
@@ -83,7 +83,9 @@ struct SerializableRead {
                 read.linearizable();
             }));
         };
-        send({.timeout = first_read_timeout}, call.on_result(std::move(use_first)));
+        client::ReadTarget first{};
+        if (!call.gateway().options.is_in_process) first.timeout = first_read_timeout;
+        send(first, call.on_result(std::move(use_first)));
     }
 
     [[nodiscard]] bool is_current(const Result<Value>& result) const {

@@ -53,6 +53,8 @@ class WatchStream final : public Handler {
         resume(resumed_at_once, std::exchange(sent_bytes_, 0));
     }
 
+    [[nodiscard]] std::size_t watches() const override { return watches_.size(); }
+
     void tick(Instant now) override {
         if (large_) large_->tick(now);
         resume(resumed_at_once);
@@ -177,7 +179,6 @@ class WatchStream final : public Handler {
 
     void take_while_starting(Entry& watch, Revision from, const Result<FeedBatch>& batch) {
         if (batch) {
-            if (!batch->header.leader && call_.needs_leader()) return call_.finish(errors::no_leader);
             take_first(watch, from, *batch);
         } else {
             take_refusal(watch, batch.error());

@@ -11,7 +11,7 @@ class InProcess(EtcdCase):
         self.assertEqual(self.sh("kvctl get key --print-value-only"), "n3\n")
         self.assertNotIn("alarms", self.client().Alarm())
         self.assertRegex(self.sh("kvctl config"), r"api-threads\W+2")
-        self.assertIn("in-process", self.sh("kvctl client list"))
+        self.assertRegex(self.sh("kvctl client list"), r"n1 +\| 1000000\d{3} ")  # the gRPC client above
         self.says("kvetcd --config n1/kvd.toml", 3, "kvd serves the section [etcd] itself")
         self.stop_all()
 
