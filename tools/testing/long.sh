@@ -23,6 +23,7 @@ long_proofs=(
     'env -C ../tests/system /usr/bin/python3 -B -m memory.etcd_enforced_limit 512 600'
     'env -C ../tests/system /usr/bin/python3 -B -m memory.large_state'
     'bin/watch_test --rounds 10'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest overload.recovery_test'
     'env -C ../tests/system /usr/bin/python3 -B -m blackbox.run --seconds 3600'
     'env -C ../tests/system /usr/bin/python3 -B -m blackbox.run --seconds 600 --members 5'
     '../tests/system/releases/test.sh .. . --rounds 10'

@@ -72,7 +72,10 @@ shard_memory() { release_tests memory; }
 
 # These tests wait for much of their time, so more run at once than there are cores.
 shard_core() { KVBUS_TEST_JOBS=${KVBUS_TEST_JOBS:-$((2 * $(nproc)))} release_tests core; }
-shard_conditions() { KVBUS_TEST_JOBS=${KVBUS_TEST_JOBS:-8} release_tests conditions "${packages_of_system_tests[@]}"; }
+shard_conditions() {
+    tools/comparison/prepare disks
+    KVBUS_TEST_JOBS=${KVBUS_TEST_JOBS:-8} release_tests conditions "${packages_of_system_tests[@]}"
+}
 
 # The check of the tiers sees only the programs that are built, so it is repeated on a complete build.
 shard_slow() {
