@@ -19,6 +19,11 @@ constexpr unsigned backoff_doublings_max = 16;
 constexpr Duration busy_time =
     std::chrono::seconds{5};  // A node counts as busy for so long after it has shed a write.
 
+// A write with so much time left belongs to a bulk load, which prefers waiting to an early refusal.
+bool can_wait_out_overload(const Call& call, Instant now) {
+    return call.deadline - now >= std::chrono::seconds{15};
+}
+
 // The node could not do it now, or does not know whether it did; the same request may yet succeed.
 bool worth_another_try(Code code) {
     return code == Code::overloaded || code == Code::unavailable || code == Code::timeout ||
@@ -149,7 +154,9 @@ void Session::refused(Instant now, Slot slot, Error error) {
     calls_.remove(slot);
     const bool was_paced = call.paced_cost > 0;
     end_try(call);
-    if (was_paced && error.code == Code::overloaded && !wire::is_shed_write(error)) pacer_.note_overloaded();
+    const bool can_wait = can_wait_out_overload(call, now);
+    if (was_paced && error.code == Code::overloaded && (can_wait || !wire::is_shed_write(error)))
+        pacer_.note_overloaded();
     if (call.only) return fail(slot, std::move(error));
     // The local node may not have applied a new user or password yet.
     const bool is_local_try =
@@ -162,7 +169,7 @@ void Session::refused(Instant now, Slot slot, Error error) {
 
     if (wire::is_shed_write(error)) {
         lists(call.asked).busy_until = now + busy_time;
-        if (call.held_until != never) return fail(slot, failure_from_answer(call, error));
+        if (call.held_until != never && !can_wait) return fail(slot, failure_from_answer(call, error));
     }
 
     if (error.code == Code::outcome_unknown) call.maybe_applied = true;
@@ -203,10 +210,11 @@ void Session::shed_paced(Instant now) {
     std::uint64_t queued = 0;
     for (Slot slot = paced_.head; slot != no_slot; slot = calls_[slot].next)
         queued += cost_of(slot);
-    for (const std::uint64_t limit = backlog_limit_.queue_max(now, queued, pacer_.in_flight());
-         queued > limit;) {
-        const Slot slot = paced_.tail;
+    const std::uint64_t limit = backlog_limit_.queue_max(now, queued, pacer_.in_flight());
+    for (Slot previous = paced_.tail; previous != no_slot && queued > limit;) {
+        const Slot slot = std::exchange(previous, calls_[previous].previous);
         queued -= cost_of(slot);
+        if (can_wait_out_overload(calls_[slot], now)) continue;
         calls_.remove(slot);
         shed(slot);
     }

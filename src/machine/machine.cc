@@ -443,6 +443,10 @@ std::optional<Outcome> Machine::saved_outcome(ClientId client, Sequence sequence
     const Session* session = state_->sessions.find(client);
     return session != nullptr && sequence >= session->first() ? session->find(sequence) : std::nullopt;
 }
+bool Machine::has_applied(ClientId client, Sequence sequence) const {
+    const Session* session = state_->sessions.find(client);
+    return session != nullptr && (sequence < session->first() || session->find(sequence));
+}
 std::uint64_t Machine::session_count() const {
     return state_->sessions.count();
 }

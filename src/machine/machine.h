@@ -106,6 +106,7 @@ struct HoldScope {
     KeySpan span;
     Revision first;
     Revision last = revision_max;
+    CredentialId reader{};
 };
 
 // One change of one key. The changes of one revision follow each other in the order in which they were made.
@@ -258,6 +259,8 @@ class Machine {
     [[nodiscard]] std::uint64_t history_bytes() const;  // of what is no longer live
     // The outcome that a retry of this write would get, if it was applied and its session still has that.
     [[nodiscard]] std::optional<Outcome> saved_outcome(ClientId client, Sequence sequence) const;
+    // Also true if the session has dropped the outcome since.
+    [[nodiscard]] bool has_applied(ClientId client, Sequence sequence) const;
     [[nodiscard]] std::uint64_t session_count() const;
     [[nodiscard]] std::uint64_t sessions_max() const;  // at this level
     [[nodiscard]] std::uint64_t lease_count() const;

@@ -21,9 +21,9 @@ Record HeldRanges::Copy::record() const {
 void HeldRanges::hold(const std::string& name, const HoldScope& scope, Revision compacted, Instant until) {
     const auto found = holds_.find(name);
     if (found == holds_.end()) {
-        if (holds_.size() >= holds_max) return;
+        if (holds_.size() >= holds_max && !make_room_for(scope.reader)) return;
         const Revision first = std::max(scope.first, compacted);
-        holds_.emplace(name, Hold{OwnedSpan::of(scope.span), first, scope.last, until});
+        holds_.emplace(name, Hold{OwnedSpan::of(scope.span), first, scope.last, until, scope.reader});
         oldest_ = std::min(oldest_, first);
         return;
     }
@@ -34,6 +34,17 @@ void HeldRanges::hold(const std::string& name, const HoldScope& scope, Revision 
     if (!covers(hold.span.view(), scope.span)) return;
     hold.copies.erase(hold.copies.begin(), hold.copies.lower_bound(scope.span.key));
     hold.span = OwnedSpan::of(scope.span);
+}
+
+// Ends a hold of the reader with the most, unless that leaves it with fewer than the newcomer.
+bool HeldRanges::make_room_for(CredentialId reader) {
+    std::map<CredentialId, std::size_t> counts;
+    for (const auto& [name, hold] : holds_)
+        ++counts[hold.reader];
+    const auto most = std::ranges::max_element(counts, {}, [](const auto& each) { return each.second; });
+    if (most->second <= counts[reader] + 1) return false;
+    holds_.erase(std::ranges::find(holds_, most->first, [](const auto& each) { return each.second.reader; }));
+    return true;
 }
 
 void HeldRanges::end(const std::string& name) {

@@ -20,7 +20,7 @@ namespace kvbus::machine {
 
 class HeldRanges {
   public:
-    // Releasing a held revision's records visits every hold. A further hold is ignored.
+    // Releasing a held revision's records visits every hold. Readers share this number fairly.
     static constexpr std::size_t holds_max = 1024;
 
     struct Copy {
@@ -47,6 +47,7 @@ class HeldRanges {
     // Returns null unless the hold covers the whole span at that revision.
     [[nodiscard]] const Copies* copies_for(const std::string& name, KeySpan span, Revision at) const;
     [[nodiscard]] std::size_t bytes() const { return bytes_; }
+    [[nodiscard]] bool contains(const std::string& name) const { return holds_.contains(name); }
     [[nodiscard]] bool empty() const { return holds_.empty(); }
 
     // Whether a hold may need a record that this revision has replaced.
@@ -58,8 +59,10 @@ class HeldRanges {
         OwnedSpan span;
         Revision first, last;
         Instant until;
+        CredentialId reader;
         Copies copies{};
     };
+    [[nodiscard]] bool make_room_for(CredentialId reader);
     void update_oldest();
 
     std::size_t bytes_ = 0;  // The copies update it, so it is destroyed after them.

@@ -77,11 +77,16 @@ void RangeReads::serve_hold(Instant now, const Asker& asker, const wire::RangePa
 
 void RangeReads::renew_hold(Instant now, const Asker& asker, const wire::RangePaging& paging) {
     if (paging.hold == 0) return;
-    const machine::HoldScope scope{
-        {paging.hold_key, paging.hold_range_end},
-        std::min(machine_.revision(), paging.hold_first ? paging.hold_first : machine::revision_max),
-        paging.hold_last ? paging.hold_last : machine::revision_max};
-    machine_.holds().hold(hold_name(asker, paging), scope, machine_.compacted(), now + hold_life);
+    const std::string name = hold_name(asker, paging);
+    // "The current revision" means that of the hold's first request.
+    const Revision first = paging.hold_first || machine_.holds().contains(name)
+                               ? std::min(machine_.revision(), paging.hold_first)
+                               : machine_.revision();
+    const machine::HoldScope scope{{paging.hold_key, paging.hold_range_end},
+                                   first,
+                                   paging.hold_last ? paging.hold_last : machine::revision_max,
+                                   asker.by};
+    machine_.holds().hold(name, scope, machine_.compacted(), now + hold_life);
 }
 
 machine::RangeResult RangeReads::read_at_once(const Asker& asker, const wire::RangeRequest& request) const {
@@ -139,7 +144,7 @@ bool RangeReads::do_part(Read& read, Instant now) {
         answer_page(read.asker, read.request, read_at_once(read.asker, read.request));
     } else if (!read.scan->advance(keys_per_part_)) {
         return false;
-    } else if (read.scan->result().code != Code::ok || asks_for_sizes(read.request)) {
+    } else if (read.scan->result().code != Code::ok) {
         answer_page(read.asker, read.request, std::move(read.scan->result()));
     } else {
         return encode_part(read);
@@ -148,8 +153,9 @@ bool RangeReads::do_part(Read& read, Instant now) {
 }
 
 bool RangeReads::encode_part(Read& read) {
-    const machine::RangeResult& result = read.scan->result();
+    machine::RangeResult& result = read.scan->result();
     if (read.reply.empty()) {
+        if (asks_for_sizes(read.request)) read.sizes = replace_values_by_sizes(result.records);
         const std::size_t bytes = content_bytes(result);
         if (refuse_if_too_large(read.asker, result) || !answers_.admit_reply(read.asker, bytes)) return true;
         wire::begin_range_reply(read.reply, read.head, result);

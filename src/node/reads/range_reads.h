@@ -12,6 +12,7 @@
 #include <list>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "machine/key_span.h"
 #include "machine/machine.h"
@@ -58,7 +59,8 @@ class RangeReads {
         wire::RangeRequest request;                  // Points into `span`.
         std::unique_ptr<machine::RangeScan> scan{};  // Null after invalidate_scans().
         std::string reply{};
-        std::size_t encoded = 0;  // Counts the records in `reply`.
+        std::size_t encoded = 0;    // Counts the records in `reply`.
+        std::vector<char> sizes{};  // The values of the scan's records, if the request asks for sizes.
     };
     // Both return true once the read is answered.
     bool do_part(Read& read, Instant now);

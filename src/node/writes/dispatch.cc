@@ -28,8 +28,12 @@ std::uint64_t cost_max(const Config& config, const Answers& answers, std::uint64
 }  // namespace
 
 // A keep-alive is small, and the leader mostly serves it from memory, so it does not wait for the disks.
+// A keep-alive of an unknown lease costs a log entry, and takes its turn.
 void Writes::admit(Instant now, const machine::Command& command, PendingWrite&& write) {
-    if (std::holds_alternative<machine::LeaseKeepAlive>(command.operation) || write.asker.is_this_node()) {
+    const auto* keep_alive = std::get_if<machine::LeaseKeepAlive>(&command.operation);
+    const bool skips_queue =
+        keep_alive != nullptr && (queue_.empty() || replica_.machine.lease(keep_alive->lease, false));
+    if (skips_queue || write.asker.is_this_node()) {
         if (replica_.leads()) return propose_once(now, command, std::move(write));
         return forwarding_.hold(command, std::move(write));
     }

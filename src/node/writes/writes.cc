@@ -407,7 +407,7 @@ void Writes::answer_forwarded(Instant now) {
     const auto is_applied = [&](const machine::Command& command) {
         return cannot_catch_up || !command.client ||
                std::holds_alternative<machine::LeaseKeepAlive>(command.operation) ||
-               replica_.machine.saved_outcome(command.client, command.sequence).has_value();
+               replica_.machine.has_applied(command.client, command.sequence);
     };
     for (const auto& [held, answer] : forwarding_.take_answered(is_applied)) {
         const PendingWrite& write = held.write;

@@ -59,6 +59,17 @@ TEST_F(SessionOverload, ABusyNodeGetsOneMoreTryWithAllTheTimeLeft) {
     EXPECT_LT(one_sent_to(1).timeout_ms, 1000U) << "a node that falls silent must be left again";
 }
 
+TEST_F(SessionOverload, AWriteWithAmpleTimeWaitsOutAnOverload) {
+    start_with_one_node(false);
+    put("k", "v", 60s);
+    for (int refusal = 0; refusal < 5; ++refusal) {
+        refuse(1, one_sent_to(1), Code::overloaded, wire::shed_write_message);
+        advance(1s);
+    }
+    answer(1, one_sent_to(1));
+    EXPECT_EQ(outcome(), Code::ok);
+}
+
 TEST_F(SessionOverload, WritesWaitInTheClientWhileTheNodeHasNoMemoryForThem) {
     start_with_one_node(false);
     const std::string value(100'000, 'v');

@@ -110,6 +110,19 @@ TEST_F(Holds, AHoldEndsWhenItExpiresOrTakesTooMuchMemory) {
     EXPECT_EQ(read("small", {"c", ""}, at).records.size(), 1U);
 }
 
+TEST_F(Holds, OneReaderCannotTakeAllHolds) {
+    const auto hold_as = [&](std::uint64_t reader, const std::string& name) {
+        machine.holds().hold(name, {.span = {"a", "z"}, .first = {}, .reader = CredentialId{reader}}, {},
+                             never);
+        return machine.holds().contains(name);
+    };
+    for (std::size_t number = 0; number < HeldRanges::holds_max; ++number)
+        ASSERT_TRUE(hold_as(1, std::to_string(number)));
+    EXPECT_TRUE(hold_as(2, "other"));
+    EXPECT_FALSE(hold_as(1, "one more"));
+    EXPECT_TRUE(machine.holds().contains("other"));
+}
+
 TEST_F(Holds, APageIsCutByItsBytesButHasOneRecord) {
     for (const char* key : {"a", "b", "c"})
         apply(put(key, std::string(1000, 'v')));

@@ -158,6 +158,22 @@ TEST_F(Dispatch, AQuietClientOvertakesAFlood) {
     }
 }
 
+TEST_F(Dispatch, OnlyKeepAlivesOfKnownLeasesSkipTheQueue) {
+    cluster_.request(1, "c",
+                     {.id = 1, .body = machine::without_session(machine::LeaseGrant{LeaseId{5}, 1h})});
+    cluster_.settle();
+    hold_disks(true);
+    flood(1, 200);
+    const auto proposals_for = [&](LeaseId lease) {
+        const std::uint64_t before = proposals();
+        cluster_.request(1, "c", {.id = 2, .body = machine::without_session(machine::LeaseKeepAlive{lease})});
+        cluster_.settle();
+        return proposals() - before;
+    };
+    EXPECT_EQ(proposals_for(LeaseId{6}), 0U);
+    EXPECT_EQ(proposals_for(LeaseId{5}), 1U);
+}
+
 TEST_F(Dispatch, AQuietClientsScanOvertakesThoseOfAFlood) {
     for (std::uint64_t key = 0; key < 1000; ++key)
         cluster_.request(1, "writer", put(key, "k" + std::to_string(key), "v"));
