@@ -49,6 +49,7 @@ class WriteWindow {
 
     // The first writes of a burst delay each other, so the lowest latency of several periods counts.
     void adjust_target(Instant now) {
+        if (period_end_ == Instant{}) unloaded_latencies_.fill(latency_);
         if (now >= period_end_) {
             period_end_ = now + target_min_;
             std::shift_right(unloaded_latencies_.begin(), unloaded_latencies_.end(), 1);
