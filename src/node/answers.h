@@ -54,6 +54,7 @@ class Answers {
 
     // What the replies say about this node from now on.
     void set_header(const Header& header) { header_ = header; }
+    [[nodiscard]] const Header& header() const { return header_; }
     [[nodiscard]] wire::ReplyHead head(const Asker& asker) const { return {asker.id, asker.type, header_}; }
 
     // `explanation`: of what is not ok, if there is more to say than its code does.

@@ -114,7 +114,7 @@ void Node::State::take(Instant now, Asker&& asker, wire::Request& request, std::
     serve(now, std::move(asker), deadline, request);
 }
 
-void Node::State::serve(Instant now, Asker asker, Instant deadline, wire::Request& request) {
+void Node::State::serve(Instant now, Asker&& asker, Instant deadline, wire::Request& request) {
     if (const Result<void> allowed = check_at_intake(asker, request); !allowed)
         return answers.error(asker, allowed.error());
     if (!alarms.is_trusted() && !is_about_the_node(request))

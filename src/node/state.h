@@ -47,7 +47,7 @@ struct Node::State {
 
     // frames.cc
     void take(Instant now, Asker&& asker, wire::Request& request, std::string_view encoded);
-    void serve(Instant now, Asker asker, Instant deadline, wire::Request& request);
+    void serve(Instant now, Asker&& asker, Instant deadline, wire::Request& request);
     void refuse(Instant now, const Asker& asker, const Error& why);  // a bad request
     [[nodiscard]] std::string_view check_founding(Instant now, const wire::PeerFrame& frame);
     void deliver(Instant now, NodeId from, wire::PeerBody& body);

@@ -118,7 +118,7 @@ bool Node::is_removed() const {
 }
 wire::NodeStatus Node::status(Instant now) const {
     wire::NodeStatus status = state_->status(now);
-    status.header = state_->answers.head({}).header;
+    status.header = state_->answers.header();
     return status;
 }
 std::vector<Alarm> Node::alarms(Instant now) const {

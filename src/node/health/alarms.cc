@@ -32,7 +32,8 @@ void Alarms::measure(Instant now, const Disk::Usage& disk, std::uint64_t memory)
     memory_ = memory;
     if (disk_free < limits_.disk_free_min) {
         if (!is_raised(AlarmType::no_space)) raise(now, AlarmType::no_space, lack_of_space());
-    } else if (disk_free >= limits_.disk_free_min + limits_.disk_free_min / hysteresis_divisor) {
+    } else if (is_raised(AlarmType::no_space) &&
+               disk_free >= limits_.disk_free_min + limits_.disk_free_min / hysteresis_divisor) {
         clear(AlarmType::no_space);
     }
     if (disk_free < limits_.disk_free_min / no_entries_divisor) {
@@ -43,7 +44,7 @@ void Alarms::measure(Instant now, const Disk::Usage& disk, std::uint64_t memory)
     const std::uint64_t limit = memory_max();
     if (exhaustion_ || (limit > 0 && memory > limit)) {
         if (!is_raised(AlarmType::memory)) raise(now, AlarmType::memory, lack_of_memory());
-    } else if (limit == 0 || memory <= limit - limit / hysteresis_divisor) {
+    } else if (is_raised(AlarmType::memory) && (limit == 0 || memory <= limit - limit / hysteresis_divisor)) {
         clear(AlarmType::memory);
     }
 }

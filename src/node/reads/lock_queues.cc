@@ -74,6 +74,7 @@ void LockQueues::restart() {
 }
 
 void LockQueues::answer(Instant now, const machine::Machine& machine, Answers& answers) {
+    if (lost_.empty() && moved_.empty() && arrived_.empty() && by_deadline_.empty()) return;
     for (const auto waiter : std::exchange(lost_, {}))
         lose(waiter, answers);
     for (const auto& name : std::exchange(moved_, {})) {

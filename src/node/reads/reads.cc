@@ -60,7 +60,7 @@ Reads::Reads(const Config& config, Replica& replica, const Alarms& alarms, Snaps
                 {.unsent_bytes_max = config.memory.watch_cache / 2}}),
       lock_queues_(config.campaigns_max) {}
 
-void Reads::serve_read(Asker asker, Instant deadline, const Query& query) {
+void Reads::serve_read(Asker&& asker, Instant deadline, const Query& query) {
     const auto* range = std::get_if<wire::RangeRequest>(&query);
     if (range != nullptr && range->paging && range->paging->only_holds)
         return ranges_.serve_hold(now_, asker, *range->paging);

@@ -48,7 +48,7 @@ class Reads {
     Reads(const Config& config, Replica& replica, const Alarms& alarms, Snapshots& snapshots, Logins& logins,
           LeaseTimes& lease_times, Answers& answers, wire::NodeStatus& counters);
 
-    void serve_read(Asker asker, Instant deadline, const Query& query);
+    void serve_read(Asker&& asker, Instant deadline, const Query& query);
     void serve_txn(Asker asker, Instant deadline, const machine::Command& txn);
     void serve_watch(Asker asker, Instant deadline, const wire::WatchRequest& request);
     void serve_snapshot(Asker asker, Instant deadline, const wire::SnapshotRequest& request);

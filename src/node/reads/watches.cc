@@ -150,7 +150,7 @@ void Watches::fall_behind(WatchGroups taken) {
 
 void Watches::answer(Instant now, const machine::Machine& machine, Answers& answers) {
     if (!holds_.empty() || groups_to_check_ > 0) expire_orphans(now);
-    if (leader_loss_.is_due(now, answers.head({}).header.leader != NodeId{})) {
+    if (leader_loss_.is_due(now, answers.header().leader != NodeId{})) {
         while (!caught_up_.empty())
             outbox_.add(caught_up_.take_any(WatchPosition::after(machine.revision())));
     }

@@ -113,7 +113,7 @@ void Writes::drop_unwanted(Instant now) {
         for (const PendingWrite& write : proposals_.withdraw_if(is_unanswered, clock_.at(now)))
             refuse_unproposed(write, {Code::unavailable, "the write was cancelled; nothing was applied"});
     }
-    if (!replica_.leads()) return;
+    if (!replica_.leads() || (forwarding_.empty() && !proposals_.has_unproposed())) return;
     const auto has_expired = [now](const PendingWrite& write) { return write.deadline <= now; };
     for (const PendingWrite& write : forwarding_.take_if(has_expired))
         refuse_unproposed(write, {Code::unavailable, "there was no leader in time; nothing was applied"});

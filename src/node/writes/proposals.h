@@ -74,7 +74,8 @@ class Proposals {
     // outcome is unknown.
     [[nodiscard]] std::vector<PendingWrite> expire(Instant now);
 
-    [[nodiscard]] bool empty() const { return gathered_.empty() && sealed_.empty() && proposed_.empty(); }
+    [[nodiscard]] bool has_unproposed() const { return !gathered_.empty() || !sealed_.empty(); }
+    [[nodiscard]] bool empty() const { return !has_unproposed() && proposed_.empty(); }
 
   private:
     struct Batch {

@@ -26,7 +26,7 @@ machine::Outcome outcome_of_wait(const machine::Campaign& wait) {
 
 }  // namespace
 
-void Writes::serve(Instant now, Asker asker, Instant deadline, machine::Command& command) {
+void Writes::serve(Instant now, Asker&& asker, Instant deadline, machine::Command& command) {
     machine::Change& change = command.operation;
     if (auto* grant = std::get_if<machine::LeaseGrant>(&change); grant && !grant->lease)
         grant->lease = draw_lease(now);
@@ -101,7 +101,7 @@ LeaseId Writes::draw_lease(Instant now) {
 }
 
 void Writes::submit(Instant now) {
-    if (replica_.leads()) {
+    if (replica_.leads() && (!forwarding_.empty() || forwarding_.has_resends())) {
         for (HeldWrite& held : forwarding_.take_all())
             propose_once(now, held.command.view(), std::move(held.write));
     }

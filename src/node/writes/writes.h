@@ -45,7 +45,7 @@ class Writes {
           clock_(clock),
           delegated_leases_(delegated_leases) {}
 
-    void serve(Instant now, Asker asker, Instant deadline, machine::Command& command);
+    void serve(Instant now, Asker&& asker, Instant deadline, machine::Command& command);
     void record(Instant now, const machine::UseToken& token);
     void cancel(const Route& route, std::uint64_t request) { cancellations_.add(route, request); }
     [[nodiscard]] const Cancellations& cancellations() const { return cancellations_; }
