@@ -48,7 +48,7 @@ bool Workers::add(std::function<void()> job, const std::string& host, const std:
 void Workers::run() {
     pthread_setname_np(pthread_self(), "worker");
     for (std::unique_lock lock(mutex_);; --running_) {
-        changed_.wait(lock, [this] { return is_stopping_ || (jobs_.size() > 0 && running_ < running_max_); });
+        changed_.wait(lock, [this] { return is_stopping_ || (!jobs_.empty() && running_ < running_max_); });
         if (is_stopping_) return;
         ++running_;
         std::function<void()> job = jobs_.pop();

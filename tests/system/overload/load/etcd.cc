@@ -150,7 +150,8 @@ class Channel {
             skipped -= before;
             size += part.copy(reinterpret_cast<char*>(to) + size, capacity - size, before);
         }
-        if ((call->sent += size) == call->head.size() + call->value.size()) *flags |= NGHTTP2_DATA_FLAG_EOF;
+        call->sent += size;
+        if (call->sent == call->head.size() + call->value.size()) *flags |= NGHTTP2_DATA_FLAG_EOF;
         return static_cast<ssize_t>(size);
     }
 

@@ -35,11 +35,14 @@ class Load {
         std::getline(words, kind, ':') >> amount >> colon >> seconds;
 
         const Instant begin = monotonic_now();
-        for (double started = 0, elapsed = 0; elapsed < seconds;
-             elapsed = std::chrono::duration<double>(monotonic_now() - begin).count()) {
-            const double due =
-                kind == "parallel" ? started + amount - static_cast<double>(in_flight_) : amount * elapsed;
-            for (; started < due; ++started)
+        const auto elapsed = [begin] {
+            return std::chrono::duration<double>(monotonic_now() - begin).count();
+        };
+        for (std::uint64_t started = 0; elapsed() < seconds;) {
+            const double due = kind == "parallel"
+                                   ? static_cast<double>(started) + amount - static_cast<double>(in_flight_)
+                                   : amount * elapsed();
+            for (; static_cast<double>(started) < due; ++started)
                 start(kind == "mixed" && calls_ % 2 == 1);
             sender_->run(step);
         }
