@@ -3,7 +3,7 @@ kvbus_library(node SIMULATED
           auth/audit.cc auth/gate.cc auth/logins.cc
           writes/writes.cc writes/dispatch.cc writes/forwarding.cc writes/proposals.cc writes/duplicate_filter.cc
           reads/reads.cc reads/range_reads.cc reads/lock_queues.cc reads/watches.cc reads/watch_set.cc
-          reads/history_scan.cc reads/usage.cc
+          reads/change_waits.cc reads/history_scan.cc reads/usage.cc
           health/alarms.cc health/full_disk.cc health/monitor.cc health/outage.cc health/foreign_peers.cc
           health/verifier.cc health/resignation.cc health/succession.cc
           history/revision_times.cc clients/clients.cc clients/traffic.cc

@@ -24,13 +24,13 @@ class Interruptions(ThreeMembers):
     def test_streams_outlast_their_members_pause_and_short_cuts(self):
         self.open_streams()
         self.nodes[self.follower].send_signal(signal.SIGSTOP)
-        time.sleep(7)
+        time.sleep(7)  # longer than the six election timeouts that a stream may be without a leader
         self.nodes[self.follower].send_signal(signal.SIGCONT)
         self.check_streams()
         for seconds in (0.8, 2.3):
             self.links.cut([self.follower])
             self.renewals.send(ID=self.lease)
-            time.sleep(seconds)
+            time.sleep(seconds)  # the length of the cut
             self.links.heal()
             self.assertIn("TTL", self.renewals.next())
             self.check_streams()
