@@ -11,6 +11,7 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
+#include <utility>
 
 #include "base/time.h"
 
@@ -28,15 +29,20 @@ class WriteWindow {
     // What the next write will take. One stall does not count in full.
     [[nodiscard]] Duration expected_latency() const { return std::min(latency_, 2 * target_); }
 
-    // `was_unloaded`: less than cost_min was in flight before the write.
+    // `was_unloaded`: less than cost_min was in flight before the write. That must hold for all writes that
+    // complete together, since the first write of a large batch takes as long as the last.
     void note_completed(Instant now, std::uint64_t cost, Instant dispatched, bool was_unloaded) {
         if (now != completed_at_) {
+            if (std::exchange(were_all_unloaded_, true)) adjust_target(completed_at_);
             completed_ = completed_lately(now);
-            completed_at_ = now;
             latency_ = now - dispatched;
-            if (was_unloaded) adjust_target(now);
+            service_time_ = std::min(latency_, now - std::exchange(completed_at_, now));
         }
-        completed_ += cost;
+        were_all_unloaded_ = were_all_unloaded_ && was_unloaded;
+        // A batch that took longer than the target counts in part, or the next batch would be as large.
+        completed_ += service_time_ <= target_ ? cost
+                                               : cost * static_cast<std::uint64_t>(target_.count()) /
+                                                     static_cast<std::uint64_t>(service_time_.count());
     }
 
   private:
@@ -63,10 +69,12 @@ class WriteWindow {
     Duration target_max_;
     Duration target_;
     Duration latency_{};
+    Duration service_time_{};                       // of the writes that completed last
     std::array<Duration, 4> unloaded_latencies_{};  // of the last periods that had any, the latest first
     Instant period_end_{};
     std::uint64_t completed_ = 0;  // as of completed_at_; it fades within about the target
     Instant completed_at_{};
+    bool were_all_unloaded_ = false;  // the writes that completed then
 };
 
 }  // namespace kvbus::node

@@ -1,6 +1,7 @@
 #include "node/writes/write_window.h"
 
 #include <deque>
+#include <utility>
 
 #include <gtest/gtest.h>
 
@@ -46,6 +47,19 @@ TEST(WriteWindow, UsesASlowResourceFullyAndKeepsItsQueueShort) {
         const WindowFigures figures = saturate(service_time, 2ms);
         EXPECT_GT(figures.share, 0.99);
         EXPECT_LT(figures.latency, 400ms);
+    }
+}
+
+TEST(WriteWindow, StaysShortWhereAWholeWindowCompletesAtOnce) {
+    constexpr std::uint64_t cost = 100'000;
+    WriteWindow window(1s);
+    Instant now{1h};
+    for (int round = 0; round < 50; ++round) {
+        const auto writes = static_cast<int>((window.limit(now) + cost - 1) / cost);
+        const Instant dispatched = std::exchange(now, now + writes * 40ms);
+        for (std::uint64_t before = 0; before < cost * static_cast<std::uint64_t>(writes); before += cost)
+            window.note_completed(now, cost, dispatched, before < WriteWindow::cost_min);
+        ASSERT_LT(now - dispatched, 1s) << "round " << round;
     }
 }
 
