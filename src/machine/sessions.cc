@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <iterator>
+#include <utility>
 
 #include "base/check.h"
 #include "base/mutant.h"
@@ -28,10 +29,10 @@ bool is_large(const Answer& answer, std::uint64_t bytes) {
 void Session::forget_below(Sequence first) {
     if (first <= first_) return;  // the commands of one frame all name the same
     first_ = first;
-    for (; forgotten_ < kept_.size() && kept_[forgotten_].sequence < first_; ++forgotten_) {
-        totals_.hash -= hash_of(client_, kept_[forgotten_].sequence, kept_[forgotten_].outcome);
-        if (kept_[forgotten_].outcome.answer) drop_answer(kept_[forgotten_].outcome);
-    }
+    for (; !late_.empty() && late_.begin()->first < first_; late_.erase(late_.begin()))
+        forget(late_.begin()->first, late_.begin()->second);
+    for (; forgotten_ < kept_.size() && kept_[forgotten_].sequence < first_; ++forgotten_)
+        forget(kept_[forgotten_].sequence, kept_[forgotten_].outcome);
     if (2 * forgotten_ < kept_.size())
         return;  // to move what is left once in a while costs less than each time
     kept_.erase(kept_.begin(), kept_.begin() + static_cast<std::ptrdiff_t>(forgotten_));
@@ -42,26 +43,34 @@ void Session::forget_all() {
     if (!kept_.empty()) forget_below(Sequence{kept_.back().sequence.value + 1});
 }
 
-std::vector<Session::Kept>::const_iterator Session::place_of(Sequence sequence) const {
-    if (kept_.empty() || kept_.back().sequence < sequence) return kept_.end();  // nearly always
-    return std::ranges::lower_bound(kept_, sequence, {}, &Kept::sequence);
+inline void Session::forget(Sequence sequence, Outcome& outcome) {
+    totals_.hash -= hash_of(client_, sequence, outcome);
+    if (outcome.answer) drop_answer(outcome);
+}
+
+void Session::merge_late() {
+    const auto in_order = static_cast<std::ptrdiff_t>(kept_.size());
+    for (const auto& [sequence, outcome] : std::exchange(late_, {}))
+        kept_.emplace_back(sequence, outcome);
+    std::ranges::inplace_merge(kept_, kept_.begin() + in_order, {}, &Kept::sequence);
 }
 
 std::optional<Outcome> Session::find(Sequence sequence) const {
     KV_CHECK(sequence >= first_);
-    const auto kept = place_of(sequence);
-    if (kept == kept_.end() || kept->sequence != sequence) return std::nullopt;
+    if (is_newest(sequence)) return std::nullopt;  // nearly always
+    if (const auto late = late_.find(sequence); late != late_.end()) return late->second;
+    const auto kept = std::ranges::lower_bound(kept_, sequence, {}, &Kept::sequence);
+    if (kept->sequence != sequence) return std::nullopt;
     return kept->outcome;
 }
 
 void Session::keep(Sequence sequence, const Outcome& outcome) {
     KV_CHECK(sequence >= first_ && outcome.code != Code::stale_request && outcome.code != Code::overloaded);
-    const auto place = place_of(sequence);
-    if (place == kept_.end()) {
+    if (is_newest(sequence)) {
         kept_.emplace_back(sequence, outcome);
     } else {
         sometimes(Sometimes::sequences_out_of_order);
-        kept_.emplace(place, sequence, outcome);
+        late_.emplace(sequence, outcome);
     }
     totals_.hash += hash_of(client_, sequence, outcome);
     if (!outcome.answer) return;
@@ -80,6 +89,7 @@ void Session::drop_answer(Outcome& outcome) {
 }
 
 void Session::drop_large_answers() {
+    merge_late();
     for (auto& [sequence, outcome] : kept_) {
         if (!outcome.answer || !is_large(*outcome.answer, memory_of(*outcome.answer))) continue;
         drop_answer(outcome);
@@ -153,6 +163,7 @@ void Sessions::sort() {
 // --- images ---
 
 std::size_t Session::tell(const Telling& telling) {
+    merge_late();
     telling.sink().session({client_, last_use_, first_});
     for (std::size_t at = forgotten_; at < kept_.size(); ++at)
         telling.sink().outcome(kept_[at].sequence, kept_[at].outcome);

@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <list>
+#include <map>
 #include <optional>
 #include <vector>
 
@@ -63,7 +64,11 @@ class Session {
         Sequence sequence;
         Outcome outcome;
     };
-    [[nodiscard]] std::vector<Kept>::const_iterator place_of(Sequence sequence) const;
+    [[nodiscard]] bool is_newest(Sequence sequence) const {
+        return kept_.empty() || kept_.back().sequence < sequence;
+    }
+    void merge_late();
+    void forget(Sequence sequence, Outcome& outcome);
     void drop_answer(Outcome& outcome);
 
     ClientId client_;
@@ -71,6 +76,9 @@ class Session {
     Sequence first_{1};
     std::vector<Kept> kept_;     // in the order of their sequences
     std::size_t forgotten_ = 0;  // this many at the front of kept_ are below first(), without answers
+    // Outcomes that came after a higher sequence. Under overload there are thousands, and each would shift
+    // kept_.
+    std::map<Sequence, Outcome> late_;
     std::uint64_t answer_bytes_ = 0;
     Telling::Mark mark_;  // of images
     SessionTotals& totals_;

@@ -249,6 +249,21 @@ TEST_F(Image, OneAtATime) {
     EXPECT_DEATH((void)machine.begin_image(second), "one image at a time");
 }
 
+TEST_F(Image, HasTheOutcomesOfWritesThatCameOutOfOrder) {
+    Machine machine(limits);
+    for (const std::uint64_t sequence : {5, 1, 3, 7, 4})
+        machine.apply(by(1, sequence, sequence == 4 ? 2 : 1, put("k", "")));
+    begin(machine);
+    finish(machine);
+    Machine copy = built();
+    for (Machine* each : {&machine, &copy}) {
+        EXPECT_EQ(each->apply(by(1, 3, 2, put("k", ""))), ok(4));
+        EXPECT_EQ(each->apply(by(1, 4, 2, put("k", ""))), ok(6));
+        EXPECT_EQ(each->apply(by(1, 5, 2, put("k", ""))), ok(2));
+        EXPECT_EQ(each->apply(by(1, 6, 2, put("k", ""))), ok(7));
+    }
+}
+
 TEST_F(Image, ALargeStepTellsAll) {
     Machine machine = of_bases({"a", "b"});
     machine.apply(by(1, 1, 1, timed("c", seconds{5})));

@@ -66,6 +66,17 @@ TEST(Sessions, WhatTheClientHasSeenIsForgottenAndNeverAppliedAgain) {
 }
 
 // A delayed duplicate carries the first_unanswered of long ago.
+TEST(Sessions, AWriteCountsAsAppliedAlsoWhenItsOutcomeIsForgotten) {
+    Machine machine;
+    machine.apply(by(1, 1, 1, put("a", "")));
+    machine.apply(by(1, 3, 2, put("a", "")));
+    EXPECT_FALSE(machine.saved_outcome(ClientId{1}, Sequence{1}));
+    EXPECT_TRUE(machine.has_applied(ClientId{1}, Sequence{1}));
+    EXPECT_FALSE(machine.has_applied(ClientId{1}, Sequence{2}));
+    EXPECT_TRUE(machine.has_applied(ClientId{1}, Sequence{3}));
+    EXPECT_FALSE(machine.has_applied(ClientId{2}, Sequence{1}));
+}
+
 TEST(Sessions, FirstUnansweredNeverMovesBack) {
     Machine machine;
     machine.apply(by(1, 5, 5, put("a", "")));
