@@ -2,6 +2,7 @@
 //
 // An overload builds up in the fair queue, and not in the log, on a link or on the disk. So it delays only
 // the callers that cause it, and ends within seconds of its cause.
+#include <algorithm>
 #include <utility>
 #include <variant>
 
@@ -42,6 +43,7 @@ void Writes::admit(Instant now, const machine::Command& command, PendingWrite&& 
     sometimes(Sometimes::write_queued);
     const Flow flow = flow_of(write.asker);
     const std::uint64_t cost = write.cost(), queue_max = cost_max(config_, answers_, queue_eighths);
+    first_queued_deadline_ = std::min(first_queued_deadline_, write.deadline);
     queue_.push(flow, cost, {wire::OwnedCommand(command), std::move(write)});
     if (queue_.cost() <= queue_max) return;
     // Each search for the excess visits all flows, so it frees space for several writes.
@@ -132,12 +134,20 @@ void Writes::shed(Instant now) {
     if (queue_.empty() || now < next_shedding_) return;
     next_shedding_ = now + static_cast<Duration::rep>(queue_.size()) * shedding_pause_per_write;
     const Instant earliest = earliest_feasible_deadline(now);
-    const auto is_late = [earliest](const HeldWrite& held) { return held.write.deadline <= earliest; };
-    for (const HeldWrite& held : queue_.take_if(is_late))
-        refuse_as_late(held.write);
-
+    if (first_queued_deadline_ <= earliest) refuse_due_by(earliest);
     for (const HeldWrite& held :
          queue_.take_excess(backlog_limit_.queue_max(now, queue_.cost(), cost_in_flight())))
+        refuse_as_late(held.write);
+}
+
+void Writes::refuse_due_by(Instant time) {
+    first_queued_deadline_ = never;
+    const auto is_late = [&](const HeldWrite& held) {
+        if (held.write.deadline > time)
+            first_queued_deadline_ = std::min(first_queued_deadline_, held.write.deadline);
+        return held.write.deadline <= time;
+    };
+    for (const HeldWrite& held : queue_.take_if(is_late))
         refuse_as_late(held.write);
 }
 

@@ -100,6 +100,7 @@ class Writes {
     }
     [[nodiscard]] Instant earliest_feasible_deadline(Instant now) const;
     void shed(Instant now);
+    void refuse_due_by(Instant time);
     void refuse_as_late(const PendingWrite& write);
 
     void propose(Instant now);
@@ -134,6 +135,7 @@ class Writes {
     FairQueue<HeldWrite> queue_;
     BacklogLimit backlog_limit_;
     Instant next_shedding_{};
+    Instant first_queued_deadline_ = never;  // No write in the queue has an earlier one.
     WriteWindow window_{config_.raft.election_timeout_min};
     Cancellations cancellations_;
     bool has_new_leader_ = false;  // since the last drop_unwanted()
