@@ -41,6 +41,12 @@ class LargeRequest : public ::testing::Test {
         const machine::RangeQuery by_value{"k", "l", 0, at, SortOrder::ascend, SortTarget::value};
         ask(client, wire::RangeRequest{.query = by_value, .serializable = true}, timeout_ms);
     }
+    void ask_page(const machine::RangeQuery& query, wire::RangePaging paging) {
+        ask("reader",
+            wire::RangeRequest{.query = query,
+                               .serializable = true,
+                               .paging = std::make_shared<const wire::RangePaging>(std::move(paging))});
+    }
     const machine::Machine& map() { return cluster.node(1).machine(); }
 
     Cluster cluster{3, with_small_parts()};
@@ -59,6 +65,34 @@ TEST_F(LargeRequest, ReadsAtTheRevisionOfItsStart) {
     const auto& found = std::get<machine::RangeAnswer>(reply.body);
     EXPECT_EQ(found.kvs.size(), keys);
     EXPECT_TRUE(std::ranges::is_sorted(found.kvs, {}, &KeyValue::value));
+}
+
+TEST_F(LargeRequest, APageOfSizesHasTheRevisionOfItsStart) {
+    const Revision start = map().revision();
+    machine::RangeQuery sizes{"k", "l"};
+    sizes.keys_only = true;
+    ask_page(sizes, {.with_sizes = true});
+    write(machine::Put{"k1199", "longer"});
+    ASSERT_TRUE(cluster.replies(1, "reader").empty());
+
+    const wire::Reply reply = reply_to("reader");
+    EXPECT_EQ(reply.head.header.revision, start);
+    EXPECT_EQ(std::get<machine::RangeAnswer>(reply.body).kvs.back().value, std::string("\0\0\0\4", 4));
+}
+
+TEST_F(LargeRequest, ARenewalDoesNotMoveAHoldToALaterRevision) {
+    const Revision start = map().revision();
+    wire::RangePaging paging{.only_holds = true, .hold = 1, .hold_key = "k", .hold_range_end = "l"};
+    for (const char* value : {"second", "third"}) {
+        ask_page({"k"}, paging);
+        reply_to("reader");
+        write(machine::Put{"k1000", value});
+    }
+    write(machine::Compact{map().revision()});
+    paging.only_holds = false;
+    paging.continues = true;
+    ask_page({"k1000", "", 0, start}, paging);
+    EXPECT_EQ(std::get<machine::RangeAnswer>(reply_to("reader").body).kvs.at(0).value, "2000");
 }
 
 TEST_F(LargeRequest, ReadsAgainAfterACompactionUnlessItNamedItsRevision) {
