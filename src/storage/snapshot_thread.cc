@@ -17,7 +17,8 @@ namespace kvbus::storage {
 namespace {
 
 constexpr int niceness = 10;  // what clients wait for goes first
-constexpr Duration rest_max = std::chrono::milliseconds{50};
+constexpr Duration rest_max =
+    std::chrono::milliseconds{500};  // A chunk takes this long on a slow, busy disk.
 constexpr Duration trim_interval = std::chrono::seconds{1};
 
 }  // namespace
@@ -57,6 +58,10 @@ void SnapshotThread::load(wire::SnapshotManifest manifest) {
 
 void SnapshotThread::verify(wire::SnapshotManifest manifest) {
     add([this, manifest = std::move(manifest)] { return load_now(manifest, false); });
+}
+
+void SnapshotThread::hurry() {
+    if (!hurries_.exchange(true, std::memory_order_relaxed)) work_arrived_.notify_one();
 }
 
 void SnapshotThread::remove(std::uint64_t snapshot) {
@@ -102,14 +107,15 @@ void SnapshotThread::run() {
 
 void SnapshotThread::rest(Duration took) {
     std::unique_lock lock(mutex_);
-    work_arrived_.wait_for(lock, std::min(took, rest_max), [this] { return closing_; });
+    work_arrived_.wait_for(lock, std::min(took, rest_max),
+                           [this] { return closing_ || hurries_.load(std::memory_order_relaxed); });
 }
 
 Result<void> SnapshotThread::store_now(const wire::SnapshotChunk& chunk) {
     const Instant begun = monotonic_now();
     const std::uint64_t snapshot = chunk.name.snapshot;
     auto stored = lost_.contains(snapshot) ? Result<void>{} : give_up_when_full(snapshot, write(chunk));
-    if (!hurries_.load(std::memory_order_relaxed)) rest(monotonic_now() - begun);
+    rest(monotonic_now() - begun);
     if (bytes_waiting_.fetch_sub(chunk.bytes.size(), std::memory_order_relaxed) == chunk.bytes.size())
         hurries_.store(false, std::memory_order_relaxed);
     return stored;

@@ -43,7 +43,7 @@ class SnapshotThread {
     void sync(std::uint64_t snapshot);             // makes durable what was stored of it
     void load(wire::SnapshotManifest manifest);    // the same, and builds the machine
     void verify(wire::SnapshotManifest manifest);  // as load(), but reports an empty machine
-    void hurry() { hurries_.store(true, std::memory_order_relaxed); }  // no rest until the queue is empty
+    void hurry();                                  // no rest until the queue is empty
     void remove(std::uint64_t snapshot);
     void read(wire::ChunkName chunk);  // reported without bytes when there is none
 
