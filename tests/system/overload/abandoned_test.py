@@ -65,11 +65,30 @@ class Abandoned(ThreeMembers):
 
 
 class LastMember(ThreeMembers):
-    def test_it_serves_what_it_has_acknowledged(self):
+    """The follower's disk is slow, so the others commit a change long before the follower could apply it."""
+
+    def setUp(self):
+        super().setUp()
         self.start_cluster(prefix=lambda name: ["env", f"LD_PRELOAD={SLOW_DISK}", f"KVBUS_TEST_SYNC_DELAY={self.dir}/{name}.slow"])
+        self.last = self.client(self.follower)
+        self.last.Put(key=b"old", value=b"v")
         (self.dir / f"{self.follower}.slow").write_text("1000")
-        client = self.client(self.follower)
-        client.Put(key=b"k", value=b"v")
+
+    def keys_without_the_others(self):
         self.kill(self.leading)
         self.kill(self.other)
-        self.assertEqual(text_of(client.Range(key=b"k", serializable=True)["kvs"][0]["value"]), "v")
+        return [text_of(record["key"]) for record in self.last.Range(key=b"a", range_end=b"z", serializable=True).get("kvs", [])]
+
+    def test_it_serves_a_put_that_it_has_acknowledged(self):
+        self.last.Put(key=b"new", value=b"v")
+        self.assertEqual(self.keys_without_the_others(), ["new", "old"])
+
+    def test_it_does_not_serve_the_key_of_a_lease_that_it_has_revoked(self):
+        self.last.LeaseGrant(ID=7, TTL=600)
+        self.last.Put(key=b"old", lease=7)
+        self.last.LeaseRevoke(ID=7)
+        self.assertEqual(self.keys_without_the_others(), [])
+
+    def test_it_serves_a_native_delete_that_it_has_acknowledged(self):
+        self.sh(f"kvctl --endpoints {self.endpoint(self.follower, True)} del old")
+        self.assertEqual(self.keys_without_the_others(), [])
