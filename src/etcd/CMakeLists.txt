@@ -10,7 +10,7 @@ pkg_check_modules(SYSTEMD REQUIRED IMPORTED_TARGET libsystemd)
 
 # These parsers read untrusted bytes, and are a separate library so that they can be fuzzed alone.
 kvbus_library(etcd_http
-  SOURCES http/framing.cc http/http.cc http/http1.cc http/http2.cc
+  SOURCES http/framing.cc http/http.cc http/http1.cc http/http2.cc http/http2_intake.cc
   PRIVATE_DEPENDS PkgConfig::NGHTTP2)
 target_include_directories(kvbus_etcd_http SYSTEM PRIVATE ${BEAST_INCLUDE_DIR})
 

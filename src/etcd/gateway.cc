@@ -99,13 +99,18 @@ void Gateway::send(Instant time) {
         renew();
     awaits_node = false;
     if (batcher.should_flush(time, admission.waiting(), admission.in_flight())) {
-        admission.admit_waiting([](Call& call) { call.admit(); }, unread_by_node() > unread_by_node_max
-                                                                      ? request_overhead_cost
-                                                                      : batch_cost_max);
+        admission.admit_waiting([](Call& call) { call.admit(); }, next_batch_cost());
         awaits_node = admission.waiting() > 0 && admission.has_capacity();
     }
     for (client::Driven* loop : client_loops)
         loop->send(time);
+}
+
+// Reading goes first, since a backlog in the sockets can be neither measured nor refused.
+std::uint64_t Gateway::next_batch_cost() const {
+    if (unread_by_node() > unread_by_node_max) return request_overhead_cost;
+    if (!has_unread_input) return batch_cost_max;
+    return std::clamp(admission.arrivals() / 2 * request_overhead_cost, batch_cost_max / 64, batch_cost_max);
 }
 
 std::size_t Gateway::unread_by_node() const {
@@ -159,6 +164,7 @@ void Gateway::tick(Instant time) {
         retry();
     for (Call* call : timed_calls)
         call->check_deadline(time);
+    backlog.tick(time);
     for (Admission<Call>* each : {&admission, &json_calls})
         each->shed(time, [](Call& call) { call.finish(errors::too_many_requests); });
     std::erase_if(long_lived_calls, [](const std::weak_ptr<Call>& call) { return call.expired(); });

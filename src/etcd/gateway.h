@@ -18,6 +18,7 @@
 #include "etcd/monitoring/read_probe.h"
 #include "etcd/native/native_streams.h"
 #include "etcd/rpc/admission.h"
+#include "etcd/rpc/call_backlog.h"
 #include "etcd/rpc/call_batcher.h"
 #include "etcd/rpc/stall_tracker.h"
 #include "etcd/tasks.h"
@@ -51,6 +52,7 @@ struct Gateway final : client::Driven {
     // Returns the node's alarms, or else NOSPACE while the last refused write would still exceed the quota.
     [[nodiscard]] std::vector<Alarm> alarms_with(std::vector<Alarm> of_node) const;
 
+    [[nodiscard]] std::uint64_t next_batch_cost() const;
     [[nodiscard]] std::size_t unread_by_node() const;  // in bytes; 0 in a separate kvetcd
     void divide_calls();          // Updates the limits of the groups in limits/shared_limits.h.
     void end_long_lived_calls();  // Ends streams and pending lock calls at a shutdown.
@@ -62,12 +64,14 @@ struct Gateway final : client::Driven {
     BufferShares shares = shared.shares();  // Each tick updates this copy.
     Feeds feeds;
     NativeStreams native_streams;
+    CallBacklog backlog;
     Admission<Call> admission{admitted_calls_max, admitted_bytes_max};
     Admission<Call> stream_requests{admitted_calls_max, stream_request_bytes_max};
     Admission<Call> json_calls{0, SIZE_MAX};
     std::uint64_t holds = 0;  // It numbers the holds of replies (ranges/revision_hold.h).
     CallBatcher batcher;
-    bool awaits_node = false;  // Calls wait only until the node has read the earlier ones.
+    bool awaits_node = false;       // Calls wait only until the node has read the earlier ones.
+    bool has_unread_input = false;  // The loop sets it before each send().
     StallTracker stalls;
     LogGate slow_call_gate{std::chrono::seconds{1}};
     LogGate quota_gate{std::chrono::minutes{1}};

@@ -50,7 +50,9 @@ std::shared_ptr<Receiver> route(const RequestHead& head, Responder& responder) {
 }
 
 void serve(bool is_http2, std::size_t piece, std::string_view bytes) {
-    const auto protocol = (is_http2 ? make_http2 : make_http1)({.route = route, .wake = [] {}});
+    const auto drops = [](const RequestHead& head) { return head.target.size() % 4 == 3; };
+    const auto protocol =
+        (is_http2 ? make_http2 : make_http1)({.route = route, .wake = [] {}, .drops = drops});
     for (std::size_t at = 0; at < bytes.size() && !protocol->is_over(); at += piece) {
         protocol->consume(bytes.substr(at, piece));
         std::string out;

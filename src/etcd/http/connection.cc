@@ -10,8 +10,7 @@ namespace {
 
 using End = Transfer::End;
 
-// Each direction yields to other connections after so much. Input may be hundreds of calls, and costs more.
-constexpr std::size_t turn_bytes = 256 << 10, turn_input_bytes = 64 << 10;
+constexpr std::size_t turn_bytes = 256 << 10;  // Each direction yields to other connections after so much.
 constexpr std::size_t idle_output_max = 16 << 10;
 constexpr std::string_view http2_start = "PRI ";
 
@@ -36,10 +35,9 @@ std::optional<Connection::Interest> Connection::turn() {
     if (reading == End::closed) return std::nullopt;
     const End writing = protocol_ ? write_some() : End::needs_readable;
     if (writing == End::closed || (output_.empty() && protocol_ && protocol_->is_over())) return std::nullopt;
-    return Interest{
-        .readable = wants_input(),
-        .writable = reading == End::needs_writable || writing == End::needs_writable,
-        .is_due = writing == End::none || (may_read_ && wants_input() && reading != End::needs_writable)};
+    return Interest{.readable = wants_input(),
+                    .writable = reading == End::needs_writable || writing == End::needs_writable,
+                    .is_due = writing == End::none || (has_unread_input() && reading != End::needs_writable)};
 }
 
 // This is backpressure: a client that does not read its replies cannot send further requests.
@@ -49,7 +47,7 @@ bool Connection::wants_input() const {
 
 End Connection::read_some() {
     std::array<char, 64 << 10> buffer;
-    for (std::size_t total = 0; may_read_ && wants_input() && total < turn_input_bytes;) {
+    for (std::size_t total = 0; may_read_ && wants_input() && total < turn_bytes;) {
         const Transfer read = tls_ ? tls_->read(buffer) : read_socket(fd_, buffer);
         may_read_ = read.may_have_more || read.end == End::needs_writable;
         if (read.end != End::none) return read.end;

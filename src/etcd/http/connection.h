@@ -34,6 +34,7 @@ class Connection {
     [[nodiscard]] std::size_t unsent_bytes() const {
         return output_.size() + (protocol_ ? protocol_->unsent_bytes() : 0);
     }
+    [[nodiscard]] bool has_unread_input() const { return may_read_ && wants_input(); }
     [[nodiscard]] bool has_protocol() const { return protocol_ != nullptr; }
     [[nodiscard]] const TlsStream* tls() const { return tls_.get(); }
 

@@ -22,6 +22,9 @@ namespace kvbus::etcd {
 constexpr std::size_t stream_unsent_max = 1 << 20;  // A response with more unsent bytes is congested.
 constexpr std::uint32_t usual_streams_max = 4096;   // Java's client opens a stream for each watch.
 
+constexpr std::uint32_t stream_window_narrow =
+    65'535;  // While memory is scarce, HTTP/2 takes this much unasked.
+
 struct RequestHead {
     std::string method;
     std::string target;  // It includes the query.
@@ -32,6 +35,7 @@ struct RequestHead {
     bool needs_leader = false;
     bool is_from_web_page = false;
 
+    void clear();  // The strings keep their memory.
     void add_field(std::string_view lower_case_name, std::string_view value);
 };
 
@@ -85,6 +89,8 @@ struct Host {
     std::function<void()> wake;  // It schedules a call of produce().
     std::uint32_t streams_max = usual_streams_max;
     SharedBuffers* buffers = nullptr;  // It may be null.
+    // HTTP/2 asks before route(), and resets the stream of a dropped request (http2_intake.h).
+    std::function<bool(const RequestHead&)> drops{};
 
     [[nodiscard]] bool is_input_scarce() const { return buffers != nullptr && buffers->requests.is_scarce(); }
     [[nodiscard]] bool is_output_scarce() const { return buffers != nullptr && buffers->unsent.is_scarce(); }

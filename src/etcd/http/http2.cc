@@ -12,6 +12,7 @@
 #include "base/check.h"
 #include "etcd/http/byte_queue.h"
 #include "etcd/http/http.h"
+#include "etcd/http/http2_intake.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -24,7 +25,7 @@ constexpr std::size_t widen_below_bytes = connection_held_max / 8;
 // With the wide window a large value takes one round trip. A connection that buffers many bytes gets narrow
 // windows, so that it does not hold a part of every message.
 constexpr std::uint32_t stream_window_wide = 2 << 20;
-constexpr std::uint32_t stream_window_narrow = NGHTTP2_INITIAL_WINDOW_SIZE;
+static_assert(stream_window_narrow == NGHTTP2_INITIAL_WINDOW_SIZE);
 constexpr std::size_t window_update_min = 32 << 10;
 // Above these limits, each stream with unsent bytes is congested.
 constexpr std::size_t connection_unsent_max = 16 << 20;
@@ -35,10 +36,6 @@ nghttp2_nv field(std::string_view name, std::string_view value) {
         return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));  // libnghttp2 copies it.
     };
     return {bytes(name), bytes(value), name.size(), value.size(), NGHTTP2_NV_FLAG_NONE};
-}
-
-std::string_view view_of(const std::uint8_t* bytes, std::size_t size) {
-    return {reinterpret_cast<const char*>(bytes), size};
 }
 
 std::string percent_encoded(std::string_view text) {
@@ -116,7 +113,6 @@ class Http2Stream final : public Responder {
 
     [[nodiscard]] std::size_t held_bytes() const { return receiver ? receiver->held_bytes() : 0; }
 
-    RequestHead head;
     std::shared_ptr<Receiver> receiver;
     std::size_t window_used = 0;
 
@@ -187,8 +183,6 @@ class Http2 final : public Protocol {
         nghttp2_session_callbacks* callbacks = nullptr;
         nghttp2_option* options = nullptr;
         KV_CHECK(nghttp2_session_callbacks_new(&callbacks) == 0 && nghttp2_option_new(&options) == 0);
-        nghttp2_session_callbacks_set_on_begin_headers_callback(callbacks, on_begin_head);
-        nghttp2_session_callbacks_set_on_header_callback(callbacks, on_field);
         nghttp2_session_callbacks_set_on_data_chunk_recv_callback(callbacks, on_data);
         nghttp2_session_callbacks_set_on_frame_recv_callback(callbacks, on_frame);
         nghttp2_session_callbacks_set_on_frame_send_callback(callbacks, on_sent);
@@ -216,8 +210,8 @@ class Http2 final : public Protocol {
     }
 
     void consume(std::string_view bytes) override {
-        const auto* data = reinterpret_cast<const std::uint8_t*>(bytes.data());
-        is_broken_ = is_broken_ || nghttp2_session_mem_recv(shared_.session, data, bytes.size()) < 0;
+        if (const nghttp2_error_code error = intake_.consume(bytes); error != NGHTTP2_NO_ERROR)
+            nghttp2_session_terminate_session(shared_.session, error);
     }
 
     void produce(std::string& out, std::size_t bytes) override {
@@ -228,8 +222,9 @@ class Http2 final : public Protocol {
             const std::uint8_t* data = nullptr;
             const ssize_t size = nghttp2_session_mem_send(shared_.session, &data);
             is_broken_ = size < 0;
+            if (size == 0) intake_.produce(out);  // The session is between two frames.
             if (size <= 0) break;
-            out.append(view_of(data, static_cast<std::size_t>(size)));
+            out.append(reinterpret_cast<const char*>(data), static_cast<std::size_t>(size));
         }
         for (const std::int32_t id : std::exchange(shared_.drained, {}))
             if (Receiver* receiver = receiver_of(id)) receiver->drained();
@@ -249,6 +244,11 @@ class Http2 final : public Protocol {
     }
 
   private:
+    void pass_to_session(std::string_view bytes) {
+        const auto* data = reinterpret_cast<const std::uint8_t*>(bytes.data());
+        is_broken_ = is_broken_ || nghttp2_session_mem_recv(shared_.session, data, bytes.size()) < 0;
+    }
+
     static Http2& of(void* self) { return *static_cast<Http2*>(self); }
     static bool begins_request(const nghttp2_frame& frame) {
         return frame.hd.type == NGHTTP2_HEADERS && frame.headers.cat == NGHTTP2_HCAT_REQUEST;
@@ -267,20 +267,6 @@ class Http2 final : public Protocol {
         return stream == nullptr ? nullptr : stream->receiver.get();
     }
 
-    static int on_begin_head(nghttp2_session*, const nghttp2_frame* frame, void* self) {
-        const std::int32_t id = frame->hd.stream_id;
-        if (begins_request(*frame)) of(self).streams_.try_emplace(id, of(self).shared_, id);
-        return 0;
-    }
-
-    static int on_field(nghttp2_session*, const nghttp2_frame* frame, const std::uint8_t* name,
-                        std::size_t name_size, const std::uint8_t* value, std::size_t value_size,
-                        std::uint8_t, void* self) {
-        if (Http2Stream* stream = of(self).find(frame->hd.stream_id))
-            stream->head.add_field(view_of(name, name_size), view_of(value, value_size));
-        return 0;
-    }
-
     static int on_data(nghttp2_session*, std::uint8_t, std::int32_t id, const std::uint8_t* data,
                        std::size_t size, void* self) {
         of(self).unconsumed_ += size;
@@ -289,7 +275,7 @@ class Http2 final : public Protocol {
         const bool was_starved = stream->window_used >= window_update_min;
         stream->window_used += size;
         if (!was_starved && stream->window_used >= window_update_min) of(self).starved_.push_back(id);
-        if (stream->receiver) stream->receiver->receive(view_of(data, size));
+        if (stream->receiver) stream->receiver->receive({reinterpret_cast<const char*>(data), size});
         return 0;
     }
 
@@ -298,12 +284,16 @@ class Http2 final : public Protocol {
             nghttp2_submit_goaway(session, NGHTTP2_FLAG_NONE,
                                   nghttp2_session_get_last_proc_stream_id(session), NGHTTP2_NO_ERROR, nullptr,
                                   0);
-        Http2Stream* stream = of(self).find(frame->hd.stream_id);
-        if (stream == nullptr) return 0;
-        if (begins_request(*frame))
-            stream->receiver = of(self).shared_.host.route(std::move(stream->head), *stream);
-        if (ends_stream(*frame) && stream->receiver) stream->receiver->end_of_body();
+        const std::int32_t id = frame->hd.stream_id;
+        if (begins_request(*frame)) of(self).begin_request(id);
+        if (Receiver* receiver = ends_stream(*frame) ? of(self).receiver_of(id) : nullptr)
+            receiver->end_of_body();
         return 0;
+    }
+
+    void begin_request(std::int32_t id) {
+        Http2Stream& stream = streams_.try_emplace(id, shared_, id).first->second;
+        stream.receiver = shared_.host.route(std::move(intake_.head()), stream);
     }
 
     // A client that has its whole response need not send the rest of its request.
@@ -371,6 +361,7 @@ class Http2 final : public Protocol {
     }
 
     Multiplex shared_;
+    Http2Intake intake_{shared_.host.drops, [this](std::string_view bytes) { pass_to_session(bytes); }};
     std::unordered_map<std::int32_t, Http2Stream> streams_;
     std::vector<std::int32_t> starved_;  // These streams have used half of a narrow window.
     std::size_t unconsumed_ = 0;         // These bytes are not yet returned to the connection's window.

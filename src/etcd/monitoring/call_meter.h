@@ -36,6 +36,10 @@ class CallMeter {
         ++stats.duration_counts.at(bucket_of_latency(time));
         stats.duration_sum_us += static_cast<std::uint64_t>(to_microseconds(time));
     }
+    void refused(const Method& method, GrpcCode code) {  // The call has not begun, and is not timed.
+        started(method);
+        ++stats_[index_of(method)].handled.at(static_cast<std::size_t>(code));
+    }
     [[nodiscard]] const MethodStats& of(const Method& method) const { return stats_[index_of(method)]; }
 
     std::atomic<std::uint64_t> received_bytes = 0;

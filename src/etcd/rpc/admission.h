@@ -22,6 +22,7 @@ class Admission {
         arrivals_.push_back({std::move(waiter), flow, bytes + request_overhead_cost});
     }
     [[nodiscard]] std::size_t waiting() const { return arrivals_.size() + queue_.size(); }
+    [[nodiscard]] std::size_t arrivals() const { return arrivals_.size(); }  // since admit_waiting()
     [[nodiscard]] std::size_t in_flight() const { return calls_; }
     [[nodiscard]] std::size_t calls_max() const { return calls_max_; }
     [[nodiscard]] bool has_capacity() const { return calls_ < calls_max_ && bytes_ < bytes_max_; }

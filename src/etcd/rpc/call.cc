@@ -49,6 +49,7 @@ Call::Call(Gateway& gateway, const Method& method, RequestHead head, const Origi
       waiting_call_(gateway.shared.waiting_calls, origin.waiting_calls),
       waiting_bytes_(gateway.shared.waiting_bytes, origin.waiting_bytes) {
     if (method.reads) reads_ = origin.reads;
+    if (method.run != nullptr) backlog_entry_.emplace(gateway.backlog, origin.backlog);
 }
 
 Call::~Call() {
@@ -135,8 +136,8 @@ void Call::receive(std::string_view piece) {
     constexpr std::size_t always_held_bytes = 32 << 10;
     if (held_.of_connection() <= always_held_bytes || !held_.is_excessive()) return;
     // Beyond its first window, a request has had its turn to upload. Refusing those would let none complete.
-    constexpr std::size_t first_window_bytes = 64 << 10;
-    const bool has_had_turn = head_.is_grpc && held_.amount() > first_window_bytes;
+
+    const bool has_had_turn = head_.is_grpc && held_.amount() > stream_window_narrow;
     if (!has_had_turn || gateway_.shared.held_bytes.is_exhausted()) finish(errors::too_many_requests);
 }
 
@@ -171,6 +172,7 @@ void Call::dispatch(std::string_view bytes) {
         head_.is_grpc ? parse_binary(bytes, *request) : parse_json(bytes, *request);
     const std::size_t size = bytes.size();
     reader_.pop();
+    backlog_entry_.reset();
     gateway_.shared.meter.received_bytes += size;
     request_bytes_ = size;
     record_->bytes_in.add(size);
@@ -178,6 +180,7 @@ void Call::dispatch(std::string_view bytes) {
     if (error) return finish(*error);
     if (handler_ && !is_stream() && !begin_wait(request->SpaceUsedLong())) return;
     if (handler_) return handler_->request(*request);
+    gateway_.backlog.note_served();
     gateway_.admission.enter(size);
     admitted_bytes_ = size;
     method_.run(*this, *request);
@@ -322,6 +325,7 @@ void Call::note_end(GrpcCode code) {
 
 // The handler is destroyed in a later loop iteration, since it may be running now.
 void Call::release() {
+    backlog_entry_.reset();
     account();
     if (handler_) gateway_.tasks.post([call = shared_from_this()] { call->handler_.reset(); });
 }

@@ -241,7 +241,8 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     Responder* responder_;
     MessageReader reader_;
     Quota::Charge held_, kept_, waiting_call_, waiting_bytes_;
-    std::optional<std::size_t> request_bytes_;  // This is the size of the latest request, if any.
+    std::optional<CallBacklog::Entry> backlog_entry_;  // of a unary call, until its request runs
+    std::optional<std::size_t> request_bytes_;         // This is the size of the latest request, if any.
     Instant started_{};
 
     Instant earliest_deadline_ = never;

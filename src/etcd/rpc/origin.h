@@ -6,6 +6,7 @@
 
 #include "etcd/limits/quota.h"
 #include "etcd/monitoring/client_table.h"
+#include "etcd/rpc/call_backlog.h"
 #include "etcd/rpc/read_window.h"
 
 namespace kvbus::etcd {
@@ -24,6 +25,7 @@ struct Origin {
     PortKind port = PortKind::client;
     std::shared_ptr<ClientRecord> client = std::make_shared<ClientRecord>();
     std::shared_ptr<ReadWindow<Call>> reads = std::make_shared<ReadWindow<Call>>();
+    CallBacklog::Account backlog = std::make_shared<std::size_t>();
     // These are the connection's accounts with the quotas of SharedState.
     Quota::Account held_bytes = std::make_shared<std::size_t>();
     Quota::Account waiting_calls = std::make_shared<std::size_t>();

@@ -32,7 +32,36 @@ Page page_for(const RequestHead& head, std::string_view path, const Method* meth
                    path.starts_with("/v2") ? "Not Found: only etcd's API v3 is served" : "Not Found");
 }
 
+// Counts the call if it is refused.
+bool refuses(Gateway& gateway, const Method& method, const RequestHead& head, const Origin& origin) {
+    if (method.run == nullptr || gateway.backlog.accepts(origin.backlog, head.timeout)) return false;
+    gateway.shared.meter.refused(method, errors::too_many_requests.code);
+    return true;
+}
+
+std::shared_ptr<Receiver> begin_call(Gateway& gateway, const Method& method, RequestHead head,
+                                     const Origin& origin, Responder& responder) {
+    if (!refuses(gateway, method, head, origin)) {
+        auto call = std::make_shared<Call>(gateway, method, std::move(head), origin, responder);
+        call->start();
+        return call;
+    }
+    const Status& status = errors::too_many_requests;
+    if (head.is_grpc) {
+        responder.end(status);
+    } else {
+        responder.respond(http_status_of(status.code), Content::json, json_of(status));
+    }
+    return nullptr;
+}
+
 }  // namespace
+
+bool drops(Gateway& gateway, const RequestHead& head, const Origin& origin) {
+    if (!gateway.backlog.is_flooded() || !head.is_grpc) return false;
+    const Method* method = find_grpc_method(head.target);
+    return method != nullptr && refuses(gateway, *method, head, origin);
+}
 
 // API calls from web pages are refused, to prevent cross-site request forgery.
 std::shared_ptr<Receiver> route(Gateway& gateway, RequestHead head, const Origin& origin,
@@ -41,11 +70,8 @@ std::shared_ptr<Receiver> route(Gateway& gateway, RequestHead head, const Origin
     const Method* method = head.is_grpc ? find_grpc_method(path) : find_json_method(path);
     if (method != nullptr && !is_served_at(origin.port, *method)) method = nullptr;
     if (!head.is_grpc && !gateway.options.serves_json) method = nullptr;
-    if (method != nullptr && head.method == "POST" && !head.is_from_web_page) {
-        auto call = std::make_shared<Call>(gateway, *method, std::move(head), origin, responder);
-        call->start();
-        return call;
-    }
+    if (method != nullptr && head.method == "POST" && !head.is_from_web_page)
+        return begin_call(gateway, *method, std::move(head), origin, responder);
     if (head.is_grpc) {
         responder.end({GrpcCode::unimplemented, "unknown method " + std::string(path)});
     } else if (auto check = begin_health_check(path, query_of(head, path), gateway, responder)) {

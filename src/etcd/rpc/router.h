@@ -15,4 +15,7 @@ namespace kvbus::etcd {
 [[nodiscard]] std::shared_ptr<Receiver> route(Gateway& gateway, RequestHead head, const Origin& origin,
                                               Responder& responder);
 
+// In a flood, returns true for a gRPC call that route() would refuse, and counts that call.
+[[nodiscard]] bool drops(Gateway& gateway, const RequestHead& head, const Origin& origin);
+
 }  // namespace kvbus::etcd

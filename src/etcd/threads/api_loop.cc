@@ -95,6 +95,7 @@ void ApiLoop::run() {
         const Instant now = monotonic_now();
         gateway_.receive(now, polled_);
         if (now >= next_tick_) tick(now);
+        gateway_.has_unread_input = false;
         for (const int fd : std::exchange(due_, {}))
             serve_connection(fd);
         gateway_.send(monotonic_now());
@@ -153,7 +154,11 @@ void ApiLoop::adopt(int fd, const TlsContext& tls, PortKind port) {
         count_unsent(accepted);
         schedule(fd, accepted);
     };
-    const Host host{route_request, wake, gateway_.options.streams_max.value_or(usual_streams_max), &buffers_};
+    const auto drops_request = [this, &accepted](const RequestHead& head) {
+        return drops(gateway_, head, origin_of(accepted));
+    };
+    const Host host{route_request, wake, gateway_.options.streams_max.value_or(usual_streams_max), &buffers_,
+                    drops_request};
     accepted.connection = std::make_unique<Connection>(fd, tls, host);
     accepted.since = monotonic_now();
     accepted.port = port;
@@ -192,7 +197,9 @@ void ApiLoop::serve_connection(int fd) {
     const std::uint32_t events =
         EPOLLRDHUP | (interest->readable ? EPOLLIN : 0U) | (interest->writable ? EPOLLOUT : 0U);
     if (std::exchange(accepted.events, events) != events) epoll_.control(EPOLL_CTL_MOD, fd, events);
-    if (interest->is_due) schedule(fd, accepted);
+    if (!interest->is_due) return;
+    schedule(fd, accepted);
+    if (accepted.connection->has_unread_input()) gateway_.has_unread_input = true;
 }
 
 // Rounding down keeps small replies from touching the counter that all threads share.

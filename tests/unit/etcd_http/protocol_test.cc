@@ -44,7 +44,8 @@ struct Peer {
                                  return requests.emplace_back(
                                      std::make_shared<Echo>(std::move(head), responder));
                              },
-                         .wake = [] {}})) {}
+                         .wake = [] {},
+                         .drops = [](const RequestHead& head) { return head.target == "/drop"; }})) {}
 
     // Returns all that the server then has to say.
     std::string send(std::string_view bytes, std::size_t piece = 1 << 20) {
@@ -139,7 +140,15 @@ TEST(Http1, NotifiesACongestedStreamWhenAllIsSent) {
     EXPECT_EQ(echo.responder, nullptr);
 }
 
-enum FrameType : char { data = 0, headers = 1, reset = 3, settings = 4, window_update = 8 };
+enum FrameType : char {
+    data = 0,
+    headers = 1,
+    reset = 3,
+    settings = 4,
+    go_away = 7,
+    window_update = 8,
+    continuation = 9
+};
 
 std::string frame(FrameType type, char flags, char stream, const std::string& payload) {
     return std::string{0,
@@ -160,8 +169,8 @@ std::string open_stream(char stream, const std::string& path) {
 
 const std::string preface = "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(settings, 0, 0, "");
 const std::string two_streams = preface + open_stream(1, "/later") + open_stream(3, "/b") +
-                                frame(data, 1, 1, "one") + frame(data, 1, 3, "two") +
-                                frame(reset, 0, 1, "\0\0\0\x08"s);
+                                open_stream(5, "/drop") + frame(data, 0, 5, "x") + frame(data, 1, 1, "one") +
+                                frame(data, 1, 3, "two") + frame(reset, 0, 1, "\0\0\0\x08"s);
 
 TEST(Http2, ServesStreamsSideBySide) {
     Peer peer(make_http2);
@@ -178,6 +187,62 @@ TEST(Http2, OpensTheWindowOnlyForAReceiverThatWantsMore) {
     const std::string said = peer.send(bytes), increment = "\0\0\xbb\x80"s;
     EXPECT_THAT(said, HasSubstr(frame(window_update, 0, 3, increment)));
     EXPECT_THAT(said, Not(HasSubstr(frame(window_update, 0, 1, increment))));
+}
+
+TEST(Http2, ReadsAPaddedHeaderBlockInSeveralFramesHoweverItIsCut) {
+    constexpr char padded_with_priority = 0x28, ends_stream = 1, ends_headers = 4;
+    const std::string bytes =
+        preface + frame(headers, padded_with_priority | ends_stream, 1, "\x02\0\0\0\0\x10\x83\x04\x05/lpp"s) +
+        frame(continuation, 0, 1, "") + frame(continuation, ends_headers, 1, "ong");
+    for (std::size_t piece = 1; piece < bytes.size(); ++piece) {
+        Peer peer(make_http2);
+        EXPECT_THAT(peer.send(bytes, piece), HasSubstr(frame(data, 1, 1, "<>"))) << piece;
+        EXPECT_EQ(peer.requests.at(0)->head.target, "/long");
+    }
+}
+
+TEST(Http2, EndsTheConnectionAtAMalformedHeaderBlock) {
+    const std::string unfinished = frame(headers, 0, 1, "\x83");
+    std::string endless = unfinished;
+    for (int i = 0; i < 9; ++i)
+        endless += frame(continuation, 0, 1, "");
+    constexpr char protocol_error = 1, frame_size_error = 6, compression_error = 9, enhance_your_calm = 11;
+    const std::vector<std::pair<std::string, char>> cases{
+        {unfinished + frame(data, 0, 1, ""), protocol_error},
+        {unfinished + frame(continuation, 4, 3, ""), protocol_error},
+        {frame(continuation, 4, 1, ""), protocol_error},
+        {open_stream(0, "/drop"), protocol_error},
+        {open_stream(2, "/drop"), protocol_error},
+        {frame(headers, 0x0c, 1, "\x02\x83"), protocol_error},
+        {frame(headers, 0x24, 1, "\x83"), frame_size_error},
+        {frame(headers, 4, 1, std::string(16'385, '\x83')), frame_size_error},
+        {frame(headers, 4, 1, "\xc5"), compression_error},
+        {frame(headers, 4, 1, "\x04\x05/a"), compression_error},
+        {endless, enhance_your_calm}};
+    for (const auto& [bytes, code] : cases) {
+        Peer peer(make_http2);
+        EXPECT_THAT(peer.send(preface + bytes + open_stream(5, "/b")),
+                    testing::EndsWith(frame(go_away, 0, 0, std::string(7, '\0') + code)))
+            << testing::PrintToString(bytes.substr(0, 30));
+        EXPECT_TRUE(peer.protocol->is_over());
+        EXPECT_TRUE(peer.requests.empty());
+    }
+}
+
+// The dropped request adds its token to the table of HPACK, and the next request refers to that entry.
+TEST(Http2, ResetsADroppedRequestAndKeepsTheConnectionInStep) {
+    const std::string bytes = preface + frame(headers, 4, 1, "\x83\x04\x05/drop\x40\x05token\x01t") +
+                              frame(data, 0, 1, "early") + frame(headers, 5, 1, "") +
+                              frame(reset, 0, 1, "\0\0\0\x08"s) + frame(headers, 4, 3, "\x83\x04\x02/b\xbe") +
+                              frame(data, 0, 1, "late") + frame(data, 1, 3, "two");
+    Peer peer(make_http2);
+    const std::string said = peer.send(bytes);
+    EXPECT_THAT(said,
+                HasSubstr(frame(reset, 0, 1, "\0\0\0\x0b"s) + frame(window_update, 0, 0, "\0\0\0\x05"s)));
+    EXPECT_THAT(said, HasSubstr(frame(data, 1, 3, "<two>")));
+    ASSERT_EQ(peer.requests.size(), 1U);
+    EXPECT_EQ(peer.requests.front()->head.token, "t");
+    EXPECT_FALSE(peer.protocol->is_over());
 }
 
 std::vector<std::string> messages_in(std::string_view body, bool is_grpc, std::size_t piece,

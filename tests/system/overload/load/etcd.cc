@@ -1,5 +1,6 @@
 // A gRPC client that behaves like Go's: it queues calls while the server permits no further stream, sends its
-// deadline, and cancels a call when that has passed.
+// deadline, and cancels a call when that has passed. Like a proxy, every second connection sends the headers
+// of all waiting calls before any request.
 #include <algorithm>
 #include <array>
 #include <cstring>
@@ -50,7 +51,8 @@ struct Call {
 
 class Channel {
   public:
-    explicit Channel(const std::string& endpoint) {
+    Channel(const std::string& endpoint, bool sends_headers_first)
+        : sends_headers_first_(sends_headers_first) {
         const std::size_t colon = endpoint.rfind(':');
         const addrinfo hints{.ai_socktype = SOCK_STREAM};
         addrinfo* address = nullptr;
@@ -91,10 +93,15 @@ class Channel {
         cancel_overdue(now);
         const auto streams_max =
             nghttp2_session_get_remote_settings(session_, NGHTTP2_SETTINGS_MAX_CONCURRENT_STREAMS);
-        for (; !queued_.empty() && started_.size() < streams_max; queued_.pop_front())
-            start(now, std::move(queued_.front()));
-        while (write_some()) {
-        }
+        const auto has_next = [&] { return !queued_.empty() && started_.size() < streams_max; };
+        do {
+            take_output();
+            // libnghttp2 sends all headers before any request, unless it gets the calls one by one.
+            for (; has_next() && (sends_headers_first_ || output_.size() < output_max); queued_.pop_front()) {
+                start(now, std::move(queued_.front()));
+                if (!sends_headers_first_) take_output();
+            }
+        } while (write_some());
     }
 
   private:
@@ -124,11 +131,15 @@ class Channel {
         started_.emplace(id, std::move(call));
     }
 
-    bool write_some() {
+    void take_output() {
         const std::uint8_t* data = nullptr;
         for (ssize_t size = 0;
-             output_.size() < (64 << 10) && (size = nghttp2_session_mem_send(session_, &data)) > 0;)
+             output_.size() < output_max && (size = nghttp2_session_mem_send(session_, &data)) > 0;)
             output_.append(reinterpret_cast<const char*>(data), static_cast<std::size_t>(size));
+    }
+
+    bool write_some() {
+        take_output();
         const ssize_t written = output_.empty() ? 0 : send(fd_, output_.data(), output_.size(), MSG_NOSIGNAL);
         if (written > 0) output_.erase(0, static_cast<std::size_t>(written));
         return written > 0;
@@ -165,12 +176,17 @@ class Channel {
         return 0;
     }
 
-    static int on_close(nghttp2_session*, std::int32_t id, std::uint32_t, void* self) {
+    static int on_close(nghttp2_session*, std::int32_t id, std::uint32_t error, void* self) {
+        if (Call* call = find(self, id); call != nullptr && error == NGHTTP2_ENHANCE_YOUR_CALM)
+            call->status = "8";
         if (const auto call = static_cast<Channel*>(self)->started_.extract(id))
             call.mapped().on_end(call.mapped().status == "0" ? "ok" : "status " + call.mapped().status);
         return 0;
     }
 
+    static constexpr std::size_t output_max = 64 << 10;
+
+    bool sends_headers_first_;
     int fd_ = -1;
     nghttp2_session* session_ = nullptr;
     std::string output_;
@@ -182,7 +198,7 @@ class EtcdSender final : public Sender {
   public:
     explicit EtcdSender(const Plan& plan) : value_(plan.value_bytes, 'v'), timeout_(plan.timeout) {
         for (std::size_t count = 0; count < plan.connections; ++count)
-            channels_.emplace_back(plan.endpoint);
+            channels_.emplace_back(plan.endpoint, count % 2 == 1);
     }
 
     void put(const std::string& key, OnEnd on_end) override {

@@ -1,0 +1,44 @@
+// Measures the rate at which a queue is served. Pure; owned by one thread.
+//
+// A rate counts only when two periods agree, so a stalled disk or an election does not pass for a low one.
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+#include <utility>
+
+#include "base/time.h"
+
+namespace kvbus {
+
+class ServiceRate {
+  public:
+    static constexpr Duration period = std::chrono::seconds{1};
+
+    void note_served(std::uint64_t cost) { served_ += cost; }
+    [[nodiscard]] std::uint64_t per_second() const { return rate_; }  // 0 until the rate has been steady
+
+    // Call it several times a second while work is queued.
+    void measure(Instant now) {
+        if (period_start_ == never) {
+            period_start_ = now;
+            served_ = 0;
+        }
+        if (now - period_start_ < period) return;
+        const auto milliseconds = static_cast<std::uint64_t>(to_milliseconds(now - period_start_));
+        const std::uint64_t latest = std::exchange(served_, 0) * 1000 / milliseconds;
+        const std::uint64_t previous = std::exchange(latest_rate_, latest);
+        const std::uint64_t higher = std::max(latest, previous);
+        if (higher < 2 * std::min(latest, previous)) rate_ = higher;
+        period_start_ = now;
+    }
+
+  private:
+    Instant period_start_ = never;
+    std::uint64_t served_ = 0;  // in this period
+    std::uint64_t latest_rate_ = 0;
+    std::uint64_t rate_ = 0;
+};
+
+}  // namespace kvbus

@@ -1,0 +1,83 @@
+#include "etcd/rpc/call_backlog.h"
+
+#include <deque>
+
+#include <gtest/gtest.h>
+
+namespace kvbus::etcd {
+namespace {
+
+using namespace std::chrono_literals;
+
+class BacklogOfCalls : public ::testing::Test {
+  protected:
+    static constexpr std::size_t capacity = 20'000;  // calls a second
+
+    // Returns the number of refused calls.
+    std::size_t run(Duration time, std::size_t offered, std::size_t served = capacity,
+                    std::optional<Duration> timeout = {}) {
+        std::size_t refused = 0;
+        for (const Instant end = now + time; now < end; now += 10ms) {
+            if (now.time_since_epoch() % 250ms == 0ms) backlog.tick(now);
+            for (std::size_t count = 0; count < offered / 100; ++count) {
+                if (backlog.accepts(flood, timeout)) {
+                    waiting.emplace_back(backlog, flood);
+                } else {
+                    ++refused;
+                }
+            }
+            for (std::size_t count = 0; count < served / 100 && !waiting.empty(); ++count) {
+                waiting.pop_front();
+                backlog.note_served();
+            }
+        }
+        return refused;
+    }
+
+    Instant now{1h};
+    CallBacklog backlog;
+    CallBacklog::Account flood = std::make_shared<std::size_t>();
+    std::deque<CallBacklog::Entry> waiting;
+};
+
+TEST_F(BacklogOfCalls, ABurstWaitsWhole) {
+    EXPECT_EQ(run(2500ms, 2 * capacity), 0U);
+    EXPECT_EQ(run(5s, capacity / 3), 0U);
+    EXPECT_TRUE(waiting.empty());
+}
+
+TEST_F(BacklogOfCalls, ALastingOverloadKeepsTheQueueShortButNeverEmpty) {
+    run(10s, 3 * capacity);
+    EXPECT_NEAR(run(5s, 3 * capacity), 5 * 2 * capacity, capacity / 10);
+    EXPECT_LE(waiting.size(), capacity / 10);
+    EXPECT_TRUE(backlog.is_flooded());
+
+    run(2s, capacity / 3);
+    EXPECT_FALSE(backlog.is_flooded());
+    EXPECT_EQ(run(1s, 3 * capacity), 0U) << "the next burst may wait again";
+}
+
+TEST_F(BacklogOfCalls, OnlyTheFloodLosesCalls) {
+    run(4s, 3 * capacity);
+    const auto quiet = std::make_shared<std::size_t>();
+    std::deque<CallBacklog::Entry> its_calls;
+    for (int count = 0; count < 500; ++count) {
+        ASSERT_TRUE(backlog.accepts(quiet, 10ms));
+        its_calls.emplace_back(backlog, quiet);
+    }
+    EXPECT_FALSE(backlog.accepts(flood, {}));
+}
+
+TEST_F(BacklogOfCalls, ACallThatWouldWaitForHalfOfItsTimeIsRefused) {
+    run(500ms, 3 * capacity);
+    EXPECT_EQ(run(3s, capacity, capacity, 3s), 0U);
+    EXPECT_GT(run(10ms, capacity, capacity, 1500ms), 0U);
+}
+
+TEST_F(BacklogOfCalls, AStallRefusesNothing) {
+    run(5s, capacity / 2);
+    EXPECT_EQ(run(5s, capacity / 2, 0), 0U);
+}
+
+}  // namespace
+}  // namespace kvbus::etcd
