@@ -32,7 +32,7 @@ void Connection::shut_down() {
 
 std::optional<Connection::Interest> Connection::turn() {
     const End reading = should_close_ ? End::closed : read_some();
-    if (reading == End::closed) return std::nullopt;
+    if (reading == End::closed || (protocol_ && protocol_->is_broken())) return std::nullopt;
     const End writing = protocol_ ? write_some() : End::needs_readable;
     if (writing == End::closed || (output_.empty() && protocol_ && protocol_->is_over())) return std::nullopt;
     return Interest{.readable = wants_input(),
@@ -40,9 +40,8 @@ std::optional<Connection::Interest> Connection::turn() {
                     .is_due = writing == End::none || (has_unread_input() && reading != End::needs_writable)};
 }
 
-// This is backpressure: a client that does not read its replies cannot send further requests.
 bool Connection::wants_input() const {
-    return !protocol_ || (protocol_->wants_input() && output_.empty());
+    return !protocol_ || protocol_->wants_input(!output_.empty());
 }
 
 End Connection::read_some() {

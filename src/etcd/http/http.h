@@ -106,7 +106,9 @@ class Protocol {
     virtual void produce(std::string& out, std::size_t bytes) = 0;
     virtual void shut_down() = 0;  // Requests in flight are still answered.
     [[nodiscard]] virtual std::size_t unsent_bytes() const = 0;
-    [[nodiscard]] virtual bool wants_input() const = 0;
+    // `is_output_blocked`: the socket has not taken all that was produced.
+    [[nodiscard]] virtual bool wants_input(bool is_output_blocked) const = 0;
+    [[nodiscard]] virtual bool is_broken() const { return false; }  // If true, the connection closes at once.
     [[nodiscard]] virtual bool is_over() const = 0;  // If true, the connection closes after its output.
 };
 

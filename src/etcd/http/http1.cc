@@ -58,7 +58,10 @@ class Http1 final : public Protocol, Responder {
     }
 
     [[nodiscard]] std::size_t unsent_bytes() const override { return output_.size(); }
-    [[nodiscard]] bool wants_input() const override { return input_.size() < read_ahead_max; }
+    // This is backpressure: a client that does not read its responses cannot send further requests.
+    [[nodiscard]] bool wants_input(bool is_output_blocked) const override {
+        return !is_output_blocked && input_.size() < read_ahead_max;
+    }
     [[nodiscard]] bool is_over() const override { return stage_ == Stage::over && output_.empty(); }
 
   private:

@@ -31,6 +31,8 @@ constexpr std::size_t window_update_min = 32 << 10;
 constexpr std::size_t connection_unsent_max = 16 << 20;
 constexpr std::size_t scarce_connection_unsent_max = 16 << 10;
 
+constexpr std::size_t unsent_control_max = 32 << 20;  // frames other than DATA
+
 nghttp2_nv field(std::string_view name, std::string_view value) {
     const auto bytes = [](std::string_view text) {
         return reinterpret_cast<std::uint8_t*>(const_cast<char*>(text.data()));  // libnghttp2 copies it.
@@ -236,14 +238,30 @@ class Http2 final : public Protocol {
         nghttp2_submit_ping(shared_.session, NGHTTP2_FLAG_NONE, nullptr);
     }
 
-    [[nodiscard]] std::size_t unsent_bytes() const override { return shared_.unsent; }
-    [[nodiscard]] bool wants_input() const override { return true; }
+    [[nodiscard]] std::size_t unsent_bytes() const override {
+        return shared_.unsent + unsent_control_bytes();
+    }
+    // Go's client stops reading while it cannot write, so both sides would wait for ever if this one did too.
+    // When the memory for output runs out, the slowest readers are disconnected.
+    [[nodiscard]] bool wants_input(bool is_output_blocked) const override {
+        return !is_output_blocked || shared_.host.buffers == nullptr ||
+               !shared_.host.buffers->unsent.is_exhausted();
+    }
+    [[nodiscard]] bool is_broken() const override {
+        return is_broken_ || unsent_control_bytes() > unsent_control_max;
+    }
     [[nodiscard]] bool is_over() const override {
         return is_broken_ || (nghttp2_session_want_read(shared_.session) == 0 &&
                               nghttp2_session_want_write(shared_.session) == 0);
     }
 
   private:
+    [[nodiscard]] std::size_t unsent_control_bytes() const {
+        constexpr std::size_t bytes_per_frame = 256;  // in libnghttp2's queue
+        return intake_.unsent_bytes() +
+               bytes_per_frame * nghttp2_session_get_outbound_queue_size(shared_.session);
+    }
+
     void pass_to_session(std::string_view bytes) {
         const auto* data = reinterpret_cast<const std::uint8_t*>(bytes.data());
         is_broken_ = is_broken_ || nghttp2_session_mem_recv(shared_.session, data, bytes.size()) < 0;

@@ -15,8 +15,7 @@ constexpr std::size_t frame_header_bytes = 9, frame_bytes_max = 16 << 10, priori
 constexpr std::uint32_t stream_mask = 0x7fff'ffff;
 
 constexpr std::size_t header_block_frames_max = 9;
-// Beyond this, the session answers, and applies its own limit for a client that does not read.
-constexpr std::size_t unsent_resets_max = 64 << 10;
+constexpr std::size_t idle_resets_max = 16 << 10;
 
 // `payload` counts only if `length` is 4.
 std::array<char, frame_header_bytes + 4> frame_of(std::uint8_t length, std::uint8_t type, std::uint8_t flags,
@@ -69,6 +68,7 @@ nghttp2_error_code Http2Intake::consume(std::string_view bytes) {
 void Http2Intake::produce(std::string& out) {
     out += resets_;
     resets_.clear();
+    if (resets_.capacity() > idle_resets_max) resets_.shrink_to_fit();
     if (dropped_data_bytes_ == 0) return;
     append_frame(out, NGHTTP2_WINDOW_UPDATE, 0,
                  static_cast<std::uint32_t>(std::exchange(dropped_data_bytes_, 0)));
@@ -143,7 +143,7 @@ void Http2Intake::end_block() {
     const Frame block = std::exchange(block_, {});
     if (is_dropped(block.stream)) return;
     const bool is_new = block.stream > last_passed_;
-    if (is_new && drops_ && resets_.size() < unsent_resets_max && drops_(head_)) {
+    if (is_new && drops_ && drops_(head_)) {
         last_dropped_ = block.stream;
         return append_frame(resets_, NGHTTP2_RST_STREAM, block.stream, NGHTTP2_ENHANCE_YOUR_CALM);
     }

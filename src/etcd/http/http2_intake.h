@@ -31,6 +31,7 @@ class Http2Intake {
     [[nodiscard]] RequestHead& head() { return head_; }  // of the HEADERS frame that is being passed
     // Appends the frames that reset the dropped streams, and return their part of the connection's window.
     void produce(std::string& out);
+    [[nodiscard]] std::size_t unsent_bytes() const { return resets_.size(); }
 
   private:
     struct Frame {

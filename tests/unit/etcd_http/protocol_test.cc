@@ -8,6 +8,7 @@
 #include "base/random.h"
 #include "etcd/http/framing.h"
 #include "etcd/http/http.h"
+#include "wire/big_endian.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -122,7 +123,7 @@ TEST(Http1, StopsReadingForAReceiverThatIsFull) {
     Peer peer(make_http1);
     EXPECT_EQ(peer.send("POST /full HTTP/1.1\r\nContent-Length: 999999\r\n\r\n" + std::string(70'000, 'x')),
               "");
-    EXPECT_FALSE(peer.protocol->wants_input());
+    EXPECT_FALSE(peer.protocol->wants_input(false));
     EXPECT_EQ(peer.requests.at(0)->body, "");
 }
 
@@ -227,6 +228,20 @@ TEST(Http2, EndsTheConnectionAtAMalformedHeaderBlock) {
         EXPECT_TRUE(peer.protocol->is_over());
         EXPECT_TRUE(peer.requests.empty());
     }
+}
+
+TEST(Http2, GivesUpOnAClientThatAsksAndNeverReads) {
+    Peer peer(make_http2);
+    peer.send(preface);
+    peer.protocol->consume(open_stream(1, "/drop"));
+    EXPECT_EQ(peer.protocol->unsent_bytes(), frame(reset, 0, 1, "code").size());
+    for (std::uint32_t stream = 3; !peer.protocol->is_broken(); stream += 2) {
+        std::string request = open_stream(0, "/b");
+        wire::store_big_endian(&request[5], stream);
+        peer.protocol->consume(request);
+        ASSERT_LT(peer.protocol->unsent_bytes(), 33U << 20);
+    }
+    EXPECT_GT(peer.protocol->unsent_bytes(), 32U << 20);
 }
 
 // The dropped request adds its token to the table of HPACK, and the next request refers to that entry.
