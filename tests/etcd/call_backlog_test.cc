@@ -20,7 +20,7 @@ class BacklogOfCalls : public ::testing::Test {
         for (const Instant end = now + time; now < end; now += 10ms) {
             if (now.time_since_epoch() % 250ms == 0ms) backlog.tick(now);
             for (std::size_t count = 0; count < offered / 100; ++count) {
-                if (backlog.accepts(flood, timeout)) {
+                if (backlog.accepts(*flood, timeout)) {
                     waiting.emplace_back(backlog, flood);
                 } else {
                     ++refused;
@@ -36,7 +36,7 @@ class BacklogOfCalls : public ::testing::Test {
 
     Instant now{1h};
     CallBacklog backlog;
-    CallBacklog::Account flood = std::make_shared<std::size_t>();
+    std::shared_ptr<CallBacklog::Account> flood = std::make_shared<CallBacklog::Account>();
     std::deque<CallBacklog::Entry> waiting;
 };
 
@@ -59,19 +59,45 @@ TEST_F(BacklogOfCalls, ALastingOverloadKeepsTheQueueShortButNeverEmpty) {
 
 TEST_F(BacklogOfCalls, OnlyTheFloodLosesCalls) {
     run(4s, 3 * capacity);
-    const auto quiet = std::make_shared<std::size_t>();
+    const auto quiet = std::make_shared<CallBacklog::Account>();
     std::deque<CallBacklog::Entry> its_calls;
     for (int count = 0; count < 500; ++count) {
-        ASSERT_TRUE(backlog.accepts(quiet, 10ms));
+        ASSERT_TRUE(backlog.accepts(*quiet, 10ms));
         its_calls.emplace_back(backlog, quiet);
     }
-    EXPECT_FALSE(backlog.accepts(flood, {}));
+    EXPECT_FALSE(backlog.accepts(*flood, {}));
 }
 
 TEST_F(BacklogOfCalls, ACallThatWouldWaitForHalfOfItsTimeIsRefused) {
     run(500ms, 3 * capacity);
     EXPECT_EQ(run(3s, capacity, capacity, 3s), 0U);
     EXPECT_GT(run(10ms, capacity, capacity, 1500ms), 0U);
+    EXPECT_EQ(run(3s, capacity), 0U) << "that was no overload";
+}
+
+TEST_F(BacklogOfCalls, AHostWithManyConnectionsDoesNotDisplaceAnother) {
+    run(10s, 3 * capacity);
+    std::deque<CallBacklog::Entry> others;
+    for (int count = 0; count < 5000; ++count)
+        others.emplace_back(backlog, std::make_shared<CallBacklog::Account>());
+    const auto elsewhere = std::make_shared<CallBacklog::Account>(CallBacklog::Account{.host = 2});
+    for (int count = 0; count < 500; ++count) {
+        ASSERT_TRUE(backlog.accepts(*elsewhere, {}));
+        others.emplace_back(backlog, elsewhere);
+    }
+}
+
+TEST_F(BacklogOfCalls, ClientsThatRepeatAtOnceCannotKeepAnOverloadUp) {
+    run(10s, 3 * capacity);
+    const auto closed_loop = [this](Duration time) {
+        constexpr std::size_t clients = capacity;
+        std::size_t refused = 0;
+        for (const Instant end = now + time; now < end;)
+            refused += run(10ms, std::min(100 * (clients - waiting.size()), 3 * capacity));
+        return refused;
+    };
+    EXPECT_GT(closed_loop(CallBacklog::overload_time_max), 0U);
+    EXPECT_EQ(closed_loop(5s), 0U);
 }
 
 TEST_F(BacklogOfCalls, AStallRefusesNothing) {

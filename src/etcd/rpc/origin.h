@@ -25,7 +25,7 @@ struct Origin {
     PortKind port = PortKind::client;
     std::shared_ptr<ClientRecord> client = std::make_shared<ClientRecord>();
     std::shared_ptr<ReadWindow<Call>> reads = std::make_shared<ReadWindow<Call>>();
-    CallBacklog::Account backlog = std::make_shared<std::size_t>();
+    std::shared_ptr<CallBacklog::Account> backlog = std::make_shared<CallBacklog::Account>();
     // These are the connection's accounts with the quotas of SharedState.
     Quota::Account held_bytes = std::make_shared<std::size_t>();
     Quota::Account waiting_calls = std::make_shared<std::size_t>();

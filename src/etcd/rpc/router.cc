@@ -34,7 +34,7 @@ Page page_for(const RequestHead& head, std::string_view path, const Method* meth
 
 // Counts the call if it is refused.
 bool refuses(Gateway& gateway, const Method& method, const RequestHead& head, const Origin& origin) {
-    if (method.run == nullptr || gateway.backlog.accepts(origin.backlog, head.timeout)) return false;
+    if (method.run == nullptr || gateway.backlog.accepts(*origin.backlog, head.timeout)) return false;
     gateway.shared.meter.refused(method, errors::too_many_requests.code);
     return true;
 }

@@ -8,6 +8,7 @@
 #include <pthread.h>
 
 #include "base/clock.h"
+#include "base/hash.h"
 #include "etcd/rpc/router.h"
 #include "net/sockets.h"
 
@@ -171,6 +172,7 @@ const Origin& ApiLoop::origin_of(Accepted& accepted) const {
     Origin& origin = accepted.origin.emplace(Origin{.port = accepted.port});
     if (accepted.listed) origin.client = accepted.listed->record();
     origin.host = origin.client->host;
+    origin.backlog->host = hash_bytes(origin.host);
     const TlsStream* tls = accepted.connection->tls();
     if (tls != nullptr) origin.certificate_name = tls->common_name();
     gateway_.shared.clients.note_user(origin.client->id,
