@@ -124,11 +124,15 @@ void delete_if_small_enough(Call& call, const std::shared_ptr<DeleteCheck>& chec
 }  // namespace
 
 void range_in_pages(Call& call, const std::string& key, const GetOptions& options) {
-    const auto reply = std::make_shared<pb::RangeReply>();
-    const Selection selection{key, options, {.revision_min = call.gateway().shared.highest_revision_sent()}};
-    answer_in_pages(
-        call, {reply, reply->mutable_header(), {{reply.get(), pb::RangeReply::kKvsFieldNumber, selection}}},
-        RevisionHold(call, {key, options.range_end}, options.revision));
+    call.queue_large_read([&call, key, options] {
+        const auto reply = std::make_shared<pb::RangeReply>();
+        const Selection selection{
+            key, options, {.revision_min = call.gateway().shared.highest_revision_sent()}};
+        answer_in_pages(
+            call,
+            {reply, reply->mutable_header(), {{reply.get(), pb::RangeReply::kKvsFieldNumber, selection}}},
+            RevisionHold(call, {key, options.range_end}, options.revision));
+    });
 }
 
 void delete_in_pages(Call& call, const std::string& key, const RemoveOptions& options) {

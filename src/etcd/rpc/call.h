@@ -128,6 +128,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void note_decoded_size(std::size_t bytes);  // Charges memory beyond the request's encoded size.
     // Charges the memory that a stream keeps after a read, and ends the call if that exceeds its share.
     void note_kept_size(std::size_t bytes);
+    void queue_large_read(std::function<void()> begin);  // A connection has few at a time (read_window.h).
     // Hands a call of Method::run to a handler that replies over time. The handler gets no request.
     Handler& continue_with(std::unique_ptr<Handler> handler);
     void finish(const Status& status);
@@ -225,6 +226,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     [[nodiscard]] std::optional<std::size_t> begin_stream_request();
     void enter_read_window();
     void leave_read_window();
+    void admit_readers();
 
     Gateway& gateway_;
     const Method& method_;
@@ -238,6 +240,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     std::uint64_t reply_bytes_ = 0;
     std::size_t watches_ = 0;  // as `record_` counts them
     std::shared_ptr<ReadWindow<Call>> reads_;
+    std::function<void()> begin_large_read_;
     Responder* responder_;
     MessageReader reader_;
     Quota::Charge held_, kept_, waiting_call_, waiting_bytes_;

@@ -122,15 +122,33 @@ void Call::enter_read_window() {
     holds_read_slot_ = true;
 }
 
-// Waiting calls only move on to the gateway's admission queue here, so no method runs inside of another.
 void Call::leave_read_window() {
     if (!std::exchange(holds_read_slot_, false)) return;
     reads_->leave(0);
+    admit_readers();
+}
+
+// Waiting calls only move on to another queue here, so no method runs inside of another.
+void Call::admit_readers() {
     reads_->admit_waiting([](Call& next) {
         if (!next.is_open()) return;
         next.enter_read_window();
-        next.add_to(next.next_admission());
+        if (!next.begin_large_read_) return next.add_to(next.next_admission());
+        next.gateway_.tasks.post([call = next.shared_from_this()] {
+            if (call->is_open()) std::exchange(call->begin_large_read_, {})();
+        });
     });
+}
+
+void Call::queue_large_read(std::function<void()> begin) {
+    KV_CHECK(reads_ != nullptr, "only a method that reads has a read window");
+    leave_ordinary_calls();
+    leave_read_window();
+    reads_ = std::shared_ptr(reads_->of_large_replies());
+    if (reads_->waiting() > std::size_t{2} * usual_streams_max) reads_->remove_expired();
+    begin_large_read_ = std::move(begin);
+    add_to(*reads_);
+    admit_readers();
 }
 
 }  // namespace kvbus::etcd

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 
 #include "etcd/rpc/admission.h"
 
@@ -24,6 +25,15 @@ class ReadWindow : public Admission<Waiter> {
         const std::size_t fitting = reply_bytes_in_flight / std::max<std::size_t>(bytes, 1);
         this->limit_calls(std::max(initial_reads, std::min(this->calls_max() + 1, fitting)));
     }
+
+    // A reply that is sent in pages moves to this window, so that small reads do not wait for its last byte.
+    [[nodiscard]] const std::shared_ptr<ReadWindow>& of_large_replies() {
+        if (!large_) large_ = std::make_shared<ReadWindow>();
+        return large_;
+    }
+
+  private:
+    std::shared_ptr<ReadWindow> large_;
 };
 
 }  // namespace kvbus::etcd

@@ -1,15 +1,18 @@
 """Replies and watch events that are larger than any buffer of a member, beside its history and compactions."""
 import http.client
 import json
+import socket
+import struct
 import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 import grpc
 
-from etcd_api.fixture import b64, prefix, text_of
+from etcd_api.fixture import Http2, b64, grpc_message, prefix, text_of
 from etcd_api.grpc_client import PATHS, TYPES
 from harness.cluster import PATIENCE, wait_for
+from harness.conditions import ADDRESS
 from large_replies.fixture import PODS, BudgetCase
 from memory.etcd_load import MB, start, under
 
@@ -53,6 +56,34 @@ class SlowReaders(BudgetCase):
         self.assertTrue(list(ordered.result().kvs) == list(self.before.kvs)[::-1])
         self.assertTrue(list(delete.result().prev_kvs) == list(self.before.kvs))
         self.assert_within_budget()
+
+    def unread_lists(self, count, has_window):
+        """Returns a client that has asked for so many lists, and reads none."""
+        client = Http2(self.enterContext(socket.create_connection((ADDRESS, self.ports["m1"]), PATIENCE)))
+        initial_window_size = 4
+        client.send(client.SETTINGS, 0, 0, struct.pack(">HI", initial_window_size, 1 << 30 if has_window else 100))
+        client.send(client.WINDOW_UPDATE, 0, 0, struct.pack(">I", 1 << 30))
+        for _ in range(count):
+            self.send_call(client, "Range", **under(PODS))
+        return client
+
+    @staticmethod
+    def send_call(client, method, **fields):
+        client.open(PATHS[method][0], grpc_message(TYPES[method][0](**fields).SerializeToString()), client.END_STREAM)
+
+    def test_a_small_read_does_not_wait_for_the_lists_of_its_connection(self):
+        client = self.unread_lists(20, has_window=False)
+        self.send_call(client, "Range", key=b"small")
+        client.connection.settimeout(PATIENCE / 2)  # A stuck list is given up only later.
+        next(frame for frame in client.frames() if frame[0] == client.DATA and frame[2] == client.stream)
+
+    def test_a_client_that_cannot_read_yet_may_still_write(self):
+        """Go's client does not read while its own writes are blocked."""
+        client = self.unread_lists(1, has_window=True)
+        wait_for(lambda: len(client.connection.recv(30_000, socket.MSG_PEEK)) == 30_000, lambda: "the start of the list")
+        time.sleep(0.5)  # The list fills the socket.
+        self.send_call(client, "Put", key=b"written")
+        self.eventually("kvctl get written | grep written")
 
     def test_a_compaction_breaks_no_revision_of_a_watch(self):
         relay, client = self.slow_client()
