@@ -220,9 +220,11 @@ void ApiLoop::close_slow_readers(Instant now) {
         if (now - accepted.unread_since >= slow_reader_timeout)
             slow.emplace_back(accepted.unsent.amount(), fd);
     }
+    if (!buffers_.unsent.is_exhausted()) return;
     std::ranges::sort(slow, std::greater{});
     for (const auto& [bytes, fd] : slow) {
-        if (!buffers_.unsent.is_exhausted()) return;
+        // Other stuck readers would take a smaller gain at once, and leave nothing to those who read.
+        if (buffers_.unsent.used() <= buffers_.unsent.capacity() / 2) return;
         if (slow_reader_gate_.pass(now))
             log_warn("the client at " + remote_address_of(fd) + " is disconnected: its " +
                      std::to_string(bytes >> 10) +

@@ -106,6 +106,16 @@ class Cgroup(MemberCase):
             wait_for(lambda: any(reader.is_disconnected() for reader in readers), lambda: "the end of a slow reader")
         self.assert_peak_below(128)
 
+    def test_many_frozen_watchers_do_not_starve_a_prompt_reader(self):
+        load = self.run_within(256)
+        with load.slow_readers(600, [("Watch", dict(create_request=dict(key=b"key")))]):
+            self.await_metric("m1", "etcd_debugging_mvcc_watcher_total", lambda count: count == 600)
+            for _ in range(20):
+                self.assertEqual(load.write("put", [b"key"], MB // 2), OK)
+            for _ in range(3):
+                self.assertIn("kvs", load.client.attempt("Range", key=b"key"))
+        self.assert_peak_below(256)
+
     def test_watchers_over_http_1_draw_on_the_budget(self):
         load = self.run_within(256)
         for _ in range(400):
