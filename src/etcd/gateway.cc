@@ -110,7 +110,7 @@ void Gateway::send(Instant time) {
 std::uint64_t Gateway::next_batch_cost() const {
     if (unread_by_node() > unread_by_node_max) return request_overhead_cost;
     if (!has_unread_input) return batch_cost_max;
-    return std::clamp(admission.arrivals() / 2 * request_overhead_cost, batch_cost_max / 64, batch_cost_max);
+    return std::clamp(admission.arrived_cost() / 2, batch_cost_max / 64, 2 * batch_cost_max);
 }
 
 std::size_t Gateway::unread_by_node() const {

@@ -16,9 +16,8 @@
 namespace kvbus::storage {
 namespace {
 
-constexpr int niceness = 10;  // what clients wait for goes first
-constexpr Duration rest_max =
-    std::chrono::milliseconds{500};  // A chunk takes this long on a slow, busy disk.
+constexpr int niceness = 10;                                   // what clients wait for goes first
+constexpr Duration rest_max = std::chrono::milliseconds{500};  // a chunk on a slow, busy disk
 constexpr Duration trim_interval = std::chrono::seconds{1};
 
 }  // namespace

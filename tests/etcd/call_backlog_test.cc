@@ -48,7 +48,7 @@ TEST_F(BacklogOfCalls, ABurstWaitsWhole) {
 
 TEST_F(BacklogOfCalls, ALastingOverloadKeepsTheQueueShortButNeverEmpty) {
     run(10s, 3 * capacity);
-    EXPECT_NEAR(run(5s, 3 * capacity), 5 * 2 * capacity, capacity / 10);
+    EXPECT_NEAR(static_cast<double>(run(5s, 3 * capacity)) / capacity, 5 * 2.0, 0.1);
     EXPECT_LE(waiting.size(), capacity / 10);
     EXPECT_TRUE(backlog.is_flooded());
 

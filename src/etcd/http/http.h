@@ -22,8 +22,8 @@ namespace kvbus::etcd {
 constexpr std::size_t stream_unsent_max = 1 << 20;  // A response with more unsent bytes is congested.
 constexpr std::uint32_t usual_streams_max = 4096;   // Java's client opens a stream for each watch.
 
-constexpr std::uint32_t stream_window_narrow =
-    65'535;  // While memory is scarce, HTTP/2 takes this much unasked.
+// While memory is scarce, a client of HTTP/2 may send this much of a request before it has its turn.
+constexpr std::uint32_t stream_window_narrow = 65'535;
 
 struct RequestHead {
     std::string method;

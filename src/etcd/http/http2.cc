@@ -212,7 +212,7 @@ class Http2 final : public Protocol {
     }
 
     void consume(std::string_view bytes) override {
-        if (const nghttp2_error_code error = intake_.consume(bytes); error != NGHTTP2_NO_ERROR)
+        if (const auto error = intake_.consume(bytes); error != NGHTTP2_NO_ERROR)
             nghttp2_session_terminate_session(shared_.session, error);
     }
 

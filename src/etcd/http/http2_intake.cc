@@ -4,6 +4,8 @@
 #include <array>
 #include <utility>
 
+#include <nghttp2/nghttp2.h>
+
 #include "base/check.h"
 #include "wire/big_endian.h"
 
@@ -45,9 +47,12 @@ std::string_view view_of(const std::uint8_t* bytes, std::size_t size) {
 }  // namespace
 
 Http2Intake::Http2Intake(std::function<bool(const RequestHead&)> drops, Pass pass)
-    : drops_(std::move(drops)), pass_(std::move(pass)), inflater_(new_inflater(), nghttp2_hd_inflate_del) {}
+    : drops_(std::move(drops)),
+      pass_(std::move(pass)),
+      inflater_(new_inflater(), nghttp2_hd_inflate_del),
+      left_(NGHTTP2_CLIENT_MAGIC_LEN) {}
 
-nghttp2_error_code Http2Intake::consume(std::string_view bytes) {
+Http2Intake::ErrorCode Http2Intake::consume(std::string_view bytes) {
     while (error_ == NGHTTP2_NO_ERROR && (!bytes.empty() || left_ == 0)) {
         std::string_view piece = bytes.substr(0, left_);
         bytes.remove_prefix(piece.size());
@@ -79,7 +84,7 @@ void Http2Intake::expect(Part part, std::size_t bytes) {
     left_ = bytes;
 }
 
-nghttp2_error_code Http2Intake::begin_frame(std::string_view header) {
+Http2Intake::ErrorCode Http2Intake::begin_frame(std::string_view header) {
     frame_ = {wire::load_big_endian<std::uint32_t>(header.data()) >> 8, static_cast<std::uint8_t>(header[3]),
               static_cast<std::uint8_t>(header[4]),
               wire::load_big_endian<std::uint32_t>(&header[5]) & stream_mask};
@@ -103,7 +108,7 @@ nghttp2_error_code Http2Intake::begin_frame(std::string_view header) {
     return NGHTTP2_NO_ERROR;
 }
 
-nghttp2_error_code Http2Intake::decode_fragment(std::string_view payload) {
+Http2Intake::ErrorCode Http2Intake::decode_fragment(std::string_view payload) {
     if (frame_.type == NGHTTP2_HEADERS) {
         const bool is_padded = (frame_.flags & NGHTTP2_FLAG_PADDED) != 0;
         const std::size_t before =

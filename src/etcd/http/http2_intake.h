@@ -13,21 +13,22 @@
 #include <string>
 #include <string_view>
 
-#include <nghttp2/nghttp2.h>
-
 #include "etcd/http/http.h"
+
+struct nghttp2_hd_inflater;
 
 namespace kvbus::etcd {
 
 class Http2Intake {
   public:
+    using ErrorCode = std::uint32_t;  // of RFC 9113, 7; 0 is no error
     using Pass = std::function<void(std::string_view bytes)>;
 
     // `drops` may be empty. `pass` gets the input of the session.
     Http2Intake(std::function<bool(const RequestHead&)> drops, Pass pass);
 
-    // Returns a connection error, or NGHTTP2_NO_ERROR. All input after an error is ignored.
-    [[nodiscard]] nghttp2_error_code consume(std::string_view bytes);
+    // Returns a connection error, if any. All input after an error is ignored.
+    [[nodiscard]] ErrorCode consume(std::string_view bytes);
     [[nodiscard]] RequestHead& head() { return head_; }  // of the HEADERS frame that is being passed
     // Appends the frames that reset the dropped streams, and return their part of the connection's window.
     void produce(std::string& out);
@@ -42,8 +43,8 @@ class Http2Intake {
     };
     enum class Part : std::uint8_t { frame_header, passed, dropped, header_fragment };
 
-    [[nodiscard]] nghttp2_error_code begin_frame(std::string_view header);
-    [[nodiscard]] nghttp2_error_code decode_fragment(std::string_view payload);
+    [[nodiscard]] ErrorCode begin_frame(std::string_view header);
+    [[nodiscard]] ErrorCode decode_fragment(std::string_view payload);
     [[nodiscard]] bool inflate(std::string_view fragment, bool is_last);
     void end_block();
     void expect(Part part, std::size_t bytes);
@@ -54,12 +55,12 @@ class Http2Intake {
 
     std::function<bool(const RequestHead&)> drops_;
     Pass pass_;
-    std::unique_ptr<nghttp2_hd_inflater, decltype(&nghttp2_hd_inflate_del)> inflater_;
-    nghttp2_error_code error_ = NGHTTP2_NO_ERROR;
+    std::unique_ptr<nghttp2_hd_inflater, void (*)(nghttp2_hd_inflater*)> inflater_;
+    ErrorCode error_ = 0;
 
     Part part_ = Part::passed;
-    std::size_t left_ = NGHTTP2_CLIENT_MAGIC_LEN;  // the missing bytes of the part
-    std::string gathered_;                         // the start of a frame header or a header fragment
+    std::size_t left_;      // the missing bytes of the part
+    std::string gathered_;  // the start of a frame header or a header fragment
     Frame frame_;
 
     Frame block_;  // the HEADERS frame of an unfinished block; otherwise its stream is 0

@@ -20,9 +20,10 @@ class Admission {
 
     void add(std::weak_ptr<Waiter> waiter, Flow flow = {}, std::size_t bytes = 0) {
         arrivals_.push_back({std::move(waiter), flow, bytes + request_overhead_cost});
+        arrived_cost_ += arrivals_.back().cost;
     }
     [[nodiscard]] std::size_t waiting() const { return arrivals_.size() + queue_.size(); }
-    [[nodiscard]] std::size_t arrivals() const { return arrivals_.size(); }  // since admit_waiting()
+    [[nodiscard]] std::uint64_t arrived_cost() const { return arrived_cost_; }  // since admit_waiting()
     [[nodiscard]] std::size_t in_flight() const { return calls_; }
     [[nodiscard]] std::size_t calls_max() const { return calls_max_; }
     [[nodiscard]] bool has_capacity() const { return calls_ < calls_max_ && bytes_ < bytes_max_; }
@@ -42,6 +43,7 @@ class Admission {
 
     // Only calls that find no capacity at once pay for the fair queue. `admit` may add further calls.
     void admit_waiting(const auto& admit, std::uint64_t cost_max = UINT64_MAX) {
+        arrived_cost_ = 0;
         for (std::uint64_t cost = 0; waiting() > 0;) {
             const bool is_full = !has_capacity() || cost >= cost_max;
             if (!queue_.empty() || is_full) queue_arrivals();
@@ -96,6 +98,7 @@ class Admission {
     std::size_t bytes_max_;
     std::size_t calls_ = 0;
     std::size_t bytes_ = 0;
+    std::uint64_t arrived_cost_ = 0;
     std::deque<Waiting> arrivals_;
     FairQueue<Waiting> queue_;
     BacklogLimit backlog_limit_;
