@@ -36,6 +36,11 @@ std::optional<std::string_view> MessageReader::front() const {
     return bytes_.view().substr(0, end_).substr(is_grpc_ ? grpc_prefix_bytes : 0);
 }
 
+std::size_t MessageReader::first_bytes_max() const {
+    if (!is_grpc_ || bytes_.size() < grpc_prefix_bytes) return bytes_max_;
+    return wire::load_big_endian<std::uint32_t>(bytes_.view().data() + 1);
+}
+
 void MessageReader::find_end() {
     if (is_grpc_) {
         find_grpc_end();

@@ -28,6 +28,8 @@ class MessageReader {
     [[nodiscard]] const std::optional<Status>& error() const { return error_; }
     [[nodiscard]] std::size_t held_bytes() const { return bytes_.size(); }
 
+    [[nodiscard]] std::size_t first_bytes_max() const;  // Only gRPC tells the size of a message beforehand.
+
   private:
     struct JsonScan {
         std::size_t position = 0;

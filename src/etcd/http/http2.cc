@@ -358,7 +358,8 @@ class Http2 final : public Protocol {
     [[nodiscard]] bool has_upload_turn(std::int32_t id, const Http2Stream& stream) {
         if (stream.held_bytes() < window_update_min) return true;
         if (!upload_) {
-            upload_.emplace(shared_.host.buffers->uploads, shared_.host.wake);
+            upload_.emplace(shared_.host.buffers->uploads, stream.receiver->message_bytes_max(),
+                            shared_.host.wake);
             uploading_ = id;
         }
         return id == uploading_ && upload_->has_begun();

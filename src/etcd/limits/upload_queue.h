@@ -17,8 +17,11 @@ class UploadQueue {
     class Turn {
       public:
         // `wake` is called when the turn begins, and must neither add nor end a turn.
-        Turn(UploadQueue& queue, std::function<void()> wake)
-            : queue_(queue), wake_(std::move(wake)), place_(queue.turns_.insert(queue.turns_.end(), this)) {
+        Turn(UploadQueue& queue, std::size_t bytes, std::function<void()> wake)
+            : queue_(queue),
+              bytes_(bytes),
+              wake_(std::move(wake)),
+              place_(queue.turns_.insert(queue.turns_.end(), this)) {
             queue_.begin_turns();
         }
         ~Turn() {
@@ -34,27 +37,31 @@ class UploadQueue {
         friend class UploadQueue;
 
         UploadQueue& queue_;
+        std::size_t bytes_;  // of the whole message
         std::function<void()> wake_;
         std::list<Turn*>::iterator place_;
         bool has_begun_ = false;
         int ticks_ = 0;  // It counts from the beginning of the turn.
     };
 
-    void tick(std::size_t turns_at_once) {
-        turns_at_once_ = turns_at_once;
+    void tick(std::size_t bytes_at_once) {
+        bytes_at_once_ = bytes_at_once;
         turns_.remove_if([](Turn* turn) { return turn->has_begun_ && ++turn->ticks_ == ticks_per_turn; });
         begin_turns();
     }
 
   private:
     void begin_turns() {
-        std::size_t count = 0;
-        for (auto turn = turns_.begin(); turn != turns_.end() && count < turns_at_once_; ++turn, ++count)
-            if (!std::exchange((*turn)->has_begun_, true)) (*turn)->wake_();
+        std::size_t bytes = 0;
+        for (Turn* turn : turns_) {
+            bytes += turn->bytes_;
+            if (bytes > bytes_at_once_ && turn != turns_.front()) return;
+            if (!std::exchange(turn->has_begun_, true)) turn->wake_();
+        }
     }
 
     std::list<Turn*> turns_;
-    std::size_t turns_at_once_ = 1;
+    std::size_t bytes_at_once_ = 0;
 };
 
 }  // namespace kvbus::etcd

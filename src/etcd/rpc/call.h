@@ -187,6 +187,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void end_of_body() override;
     [[nodiscard]] bool wants_more() const override { return !takes_requests() || !reader_.front(); }
     [[nodiscard]] std::size_t held_bytes() const override { return reader_.held_bytes(); }
+    [[nodiscard]] std::size_t message_bytes_max() const override { return reader_.first_bytes_max(); }
     void drained() override;
     void detach() override;
 

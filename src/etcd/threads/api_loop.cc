@@ -123,9 +123,7 @@ void ApiLoop::wait() {
 void ApiLoop::tick(Instant now) {
     next_tick_ = now + tick_interval;
     gateway_.tick(now);
-    const Options& options = gateway_.options;
-    const std::size_t upload_bytes = gateway_.shares.held / Quota::scarce_divisor / options.threads;
-    buffers_.uploads.tick(std::max<std::size_t>(1, upload_bytes / options.request_bytes_max));
+    buffers_.uploads.tick(gateway_.shares.held / Quota::scarce_divisor / gateway_.options.threads);
     const bool is_migrating = gateway_.is_migrating();
     close_if([&](const Accepted& each) {
         if (now >= drain_by_ || (is_migrating && each.port != PortKind::monitoring)) return true;
