@@ -71,9 +71,8 @@ class Receiver {
     // Returning false applies flow control. Bytes that the client has already sent still arrive.
     [[nodiscard]] virtual bool wants_more() const = 0;
     [[nodiscard]] virtual std::size_t held_bytes() const = 0;
-    [[nodiscard]] virtual std::size_t message_bytes_max() const {
-        return held_bytes();
-    }  // of the one that arrives
+    // An upper bound on the size of the message that is arriving.
+    [[nodiscard]] virtual std::size_t message_bytes_max() const { return held_bytes(); }
     virtual void drained() = 0;
     virtual void detach() = 0;  // The response is sent or the client has left. The Responder is invalid now.
 };

@@ -69,7 +69,6 @@ class SlowReader(Http2):
             self.send(self.WINDOW_UPDATE, 0, 0, struct.pack(">I", 1 << 30))
         for method, fields in calls:
             self.open(PATHS[method][0], grpc_message(TYPES[method][0](**fields).SerializeToString()), self.END_STREAM)
-        
         connection.sendall(self.requests)
         self.input.close()
 

@@ -65,7 +65,6 @@ TEST(Sessions, WhatTheClientHasSeenIsForgottenAndNeverAppliedAgain) {
     EXPECT_EQ(machine.revision(), Revision{4});
 }
 
-// A delayed duplicate carries the first_unanswered of long ago.
 TEST(Sessions, AWriteCountsAsAppliedAlsoWhenItsOutcomeIsForgotten) {
     Machine machine;
     machine.apply(by(1, 1, 1, put("a", "")));
@@ -77,6 +76,7 @@ TEST(Sessions, AWriteCountsAsAppliedAlsoWhenItsOutcomeIsForgotten) {
     EXPECT_FALSE(machine.has_applied(ClientId{2}, Sequence{1}));
 }
 
+// A delayed duplicate carries the first_unanswered of long ago.
 TEST(Sessions, FirstUnansweredNeverMovesBack) {
     Machine machine;
     machine.apply(by(1, 5, 5, put("a", "")));
