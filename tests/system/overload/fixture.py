@@ -18,7 +18,7 @@ class Load:
 
     def __init__(self, endpoint, *phases, connections=1, value_bytes=100, timeout_ms=7000):
         command = [BUILD / "bin/overload_load", endpoint, connections, value_bytes, timeout_ms, *phases]
-        self.duration = sum(float(phase.rpartition(":")[2]) for phase in phases) + timeout_ms / 1000
+        self.duration = sum(float(phase.rpartition(":")[2]) for phase in phases if not phase.startswith("control")) + timeout_ms / 1000
         self.process = subprocess.Popen(["setpriv", "--pdeathsig=KILL", *map(str, command)], stdout=subprocess.PIPE)
 
     def wait(self):
@@ -47,14 +47,14 @@ class ThreeMembers(MemberCase):
         own = [f"--advertise-client-urls=http://{HOST}:{self.port_of(name)}", "--quota-backend-bytes=8000000000"]
         return self.spawn(name, [*prefix, BUILD / "reference-etcd/usr/bin/etcd", *self.flags_of(name), *own, *flags], READY * wait)
 
-    def start_cluster(self, *flags, prefix=lambda name: (), flags_of=lambda name: ()):
+    def start_cluster(self, *flags, names=NAMES, prefix=lambda name: (), flags_of=lambda name: ()):
         """Sets `leading`, `follower` and `other`."""
-        for name in NAMES:
-            self.run_member(name, *self.first_start(name, NAMES), *flags, *flags_of(name), wait=False, prefix=prefix(name))
-        for name in NAMES:
+        for name in names:
+            self.run_member(name, *self.first_start(name, names), *flags, *flags_of(name), wait=False, prefix=prefix(name))
+        for name in names:
             self.await_ready(name)
-        wait_for(lambda: sum(map(self.leads, NAMES)) == 1, lambda: f"a leader{self.logs()}")
-        self.leading, self.follower, self.other = sorted(NAMES, key=self.leads, reverse=True)
+        wait_for(lambda: sum(map(self.leads, names)) == 1, lambda: f"a leader{self.logs()}")
+        self.leading, self.follower, self.other = sorted(names, key=self.leads, reverse=True)
 
     def leads(self, name):
         return self.metric(name, "etcd_server_is_leader") == 1

@@ -19,6 +19,7 @@ END = CALM + OVERLOAD + RECOVERY + CALM
 class OverloadThenRecover:
     """The quiet client is on the flooded member, and keeps a lease of 3 s alive."""
     value_bytes, in_flight = 100_000, 32
+    control = None  # the members of an equal cluster by role, if that measures the capacity during the overload
 
     def test_etcd_api_at_the_leader(self):
         self.overload("leading", False)
@@ -38,16 +39,24 @@ class OverloadThenRecover:
         self.start_scarce()
         name = getattr(self, role)
         endpoint, shape = self.endpoint(name, is_native), {"connections": 4, "value_bytes": self.value_bytes}
-        capacity = Load(endpoint, f"parallel:{self.in_flight}:8", **shape).wait().outcomes(2, 8)["ok"] / 6
+        steps = (1 / 3, CALM), (3, OVERLOAD), (1 / 3, RECOVERY + CALM)
+        if self.control:
+            phases = [f"control:{self.in_flight}:{self.endpoint(self.control[role], is_native)}"]
+            phases += [f"times:{factor}:{seconds}" for factor, seconds in steps]
+        else:
+            capacity = Load(endpoint, f"parallel:{self.in_flight}:8", **shape).wait().outcomes(2, 8)["ok"] / 6
+            phases = [f"rate:{factor * capacity}:{seconds}" for factor, seconds in steps]
 
         lease = self.ctl(name, "lease grant 3").split()[1]
         self.ctl(name, f"put held 1 --lease {lease}")
         keeper = f"kvctl --endpoints {endpoint}" if is_native else f"etcdctl --endpoints {HOST}:{self.ports[name]}"
         self.background("keeper", f"{keeper} lease keep-alive {lease}")
         quiet = Load(endpoint, f"mixed:10:{END}", timeout_ms=5000)
-        flood = Load(endpoint, f"rate:{capacity / 3}:{CALM}", f"rate:{3 * capacity}:{OVERLOAD}", f"rate:{capacity / 3}:{RECOVERY + CALM}", **shape)
+        flood = Load(endpoint, *phases, **shape)
         flood.wait(), quiet.wait()
 
+        if self.control:
+            capacity = statistics.mean(second["control"] for second in flood.between(CALM, CALM + OVERLOAD))
         share = flood.outcomes(CALM, CALM + OVERLOAD)["ok"] / OVERLOAD / capacity
         before = statistics.median(second["median_ms"] for second in flood.between(0, CALM))
         normal_ms = 2 * before + 50
@@ -88,11 +97,14 @@ class Disk(OverloadThenRecover, ThreeMembers):
 
 
 class Processor(OverloadThenRecover, ThreeMembers):
+    """The speed of a shared host drifts by a third within a minute, so the offered load and the result are relative to a control on the same core."""
     value_bytes, in_flight = 256, 1000
 
     def start_scarce(self):
-        pinned = share_one_core(self, 2)
-        self.start_cluster(prefix=lambda name: [*pinned, "nice", "-n", "5"])
+        prefix = [*share_one_core(self, 2), "nice", "-n", "5"]
+        self.start_cluster(names=["c1", "c2", "c3"], prefix=lambda name: prefix)
+        self.control = {"leading": self.leading, "follower": self.follower}
+        self.start_cluster(prefix=lambda name: prefix)
 
 
 class Memory(OverloadThenRecover, ThreeMembers):

@@ -178,7 +178,7 @@ class Channel {
 
     static int on_close(nghttp2_session*, std::int32_t id, std::uint32_t error, void* self) {
         if (Call* call = find(self, id); call != nullptr && error == NGHTTP2_ENHANCE_YOUR_CALM)
-            call->status = "8";
+            call->status = "8 by reset";
         if (const auto call = static_cast<Channel*>(self)->started_.extract(id))
             call.mapped().on_end(call.mapped().status == "0" ? "ok" : "status " + call.mapped().status);
         return 0;
