@@ -72,7 +72,10 @@ void Session::start(Instant now, Token token, StoredOperation& operation, Instan
                     bool internal) {
     const bool is_watch = operation.is_watch();
     if (!internal) {
-        if (std::optional<Error> error = too_much_under_way(is_watch)) return refuse(token, *error);
+        if (std::optional<Error> error = too_much_under_way(is_watch)) {
+            if (!paced_.empty()) backlog_limit_.note_excess(now);
+            return refuse(token, *error);
+        }
     }
     if (is_watch) ++watches_;
     if (!is_watch) bytes_ += operation.bytes();
@@ -192,7 +195,7 @@ bool Session::pack_held(Instant now, EndpointId endpoint) {
 bool Session::pack_paced(Instant now, EndpointId endpoint) {
     while (!paced_.empty() && pacer_.may_send())
         if (!pack(now, endpoint, paced_.head)) return false;
-    if (paced_.empty()) backlog_limit_.note_empty();
+    if (paced_.empty()) backlog_limit_.note_empty(now);
     return true;
 }
 

@@ -154,9 +154,7 @@ void Session::refused(Instant now, Slot slot, Error error) {
     calls_.remove(slot);
     const bool was_paced = call.paced_cost > 0;
     end_try(call);
-    const bool can_wait = can_wait_out_overload(call, now);
-    if (was_paced && error.code == Code::overloaded && (can_wait || !wire::is_shed_write(error)))
-        pacer_.note_overloaded();
+    if (was_paced && error.code == Code::overloaded) pacer_.note_overloaded();
     if (call.only) return fail(slot, std::move(error));
     // The local node may not have applied a new user or password yet.
     const bool is_local_try =
@@ -169,7 +167,8 @@ void Session::refused(Instant now, Slot slot, Error error) {
 
     if (wire::is_shed_write(error)) {
         lists(call.asked).busy_until = now + busy_time;
-        if (call.held_until != never && !can_wait) return fail(slot, failure_from_answer(call, error));
+        if (call.held_until != never && !can_wait_out_overload(call, now))
+            return fail(slot, failure_from_answer(call, error));
     }
 
     if (error.code == Code::outcome_unknown) call.maybe_applied = true;
@@ -207,10 +206,10 @@ void Session::shed_paced(Instant now) {
     if (now < next_shedding_) return;
     next_shedding_ = paced_.empty() ? never : now + shedding_interval;
     const auto cost_of = [this](Slot slot) { return calls_[slot].operation.bytes() + request_overhead_cost; };
-    std::uint64_t queued = 0;
+    std::uint64_t queued = pacer_.in_flight();  // Most of that waits too, in the node.
     for (Slot slot = paced_.head; slot != no_slot; slot = calls_[slot].next)
         queued += cost_of(slot);
-    const std::uint64_t limit = backlog_limit_.queue_max(now, queued, pacer_.in_flight());
+    const std::uint64_t limit = backlog_limit_.queue_max(now, queued, 0);
     for (Slot previous = paced_.tail; previous != no_slot && queued > limit;) {
         const Slot slot = std::exchange(previous, calls_[previous].previous);
         queued -= cost_of(slot);

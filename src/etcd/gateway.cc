@@ -11,11 +11,6 @@
 namespace kvbus::etcd {
 namespace {
 
-// A node that is short of processor time reads its requests late, and in the order of their arrival. So it
-// gets about a thousand small calls at a time, and the others wait where callers take turns. While it is
-// behind, which may be because of watches, it still gets one call in each iteration.
-constexpr std::uint64_t batch_cost_max = 5 << 18;
-constexpr std::size_t unread_by_node_max = 64 << 10;
 constexpr Duration node_pause = std::chrono::milliseconds{1};  // The node does not say when it has read.
 
 // As in etcd, a call has time for the disks and for an election. A node holds a request for at most a minute.
@@ -99,18 +94,13 @@ void Gateway::send(Instant time) {
         renew();
     awaits_node = false;
     if (batcher.should_flush(time, admission.waiting(), admission.in_flight())) {
-        admission.admit_waiting([](Call& call) { call.admit(); }, next_batch_cost());
+        const std::uint64_t cost_max =
+            CallBatcher::cost_max(unread_by_node(), has_unread_input, admission.arrived_cost());
+        admission.admit_waiting([](Call& call) { call.admit(); }, cost_max);
         awaits_node = admission.waiting() > 0 && admission.has_capacity();
     }
     for (client::Driven* loop : client_loops)
         loop->send(time);
-}
-
-// Reading goes first, since a backlog in the sockets can be neither measured nor refused.
-std::uint64_t Gateway::next_batch_cost() const {
-    if (unread_by_node() > unread_by_node_max) return request_overhead_cost;
-    if (!has_unread_input) return batch_cost_max;
-    return std::clamp(admission.arrived_cost() / 2, batch_cost_max / 64, 2 * batch_cost_max);
 }
 
 std::size_t Gateway::unread_by_node() const {

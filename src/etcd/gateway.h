@@ -52,7 +52,6 @@ struct Gateway final : client::Driven {
     // Returns the node's alarms, or else NOSPACE while the last refused write would still exceed the quota.
     [[nodiscard]] std::vector<Alarm> alarms_with(std::vector<Alarm> of_node) const;
 
-    [[nodiscard]] std::uint64_t next_batch_cost() const;
     [[nodiscard]] std::size_t unread_by_node() const;  // in bytes; 0 in a separate kvetcd
     void divide_calls();          // Updates the limits of the groups in limits/shared_limits.h.
     void end_long_lived_calls();  // Ends streams and pending lock calls at a shutdown.

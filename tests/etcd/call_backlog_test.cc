@@ -41,7 +41,7 @@ class BacklogOfCalls : public ::testing::Test {
 };
 
 TEST_F(BacklogOfCalls, ABurstWaitsWhole) {
-    EXPECT_EQ(run(2500ms, 2 * capacity), 0U);
+    EXPECT_EQ(run(1900ms, 2 * capacity), 0U);
     EXPECT_EQ(run(5s, capacity / 3), 0U);
     EXPECT_TRUE(waiting.empty());
 }
@@ -49,23 +49,30 @@ TEST_F(BacklogOfCalls, ABurstWaitsWhole) {
 TEST_F(BacklogOfCalls, ALastingOverloadKeepsTheQueueShortButNeverEmpty) {
     run(10s, 3 * capacity);
     EXPECT_NEAR(static_cast<double>(run(5s, 3 * capacity)) / capacity, 5 * 2.0, 0.1);
-    EXPECT_LE(waiting.size(), capacity / 10);
+    EXPECT_LE(waiting.size(), capacity / 40);
     EXPECT_TRUE(backlog.is_flooded());
 
     run(2s, capacity / 3);
     EXPECT_FALSE(backlog.is_flooded());
-    EXPECT_EQ(run(1s, 3 * capacity), 0U) << "the next burst may wait again";
+    EXPECT_EQ(run(900ms, 3 * capacity), 0U) << "the next burst may wait again";
+}
+
+TEST_F(BacklogOfCalls, AFloodIsRefusedAsSoonAsItExceedsABurst) {
+    EXPECT_GT(run(1100ms, 3 * capacity), 0U);
 }
 
 TEST_F(BacklogOfCalls, OnlyTheFloodLosesCalls) {
     run(4s, 3 * capacity);
     const auto quiet = std::make_shared<CallBacklog::Account>();
     std::deque<CallBacklog::Entry> its_calls;
-    for (int count = 0; count < 500; ++count) {
-        ASSERT_TRUE(backlog.accepts(*quiet, 10ms));
+    EXPECT_TRUE(backlog.accepts(*quiet, 10ms));
+    while (backlog.accepts(*flood, {}))
+        waiting.emplace_back(backlog, flood);
+    EXPECT_LT(waiting.size(), CallBacklog::burst_calls_min);
+    for (std::size_t count = 0; count < capacity; ++count) {
+        ASSERT_TRUE(backlog.accepts(*quiet, {})) << "another client's burst may still wait";
         its_calls.emplace_back(backlog, quiet);
     }
-    EXPECT_FALSE(backlog.accepts(*flood, {}));
 }
 
 TEST_F(BacklogOfCalls, ACallThatWouldWaitForHalfOfItsTimeIsRefused) {

@@ -19,6 +19,15 @@ TEST_F(CallBatching, NoCallWaitsAtLowConcurrency) {
     EXPECT_EQ(batcher_.deadline(), never);
 }
 
+TEST_F(CallBatching, ABatchYieldsToReadingAndToALateNodeButIsNeverEmpty) {
+    constexpr std::uint64_t full = CallBatcher::full_batch_cost;
+    EXPECT_EQ(CallBatcher::cost_max(0, false, 0), full);
+    EXPECT_EQ(CallBatcher::cost_max(0, true, full), full / 2);
+    EXPECT_EQ(CallBatcher::cost_max(0, true, 10 * full), full);
+    EXPECT_GT(CallBatcher::cost_max(0, true, 0), 0U);
+    EXPECT_EQ(CallBatcher::cost_max(CallBatcher::unread_by_node_max + 1, false, full), request_overhead_cost);
+}
+
 TEST_F(CallBatching, ABatchIsFlushedAtThreeQuartersOfThePeak) {
     EXPECT_TRUE(batcher_.should_flush(now_, 100, 0));
     EXPECT_FALSE(batcher_.should_flush(now_, 74, 0));

@@ -18,11 +18,16 @@ constexpr std::uint64_t request_overhead_cost = 1 << 10;
 class BacklogLimit {
   public:
     static constexpr std::uint64_t burst_seconds = 4;
-    // This applies while work is being refused. It is worked off within 5 s beside a load of 60 %.
-    static constexpr std::uint64_t overload_seconds = 2;
+    // This applies in a lasting overload. It is worked off within 5 s beside a load of 75 %.
+    static constexpr std::uint64_t overload_seconds = 1;
 
     void note_served(std::uint64_t cost) { rate_.note_served(cost); }
-    void note_empty() { *this = {}; }
+    // Call it when work is refused between the calls of queue_max(), which would hide a lasting overload.
+    void note_excess(Instant now) { overloaded_until_ = now + period; }
+    // The short queue of a lasting overload runs empty now and then, which does not end the overload.
+    void note_empty(Instant now) {
+        if (now > overloaded_until_) *this = {};
+    }
 
     // Call it several times a second while work is queued. The caller refuses what is queued above the
     // result.
@@ -35,13 +40,18 @@ class BacklogLimit {
             return all -
                    std::min(in_flight, all / 2);  // Callers with little in the queue must keep their place.
         };
-        if (queued > limit()) overloaded_until_ = now + ServiceRate::period;
-        return limit();
+        // An overload lasts until half of the limit is free, since paced clients stay just below it.
+        if (queued > limit() / (now <= overloaded_until_ ? 2 : 1)) note_excess(now);
+        return latest_max_ = limit();
     }
+    [[nodiscard]] std::uint64_t latest_queue_max() const { return latest_max_; }
 
   private:
-    ServiceRate rate_;
+    static constexpr Duration period = std::chrono::seconds{1};
+
+    ServiceRate rate_{period};
     Instant overloaded_until_{};
+    std::uint64_t latest_max_ = UINT64_MAX;
 };
 
 }  // namespace kvbus

@@ -14,8 +14,9 @@ namespace kvbus {
 
 class ServiceRate {
   public:
-    static constexpr Duration period = std::chrono::seconds{1};
+    explicit ServiceRate(Duration period) : period_(period) {}
 
+    void reset() { *this = ServiceRate(period_); }
     void note_served(std::uint64_t cost) { served_ += cost; }
     [[nodiscard]] std::uint64_t per_second() const { return rate_; }  // 0 until the rate has been steady
 
@@ -25,7 +26,7 @@ class ServiceRate {
             period_start_ = now;
             served_ = 0;
         }
-        if (now - period_start_ < period) return;
+        if (now - period_start_ < period_) return;
         const auto milliseconds = static_cast<std::uint64_t>(to_milliseconds(now - period_start_));
         const std::uint64_t latest = std::exchange(served_, 0) * 1000 / milliseconds;
         const std::uint64_t previous = std::exchange(latest_rate_, latest);
@@ -35,6 +36,8 @@ class ServiceRate {
     }
 
   private:
+    Duration period_;
+
     Instant period_start_ = never;
     std::uint64_t served_ = 0;  // in this period
     std::uint64_t latest_rate_ = 0;

@@ -1,4 +1,4 @@
-// Limits the bytes of a client's writes that are at a node, once that node has lacked the memory for one.
+// Limits the bytes of a client's writes that are at a node, once that node has refused one as overloaded.
 // Further writes wait in the client, instead of being sent and refused again and again. Pure.
 #pragma once
 

@@ -55,7 +55,7 @@ class Admission {
                 admit(*waiter);
             }
         }
-        backlog_limit_.note_empty();
+        backlog_limit_.note_empty(last_tick_);
     }
 
     void remove_expired() {
@@ -66,6 +66,7 @@ class Admission {
 
     // Call it at each tick. Takes calls from those who have queued most, if the rest would wait for too long.
     void shed(Instant now, const auto& refuse) {
+        last_tick_ = now;
         remove_expired();
         if (queue_.empty()) return;
         const std::uint64_t in_flight = bytes_ + calls_ * request_overhead_cost;
@@ -102,6 +103,7 @@ class Admission {
     std::deque<Waiting> arrivals_;
     FairQueue<Waiting> queue_;
     BacklogLimit backlog_limit_;
+    Instant last_tick_ = never;  // It stays so in a queue that is never shed.
 };
 
 }  // namespace kvbus::etcd

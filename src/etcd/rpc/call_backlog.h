@@ -21,10 +21,13 @@ namespace kvbus::etcd {
 
 class CallBacklog {
   public:
-    static constexpr std::size_t calls_min = 1024;  // A smaller backlog is never a reason to refuse.
-    static constexpr Duration burst_wait_max = std::chrono::seconds{3};
-    // This applies once a burst has exceeded its limit. A longer queue falls out of the caches.
-    static constexpr Duration overload_wait_max = std::chrono::milliseconds{100};
+    static constexpr std::size_t burst_calls_min = 1024;  // A smaller backlog never begins an overload.
+    static constexpr Duration burst_wait_max = std::chrono::seconds{2};
+    // These apply to the connections that have exceeded that limit. A longer queue falls out of the caches.
+    static constexpr std::size_t overload_calls_min = 256;
+    static constexpr Duration overload_wait_max = std::chrono::milliseconds{25};
+    static constexpr Duration overload_pause_max =
+        std::chrono::seconds{1};  // A longer pause ends an overload.
     // Then a burst may wait again. Clients that repeat a refused call at once would keep an overload up.
     static constexpr Duration overload_time_max = std::chrono::seconds{30};
     static constexpr std::size_t explained_per_tick = 64;
@@ -33,6 +36,7 @@ class CallBacklog {
     struct Account {
         std::uint64_t host = 0;
         std::size_t calls = 0;
+        std::optional<Instant> overload{};  // the beginning of the last overload that it took part in
     };
 
     // Counts one call until it is destroyed.
@@ -56,19 +60,21 @@ class CallBacklog {
     void tick(Instant now) {
         now_ = now;
         refusals_ = 0;
-        if (overload_began_ <= now - overload_time_max || now - last_excess_ > ServiceRate::period)
+        if (overload_began_ <= now - overload_time_max || now - last_excess_ > overload_pause_max)
             overload_began_ = never;
-        if (overload_began_ == never && calls_ < calls_min / 2) rate_ = {};
+        if (overload_began_ == never && calls_ < burst_calls_min / 2) rate_.reset();
         rate_.measure(now);
     }
 
     // A call may wait for half of its time.
-    [[nodiscard]] bool accepts(const Account& account, std::optional<Duration> timeout) {
-        if (calls_ < calls_min || rate_.per_second() == 0 || !has_its_share(account)) return true;
+    [[nodiscard]] bool accepts(Account& account, std::optional<Duration> timeout) {
+        const bool overloads = account.overload == overload_began_;
+        if (calls_ < (overloads ? overload_calls_min : burst_calls_min)) return true;
+        if (rate_.per_second() == 0 || !has_its_share(account)) return true;
         const std::chrono::milliseconds wait{calls_ * 1000 / rate_.per_second()};
-        if (wait >= (overload_began_ == never ? burst_wait_max : overload_wait_max)) {
+        if (wait >= (overloads ? overload_wait_max : burst_wait_max)) {
             last_excess_ = now_;
-            overload_began_ = std::min(overload_began_, now_);
+            account.overload = overload_began_ = std::min(overload_began_, now_);
         } else if (!timeout || wait < *timeout / 2) {
             return true;
         }
@@ -106,7 +112,7 @@ class CallBacklog {
         return host.calls * hosts_.size() >= calls_ && account.calls * host.connections >= host.calls;
     }
 
-    ServiceRate rate_;
+    ServiceRate rate_{std::chrono::milliseconds{200}};  // Each tick ends a period.
     std::size_t calls_ = 0;
     tsl::robin_map<std::uint64_t, Host> hosts_;  // those with waiting calls
     std::size_t refusals_ = 0;                   // since the last tick

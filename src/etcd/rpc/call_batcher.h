@@ -9,7 +9,9 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 
+#include "base/queues/backlog_limit.h"
 #include "base/time.h"
 
 namespace kvbus::etcd {
@@ -19,6 +21,19 @@ class CallBatcher {
     static constexpr std::size_t concurrency_min = 16;
     static constexpr Duration wait_max = std::chrono::milliseconds{3};
     static constexpr Duration peak_period = std::chrono::milliseconds{100};  // The last two periods count.
+
+    static constexpr std::uint64_t full_batch_cost = 5 << 18;  // about a thousand small calls
+    static constexpr std::size_t unread_by_node_max = 64 << 10;
+
+    // A node that is short of processor time reads its requests late, and in the order of their arrival. So
+    // further calls wait where callers take turns. A node may be behind because of watches, and still gets
+    // one call. While sockets have input, reading goes first: a backlog there cannot be measured or refused.
+    [[nodiscard]] static std::uint64_t cost_max(std::size_t unread_by_node, bool has_unread_input,
+                                                std::uint64_t arrived_cost) {
+        if (unread_by_node > unread_by_node_max) return request_overhead_cost;
+        if (!has_unread_input) return full_batch_cost;
+        return std::clamp(arrived_cost / 2, full_batch_cost / 64, full_batch_cost);
+    }
 
     // Call it once in each loop iteration. Returns whether the waiting calls should be sent now.
     [[nodiscard]] bool should_flush(Instant now, std::size_t waiting, std::size_t in_flight) {

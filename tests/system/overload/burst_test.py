@@ -1,6 +1,8 @@
-"""A burst on a busy link is worked off, and delays no other client for long."""
+"""A burst on a busy link is worked off, a flood of small calls is refused, and neither fails another client."""
+import json
+
 from overload.fixture import Load, ThreeMembers
-from overload.resources import limit_links
+from overload.resources import limit_links, share_one_core
 
 
 class Burst(ThreeMembers):
@@ -22,3 +24,17 @@ class Burst(ThreeMembers):
 
     def test_natively(self):
         self.burst(True)
+
+
+class Flood(ThreeMembers):
+    def test_small_calls_are_refused_at_their_headers_and_not_applied(self):
+        pinned = share_one_core(self, 2)
+        self.start_cluster(prefix=lambda name: pinned)
+        endpoint = self.endpoint(self.leading)
+        self.sh(f"renice -n 8 $(ls /proc/{self.nodes[self.leading].pid}/task)")
+        quiet = Load(endpoint, "mixed:10:4", timeout_ms=60_000)
+        flood = Load(endpoint, "rate:30000:4", connections=8, timeout_ms=60_000).wait()
+        self.assertEqual(quiet.wait().failures(), {})
+        self.assertEqual(flood.failures().keys(), {"status 8", "status 8 by reset"})
+        revision = json.loads(self.ctl(self.leading, "get absent -w json"))["header"]["revision"]
+        self.assertEqual(revision, 1 + flood.outcomes()["ok"] + (quiet.outcomes()["ok"] + 1) // 2)

@@ -23,11 +23,18 @@ class Backlog : public ::testing::Test {
     Instant now_{std::chrono::hours{1}};
 };
 
-TEST_F(Backlog, ABurstMayTakeFourSecondsAndALastingOverloadTwo) {
+TEST_F(Backlog, ABurstMayTakeFourSecondsAndALastingOverloadOne) {
     EXPECT_EQ(after({100, 100}, 400), 400U);
-    EXPECT_EQ(after({100}, 401), 200U);
-    EXPECT_EQ(after({100}, 300), 200U);
-    EXPECT_EQ(after({100, 100}, 150), 400U);
+    EXPECT_EQ(after({100}, 401), 100U);
+    EXPECT_EQ(after({100}, 300), 100U);
+    EXPECT_EQ(after({100, 100, 100}, 90), 100U);
+    EXPECT_EQ(after({100, 100}, 50), 400U);
+}
+
+TEST_F(Backlog, AnExcessOverAnotherLimitIsAnOverloadToo) {
+    EXPECT_EQ(after({100, 100}, 300), 400U);
+    limit_.note_excess(now_);
+    EXPECT_EQ(after({100}, 300), 100U);
 }
 
 TEST_F(Backlog, AStallRefusesNothing) {
@@ -36,9 +43,15 @@ TEST_F(Backlog, AStallRefusesNothing) {
     EXPECT_EQ(after({1, 0, 0, 1}, 300), 400U);
 }
 
+TEST_F(Backlog, AnOverloadOutlastsAQueueThatIsEmptyForAMoment) {
+    EXPECT_EQ(after({100, 100}, 401), 100U);
+    limit_.note_empty(now_);
+    EXPECT_EQ(after({100}, 10), 100U);
+}
+
 TEST_F(Backlog, AnEmptyQueueForgetsTheRate) {
     EXPECT_EQ(after({1, 1}, 1), 4U);
-    limit_.note_empty();
+    limit_.note_empty(now_);
     EXPECT_EQ(after({100}, 1000), UINT64_MAX);
 }
 

@@ -87,6 +87,17 @@ TEST_F(SessionOverload, WritesWaitInTheClientWhileTheNodeHasNoMemoryForThem) {
     EXPECT_EQ(sent_to(1).size(), 2U) << "one takes its place, and the limit grows";
 }
 
+TEST_F(SessionOverload, AShedWriteHoldsBackFurtherWrites) {
+    start_with_one_node(false);
+    const std::string value(100'000, 'v');
+    for (int count = 0; count < 4; ++count)
+        put("k", value);
+    refuse(1, sent_to(1).at(3), Code::overloaded, wire::shed_write_message);
+    put("k", value);
+    advance(100ms);
+    expect_silence(1);
+}
+
 TEST_F(SessionOverload, AStoppedWriteIsCancelledAtItsNode) {
     start_with_one_node(true);
     std::stop_source stop;
