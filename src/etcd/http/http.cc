@@ -22,15 +22,7 @@ std::optional<std::chrono::nanoseconds> parse_grpc_timeout(std::string_view text
 
 }  // namespace
 
-void RequestHead::clear() {
-    for (std::string* text : {&method, &target, &token})
-        text->clear();
-    timeout.reset();
-    has_bad_timeout = is_grpc = needs_leader = is_from_web_page = false;
-}
-
-// With the comparisons inline, most of them end at the length.
-[[gnu::flatten]] void RequestHead::add_field(std::string_view lower_case_name, std::string_view value) {
+void RequestHead::add_field(std::string_view lower_case_name, std::string_view value) {
     constexpr std::string_view bearer = "Bearer ";
     constexpr std::size_t kept_max = 1024;  // No valid path or token is this long.
     const std::string_view name = lower_case_name;

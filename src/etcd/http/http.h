@@ -35,7 +35,6 @@ struct RequestHead {
     bool needs_leader = false;
     bool is_from_web_page = false;
 
-    void clear();  // The strings keep their memory.
     void add_field(std::string_view lower_case_name, std::string_view value);
 };
 
