@@ -73,6 +73,7 @@ struct Gateway final : client::Driven {
     bool has_unread_input = false;  // The loop sets it before each send().
     StallTracker stalls;
     LogGate slow_call_gate{std::chrono::seconds{1}};
+    LogGate broken_reply_gate{std::chrono::seconds{1}};
     LogGate quota_gate{std::chrono::minutes{1}};
     std::vector<std::weak_ptr<Call>> long_lived_calls;
     std::list<Call*> timed_calls;  // These calls have a deadline.

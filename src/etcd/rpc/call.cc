@@ -276,6 +276,7 @@ void Call::fail(const Error& error) {
 void Call::finish(const Status& status) {
     if (!is_open()) return;
     const Status sent = note_refusal(status);
+    if (is_within_message_) log_broken_reply(sent);
     note_end(sent.code);
     send_status(sent);
     response_ = ResponseState::ended;

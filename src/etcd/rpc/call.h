@@ -214,7 +214,9 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void send_status(const Status& status);
     void release();
     void note_end(GrpcCode code);
+    [[nodiscard]] std::string description() const;  // the method, the keys and the caller
     void log_slow(GrpcCode code, Duration took) const;
+    void log_broken_reply(const Status& status) const;
     void queue_in(Admission<Call>& admission);
     void add_to(Admission<Call>& admission);
     void leave_admission();

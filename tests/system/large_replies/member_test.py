@@ -81,7 +81,7 @@ class SlowReaders(BudgetCase):
         """Go's client does not read while its own writes are blocked."""
         client = self.unread_lists(1, has_window=True)
         wait_for(lambda: len(client.connection.recv(30_000, socket.MSG_PEEK)) == 30_000, lambda: "the start of the list")
-        time.sleep(0.5)  # The list fills the socket.
+        self.eventually(f"ss -tnHio 'sport = :{self.ports['m1']}' | grep timer:.persist")  # The list has filled the socket.
         self.send_call(client, "Put", key=b"written")
         self.eventually("kvctl get written | grep written")
 
@@ -135,6 +135,7 @@ class SlowReaders(BudgetCase):
         relay.resume()
         self.assertNotEqual(by_grpc.code(), grpc.StatusCode.OK)
         self.assertRaises(http.client.IncompleteRead, by_json.read)
+        self.assertRegex(self.log("m1"), r"a reply breaks off: KV/Range of .* by client .* has been compacted")
         self.assert_within_budget()
 
 
