@@ -74,13 +74,13 @@ void Writes::dispatch_queued(Instant now) {
             refuse_as_late(held.write);
             continue;
         }
-        backlog_limit_.note_served(held.write.cost());
         dispatch(now, held.command.view(), std::move(held.write));
     }
     if (queue_.empty()) backlog_limit_.note_empty(now);
 }
 
 void Writes::dispatch(Instant now, const machine::Command& command, PendingWrite&& write) {
+    backlog_limit_.note_served(write.cost());
     write.dispatched = now;
     write.was_unloaded = cost_in_flight() < WriteWindow::cost_min;
     if (!replica_.leads()) return forwarding_.hold(command, std::move(write));
