@@ -26,9 +26,9 @@ class CallBacklog {
     // These apply to the connections that have exceeded that limit. A longer queue falls out of the caches.
     static constexpr std::size_t overload_calls_min = 256;
     static constexpr Duration overload_wait_max = std::chrono::milliseconds{25};
-    static constexpr Duration overload_pause_max =
-        std::chrono::seconds{1};  // A longer pause ends an overload.
-    // Then a burst may wait again. Clients that repeat a refused call at once would keep an overload up.
+    // An overload ends when no call has exceeded its limit for this long.
+    static constexpr Duration overload_pause_max = std::chrono::seconds{1};
+    // It also ends after this time, since clients that repeat a refused call at once would keep it up.
     static constexpr Duration overload_time_max = std::chrono::seconds{30};
     static constexpr std::size_t explained_per_tick = 64;
 
