@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <atomic>
 #include <chrono>
+#include <cmath>
 #include <iostream>
 #include <map>
 #include <mutex>
@@ -54,7 +55,9 @@ class Load {
                 kind == "times" ? amount * control_->succeeded_in(number_of(now) - 1) : amount;
             due += rate * Seconds(std::min(now, end) - std::exchange(last, now)).count();
             if (kind == "parallel") due = amount - static_cast<double>(in_flight_);
-            for (; due > 0; --due)
+            const auto calls = static_cast<std::int64_t>(std::ceil(due));
+            due -= static_cast<double>(calls);
+            for (std::int64_t count = 0; count < calls; ++count)
                 start(kind == "mixed" && calls_ % 2 == 1);
         }
     }
