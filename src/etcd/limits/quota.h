@@ -51,6 +51,8 @@ class Quota {
     [[nodiscard]] std::size_t capacity() const { return capacity_; }
     void set_capacity(std::size_t capacity) { capacity_ = capacity; }
     [[nodiscard]] bool is_scarce() const { return used_ > capacity_ / scarce_divisor; }
+    // The last eighth is reserved for connections that use little.
+    [[nodiscard]] bool is_in_reserve() const { return used_ > capacity_ / 8 * 7; }
     [[nodiscard]] bool is_exhausted() const { return used_ > capacity_; }
 
   private:

@@ -137,7 +137,7 @@ void Call::receive(std::string_view piece) {
     if (held_.of_connection() <= always_held_bytes || !held_.is_excessive()) return;
     // Beyond its first window, a request has had its turn to upload. Refusing those would let none complete.
     const bool has_had_turn = head_.is_grpc && held_.amount() > stream_window_narrow;
-    if (!has_had_turn || gateway_.shared.held_bytes.is_exhausted()) finish(errors::too_many_requests);
+    if (!has_had_turn || gateway_.shared.held_bytes.is_in_reserve()) finish(errors::too_many_requests);
 }
 
 void Call::end_of_body() {

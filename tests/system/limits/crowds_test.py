@@ -59,6 +59,6 @@ class Crowds(LimitsCase):
         self.serve()
         request = encoded("Txn", success=[dict(request_put=dict(key=b"k"))] * 16384)
         calls = [begin(etcd, "Txn", request) for etcd in [self.client() for _ in range(10)] * 16]
-        outcomes = set(map(outcome_of, calls)) - {"UNAVAILABLE: etcdserver: request timed out"}  # on a slow machine
+        outcomes = set(map(outcome_of, calls)) - {"UNAVAILABLE: etcdserver: request timed out", TOO_MANY_REQUESTS}  # on a slow machine
         self.assertEqual(outcomes, {"INVALID_ARGUMENT: etcdserver: too many operations in txn request"})
         self.assertLess(peak_mib(self.nodes[self.api()]), 128)
