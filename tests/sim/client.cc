@@ -160,11 +160,17 @@ void SimulatedClient::pump() {
 }
 
 // The session numbers writes in the order in which they were submitted, those for this node alone first.
+// Campaigns and keep-alives overtake the writes that are paced.
 void SimulatedClient::see_numbers(NodeId to, std::string_view frame) {
-    const auto next_write = [this](NodeId only) {
+    const auto is_paced = [](const machine::Command& command) {
+        return !std::holds_alternative<machine::Campaign>(command.operation) &&
+               !std::holds_alternative<machine::LeaseKeepAlive>(command.operation);
+    };
+    const auto next_write = [&](NodeId only, const machine::Command& command) {
         return std::ranges::find_if(calls_, [&](const auto& call) {
-            return call.second.only == only && !call.second.numbered &&
-                   ledger_.operation(call.second.id).is_write();
+            const RecordedOperation& asked = ledger_.operation(call.second.id);
+            return call.second.only == only && !call.second.numbered && asked.is_write() &&
+                   is_paced(std::get<machine::Command>(asked.view())) == is_paced(command);
         });
     };
     wire::RequestReader reader(frame);
@@ -175,8 +181,8 @@ void SimulatedClient::see_numbers(NodeId to, std::string_view frame) {
         const auto* command = std::get_if<machine::Command>(&request->body);
         if (command == nullptr || command->sequence <= last_sequence_) continue;  // a read, or a retry
         last_sequence_ = command->sequence;
-        auto call = next_write(to);
-        if (call == calls_.end()) call = next_write(NodeId{});
+        auto call = next_write(to, *command);
+        if (call == calls_.end()) call = next_write(NodeId{}, *command);
         KV_CHECK(call != calls_.end(), "a session sends what was submitted");
         call->second.numbered = true;
         ledger_.numbered(call->second.id, *command);

@@ -23,7 +23,8 @@ std::string describe_number(ClientId client, Sequence sequence) {
 
 // These bugs are in how the state machine treats a repeat, so a leader must propose one for them to show.
 bool lets_repeats_pass() {
-    return mutated(Mutant::session_forgets_outcome) || mutated(Mutant::retry_without_its_answer);
+    return mutated(Mutant::session_forgets_outcome) || mutated(Mutant::retry_without_its_answer) ||
+           mutated(Mutant::stopped_process_goes_on);
 }
 
 }  // namespace

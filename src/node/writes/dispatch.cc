@@ -62,7 +62,8 @@ void Writes::admit(Instant now, const machine::Command& command, PendingWrite&& 
 }
 
 bool Writes::may_dispatch(Instant now) const {
-    const std::uint64_t in_flight = cost_in_flight();
+    // The window would hide this bug, since it makes a full batch rare.
+    const std::uint64_t in_flight = mutated(Mutant::full_batch_of_an_earlier_time) ? 0 : cost_in_flight();
     return replica_.role.leader && in_flight < cost_max(config_, answers_, window_eighths) &&
            (in_flight < WriteWindow::cost_min || in_flight < window_.limit(now));
 }
@@ -91,8 +92,8 @@ void Writes::dispatch(Instant now, const machine::Command& command, PendingWrite
 void Writes::propose_once(Instant now, const machine::Command& command, PendingWrite&& write) {
     bool may_be_repeat = bool(command.client);
     // The check would also hide the bugs in the state machine's own.
-    for (const Mutant mutant :
-         {Mutant::repeat_proposed_again, Mutant::session_forgets_outcome, Mutant::retry_without_its_answer})
+    for (const Mutant mutant : {Mutant::repeat_proposed_again, Mutant::session_forgets_outcome,
+                                Mutant::retry_without_its_answer, Mutant::stopped_process_goes_on})
         if (mutated(mutant)) may_be_repeat = false;
     if (may_be_repeat) {
         if (proposals_.add_repeat(command, write)) return;
