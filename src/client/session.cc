@@ -73,7 +73,7 @@ void Session::start(Instant now, Token token, StoredOperation& operation, Instan
     const bool is_watch = operation.is_watch();
     if (!internal) {
         if (std::optional<Error> error = too_much_under_way(is_watch)) {
-            if (!paced_.empty()) backlog_limit_.note_excess(now);
+            if (!is_watch && !paced_.empty()) backlog_limit_.note_excess(now);
             return refuse(token, *error);
         }
     }

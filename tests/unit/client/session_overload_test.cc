@@ -1,4 +1,7 @@
 // A session adds no work to a node that already has its request.
+#include <algorithm>
+#include <deque>
+#include <iterator>
 #include <stop_token>
 
 #include "unit/client/session_fixture.h"
@@ -20,6 +23,34 @@ class SessionOverload : public SessionTest {
         ASSERT_TRUE(operation.store(machine::without_session(machine::Put{"k", "v"})).ok());
         operation.stop = stop.get_token();
         session->submit_stored(now, ++tokens, operation, now + 5s);
+    }
+
+    // The node takes ten writes a second, and about 25 wait. Returns how many of them the session has shed
+    // after `provoke` has made it refuse a call.
+    std::size_t shed_after(const auto& provoke) {
+        options.calls_max = 30;
+        options.watches_max = 0;
+        start_with_one_node(true);
+        const auto write = [this] { put("k", std::string(300'000, 'v'), 10s); };
+        write();
+        refuse(1, one_sent_to(1), Code::overloaded, wire::shed_write_message);
+        EXPECT_EQ(outcome(), Code::overloaded);
+        for (int count = 0; count < 25; ++count)
+            write();
+        std::deque<wire::Request> at_node;
+        for (int step = 0; step < 40; ++step) {
+            std::ranges::move(sent_to(1), std::back_inserter(at_node));
+            advance(100ms);
+            answer(1, at_node.at(0));
+            at_node.pop_front();
+            write();
+        }
+        EXPECT_THAT(outcomes(), testing::Each(testing::Pair(testing::_, Code::ok)));
+        provoke();
+        EXPECT_THAT(outcomes(), testing::ElementsAre(testing::Pair(tokens, Code::overloaded)));
+        (void)sent_to(1);
+        advance(300ms);
+        return outcomes().size();
     }
 };
 
@@ -96,6 +127,18 @@ TEST_F(SessionOverload, AShedWriteHoldsBackFurtherWrites) {
     put("k", value);
     advance(100ms);
     expect_silence(1);
+}
+
+TEST_F(SessionOverload, AFullSessionKeepsOnlyASecondOfWrites) {
+    EXPECT_GT(shed_after([this] {
+                  for (int count = 0; count < 6; ++count)
+                      get("k");
+              }),
+              10U);
+}
+
+TEST_F(SessionOverload, ARefusedWatchShedsNoWrite) {
+    EXPECT_EQ(shed_after([this] { submit(wire::WatchRequest{.key = "k"}); }), 0U);
 }
 
 TEST_F(SessionOverload, AStoppedWriteIsCancelledAtItsNode) {
