@@ -65,10 +65,13 @@ TEST_F(BacklogOfCalls, OnlyTheFloodLosesCalls) {
     run(4s, 3 * capacity);
     const auto quiet = std::make_shared<CallBacklog::Account>();
     std::deque<CallBacklog::Entry> its_calls;
-    EXPECT_TRUE(backlog.accepts(*quiet, 10ms));
-    while (backlog.accepts(*flood, {}))
+    for (std::size_t count = 0; count < capacity && backlog.accepts(*flood, {}); ++count)
         waiting.emplace_back(backlog, flood);
-    EXPECT_LT(waiting.size(), CallBacklog::burst_calls_min);
+    ASSERT_LT(waiting.size(), CallBacklog::burst_calls_min);
+    while (its_calls.size() < 500) {
+        ASSERT_TRUE(backlog.accepts(*quiet, 10ms)) << "after " << its_calls.size();
+        its_calls.emplace_back(backlog, quiet);
+    }
     for (std::size_t count = 0; count < capacity; ++count) {
         ASSERT_TRUE(backlog.accepts(*quiet, {})) << "another client's burst may still wait";
         its_calls.emplace_back(backlog, quiet);

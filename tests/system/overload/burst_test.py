@@ -32,9 +32,11 @@ class Flood(ThreeMembers):
         self.start_cluster(prefix=lambda name: pinned)
         endpoint = self.endpoint(self.leading)
         self.sh(f"renice -n 8 $(ls /proc/{self.nodes[self.leading].pid}/task)")
+        applied = Load(endpoint, "parallel:500:2", timeout_ms=60_000).wait().outcomes()["ok"]
+        capacity = applied / 2
         quiet = Load(endpoint, "mixed:10:4", timeout_ms=60_000)
-        flood = Load(endpoint, "rate:30000:4", connections=8, timeout_ms=60_000).wait()
+        flood = Load(endpoint, f"rate:{6 * capacity}:4", connections=8, timeout_ms=60_000).wait()
         self.assertEqual(quiet.wait().failures(), {})
         self.assertEqual(flood.failures().keys(), {"status 8", "status 8 by reset"})
         revision = json.loads(self.ctl(self.leading, "get absent -w json"))["header"]["revision"]
-        self.assertEqual(revision, 1 + flood.outcomes()["ok"] + (quiet.outcomes()["ok"] + 1) // 2)
+        self.assertEqual(revision, 1 + applied + flood.outcomes()["ok"] + (quiet.outcomes()["ok"] + 1) // 2)
