@@ -40,6 +40,7 @@ void visit_fields(P& plan, Visitor&& visit) {
     visit("append_bytes_max", plan.append_bytes_max);
     visit("follower_window_bytes", plan.follower_window_bytes);
     visit("in_flight_requests_max", plan.in_flight_requests_max);
+    visit("write_window_bytes_min", plan.write_window_bytes_min);
     visit("uncommitted_bytes_max", plan.uncommitted_bytes_max);
     visit("session_idle_us", plan.session_idle_us);
     visit("request_timeout_us", plan.request_timeout_us);

@@ -75,6 +75,7 @@ struct Plan {
     std::uint64_t append_bytes_max = 4096;
     std::uint64_t follower_window_bytes = 65'536;
     std::uint64_t in_flight_requests_max = 1000;
+    std::uint64_t write_window_bytes_min = 256 << 10;
     std::uint64_t uncommitted_bytes_max = 64 << 20;
     std::uint64_t session_idle_us = 600'000'000;  // more than the longest retry by far
     std::uint64_t request_timeout_us = 2'000'000;

@@ -138,6 +138,7 @@ node::Config Replica::config() const {
     config.snapshots.parts_per_turn = plan.snapshot_parts_per_turn;
     config.snapshots.chunk_bytes = plan.snapshot_chunk_bytes;
     config.in_flight_requests_max = plan.in_flight_requests_max;
+    config.write_window_bytes_min = plan.write_window_bytes_min;
     config.request_timeout = microseconds{plan.request_timeout_us};
     return config;
 }

@@ -64,6 +64,7 @@ bool simplify(Plan& plan, const Fails& fails) {
         {&Plan::follower_window_bytes, {1 << 20}},
         {&Plan::append_bytes_max, {65'536}},
         {&Plan::in_flight_requests_max, {65'536}},
+        {&Plan::write_window_bytes_min, {256 << 10}},
         {&Plan::snapshot_log_bytes, {0}},
         {&Plan::snapshot_log_percent, {50}},
         {&Plan::log_kept_bytes, {0}},

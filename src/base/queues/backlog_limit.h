@@ -42,16 +42,14 @@ class BacklogLimit {
         };
         // An overload lasts until half of the limit is free, since paced clients stay just below it.
         if (queued > limit() / (now <= overloaded_until_ ? 2 : 1)) note_excess(now);
-        return latest_max_ = limit();
+        return limit();
     }
-    [[nodiscard]] std::uint64_t latest_queue_max() const { return latest_max_; }
 
   private:
     static constexpr Duration period = std::chrono::seconds{1};
 
     ServiceRate rate_{period};
     Instant overloaded_until_{};
-    std::uint64_t latest_max_ = UINT64_MAX;
 };
 
 }  // namespace kvbus

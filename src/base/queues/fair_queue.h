@@ -35,15 +35,6 @@ class FairQueue {
     [[nodiscard]] std::uint64_t cost() const { return cost_; }
     [[nodiscard]] bool has_host(std::uint64_t host) const { return hosts_.members.contains(host); }
 
-    // Whether the flow has queued at least an equal share.
-    [[nodiscard]] bool has_its_share(Flow flow) const {
-        const auto host = hosts_.members.find(flow.host);
-        if (host == hosts_.members.end()) return false;
-        const auto& flows = host->second.queue.members;
-        const auto own = flows.find(flow.id);
-        return own != flows.end() && own->second.queue.cost * flows.size() * hosts_.members.size() >= cost_;
-    }
-
     void push(Flow flow, std::uint64_t cost, Item item) {
         Items& items = hosts_.join(flow.host).join(flow.id);
         items.entries.push_back({std::move(item), cost, ++arrivals_});

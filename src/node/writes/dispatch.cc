@@ -43,29 +43,21 @@ void Writes::admit(Instant now, const machine::Command& command, PendingWrite&& 
     sometimes(Sometimes::write_queued);
     const Flow flow = flow_of(write.asker);
     const std::uint64_t cost = write.cost(), queue_max = cost_max(config_, answers_, queue_eighths);
-    const auto refuse_for_memory = [this](const PendingWrite& refused) {
-        answers_.fail(refused, Code::overloaded,
-                      "the node has no memory for more writes in flight; try again later");
-    };
-    // To queue a write and shed it later costs almost as much processor time as to forward it.
-    if (const std::uint64_t with_write = queue_.cost() + cost;
-        with_write > std::min(queue_max, backlog_limit_.latest_queue_max()) && queue_.has_its_share(flow)) {
-        backlog_limit_.note_excess(now);
-        return with_write > queue_max ? refuse_for_memory(write) : refuse_as_late(write);
-    }
     first_queued_deadline_ = std::min(first_queued_deadline_, write.deadline);
     queue_.push(flow, cost, {wire::OwnedCommand(command), std::move(write)});
     if (queue_.cost() <= queue_max) return;
+    backlog_limit_.note_excess(now);
     // Each search for the excess visits all flows, so it frees space for several writes.
-    for (const HeldWrite& held : queue_.take_excess(queue_max - queue_max / 16))
-        refuse_for_memory(held.write);
+    for (const HeldWrite& held : queue_.take_excess(queue_max - queue_max / 16)) {
+        answers_.fail(held.write, Code::overloaded,
+                      "the node has no memory for more writes in flight; try again later");
+    }
 }
 
 bool Writes::may_dispatch(Instant now) const {
-    // The window would hide this bug, since it makes a full batch rare.
-    const std::uint64_t in_flight = mutated(Mutant::full_batch_of_an_earlier_time) ? 0 : cost_in_flight();
+    const std::uint64_t in_flight = cost_in_flight();
     return replica_.role.leader && in_flight < cost_max(config_, answers_, window_eighths) &&
-           (in_flight < WriteWindow::cost_min || in_flight < window_.limit(now));
+           (in_flight < config_.write_window_bytes_min || in_flight < window_.limit(now));
 }
 
 void Writes::dispatch_queued(Instant now) {
@@ -83,7 +75,7 @@ void Writes::dispatch_queued(Instant now) {
 void Writes::dispatch(Instant now, const machine::Command& command, PendingWrite&& write) {
     backlog_limit_.note_served(write.cost());
     write.dispatched = now;
-    write.was_unloaded = cost_in_flight() < WriteWindow::cost_min;
+    write.was_unloaded = cost_in_flight() < config_.write_window_bytes_min;
     if (!replica_.leads()) return forwarding_.hold(command, std::move(write));
     propose_once(now, command, std::move(write));
 }

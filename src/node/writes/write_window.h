@@ -19,13 +19,14 @@ namespace kvbus::node {
 
 class WriteWindow {
   public:
-    static constexpr std::uint64_t cost_min = 256 << 10;
-
     // A heartbeat may wait behind a window of entries, so the target is a part of the election timeout.
-    explicit WriteWindow(Duration election_timeout)
-        : target_min_(election_timeout / 4), target_max_(2 * election_timeout), target_(target_min_) {}
+    WriteWindow(Duration election_timeout, std::uint64_t cost_min)
+        : cost_min_(cost_min),
+          target_min_(election_timeout / 4),
+          target_max_(2 * election_timeout),
+          target_(target_min_) {}
 
-    [[nodiscard]] std::uint64_t limit(Instant now) const { return cost_min + completed_lately(now); }
+    [[nodiscard]] std::uint64_t limit(Instant now) const { return cost_min_ + completed_lately(now); }
     // What the next write will take. One stall does not count in full.
     [[nodiscard]] Duration expected_latency() const { return std::min(latency_, 2 * target_); }
 
@@ -65,6 +66,7 @@ class WriteWindow {
         target_ = std::clamp(2 * std::ranges::min(unloaded_latencies_), target_min_, target_max_);
     }
 
+    std::uint64_t cost_min_;
     Duration target_min_;
     Duration target_max_;
     Duration target_;

@@ -136,7 +136,7 @@ class Writes {
     BacklogLimit backlog_limit_;
     Instant next_shedding_{};
     Instant first_queued_deadline_ = never;  // No write in the queue has an earlier one.
-    WriteWindow window_{config_.raft.election_timeout_min};
+    WriteWindow window_{config_.raft.election_timeout_min, config_.write_window_bytes_min};
     Cancellations cancellations_;
     bool has_new_leader_ = false;  // since the last drop_unwanted()
     LeaderClock leader_clock_;

@@ -64,16 +64,6 @@ TEST(FairQueue, NewcomersDoNotStarveTheOthers) {
     EXPECT_NE(order.find('L'), std::string::npos);
 }
 
-TEST(FairQueue, OnlyAFlowWithAnEqualShareOrMoreHasItsShare) {
-    FairQueue<char> queue;
-    push_all(queue, {1, 1}, 1, "aaa");
-    push_all(queue, {1, 2}, 1, "b");
-    push_all(queue, {2, 1}, 1, "ccc");
-    EXPECT_TRUE(queue.has_its_share({1, 1}));
-    for (const Flow flow : {Flow{1, 2}, Flow{1, 3}, Flow{2, 1}, Flow{3, 1}})
-        EXPECT_FALSE(queue.has_its_share(flow)) << flow.host << ' ' << flow.id;
-}
-
 TEST(FairQueue, TheExcessIsTheNewestOfTheLongestFlow) {
     FairQueue<char> queue;
     push_all(queue, {1, 1}, 10, "12345");

@@ -10,6 +10,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
+constexpr std::uint64_t window_min = 256 << 10;
+
 struct WindowFigures {
     double share = 0;  // of the capacity
     Duration latency{};
@@ -23,7 +25,7 @@ WindowFigures saturate(Duration service_time, Duration delay) {
         Instant dispatched, done;
         bool was_unloaded;
     };
-    WriteWindow window(1s);
+    WriteWindow window(1s, window_min);
     std::deque<Write> in_flight;
     WindowFigures figures;
     const Instant begin{1h};
@@ -36,7 +38,7 @@ WindowFigures saturate(Duration service_time, Duration delay) {
         }
         while (in_flight.size() * cost < window.limit(now)) {
             free_at = std::max(free_at, now) + service_time;
-            in_flight.push_back({now, free_at + delay, in_flight.size() * cost < WriteWindow::cost_min});
+            in_flight.push_back({now, free_at + delay, in_flight.size() * cost < window_min});
         }
     }
     return figures;
@@ -52,13 +54,13 @@ TEST(WriteWindow, UsesASlowResourceFullyAndKeepsItsQueueShort) {
 
 TEST(WriteWindow, StaysShortWhereAWholeWindowCompletesAtOnce) {
     constexpr std::uint64_t cost = 100'000;
-    WriteWindow window(1s);
+    WriteWindow window(1s, window_min);
     Instant now{1h};
     for (int round = 0; round < 50; ++round) {
         const auto writes = static_cast<int>((window.limit(now) + cost - 1) / cost);
         const Instant dispatched = std::exchange(now, now + writes * 40ms);
         for (std::uint64_t before = 0; before < cost * static_cast<std::uint64_t>(writes); before += cost)
-            window.note_completed(now, cost, dispatched, before < WriteWindow::cost_min);
+            window.note_completed(now, cost, dispatched, before < window_min);
         ASSERT_LT(now - dispatched, 1s) << "round " << round;
     }
 }
