@@ -78,6 +78,16 @@ TEST_F(BacklogOfCalls, OnlyTheFloodLosesCalls) {
     }
 }
 
+TEST_F(BacklogOfCalls, AQuietClientIsNotJudgedByTheBurstOfAnother) {
+    run(900ms, 3 * capacity);
+    ASSERT_FALSE(backlog.accepts(*flood, 10ms));
+    const auto quiet = std::make_shared<CallBacklog::Account>();
+    for (int count = 0; count < 500; ++count) {
+        ASSERT_TRUE(backlog.accepts(*quiet, 10ms)) << "after " << count;
+        waiting.emplace_back(backlog, quiet);
+    }
+}
+
 TEST_F(BacklogOfCalls, ACallThatWouldWaitForHalfOfItsTimeIsRefused) {
     run(500ms, 3 * capacity);
     EXPECT_EQ(run(3s, capacity, capacity, 3s), 0U);
@@ -92,7 +102,7 @@ TEST_F(BacklogOfCalls, AHostWithManyConnectionsDoesNotDisplaceAnother) {
         others.emplace_back(backlog, std::make_shared<CallBacklog::Account>());
     const auto elsewhere = std::make_shared<CallBacklog::Account>(CallBacklog::Account{.host = 2});
     for (int count = 0; count < 500; ++count) {
-        ASSERT_TRUE(backlog.accepts(*elsewhere, {}));
+        ASSERT_TRUE(backlog.accepts(*elsewhere, 10ms));
         others.emplace_back(backlog, elsewhere);
     }
 }
