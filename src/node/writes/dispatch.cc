@@ -82,10 +82,10 @@ void Writes::dispatch(Instant now, const machine::Command& command, PendingWrite
 
 // A repeat gets the outcome of its earlier copy, and costs no log entry.
 void Writes::propose_once(Instant now, const machine::Command& command, PendingWrite&& write) {
-    bool may_be_repeat = bool(command.client);
+    bool may_be_repeat = command.client && !mutated(Mutant::repeat_proposed_again);
     // The check would also hide the bugs in the state machine's own.
-    for (const Mutant mutant : {Mutant::repeat_proposed_again, Mutant::session_forgets_outcome,
-                                Mutant::retry_without_its_answer, Mutant::stopped_process_goes_on})
+    for (const Mutant mutant :
+         {Mutant::session_forgets_outcome, Mutant::retry_without_its_answer, Mutant::stopped_process_goes_on})
         if (mutated(mutant)) may_be_repeat = false;
     if (may_be_repeat) {
         if (proposals_.add_repeat(command, write)) return;
