@@ -88,6 +88,8 @@ TEST_F(RefusalTest, DataDirCannotBeWritten) {
 class Listener {
   public:
     explicit Listener(std::uint16_t port) : fd_(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
+        const int yes = 1;  // An earlier test's connections to this port may be in TIME_WAIT.
+        setsockopt(fd_, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
         sockaddr_in address{};
         address.sin_family = AF_INET;
         address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
