@@ -60,7 +60,7 @@ shard_asan_system() {
     local left_out=(
         'HugePagesTest.*' # tests glibc's allocator, which AddressSanitizer replaces
         bundled_loader kvbench_test # start the kvd of their own build, or its loader
-        endurance_test memory_quick etcd_member_memory # bound the growth of memory
+        endurance_test memory_quick etcd_member_memory large_replies_budget # bound the growth of memory
         LogTest.HasTheLastWordsOfALibrary # aborts the node on purpose
     )
     # Tests preload libraries of their own. UBSan ignores log_path, so it aborts, and AddressSanitizer reports that.

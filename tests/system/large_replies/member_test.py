@@ -11,7 +11,7 @@ import grpc
 
 from etcd_api.fixture import Http2, b64, grpc_message, prefix, text_of
 from etcd_api.grpc_client import PATHS, TYPES
-from harness.cluster import PATIENCE, wait_for
+from harness.cluster import IS_SANITIZED, PATIENCE, wait_for
 from harness.conditions import ADDRESS
 from large_replies.fixture import PODS, BudgetCase
 from memory.etcd_load import MB, start, under
@@ -32,11 +32,29 @@ class Budget(BudgetCase):
         self.fill(PODS, 20_000, 60)
         self.delete_under_watches_and_revert(PODS)
 
+    def test_a_reply_that_loses_its_records_ends_with_an_error(self):
+        """New keys take the memory of the copies, which yield."""
+        self.run_within(256)
+        self.fill(PODS, 20_000, 40)
+        relay, client = self.slow_client()
+        by_grpc = start(client, "Range", **under(PODS))
+        relay.await_pause()
+        by_json = self.open("kv/range", prefix(PODS.decode()), node="m1")
+        self.etcd.DeleteRange(**under(PODS))
+        self.compact()
+        self.await_metric("m1", COPIES, lambda size: size > 25 * MB)
+        self.fill(b"new/", 100_000, 155)
+        relay.resume()
+        self.assertNotEqual(by_grpc.code(), grpc.StatusCode.OK)
+        self.assertRaises(http.client.IncompleteRead, by_json.read)
+        self.assertRegex(self.log("m1"), r"a reply breaks off: KV/Range of .* by client .* has been compacted")
+        self.assert_within_budget()
+
 
 class SlowReaders(BudgetCase):
     def setUp(self):
         super().setUp()
-        self.run_within(256)
+        self.run_within(2048 if IS_SANITIZED else 256)
         self.fill(PODS, 20_000, 40)
         self.before = self.read()
 
@@ -121,22 +139,6 @@ class SlowReaders(BudgetCase):
         self.assertTrue([event["prev_kv"]["value"] for event in next_chunk()["events"]] == [b64(each.value) for each in self.before.kvs])
         self.etcd.Put(key=PODS + b"next")
         self.assertEqual(len(next_chunk()["events"]), 1)
-
-    def test_a_reply_that_loses_its_records_ends_with_an_error(self):
-        """New keys take the memory of the copies, which yield."""
-        relay, client = self.slow_client()
-        by_grpc = start(client, "Range", **under(PODS))
-        relay.await_pause()
-        by_json = self.open("kv/range", prefix(PODS.decode()), node="m1")
-        self.etcd.DeleteRange(**under(PODS))
-        self.compact()
-        self.await_metric("m1", COPIES, lambda size: size > 25 * MB)
-        self.fill(b"new/", 100_000, 155)
-        relay.resume()
-        self.assertNotEqual(by_grpc.code(), grpc.StatusCode.OK)
-        self.assertRaises(http.client.IncompleteRead, by_json.read)
-        self.assertRegex(self.log("m1"), r"a reply breaks off: KV/Range of .* by client .* has been compacted")
-        self.assert_within_budget()
 
 
 class Authentication(BudgetCase):

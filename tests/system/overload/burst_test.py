@@ -1,6 +1,7 @@
 """A burst on a busy link is worked off, a flood of small calls is refused, and neither fails another client."""
 import json
 
+from harness.cluster import IS_SANITIZED
 from overload.fixture import Load, ThreeMembers
 from overload.resources import limit_links, share_one_core
 
@@ -31,11 +32,13 @@ class Flood(ThreeMembers):
         pinned = share_one_core(self, 2)
         self.start_cluster(prefix=lambda name: pinned)
         endpoint = self.endpoint(self.leading)
-        self.sh(f"renice -n 8 $(ls /proc/{self.nodes[self.leading].pid}/task)")
+        if not IS_SANITIZED:  # A sanitizer slows the member enough.
+            self.sh(f"renice -n 8 $(ls /proc/{self.nodes[self.leading].pid}/task)")
         applied = Load(endpoint, "parallel:500:2", timeout_ms=60_000).wait().outcomes()["ok"]
         capacity = applied / 2
+        rate = 6 * capacity + 3000  # However slow a member is, it resets streams only beyond 250 refusals a second.
         quiet = Load(endpoint, "mixed:10:4", timeout_ms=60_000)
-        flood = Load(endpoint, f"rate:{6 * capacity}:4", connections=8, timeout_ms=60_000).wait()
+        flood = Load(endpoint, f"rate:{rate}:4", connections=8, timeout_ms=60_000).wait()
         self.assertEqual(quiet.wait().failures(), {})
         self.assertEqual(flood.failures().keys(), {"status 8", "status 8 by reset"})
         revision = json.loads(self.ctl(self.leading, "get absent -w json"))["header"]["revision"]
