@@ -58,7 +58,7 @@ void ClientEndpoint::turn(Instant now, const PollSet& polled, Handler& handler) 
     is_ahead_ = false;
     while (const auto frame = intake_.next()) {
         ++stats_.client_frames_in;
-        handler.client_frame(now, frame->route, frame->body);
+        handler.client_frame(monotonic_now(), frame->route, frame->body);
     }
     listener_->drain(polled, [&](zmq::Part part) {
         switch (envelope_.add(part.bytes, part.more)) {
@@ -98,14 +98,14 @@ void ClientEndpoint::take(Instant now, std::string_view body, Handler& handler) 
     switch (intake_.offer(from, body)) {
         case Intake::Verdict::now:
             ++stats_.client_frames_in;
-            handler.client_frame(now, from, body);
+            handler.client_frame(monotonic_now(), from, body);
             break;
         case Intake::Verdict::later:
             break;
         case Intake::Verdict::refused:
             ++stats_.client_frames_in;
             listener_->connections().log_refused_frame(now, "too many bytes wait already");
-            handler.surplus_client_frame(now, from, body);
+            handler.surplus_client_frame(monotonic_now(), from, body);
             break;
     }
 }

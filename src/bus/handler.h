@@ -1,5 +1,6 @@
 // What the loop hands its events to: the node in the daemon, a recorder in tests. All calls come from the
-// loop thread.
+// loop thread. `now` is read for each call, so it never precedes the arrival of a frame: a lease that was
+// renewed from an earlier time would expire early.
 #pragma once
 
 #include <span>

@@ -127,7 +127,7 @@ struct Loop::State final : node::Replies {
     }
 
     void wait(Instant from, Instant deadline);
-    void dispatch(Handler& handler);
+    void dispatch(Instant now, Handler& handler);
 
     LoopStats stats;
     std::optional<ZapHandler> zap;    // with keys
@@ -139,8 +139,7 @@ struct Loop::State final : node::Replies {
     std::vector<Source> sources;
     PollSet polled;
     bool stopped = false;
-    Instant now = monotonic_now();
-    BusyGauge gauge{now};
+    BusyGauge gauge{monotonic_now()};
 };
 
 Result<void> Loop::State::listen(const zmq::Context& context, const BusOptions& options) {
@@ -216,20 +215,15 @@ void Loop::stop() {
     state_->stopped = true;
 }
 
-Instant Loop::now() const {
-    return state_->now;
-}
-
 void Loop::run(Handler& handler) {
     State& state = *state_;
     Instant turn_end = monotonic_now();
     while (!state.stopped) {
         state.peers.update(turn_end);
         state.wait(turn_end, handler.deadline());
-        const Instant turn_begin = state.now = monotonic_now();
-        state.dispatch(handler);
-        state.now = monotonic_now();  // handling what came in may have taken milliseconds
-        handler.turn(state.now);
+        const Instant turn_begin = monotonic_now();
+        state.dispatch(turn_begin, handler);
+        handler.turn(monotonic_now());
         flush();
         ++state.stats.turns;
         turn_end = monotonic_now();
@@ -262,7 +256,7 @@ void Loop::State::wait(Instant from, Instant deadline) {
     polled.wait(std::min(deadline, peers.deadline()) - from);
 }
 
-void Loop::State::dispatch(Handler& handler) {
+void Loop::State::dispatch(Instant now, Handler& handler) {
     if (bridged_port) bridged_port->turn(now, polled, handler);
     peers.turn(now, polled, handler);
     local->turn(now, polled, handler);

@@ -89,7 +89,6 @@ class Loop {
     void run(Handler& handler);  // until stop(); then closes the local and the bridged port
     void stop();                 // ends run() after the turn in which it is called
 
-    [[nodiscard]] Instant now() const;  // of this turn
     [[nodiscard]] LoopStats stats() const;
     [[nodiscard]] std::uint64_t send_failures(NodeId peer) const;
 

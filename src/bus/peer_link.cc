@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/clock.h"
 #include "base/random.h"
 #include "bus/local/tunnel_request.h"
 
@@ -55,7 +56,7 @@ Instant PeerLink::deadline() const {
 void PeerLink::turn(Instant now, const PollSet& polled, PeerSockets own, Handler& handler) {
     if (connected_ && polled.is_ready(connected_->events_fd())) read_connected(now);
     if (connecting_ && polled.is_ready(connecting_->events_fd())) read_connecting(now);
-    if (crash_detector_.has_found_crash(now)) handler.peer_lost(now, peer_.id);
+    if (crash_detector_.has_found_crash(now)) handler.peer_lost(monotonic_now(), peer_.id);
     if (own == PeerSockets::dealer_router && is_connected_by_push() && !connecting_)
         next_connect_ = std::min(next_connect_, now + change_over_pause);
     if (now >= next_connect_) connect(now, own, handler);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/clock.h"
 #include "base/log.h"
 #include "wire/limits.h"
 
@@ -59,7 +60,7 @@ void PeerPort::turn(Instant now, const PollSet& polled, Handler& handler) {
     intake_.begin_turn();
     while (const auto frame = intake_.next()) {
         ++stats_.peer_frames_in;
-        handler.peer_frame(now, frame->body, frame->route.key());
+        handler.peer_frame(monotonic_now(), frame->body, frame->route.key());
     }
     // The replaced socket is read first, because it has the older frames.
     for (auto receiver = receivers_.rbegin(); receiver != receivers_.rend(); ++receiver) {
@@ -85,7 +86,7 @@ void PeerPort::take(Instant now, Receiver& receiver, zmq::Part part, Handler& ha
     const Intake::Verdict verdict = intake_.offer(from, part.bytes);
     if (verdict == Intake::Verdict::now) {
         ++stats_.peer_frames_in;
-        handler.peer_frame(now, part.bytes, from.key());
+        handler.peer_frame(monotonic_now(), part.bytes, from.key());
     } else if (verdict == Intake::Verdict::refused) {
         ++stats_.peer_frames_dropped;
         ++stats_.connected_peer_frames_dropped;

@@ -4,6 +4,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/clock.h"
 #include "zmq/curve.h"
 
 namespace kvbus::bus {
@@ -75,7 +76,7 @@ bool ZapHandler::decide(Instant now, const Question& question, bool may_wait, Ha
     }
     const bool is_refused = admission == node::Admission::refused;
     if (may_wait && now - question.since < (is_refused ? hold_of_unknown : hold_of_undecided)) return false;
-    if (is_refused) handler.refused_connection(now, port, question.key, question.host);
+    if (is_refused) handler.refused_connection(monotonic_now(), port, question.key, question.host);
     answer(question, is_refused ? "400" : "300");
     return true;
 }

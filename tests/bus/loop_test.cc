@@ -1,6 +1,8 @@
 #include "bus/loop.h"
 
 #include <filesystem>
+#include <future>
+#include <thread>
 #include <utility>
 
 #include <gtest/gtest.h>
@@ -86,7 +88,26 @@ TEST(Loop, CallsASourceWhileItIsReadable) {
     (*loop)->run(handler);
     EXPECT_EQ(calls, 3);
     EXPECT_GE(handler.turns, 3);
-    EXPECT_LE(monotonic_now() - (*loop)->now(), 20s);
+}
+
+TEST(Loop, DoesNotBackdateAFrameThatArrivesDuringATurn) {
+    std::promise<void> turn_began;
+    std::promise<void> second_sent;
+    TestNode node({.on_request = [&](std::string_view body) {
+        if (body != "first") return;
+        turn_began.set_value();
+        second_sent.get_future().wait();
+        std::this_thread::sleep_for(50ms);  // The second frame arrives within this turn.
+    }});
+    ClientSocket client(ClientSocket::Kind::dealer, node.client_url());
+    ASSERT_TRUE(client.send("first"));
+    turn_began.get_future().wait();
+    const Instant sent = monotonic_now();
+    EXPECT_TRUE(client.send("second"));
+    second_sent.set_value();
+
+    ASSERT_TRUE(node.await_record([](const Record& record) { return record.requests.size() == 2; }));
+    EXPECT_GE(node.record().requests[1].time, sent);
 }
 
 TEST(Loop, GivesATurnAtTheDeadlineAndNotBefore) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/clock.h"
+
 namespace kvbus::bus {
 
 BridgedLink::BridgedLink(zmq::Context context, Network& network, Target peer, node::Lane lane,
@@ -38,7 +40,7 @@ Instant BridgedLink::deadline() const {
 void BridgedLink::turn(Instant now, const PollSet& polled, PeerSockets /*own*/, Handler& handler) {
     if (!connection_ && polled.is_ready(dialed_->fd())) take_dialed(now);
     if (connection_) receive(now, polled);
-    if (crash_detector_.has_found_crash(now)) handler.peer_lost(now, peer_.id);
+    if (crash_detector_.has_found_crash(now)) handler.peer_lost(monotonic_now(), peer_.id);
     if (now < next_dial_) return;
     next_dial_ = never;
     network_.dial(wire::peer_socket, peer_.address, [dialed = dialed_](std::unique_ptr<Stream> stream) {

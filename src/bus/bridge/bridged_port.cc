@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/clock.h"
 #include "bus/bridge/join_relay.h"
 
 namespace kvbus::bus {
@@ -46,7 +47,7 @@ void BridgedPort::turn(Instant now, const PollSet& polled, Handler& handler) {
         if (connection.has_protocol_error()) handler.bad_peer_frame();
         while (const auto frame = sockets_.receive()) {
             ++stats_.peer_frames_in;
-            handler.peer_frame(now, *frame, {});
+            handler.peer_frame(monotonic_now(), *frame, {});
         }
     }
     connections_.remove_if([](const ZmtpConnection& connection) { return connection.is_closed(); });

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/clock.h"
 #include "bus/loop.h"
 
 namespace kvbus::bus {
@@ -68,7 +69,7 @@ void LocalPort::turn(Instant now, const PollSet& polled, Handler& handler) {
             if (!frame) break;
             client.bytes_in += frame->size();
             ++stats_.client_frames_in;
-            handler.client_frame(now, client.route, *frame);
+            handler.client_frame(monotonic_now(), client.route, *frame);
         }
     }
     std::erase_if(clients_,

@@ -154,7 +154,7 @@ class RunningNode final : public bus::Handler {
         if (!opened_.stop.take()) return;
         supervision_.begin_to_stop();
         if (api_ && !std::exchange(is_api_stopping_, true)) return api_->server().stop();
-        node_.begin_to_stop(bus_.now());
+        node_.begin_to_stop(monotonic_now());
     }
 
     void take_api_phase() {
@@ -162,7 +162,7 @@ class RunningNode final : public bus::Handler {
         if (phase == etcd::Server::Phase::ready) supervision_.note_api_ready();
         if (phase != etcd::Server::Phase::ended || std::exchange(has_api_ended_, true)) return;
         supervision_.begin_to_stop();
-        node_.begin_to_stop(bus_.now());
+        node_.begin_to_stop(monotonic_now());
     }
 
     void take_reload_signal() {
@@ -192,7 +192,7 @@ class RunningNode final : public bus::Handler {
     void apply(const Config& changed) {
         in_force_ = changed;
         config_.memory = changed.memory;
-        node_.change_settings(bus_.now(), for_node(changed));
+        node_.change_settings(monotonic_now(), for_node(changed));
         bus_.limit_queues(changed.memory.socket_queue);
         opened_.heap.set_budget(changed.memory);
         keep_freed_memory(static_cast<int>(changed.memory.freed));
