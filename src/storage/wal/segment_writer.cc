@@ -7,6 +7,7 @@
 #include <fcntl.h>
 
 #include "base/check.h"
+#include "base/hash.h"
 #include "storage/space/reserve.h"
 
 namespace kvbus::storage {
@@ -18,7 +19,7 @@ bool allocate(const File& file, std::uint64_t bytes) {
 }
 
 Result<File> open_preallocated(const std::filesystem::path& path, Reserve& reserve) {
-    constexpr int flags = O_WRONLY | O_CREAT | O_DSYNC;
+    constexpr int flags = O_RDWR | O_CREAT | O_DSYNC;
     auto file = File::open(path, flags);
     const bool is_full = file.ok() ? !allocate(*file, preallocated_bytes(FileSize::large))
                                    : file.error().code == Code::no_space;
@@ -51,7 +52,23 @@ std::size_t SegmentWriter::open_sector() const {
     return size_ / sector_content_bytes * sector_bytes - buffer_offset_;
 }
 
+std::uint64_t SegmentWriter::hash_of_kept_page() const {
+    return hash_bytes({buffer_->data(), stored_size(synced_) - buffer_offset_});
+}
+
+// The page may have been in memory for days, and a flipped bit would overwrite acknowledged entries.
+Result<void> SegmentWriter::repair_kept_page() {
+    if (synced_ == 0 || hash_of_kept_page() == kept_hash_) return {};
+    const Result<std::size_t> read = file_.read({buffer_->data(), page_bytes}, buffer_offset_);
+    if (!read) return read.error();
+    if (hash_of_kept_page() == kept_hash_) return {};
+    return Error{Code::io, "the end of " + file_.path().native() +
+                               " is damaged in memory and on disk; test the memory of this machine"};
+}
+
 Result<void> SegmentWriter::append(std::string_view bytes) {
+    if (synced_ == size_)
+        if (auto repaired = repair_kept_page(); !repaired.ok()) return repaired;
     while (!bytes.empty()) {
         if (open_sector() == buffer_->size()) {
             if (auto synced = sync(); !synced.ok()) return synced;
@@ -77,6 +94,7 @@ Result<void> SegmentWriter::sync() {
     const std::size_t full = open_sector() / page_bytes * page_bytes;
     std::memmove(buffer_->data(), buffer_->data() + full, sealed - full);
     buffer_offset_ += full;
+    kept_hash_ = hash_of_kept_page();
     return {};
 }
 

@@ -34,6 +34,8 @@ class SegmentWriter {
   private:
     SegmentWriter(File file, std::uint64_t segment, Reserve& reserve, std::unique_ptr<Buffer> buffer);
     [[nodiscard]] std::size_t open_sector() const;  // Returns the buffer offset of the sector being filled.
+    [[nodiscard]] std::uint64_t hash_of_kept_page() const;
+    [[nodiscard]] Result<void> repair_kept_page();
     [[nodiscard]] Result<void> write_buffer(std::size_t bytes);
 
     File file_;
@@ -44,6 +46,7 @@ class SegmentWriter {
     std::uint64_t allocated_;
     std::uint64_t size_ = 0;
     std::uint64_t synced_ = 0;
+    std::uint64_t kept_hash_ = 0;  // Covers the synced bytes that the next sync writes again.
 };
 
 }  // namespace kvbus::storage
