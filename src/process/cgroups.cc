@@ -9,6 +9,19 @@
 #include <sched.h>
 
 namespace kvbus {
+namespace {
+
+// Without a cgroup namespace, the path begins with the groups above the top of a container's mount.
+std::filesystem::path below_mount(const std::filesystem::path& mount, std::string path) {
+    std::error_code unknown;
+    for (std::size_t slash = 0; (slash = path.find('/')) != path.npos;) {
+        path.erase(0, slash + 1);
+        if (std::filesystem::is_directory(mount / path, unknown)) return path;
+    }
+    return {};
+}
+
+}  // namespace
 
 // A line is "0::/a/b" in version 2, and "4:cpu,cpuacct:/a/b" in version 1.
 std::vector<std::filesystem::path> cgroups_of(std::string_view controller,
@@ -24,7 +37,7 @@ std::vector<std::filesystem::path> cgroups_of(std::string_view controller,
         if (!is_version_2 && controllers.find("," + std::string(controller) + ",") == std::string::npos)
             continue;
         groups.push_back(root / "sys/fs/cgroup" / (is_version_2 ? "" : controller));
-        for (const auto& name : std::filesystem::path(line.substr(second + 1)).relative_path())
+        for (const auto& name : below_mount(groups.back(), line.substr(second + 1)))
             groups.push_back(groups.back() / name);
     }
     return groups;

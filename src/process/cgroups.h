@@ -7,8 +7,8 @@
 
 namespace kvbus {
 
-// Returns the directories of the process's cgroup and its ancestors, for v1 and v2. Some may not exist, since
-// a container sees its own cgroup as the top. `root` is the parent of /proc and /sys.
+// Returns the directories of the process's cgroup and its ancestors, for v1 and v2, as far as they are
+// visible: a container sees its own cgroup as the top. `root` is the parent of /proc and /sys.
 [[nodiscard]] std::vector<std::filesystem::path> cgroups_of(std::string_view controller,
                                                             const std::filesystem::path& root);
 

@@ -66,6 +66,13 @@ TEST_F(MachineMemory, WithinAContainerIsWhatStandsAtTheTop) {
     EXPECT_EQ(memory(), 512 * mib) << "a path that does not show there";
 }
 
+TEST_F(MachineMemory, OfAUnitInAContainerWithoutANamespace) {
+    write("proc/self/cgroup", "4:memory:/docker/x/system.slice/etcd.service\n");
+    write("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n");
+    write("sys/fs/cgroup/memory/system.slice/etcd.service/memory.limit_in_bytes", "536870912\n");
+    EXPECT_EQ(memory(), 512 * mib);
+}
+
 TEST_F(MachineMemory, OfTheFirstVersionOfGroupsToo) {
     write("proc/self/cgroup", "5:cpu,cpuacct:/a\n4:memory:/a/b\n0::/\n");
     write("sys/fs/cgroup/memory/memory.limit_in_bytes", "9223372036854771712\n");
