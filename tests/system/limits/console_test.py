@@ -1,5 +1,5 @@
 """The limits of the console's HTTP server."""
-from limits.fixture import MIB, ConsoleLimitsCase, peak_mib
+from limits.fixture import MIB, ConsoleLimitsCase, cpu_seconds, peak_mib
 
 
 class ConsoleLimits(ConsoleLimitsCase):
@@ -20,6 +20,11 @@ class ConsoleLimits(ConsoleLimitsCase):
         self.assertEqual([self.exchange(start.ljust(size - 4, b"c") + b"\r\n\r\n")[0] for size in (65536, 65537)], [200, 431])
         self.assertEqual([self.post("state", {}, size)[0] for size in (15 * MIB, 15 * MIB + 1)], [200, 413])
         self.assertEqual(self.exchange(b"no HTTP\r\n\r\n")[0], 400)
+
+    def test_a_body_with_many_objects_takes_little_time(self):
+        before = cpu_seconds(self.nodes["ui1"])
+        self.assertEqual(self.post("get", {f"a{number}": {} for number in range(25_000)})[0], 400)
+        self.assertLess(cpu_seconds(self.nodes["ui1"]), before + 1)
 
     def test_the_oldest_idle_connections_give_way(self):
         idle = [self.send(b"GET / HTTP/1.1\r\n") for _ in range(160)]

@@ -1,6 +1,7 @@
 """Clients that go up to the limits of etcd's API and of the console."""
 import json
 import socket
+from pathlib import Path
 from urllib.parse import urlsplit
 
 from console.fixture import ConsoleCase
@@ -24,6 +25,11 @@ def begin(client, method, request):
 
 def outcome_of(future):
     return failure_of(future) if future.exception() else "ok"
+
+
+def cpu_seconds(process):
+    """Of all threads."""
+    return sum(int(path.read_text().split()[0]) for path in Path(f"/proc/{process.pid}/task").glob("*/schedstat")) / 1e9
 
 
 def peak_mib(process):

@@ -4,7 +4,6 @@
 #include <cstring>
 #include <filesystem>
 #include <optional>
-#include <set>
 #include <vector>
 
 #include <fcntl.h>
@@ -16,6 +15,7 @@
 #include "base/write_and_sync.h"
 #include "kvctl/auth/credentials.h"
 #include "kvctl/input.h"
+#include "kvctl/text/json_outline.h"
 #include "kvctl/text_forms.h"
 
 namespace kvbus::kvctl {
@@ -58,19 +58,10 @@ Result<Context> context_in(const std::string& name, const nlohmann::json& object
 
 // The library would silently take the last of two equal names.
 Result<nlohmann::json> json_without_repeats(const std::string& text) {
-    using Event = nlohmann::json::parse_event_t;
-    std::vector<std::set<std::string>> names;
-    std::optional<std::string> repeated;
-    const auto note = [&](int, Event event, const nlohmann::json& parsed) {
-        if (event == Event::object_start) names.emplace_back();
-        if (event == Event::object_end) names.pop_back();
-        if (event == Event::key && !names.back().insert(parsed.get<std::string>()).second)
-            repeated = parsed.get<std::string>();
-        return true;
-    };
     try {
-        nlohmann::json parsed = nlohmann::json::parse(text, note, true, true);
-        if (repeated) return bad_contexts(go_quoted(*repeated) + " stands twice");
+        nlohmann::json parsed = nlohmann::json::parse(text, nullptr, true, true);
+        if (const auto repeated = outline_of(text).repeated)
+            return bad_contexts(go_quoted(*repeated) + " stands twice");
         return parsed;
     } catch (const nlohmann::json::exception& error) {
         const std::string_view why = error.what();

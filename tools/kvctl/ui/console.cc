@@ -8,6 +8,7 @@
 #include "http/built_in_files.h"
 #include "http/same_origin.h"
 #include "kvctl/parse_text.h"
+#include "kvctl/text/json_outline.h"
 #include "kvctl/ui/call.h"
 
 namespace kvbus::kvctl {
@@ -44,10 +45,8 @@ http::Response refused_with(unsigned status, const std::string& why) {
 }
 
 bool read_arguments(std::string_view body, UiCall& call) {
-    const auto is_flat = [](int depth, nlohmann::json::parse_event_t, const nlohmann::json&) {
-        return depth <= 1;
-    };
-    const nlohmann::json arguments = nlohmann::json::parse(body, is_flat, false);
+    if (outline_of(body).depth != 1) return false;
+    const nlohmann::json arguments = nlohmann::json::parse(body, nullptr, false);
     if (!arguments.is_object()) return false;
     for (const auto& [name, value] : arguments.items()) {
         if (value.is_number_unsigned() || value.is_boolean()) {
