@@ -23,7 +23,9 @@ std::string printable(std::string_view text) {
 
 Result<void> validate_endpoint_url(std::string_view url, bool takes_etcd_urls) {
     if (takes_etcd_urls && is_etcd_endpoint(url)) {
-        if (const auto parsed = etcd_url_of(url); parsed && parsed->address.port != 0) return {};
+        if (const auto parsed = etcd_url_of(url);
+            parsed && (parsed->address.port != 0 || !parsed->socket_path.empty()))
+            return {};
         return Error{Code::invalid_argument, "endpoint \"" + printable(url) +
                                                  "\" is neither a client URL with a port, such as "
                                                  "https://127.0.0.1:2379, nor tcp://HOST:PORT"};

@@ -30,8 +30,8 @@ kvbus_library(etcd_native SOURCES native/relayed_frames.cc DEPENDS kvbus_wire)
 
 # Shared with kvbus-etcd.
 kvbus_library(etcd_tls
-  SOURCES http/tls.cc certificates/client_verifier.cc certificates/file_watch.cc certificates/names.cc
-  DEPENDS kvbus_base
+  SOURCES http/tls.cc certificates/file_watch.cc
+  DEPENDS kvbus_certificates
   PRIVATE_DEPENDS OpenSSL::SSL)
 
 kvbus_library(etcd

@@ -121,7 +121,7 @@ struct Connection::State {
     }
 
     CallId begin_call(std::string_view path, const std::string& token, bool needs_leader) {
-        const std::string address = text_of(url);
+        const std::string address = url.socket_path.empty() ? text_of(url) : "//localhost";
         std::vector fields{field_of(":method", "POST"),
                            field_of(":scheme", url.has_tls ? "https" : "http"),
                            field_of(":authority", std::string_view(address).substr(address.find("//") + 2)),

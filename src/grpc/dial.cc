@@ -6,6 +6,7 @@
 #include <netdb.h>
 #include <poll.h>
 #include <sys/socket.h>
+#include <sys/un.h>
 
 #include "base/clock.h"
 #include "process/interruption.h"
@@ -52,6 +53,20 @@ Result<Dialed> dial(const wire::TcpUrl& url, Instant deadline) {
         failure = "cannot connect: " + std::generic_category().message(*error);
     }
     return Dialed{.is_refused = is_refused && !is_silent, .failure = failure};
+}
+
+// A connection to a Unix socket is made or refused at once.
+Dialed dial_unix(const std::string& path) {
+    sockaddr_un address{.sun_family = AF_UNIX, .sun_path = {}};
+    const std::size_t size = path.copy(address.sun_path, sizeof address.sun_path - 1);
+    if (path.starts_with('@')) address.sun_path[0] = '\0';  // Go's form of an abstract name
+    Descriptor connected(socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    if (connected && connect(connected.fd(), reinterpret_cast<const sockaddr*>(&address),
+                             static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + size)) == 0)
+        return {std::move(connected)};
+    const int error = errno;
+    return {.is_refused = error == ECONNREFUSED,
+            .failure = "cannot connect: " + std::generic_category().message(error)};
 }
 
 Result<bool> poll_socket(const Descriptor& socket, short events, Instant deadline) {

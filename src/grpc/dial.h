@@ -20,6 +20,7 @@ struct Dialed {
 
 // Tries each address of the host. Errors: closed (process/interruption.h).
 [[nodiscard]] Result<Dialed> dial(const wire::TcpUrl& url, Instant deadline);
+[[nodiscard]] Dialed dial_unix(const std::string& path);
 
 // Waits for the events of poll(), but only briefly. Returns whether one has occurred. Errors: closed.
 [[nodiscard]] Result<bool> poll_socket(const Descriptor& socket, short events, Instant deadline);

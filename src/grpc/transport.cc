@@ -6,11 +6,11 @@
 #include <netinet/tcp.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
-#include <openssl/x509v3.h>
 #include <poll.h>
 
 #include "base/check.h"
 #include "base/clock.h"
+#include "certificates/verifier.h"
 #include "grpc/dial.h"
 
 namespace kvbus::grpc {
@@ -32,6 +32,13 @@ Error bad_file(std::string_view flag, const std::string& path) {
                                         "); name a readable PEM file"};
 }
 
+// As for etcdctl, the name of a socket is its host, as in unixs://localhost:2379.
+std::string server_host_of(const EtcdUrl& url) {
+    if (url.socket_path.empty()) return url.address.host;
+    const std::string name = url.socket_path.substr(url.socket_path.rfind('/') + 1);
+    return name.substr(0, name.rfind(':'));
+}
+
 }  // namespace
 
 Result<TlsContext> make_tls_context(const TlsFiles& files) {
@@ -39,13 +46,15 @@ Result<TlsContext> make_tls_context(const TlsFiles& files) {
     TlsContext context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
     SSL_CTX* const tls = context.get();
     KV_CHECK(tls != nullptr, "out of memory");
-    SSL_CTX_set_verify(tls, files.skips_verification ? SSL_VERIFY_NONE : SSL_VERIFY_PEER, nullptr);
     SSL_CTX_set_mode(tls, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER);
     SSL_CTX_set_options(tls, SSL_OP_IGNORE_UNEXPECTED_EOF);
     SSL_CTX_set_alpn_protos(tls, http2_protocol.data(), http2_protocol.size());
     if (files.ca.empty()) SSL_CTX_set_default_verify_paths(tls);
     if (!files.ca.empty() && SSL_CTX_load_verify_file(tls, files.ca.c_str()) != 1)
         return bad_file("--cacert", files.ca);
+    if (!files.skips_verification)
+        KV_CHECK(certificates::install_verifier(
+            tls, {.verifies_servers = true, .server_name = files.server_name}));
     if (files.certificate.empty()) return context;
     if (SSL_CTX_use_certificate_chain_file(tls, files.certificate.c_str()) != 1)
         return bad_file("--cert", files.certificate);
@@ -62,14 +71,15 @@ Transport::Transport(Descriptor socket)
     : socket_(std::move(socket)), chain_(BIO_new_socket(socket_.fd(), BIO_NOCLOSE)) {}
 
 Result<Transport> Transport::open(const EtcdUrl& url, const TlsContext& tls, Instant deadline) {
-    Result<Dialed> dialed = dial(url.address, deadline);
+    Result<Dialed> dialed =
+        url.socket_path.empty() ? dial(url.address, deadline) : dial_unix(url.socket_path);
     if (!dialed) return dialed.error();
     if (!dialed->socket) return Error{Code::connection, dialed->failure};
     const int on = 1;
     setsockopt(dialed->socket.fd(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
     Transport transport(std::move(dialed->socket));
     const Result<void> ready =
-        url.has_tls ? transport.handshake(url.address.host, tls, deadline) : Result<void>{};
+        url.has_tls ? transport.handshake(server_host_of(url), tls, deadline) : Result<void>{};
     if (!ready) return ready.error();
     return transport;
 }
@@ -78,16 +88,11 @@ Result<void> Transport::handshake(const std::string& host, const TlsContext& tls
     chain_.reset(BIO_push(BIO_new_ssl(tls.get(), 1), chain_.release()));
     SSL* ssl = nullptr;
     BIO_get_ssl(chain_.get(), &ssl);
-    if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host.c_str()) != 1) {
-        SSL_set1_host(ssl, host.c_str());
-        SSL_set_tlsext_host_name(ssl, host.c_str());
-    }
+    certificates::expect_server(ssl, host);
     for (ERR_clear_error(); monotonic_now() < deadline;) {
         const Result<std::size_t> done = outcome_of(BIO_do_handshake(chain_.get()));
-        if (const long verdict = SSL_get_verify_result(ssl);
-            verdict != X509_V_OK && SSL_get_verify_mode(ssl) != SSL_VERIFY_NONE)
-            return Error{Code::unauthenticated, std::string("its certificate is not trusted (") +
-                                                    X509_verify_cert_error_string(verdict) +
+        if (const std::string refusal = certificates::refusal_in(ssl); !refusal.empty())
+            return Error{Code::unauthenticated, "its certificate is not trusted (" + refusal +
                                                     "); check --cacert and the host in the URL"};
         if (!done && done.error().code == Code::connection)
             return Error{Code::connection, "the TLS handshake has failed: " + done.error().message +

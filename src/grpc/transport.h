@@ -1,4 +1,4 @@
-// A TCP connection to etcd, with or without TLS, that never blocks once it is open. One thread.
+// A TCP or Unix connection to etcd, with or without TLS, that never blocks once it is open. One thread.
 #pragma once
 
 #include <cstddef>
@@ -24,6 +24,7 @@ struct TlsFiles {
     std::string certificate;
     std::string key;
     bool skips_verification = false;  // Any server certificate is accepted.
+    std::string server_name{};        // If it is set, certificates must name it in place of the URL's host.
 
     friend bool operator==(const TlsFiles&, const TlsFiles&) = default;
 };

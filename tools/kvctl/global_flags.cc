@@ -53,6 +53,7 @@ SelectionFlags selection_flags(const GlobalFlags& flags, const CLI::App& parsed,
         .context = typed("--context", flags.context),
         .has_endpoints = names_flag(words, "--endpoints"),
         .wants_tls = !flags.is_transport_insecure,
+        .discovery = {flags.discovery_domain, flags.discovery_service, !flags.is_discovery_insecure},
         .reads_contexts = !parsed.get_subcommand("context")->parsed(),
         .dial_timeout = parse_duration(flags.dial_timeout).value_or(Duration{})};
 }
@@ -98,6 +99,10 @@ void add_global_flags(CLI::App& app, GlobalFlags& flags) {
         ->group(global_group);
     app.add_flag("--insecure-transport", flags.is_transport_insecure, "Of etcdctl; false asks for TLS")
         ->group("");
+    option("-d,--discovery-srv", flags.discovery_domain, "Find the client URLs in this domain's SRV records");
+    option("--discovery-srv-name", flags.discovery_service, "Of etcdctl; a suffix of the service")->group("");
+    app.add_flag("--insecure-discovery", flags.is_discovery_insecure, "Of etcdctl; false asks for TLS")
+        ->group("");
     option("--user", flags.user, "Log in as NAME[:PASSWORD], at a client URL or beside --keys")
         ->envname("KVCTL_USER");
     option("--password", flags.password, "The password of --user (default: prompt)")
@@ -120,7 +125,7 @@ void add_global_flags(CLI::App& app, GlobalFlags& flags) {
         ->description("Of etcdctl; no effect")
         ->take_last()
         ->group("");
-    app.add_flag("--debug,--insecure-discovery")->description("Of etcdctl; no effect")->group("");
+    app.add_flag("--debug")->description("Of etcdctl; no effect")->group("");
 }
 
 std::vector<std::string> misspelt_variables() {

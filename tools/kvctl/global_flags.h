@@ -23,6 +23,9 @@ struct GlobalFlags {
     std::string cacert;
     std::string cert;
     std::string key;
+    std::string discovery_domain;
+    std::string discovery_service;
+    bool is_discovery_insecure = true;
     bool skips_verification = false;
     bool is_transport_insecure = true;
     bool hex = false;

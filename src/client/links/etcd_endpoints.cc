@@ -31,9 +31,9 @@ std::string best_url_in(const std::string& list, bool has_tls) {
 }  // namespace
 
 void use_etcd_urls(std::span<Member> members, NodeId answering, const std::string& reached) {
+    const bool has_tls = reached.starts_with("https://") || reached.starts_with("unixs://");
     for (Member& member : members)
-        member.client_url =
-            member.id == answering ? reached : best_url_in(member.etcd_urls, reached.starts_with("https://"));
+        member.client_url = member.id == answering ? reached : best_url_in(member.etcd_urls, has_tls);
 }
 
 }  // namespace kvbus::client

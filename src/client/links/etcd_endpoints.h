@@ -10,7 +10,8 @@
 namespace kvbus::client {
 
 [[nodiscard]] inline bool is_etcd_endpoint(std::string_view url) {
-    return url.starts_with("http://") || url.starts_with("https://");
+    return url.starts_with("http://") || url.starts_with("https://") || url.starts_with("unix://") ||
+           url.starts_with("unixs://");
 }
 
 // Gives each member the client_url for a client that has reached the member `answering` at `reached`, which

@@ -6,8 +6,8 @@
 #include <openssl/ssl.h>
 
 #include "base/check.h"
-#include "etcd/certificates/client_verifier.h"
-#include "etcd/certificates/names.h"
+#include "certificates/names.h"
+#include "certificates/verifier.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -83,12 +83,14 @@ Result<void> use_authorities(SSL_CTX* context, const TlsOptions& options) {
     if (options.trusted_ca_file.empty()) {
         if (!options.is_outgoing || options.cert_file.empty()) return {};
         SSL_CTX_set_default_verify_paths(context);
-        SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
-        return {};
-    }
-    if (SSL_CTX_load_verify_file(context, options.trusted_ca_file.c_str()) != 1)
+    } else if (SSL_CTX_load_verify_file(context, options.trusted_ca_file.c_str()) != 1) {
         return unusable("trusted-ca-file", options.trusted_ca_file, "certificates in PEM");
-    if (verify_clients(context, options)) return {};
+    }
+    if (certificates::install_verifier(context, {.verifies_servers = options.is_outgoing,
+                                                 .crl_file = options.client_crl_file,
+                                                 .allowed_names = options.allowed_names,
+                                                 .allowed_hosts = options.allowed_hosts}))
+        return {};
     ERR_clear_error();
     return Error{
         Code::invalid_argument,
@@ -166,11 +168,7 @@ TlsStream::TlsStream(const TlsContext& context, int fd) : ssl_(SSL_new(context.g
 TlsStream::TlsStream(const TlsContext& outgoing, int fd, const std::string& server_host)
     : ssl_(SSL_new(outgoing.get())) {
     KV_CHECK(ssl_ != nullptr && SSL_set_fd(ssl_, fd) == 1);
-    SSL_set_hostflags(ssl_, host_check_flags());
-    if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl_), server_host.c_str()) != 1) {
-        KV_CHECK(SSL_set1_host(ssl_, server_host.c_str()) == 1);
-        SSL_set_tlsext_host_name(ssl_, server_host.c_str());
-    }
+    certificates::expect_server(ssl_, server_host);
     SSL_set_connect_state(ssl_);
 }
 
@@ -204,32 +202,29 @@ Transfer TlsStream::transfer_of(int succeeded, std::size_t bytes) {
     if (error == SSL_ERROR_WANT_WRITE) return {0, Transfer::End::needs_writable};
     is_broken_ = true;
     if (error == SSL_ERROR_SSL && !is_handshake_done_) {
-        const long verdict = SSL_get_verify_result(ssl_);
-        handshake_failure_ = verdict == X509_V_OK ? openssl_reason() : X509_verify_cert_error_string(verdict);
-        if (verdict == X509_V_ERR_APPLICATION_VERIFICATION)
-            handshake_failure_ =
-                "the certificate has none of the allowed names (*-cert-allowed-cn, -hostname)";
+        handshake_failure_ = certificates::refusal_in(ssl_);
+        if (handshake_failure_.empty()) handshake_failure_ = openssl_reason();
     }
     return {0, Transfer::End::closed};
 }
 
 bool TlsStream::is_revoked_by(const TlsContext& context) const {
-    return is_revoked(ssl_, context.get());
+    return certificates::is_revoked(ssl_, context.get());
 }
 
 std::string TlsStream::common_name() const {
     const X509* certificate = SSL_get0_peer_certificate(ssl_);
-    return certificate == nullptr ? "" : common_name_of(certificate);
+    return certificate == nullptr ? "" : certificates::common_name_of(certificate);
 }
 
 std::vector<std::string> TlsStream::hosts() const {
     const X509* certificate = SSL_get0_peer_certificate(ssl_);
-    return certificate == nullptr ? std::vector<std::string>{} : hosts_of(certificate);
+    return certificate == nullptr ? std::vector<std::string>{} : certificates::hosts_of(certificate);
 }
 
 bool TlsStream::is_valid_for(const std::string& host) const {
     X509* certificate = SSL_get0_peer_certificate(ssl_);
-    return certificate != nullptr && names_host(certificate, host);
+    return certificate != nullptr && certificates::names_host(certificate, host);
 }
 
 }  // namespace kvbus::etcd

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/log.h"
+#include "certificates/names.h"
 #include "launcher/peers/reverse_names.h"
 #include "net/sockets.h"
 
@@ -66,8 +67,11 @@ bool PeerTls::fits_address(const etcd::TlsStream& stream, const std::string& add
     const auto resolves_to_it = [&](const std::string& host) {
         return !host.starts_with('*') && std::ranges::count(addresses_of(host), address) > 0;
     };
-    return has_reverse_name(address, [&](const std::string& name) { return stream.is_valid_for(name); }) ||
-           std::ranges::any_of(hosts, resolves_to_it);
+    const auto is_covered = [&](const std::string& name) {
+        return std::ranges::any_of(
+            hosts, [&](const std::string& host) { return certificates::covers_reverse_name(host, name); });
+    };
+    return has_reverse_name(address, is_covered) || std::ranges::any_of(hosts, resolves_to_it);
 }
 
 }  // namespace kvbus::launcher

@@ -103,10 +103,12 @@ void add_interactive(CLI::App& app, UserFlags& flags) {
 
 void add_user_add_flags(CLI::App& app, UserFlags& flags) {
     add_required(app, "USER", flags.name, "The user's name, or NAME:PASSWORD");
-    add_optional(app, "--new-user-password", flags.password, "The password (default: none)");
+    add_optional(app, "--new-user-password", flags.password,
+                 "The password (default: none; at a client URL, a terminal is asked)");
     add_interactive(app, flags);
     app.get_option("--interactive")->each([&flags](const std::string&) { flags.asks_for_password = true; });
-    add_switch(app, "--no-password", flags.no_password, "As by default; a colon is then part of the name");
+    add_switch(app, "--no-password", flags.no_password,
+               "Do not ask for a password; a colon is then part of the name");
     add_switch(app, "--no-key", flags.no_key,
                "Create no key file; the user logs in by password or through a gateway");
     add_key_flags(app, flags);
@@ -123,10 +125,16 @@ Finish add_user(const Globals& globals, const UserFlags& given) {
     AuthChange change{.kind = AuthChangeKind::add_user, .name = flags.name};
     if (flags.no_password && flags.password)
         return fail(exit_arguments, "--no-password, and a password; choose one");
+    // Without a key file, a user needs a password or a certificate. etcdctl asks too.
+    if (globals.is_at_etcd_port() && isatty(STDIN_FILENO) != 0) flags.asks_for_password = true;
     if (!flags.no_password && (flags.password || flags.asks_for_password)) {
         const Result<PasswordHash> password = new_password(globals, flags);
         if (!password) return fail(password.error());
         change.password = *password;
+    } else if (globals.is_at_etcd_port() && !flags.no_password && flags.name == root_role) {
+        write_warning(
+            "root gets no password, so only a client certificate can name it; 'kvctl user passwd root' sets "
+            "one");
     }
     return change_with_key(globals, change, flags, "User " + flags.name + " created");
 }

@@ -42,6 +42,8 @@ std::map<std::string, std::string> variables_of(const Selection& selection) {
         return variables;
     }
     const grpc::TlsFiles& tls = selection.etcd_port->files();
+    variables[login_variable] = selection.etcd_port->share_login(selection.token);
+    variables[server_name_variable] = tls.server_name;
     const std::map<std::string, std::string> settings{
         {"ENDPOINTS", selection.endpoint_list()},
         {"CACERT", absolute_path(tls.ca)},

@@ -12,6 +12,9 @@
 
 namespace kvbus::kvctl {
 
+constexpr const char* login_variable = "KVBUS_LOGIN";  // See EtcdPort::share_login().
+constexpr const char* server_name_variable = "KVBUS_SERVER_NAME";
+
 [[nodiscard]] Environment with_selection(Environment environment, const Selection& selection);
 
 // Restores the variables if the flags, or variables that were changed since, name a cluster. Otherwise it

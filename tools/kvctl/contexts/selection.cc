@@ -57,16 +57,25 @@ bool leads_to(const Selection& selection, const Context& context) {
                          context.endpoints.empty() ? own.endpoints : split_endpoints(context.endpoints));
 }
 
+bool is_true_in_go(const std::string& text) {
+    return text == "1" || text.starts_with('t') || text.starts_with('T');
+}
+
+// These switches are on by default. A misspelt value counts as the safer one.
+bool is_switched_off(const std::string& variable) {
+    const std::string value = etcdctl_variable(variable);
+    return !value.empty() && !is_true_in_go(value);
+}
+
 Context etcdctl_variables() {
     const auto value = etcdctl_variable;
-    const std::string skips = value("INSECURE_SKIP_TLS_VERIFY");
     return {value("ENDPOINTS"),
             "",
             value("USER"),
             value("CACERT"),
             value("CERT"),
             value("KEY"),
-            skips == "1" || skips.starts_with('t') || skips.starts_with('T')};
+            is_true_in_go(value("INSECURE_SKIP_TLS_VERIFY"))};
 }
 
 Context overlaid(Context base, const Context& over) {
@@ -90,7 +99,7 @@ class Selector {
         take_defaults();
         if (const Result<void> taken = take_context(); !taken) return taken.error();
         settings_ = overlaid(settings_, flags_.given);
-        choose_endpoints();
+        if (const Result<void> chosen = choose_endpoints(); !chosen) return chosen.error();
         if (const Result<void> chosen = choose_credentials(); !chosen) return chosen.error();
         if (flags_.reads_contexts) warn_of_contradictions();
         return result_;
@@ -98,16 +107,20 @@ class Selector {
 
   private:
     [[nodiscard]] bool flags_name_address() const {
-        return flags_.has_endpoints || !flags_.given.keys.empty();
+        return flags_.has_endpoints || !flags_.given.keys.empty() || !flags_.discovery.domain.empty();
     }
     [[nodiscard]] bool flags_name_cluster() const { return flags_name_address() || !flags_.context.empty(); }
     [[nodiscard]] bool wants_tls() const { return flags_.wants_tls || settings_.has_tls(); }
+    [[nodiscard]] bool variables_want_tls() const {
+        return !context_ && (etcdctl_.has_tls() || is_switched_off("INSECURE_TRANSPORT"));
+    }
 
     void take_defaults() {
         if (shell_ == nullptr) {
             result_.token = settle_inherited_selection(flags_name_cluster());
             settings_ = {environment_variable("KVCTL_ENDPOINTS"), environment_variable("KVCTL_KEYS"),
                          environment_variable("KVCTL_USER")};
+            server_name_ = environment_variable(server_name_variable);
         } else {
             const grpc::TlsFiles tls = shell_->etcd_port ? shell_->etcd_port->files() : grpc::TlsFiles{};
             settings_ = {shell_->endpoint_list(), shell_->keys, shell_->user,          tls.ca,
@@ -115,6 +128,7 @@ class Selector {
             if (!flags_name_cluster()) {
                 result_.context = shell_->context;
                 result_.token = shell_->token;
+                server_name_ = tls.server_name;
                 result_.ignores_etcdctl_endpoints = shell_->ignores_etcdctl_endpoints;
             }
         }
@@ -139,35 +153,83 @@ class Selector {
         return {};
     }
 
-    void choose_endpoints() {
+    Result<void> choose_endpoints() {
         result_.keys = settings_.keys;
+        if (!flags_.discovery.domain.empty()) return discover_endpoints();
         if (flags_.has_endpoints || !settings_.endpoints.empty()) {
             use_endpoints(flags_.has_endpoints ? flags_.given.endpoints : settings_.endpoints,
                           wants_tls() ? "https://" : "");
             if (!result_.is_at_etcd_port()) choose_keys(result_, /*are_endpoints_named=*/true);
-            return;
+            return {};
         }
         use_endpoints(local_native_address, "tcp://");
         if (!wants_tls() || !settings_.keys.empty()) choose_keys(result_, /*are_endpoints_named=*/false);
-        if (!result_.keys.empty()) return;
+        if (!result_.keys.empty()) return {};
         // Releases before 0.22 ignore etcdctl's variables, so a node at the default address keeps its
         // commands.
-        const bool has_variables = !etcdctl_.endpoints.empty() || etcdctl_.has_tls();
-        if (!wants_tls() && (!has_variables || may_listen(local_native_address, flags_.dial_timeout))) return;
+        const bool has_domain = !etcdctl_variable("DISCOVERY_SRV").empty();
+        const bool has_variables = !etcdctl_.endpoints.empty() || variables_want_tls() || has_domain;
+        if (!wants_tls() && (!has_variables || may_listen(local_native_address, flags_.dial_timeout)))
+            return {};
+        if (has_domain) return discover_endpoints();
         use_endpoints(etcdctl_.endpoints.empty() ? local_etcd_address : etcdctl_.endpoints,
-                      wants_tls() || etcdctl_.has_tls() ? "https://" : "http://");
+                      wants_tls() || variables_want_tls() ? "https://" : "http://");
+        return {};
     }
 
-    // `scheme` is for HOST:PORT. Without one, a port that looks like etcd's is asked what it speaks.
+    Result<void> discover_endpoints() {
+        Discovery discovery = flags_.discovery;
+        if (discovery.domain.empty()) discovery.domain = etcdctl_variable("DISCOVERY_SRV");
+        if (discovery.service.empty()) discovery.service = etcdctl_variable("DISCOVERY_SRV_NAME");
+        discovery.needs_tls = discovery.needs_tls || is_switched_off("INSECURE_DISCOVERY");
+        Result<std::vector<std::string>> urls = discover_urls(discovery);
+        if (!urls) return urls.error();
+        result_.endpoints = std::move(*urls);
+        server_name_ = discovery.needs_tls ? discovery.domain : "";
+        return {};
+    }
+
+    // A probe would cost a native endpoint a connection, so something must point to etcd's API.
+    [[nodiscard]] bool may_be_client_port(const std::string& address) const {
+        if (address.ends_with("2379")) return true;
+        if (address.ends_with(":4370") || !settings_.keys.empty()) return false;
+        return variables_want_tls() || !etcdctl_.user.empty() || !settings_.user.empty();
+    }
+
+    // `scheme` is for HOST:PORT. Without one, a port that may be etcd's is asked what it speaks.
     void use_endpoints(const std::string& list, std::string scheme) {
         result_.endpoints = split_endpoints(list);
+        for (std::string& each : result_.endpoints) {
+            // etcdctl takes unix:PATH too, and uses TLS on a socket whenever it has settings for that.
+            if ((each.starts_with("unix:") || each.starts_with("unixs:")) && each == without_scheme(each))
+                each.insert(each.find(':') + 1, "//");
+            if (each.starts_with("unix://") && (wants_tls() || variables_want_tls()))
+                each.insert(each.find(':'), "s");
+        }
         for (const std::string& each : result_.endpoints) {
-            if (!scheme.empty() || each != without_scheme(each) || !each.ends_with("2379")) continue;
+            if (!scheme.empty() || each != without_scheme(each) || !may_be_client_port(each)) continue;
             scheme = scheme_at(each, flags_.dial_timeout).value_or("");
-            if (scheme == "http://" && etcdctl_.has_tls() && !context_) scheme = "https://";
+            if (scheme == "http://" && variables_want_tls()) scheme = "https://";
         }
         for (std::string& each : result_.endpoints)
             if (each == without_scheme(each)) each.insert(0, scheme.empty() ? "tcp://" : scheme);
+    }
+
+    // As in etcdctl, a URL's scheme wins over the files for TLS.
+    [[nodiscard]] Result<void> check_plain_urls(bool uses_variables) const {
+        const auto plain = std::ranges::find_if(
+            result_.endpoints, [](const std::string& url) { return url.starts_with("http://"); });
+        if (plain == result_.endpoints.end()) return {};
+        if (flags_.wants_tls || (uses_variables && is_switched_off("INSECURE_TRANSPORT")))
+            return Error{
+                Code::invalid_argument,
+                std::string(flags_.wants_tls ? "--insecure-transport" : "ETCDCTL_INSECURE_TRANSPORT") +
+                    "=false asks for TLS, which " + printable(*plain) +
+                    " lacks; use https://, or drop that setting"};
+        if (!(flags_.given.cacert + flags_.given.cert).empty())
+            write_warning(printable(*plain) +
+                          " has no TLS, so --cacert and --cert do not protect it; use https://");
+        return {};
     }
 
     Result<void> choose_credentials() {
@@ -188,16 +250,19 @@ class Selector {
             return refusal("--keys is not for the client URL " + result_.endpoints.front() +
                            "; use --cert and --key or --user, or a native endpoint");
         // A context is complete, so that another cluster's password is not sent to it.
-        const bool uses_variables = !context_ && (shell_ == nullptr || flags_.has_endpoints);
+        const bool uses_variables = !context_ && (shell_ == nullptr || flags_name_address());
+        if (const Result<void> checked = check_plain_urls(uses_variables); !checked) return checked;
         if (uses_variables) settings_ = overlaid(etcdctl_, settings_);
         if (settings_.cert.empty() != settings_.key.empty() && (urls > 0 || flags_.given.has_tls()))
             return refusal("--cert and --key go together, as do their variables; give both");
         const grpc::TlsFiles files{settings_.cacert, settings_.cert, settings_.key,
-                                   settings_.skips_verification};
+                                   settings_.skips_verification, server_name_};
         const bool is_as_in_shell =
             shell_ != nullptr && shell_->etcd_port && shell_->etcd_port->files() == files;
         result_.etcd_port = is_as_in_shell ? shell_->etcd_port : std::make_shared<EtcdPort>(files);
         if (urls == 0) return {};
+        if (shell_ == nullptr && !result_.token.empty())
+            result_.etcd_port->adopt_login(result_.token, environment_variable(login_variable));
         result_.keys.clear();
         result_.user = settings_.user;
         result_.uses_etcdctl_variables = uses_variables;
@@ -224,6 +289,7 @@ class Selector {
     const Selection* shell_;
     Context settings_, etcdctl_;
     std::optional<Context> context_;
+    std::string server_name_;  // See grpc::TlsFiles.
     Selection result_;
 };
 

@@ -11,6 +11,7 @@
 
 #include "base/time.h"
 #include "kvctl/contexts/contexts.h"
+#include "kvctl/etcd_port/discovery.h"
 
 namespace kvbus::kvctl {
 
@@ -37,6 +38,7 @@ struct SelectionFlags {
     std::string context{};
     bool has_endpoints = false;  // even an empty list
     bool wants_tls = false;      // without any file
+    Discovery discovery{};
     bool reads_contexts = true;
     Duration dial_timeout{};
 };

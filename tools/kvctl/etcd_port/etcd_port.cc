@@ -2,11 +2,17 @@
 
 #include <array>
 #include <csignal>
+#include <filesystem>
+#include <fstream>
 #include <future>
+#include <sstream>
 #include <thread>
 #include <utility>
 
+#include <sys/mman.h>
+
 #include "base/clock.h"
+#include "base/secrets.h"
 #include "bolt/etcd/protobuf.h"
 #include "grpc/dial.h"
 #include "kvctl/text_forms.h"
@@ -109,7 +115,8 @@ Result<std::string> authenticate_at(EtcdPort& port, const std::string& url, cons
     if (!connection) return connection.error();
     const grpc::CallId call = connection->start("Auth/Authenticate", request, "", /*needs_leader=*/false);
     Result<std::string> token = next_field(*connection, call, 2, monotonic_now() + timeout);
-    if (!token && token.error().message.ends_with("authentication is not enabled")) return std::string();
+    if (!token && token.error().message.ends_with("authentication is not enabled"))
+        return "none-" + to_hex(secret_random(8));
     return token;
 }
 
@@ -158,8 +165,33 @@ Result<void> EtcdPort::renew_token(const std::string& first, const std::string& 
     lock.lock();
     if (!token && token.error().code == Code::unauthenticated) logins_.erase(first);
     if (!token) return token.error();
-    logins_[first] = {request, *token};
+    logins_[first].request = request;
+    logins_[first].token = *token;
     return {};
+}
+
+std::string EtcdPort::share_login(const std::string& first) {
+    const std::lock_guard lock(mutex_);
+    const auto login = logins_.find(first);
+    if (login == logins_.end()) return "";
+    Descriptor& shared = login->second.shared;
+    if (!shared) {
+        shared = Descriptor(memfd_create("login", MFD_CLOEXEC));
+        const std::string content = first + login->second.request;
+        if (!shared || write(shared.fd(), content.data(), content.size()) != std::ssize(content)) return "";
+    }
+    // In a PID namespace, /proc may know this process under another number than getpid() gives.
+    std::error_code unknown;
+    return std::filesystem::canonical("/proc/self", unknown) / "fd" / std::to_string(shared.fd());
+}
+
+// The parent may have ended, and the path may be another process's by now.
+void EtcdPort::adopt_login(const std::string& first, const std::string& path) {
+    std::error_code unknown;
+    if (!std::filesystem::read_symlink(path, unknown).native().starts_with("/memfd:login")) return;
+    const std::string content = (std::ostringstream() << std::ifstream(path).rdbuf()).str();
+    const std::lock_guard lock(mutex_);
+    if (content.starts_with(first)) logins_[first] = {content.substr(first.size()), first};
 }
 
 // The threads are detached, since a name server that hangs must not delay the exit.

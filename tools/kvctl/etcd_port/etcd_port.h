@@ -21,7 +21,7 @@ class EtcdPort {
     // The first connection with TLS reads the files, which may be pipes. Errors: invalid_argument, and those
     // of grpc::Transport.
     [[nodiscard]] Result<grpc::Connection> connect(const std::string& url, Duration timeout);
-    // Returns a token, or an empty one while authentication is off.
+    // While authentication is off, it returns a stand-in, which is renewed like any token that is refused.
     [[nodiscard]] Result<std::string> log_in(const std::vector<std::string>& urls, const std::string& user,
                                              const std::string& password, Duration timeout);
 
@@ -31,10 +31,17 @@ class EtcdPort {
     [[nodiscard]] Result<void> renew_token(const std::string& first, const std::string& url,
                                            Duration timeout);
 
+    // Lets child processes renew the token too, and keeps the password out of their environment. Returns a
+    // path for adopt_login(), which this user can read while this process runs; or "" if there is no such
+    // login.
+    [[nodiscard]] std::string share_login(const std::string& first);
+    void adopt_login(const std::string& first, const std::string& path);
+
   private:
     struct Login {
         std::string request;
         std::string token;
+        Descriptor shared{};  // a file in memory with the first token and the request
     };
 
     const grpc::TlsFiles files_;
