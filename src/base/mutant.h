@@ -75,6 +75,7 @@ enum class Mutant : std::uint8_t {
     full_batch_of_an_earlier_time,
     clock_goes_back_with_the_first_commit,
     outage_counts_against_leases,
+    clock_runs_without_quorum,
     keep_alive_without_effect,
     ttl_outlives_overwrite,
     renewal_without_effect,
@@ -111,6 +112,12 @@ enum class Mutant : std::uint8_t {
     vote_without_the_data,
     foundings_not_compared,
     uncommitted_founding_counts,
+    failover_without_epoch,
+
+    // Users.
+    anonymous_change_after_enable,
+    root_may_be_deleted,
+    logged_restrictions_ignored,
 
     // Releases that run side by side.
     entry_above_the_level,
@@ -121,6 +128,7 @@ enum class Mutant : std::uint8_t {
 
     // One replica is not as the others.
     state_differs_on_one_node,
+    damaged_record_in_snapshot,
 };
 
 #ifdef KVBUS_SIMULATED

@@ -4,6 +4,7 @@
 #include <system_error>
 
 #include <sys/auxv.h>
+#include <unistd.h>
 
 namespace kvbus {
 namespace {
@@ -41,6 +42,17 @@ std::vector<std::string> through_own_loader(std::vector<std::string> command) {
         loader.push_back(word);
     command.insert(command.begin(), loader.begin(), loader.end());
     return command;
+}
+
+// By its own path, since the process is named after it.
+void execute_again(char* const* argv) {
+    std::vector<std::string> command = through_own_loader({own_program()});
+    const std::string program = command.front();
+    if (program.empty()) return;
+    if (command.size() == 1) command.front() = argv[0];
+    while (*++argv != nullptr)
+        command.emplace_back(*argv);
+    execv(program.c_str(), argv_of(command).data());
 }
 
 std::vector<char*> argv_of(std::vector<std::string>& words) {

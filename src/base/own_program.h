@@ -14,6 +14,9 @@ namespace kvbus {
 // command behind that loader and its options; otherwise returns it unchanged.
 [[nodiscard]] std::vector<std::string> through_own_loader(std::vector<std::string> command);
 
+// Replaces this process by a new start of the program, with the arguments of main(). Returns if that fails.
+void execute_again(char* const* argv);
+
 // Returns a null-terminated array of pointers into `words`, for exec.
 [[nodiscard]] std::vector<char*> argv_of(std::vector<std::string>& words);
 

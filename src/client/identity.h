@@ -7,6 +7,7 @@
 #include <string>
 
 #include "base/time.h"
+#include "wire/client_frames.h"
 
 namespace kvbus::client {
 
@@ -18,6 +19,13 @@ struct Identity {  // as wire::Bearer
     std::uint32_t connection = 0;
     std::uint32_t port = 0;
     std::string certificate{};
+    bool is_by_certificate = false;
+    bool may_be_root = false;
+
+    [[nodiscard]] wire::Bearer bearer() const {
+        return {token, host,        is_anonymous,      is_stream,  connection,
+                port,  certificate, is_by_certificate, may_be_root};
+    }
     friend bool operator==(const Identity&, const Identity&) = default;
 };
 

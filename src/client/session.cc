@@ -249,10 +249,7 @@ bool Session::pack(Instant now, EndpointId endpoint, Slot slot) {
 
 // The requests behind it are the token's; without one they are the session's again.
 void Session::append_bearer(const SharedIdentity& identity) {
-    wire::Bearer bearer{options_.token};
-    if (identity)
-        bearer = {identity->token,      identity->host, identity->is_anonymous, identity->is_stream,
-                  identity->connection, identity->port, identity->certificate};
+    const wire::Bearer bearer = identity ? identity->bearer() : wire::Bearer{options_.token};
     wire::append_request(frame_, {.id = no_call, .body = bearer});
     ++frame_requests_;
     frame_identity_ = identity;

@@ -86,7 +86,7 @@ struct Gateway final : client::Driven {
     ClusterView cluster{client, tasks, options.endpoints.front(), now};
     ReadProbe linearizable_probe{client, tasks, options.has_users(), false};
     ReadProbe serializable_probe{client, tasks, options.has_users(), true};
-    CertificateUsers certificate_users{client, root.get(), tasks, shared};
+    CertificateUsers certificate_users{client, root.get(), cluster, tasks, shared};
     RenewalBatch renewals;                       // Its callbacks own calls.
     std::vector<std::function<void()>> retries;  // These run at the next tick, and own calls too.
 };

@@ -81,9 +81,10 @@ struct Config {
     std::string advertised_peer;  // as in node::Config
 
     // kvbus-etcd sets these.
-    bus::Network* network = nullptr;           // see BusOptions
-    std::function<void()> on_level_peer_urls;  // is called once, by the loop thread
-    std::function<Result<void>()> on_loaded;   // is called before the node changes its state
+    bus::Network* network = nullptr;                           // see BusOptions
+    char* const* argv = nullptr;                               // of main(), for running/rebuild.h
+    std::function<void()> on_level_peer_urls;                  // is called once, by the loop thread
+    std::function<Result<void>(node::LogPosition)> on_loaded;  // is called before the node changes its state
     std::function<void(std::optional<node::FinalState>)> on_stopped;
 
     // What an operator deletes to reset the member.

@@ -2,10 +2,8 @@
 
 #include <cstdlib>
 #include <string>
-#include <vector>
 
 #include <sys/auxv.h>
-#include <unistd.h>
 
 #include "base/own_program.h"
 
@@ -21,15 +19,8 @@ void begin_with_huge_pages(char* const* argv) {
     if (tunables.find(tunable) != std::string::npos) return;
     // With rights that its user does not have, a program gets no tunables, and would begin again for ever.
     if (getauxval(AT_SECURE) != 0) return;
-    // By its own path, since the process is named after it.
-    std::vector<std::string> command = through_own_loader({own_program()});
-    const std::string program = command.front();
-    if (program.empty()) return;
-    if (command.size() == 1) command.front() = argv[0];
-    while (*++argv != nullptr)
-        command.emplace_back(*argv);
     tunables += (tunables.empty() ? "" : ":") + std::string(tunable) + "=1" + one_arena;
-    if (setenv(variable, tunables.c_str(), 1) == 0) execv(program.c_str(), argv_of(command).data());
+    if (setenv(variable, tunables.c_str(), 1) == 0) execute_again(argv);
 }
 
 }  // namespace kvbus::kvd

@@ -48,7 +48,7 @@ int main(int argc, char** argv) {
     if (line.task == Task::dev) return run_dev(line.dev);
     if (line.task == Task::recover) return run_recover(line.recover);
 
-    const auto config = check(line.settings);
+    auto config = check(line.settings);
     begin_log(config, line);
     if (!config.ok()) return fail(config.error());
     if (line.task == Task::check_config) {
@@ -56,6 +56,7 @@ int main(int argc, char** argv) {
         std::printf("kvd: the configuration of node %s is good\n", config->name.c_str());
         return exit_ok;
     }
+    config->argv = argv;
     prepare_process(*config);
     const auto served = serve(*config, line);
     if (!served.ok()) return fail(served.error());

@@ -8,6 +8,7 @@
 #include "kvd/api/api_settings.h"
 #include "kvd/keys.h"
 #include "kvd/machine_name.h"
+#include "kvd/running/rebuild.h"
 #include "process/machine_memory.h"
 #include "wire/auth.h"
 
@@ -31,6 +32,7 @@ void add_process_figures(wire::NodeStatus& status, const Process& process) {
     status.peer_frames_dropped = bus.connected_peer_frames_dropped;
     for (wire::LinkStatus& link : status.links)
         link.send_failures = process.bus.send_failures(link.peer);
+    status.state_rebuilds = rebuild_count();
     status.filesystem_warning = process.filesystem_warning;
     if (process.archive != nullptr)
         status.archive_lag_ms =
@@ -98,6 +100,10 @@ node::Config node_config(const Config& config, const wire::Identity& identity, c
     node.request_bytes_max = config.request_bytes_max;
     node.txn_operations_max = config.txn_operations_max;
     node.keys = config.keys;
+    if (config.api)
+        node.member_rules = {
+            .learners_max = config.api->learners_max,
+            .needs_spare_vote = config.api->is_kvbus_etcd && config.api->is_reconfiguration_strict};
     node.is_behind_tunnel = config.sockets.has_value();
     if (config.sockets) node.token_key = secret_random(wire::token_key_bytes);
     node.replaced_keys = config.replaced_keys;

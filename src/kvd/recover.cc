@@ -147,6 +147,11 @@ int fail(const Error& error) {
 
 }  // namespace
 
+std::optional<Revision> revision_in(const std::string& dir) {
+    const auto survivor = open_for_owner(dir);
+    return survivor.ok() ? std::optional(survivor->machine.revision()) : std::nullopt;
+}
+
 int run_recover(const RecoverOptions& options) {
     set_log_level(LogLevel::warn);
     std::error_code ignored;

@@ -2,6 +2,9 @@
 // a lost one has on its disk. Offline.
 #pragma once
 
+#include <optional>
+#include <string>
+
 #include "kvd/command_line.h"
 
 namespace kvbus::kvd {
@@ -9,5 +12,8 @@ namespace kvbus::kvd {
 // Says what there is and what may be lost, and stores it in options.into, if there is one. What it is made of
 // stays as it is. The exit status.
 [[nodiscard]] int run_recover(const RecoverOptions& options);
+
+// Reads all data of a stopped node. Returns nothing if that fails.
+[[nodiscard]] std::optional<Revision> revision_in(const std::string& dir);
 
 }  // namespace kvbus::kvd

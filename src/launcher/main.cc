@@ -13,6 +13,7 @@
 #include "kvd/api/api_settings.h"
 #include "kvd/exit_status.h"
 #include "kvd/huge_pages.h"
+#include "kvd/running/rebuild.h"
 #include "kvd/server.h"
 #include "launcher/directory/data_directory.h"
 #include "launcher/log_output.h"
@@ -91,7 +92,7 @@ void export_database(DataDirectory& directory, std::optional<node::FinalState> s
 }
 
 // The node's first start fixes the cluster's members, so it must not happen under settings that are refused.
-int run_member(const EtcdSettings& settings, const Plan& plan, DataDirectory& directory) {
+int run_member(const EtcdSettings& settings, const Plan& plan, DataDirectory& directory, char* const* argv) {
     const Signals blocked_in_all_threads{SIGTERM, SIGINT, SIGHUP};
     std::optional<ExitOnSignal> while_preparing(std::in_place);
     const Result<wire::SocketDirectory> sockets = directory.claim(plan.member.flags.socket_dir.empty());
@@ -112,7 +113,8 @@ int run_member(const EtcdSettings& settings, const Plan& plan, DataDirectory& di
     kvd::prepare_process(*config);
     config->network = network->get();
     config->on_level_peer_urls = [&] { directory.upgrade_layout(); };
-    config->on_loaded = [&] { return directory.discard_export(); };
+    config->on_loaded = [&](node::LogPosition loaded) { return directory.discard_export(loaded); };
+    config->argv = argv;
     std::optional<node::FinalState> final_state;
     bool exports = false;
     if (plan.export_timeout > Duration{})
@@ -123,28 +125,40 @@ int run_member(const EtcdSettings& settings, const Plan& plan, DataDirectory& di
     (*network)->start();
     const Result<void> served = kvd::serve(*config, *line);
     if (exports) export_database(directory, std::move(final_state), plan.export_timeout);
-    if (!served) return fail(served.error(), kvd::exit_status_of(served.error().code));
+    if (!served) {
+        Error error = served.error();
+        if (error.code == Code::damaged) error.message += directory.describe_copies();
+        return fail(error, kvd::exit_status_of(error.code));
+    }
     finish_log();
     return 0;
 }
 
-int run(const EtcdSettings& flags) {
-    std::vector<std::string> environment;
-    for (char** entry = environ; *entry != nullptr; ++entry)
-        environment.emplace_back(*entry);
-    const Result<EtcdSettings> settings = complete_settings(flags, environment);
-    if (!settings) return fail(settings.error());
-    DataDirectory directory(data_dir_of(*settings), settings->text("wal-dir"));
+int run_in(DataDirectory& directory, const EtcdSettings& settings, char* const* argv) {
     const Result<DirectoryState> directory_state = [&] {
         const ExitOnSignal while_waiting_for_the_lock;
         return directory.inspect();
     }();
-    if (!directory_state) return fail(settings->error("data-dir", directory_state.error().message));
-    const Result<Plan> plan = make_plan(*settings, *directory_state);
+    if (!directory_state) return fail(settings.error("data-dir", directory_state.error().message));
+    const Result<Plan> plan = make_plan(settings, *directory_state);
     if (!plan) return fail(plan.error());
-    if (const Result<void> redirected = redirect_log(*settings); !redirected) return fail(redirected.error());
-    begin_log(*settings, *plan);
-    return run_member(*settings, *plan, directory);
+    if (const Result<void> redirected = redirect_log(settings); !redirected) return fail(redirected.error());
+    begin_log(settings, *plan);
+    return run_member(settings, *plan, directory, argv);
+}
+
+int run(const EtcdSettings& flags, char* const* argv) {
+    std::vector<std::string> environment;
+    for (char** entry = environ; *entry != nullptr; ++entry)
+        environment.emplace_back(*entry);
+    Result<EtcdSettings> settings = complete_settings(flags, environment);
+    if (!settings) return fail(settings.error());
+    // Only a start by the operator may found a new cluster.
+    if (kvd::rebuild_count() > 0) settings->by_flag.erase("force-new-cluster");
+    DataDirectory directory(data_dir_of(*settings), settings->text("wal-dir"));
+    const int status = run_in(directory, *settings, argv);
+    directory.close();
+    return status;
 }
 
 }  // namespace
@@ -166,7 +180,7 @@ int main(int argc, char** argv) {
         std::printf("etcd Version: %s\nkvbus Version: " KVBUS_VERSION "\n",
                     std::string(etcd::etcd_version).c_str());
     } else {
-        _exit(run(*flags));  // The threads of handshakes may still use what exit() would destroy.
+        _exit(run(*flags, argv));  // The threads of handshakes may still use what exit() would destroy.
     }
     return 0;
 }

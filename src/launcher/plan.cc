@@ -106,10 +106,17 @@ class Planner {
 
     Result<void> add_peers() { return plan_peers(settings_, directory_, plan_); }
 
+    Result<void> forbid_passwords(const std::string& reason) {
+        plan_.member.flags.token_lifetime.allows_passwords = false;
+        warn("auth-token", reason + ", so only client certificates name users, and no password logs in");
+        return {};
+    }
+
     // Like JWTs, the built-in tokens are valid at every member. They take over the lifetime.
     Result<void> add_tokens() {
         node::TokenLifetime& lifetime = plan_.member.flags.token_lifetime;
         const std::vector<std::string> options = settings_.items("auth-token");
+        if (options.empty() && settings_.has("auth-token")) return forbid_passwords("is empty");
         if (options.empty() || options.front() == "simple") {
             if (number("auth-token-ttl") > 0)
                 lifetime.idle = std::chrono::seconds{
@@ -117,6 +124,13 @@ class Planner {
             return {};
         }
         if (options.front() != "jwt") return settings_.error("auth-token", "must begin with simple or jwt");
+        const auto has_option = [&](std::string_view prefix) {
+            return std::ranges::any_of(options, [&](std::string_view option) {
+                return option.starts_with(prefix) && option != prefix;
+            });
+        };
+        if (has_option("pub-key=") && !has_option("priv-key="))
+            return forbid_passwords("has no priv-key, and tokens of other issuers are refused");
         lifetime.total = default_jwt_lifetime;
         for (const std::string_view option : options) {
             constexpr std::string_view prefix = "ttl=";

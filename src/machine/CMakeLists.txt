@@ -11,5 +11,6 @@ kvbus_library(machine SIMULATED
           permissions.cc range_scan.cc sessions.cc skip_revisions.cc transaction.cc transaction_flaw.cc writes.cc
           zone_map.cc memory/footprint.cc memory/release.cc memory/value_heap.cc migration/migration.cc retention/retained_events.cc
           retention/held_ranges.cc tokens/tokens_in_use.cc verification/digests.cc
+          verification/record_checks.cc verification/scrub.cc users/management_rules.cc users/restrictions.cc
   DEPENDS kvbus_base
   PRIVATE_DEPENDS ${iterator_checks})

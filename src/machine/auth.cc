@@ -43,6 +43,13 @@ struct AuthDigest {
     void add_all(const auto&... fields) { (add(fields), ...); }
 };
 
+AuthDigest digest_of(const AuthState& state) {
+    AuthDigest digest;
+    digest.add_all(state.revision, state.is_enabled, state.last_id.value, state.cluster_keys, state.users,
+                   state.roles, state.nodes);
+    return digest;
+}
+
 KeyCover cover_of(const Role& role, Access access) {
     std::vector<KeySpan> spans;
     for (const Permission& permission : role.permissions)
@@ -61,9 +68,7 @@ const Named* find_named(const std::vector<Named>& sorted, std::string_view name)
 
 Auth::Auth(AuthState state) : state_(std::move(state)) {
     if (state_.revision == 0) return;
-    AuthDigest digest;
-    digest.add_all(state_.revision, state_.is_enabled, state_.last_id.value, state_.cluster_keys,
-                   state_.users, state_.roles, state_.nodes);
+    const AuthDigest digest = digest_of(state_);
     hash_ = digest.hash;
     bytes_ = digest.bytes;
     for (const Role& role : state_.roles) {
@@ -77,6 +82,10 @@ Auth::Auth(AuthState state) : state_(std::move(state)) {
         principals_.push_back({.name = node.name, .id = {}, .is_root = true});
         index(node.keys);
     }
+}
+
+bool Auth::matches_hash() const {
+    return hash_ == (state_.revision == 0 ? 0 : digest_of(state_).hash);
 }
 
 void Auth::index(const User& user) {

@@ -33,6 +33,10 @@ struct Principal {
 constexpr CredentialId local_root{std::uint64_t{1} << 61 | 1};
 constexpr CredentialId local_gateway{std::uint64_t{1} << 61 | 2};
 
+// These Argon2id parameters follow OWASP's "Password Storage Cheat Sheet".
+constexpr std::uint32_t password_memory_kib = 19 << 10;
+constexpr std::uint32_t password_passes = 2;
+
 // A password that came from etcd keeps its bcrypt hash: `passes` is the cost, and `verifier` the last 31
 // characters of the hash's text.
 [[nodiscard]] inline bool is_bcrypt(const PasswordHash& password) {
@@ -47,6 +51,7 @@ class Auth {
 
     [[nodiscard]] const AuthState& state() const { return state_; }
     [[nodiscard]] std::uint64_t hash() const { return hash_; }    // 0 at revision 0
+    [[nodiscard]] bool matches_hash() const;                      // Computes the hash again.
     [[nodiscard]] std::uint64_t bytes() const { return bytes_; }  // Bounds the encoded size.
 
     // Returns the owner of a key or password, or null if it was removed. A user's own id stands for a login

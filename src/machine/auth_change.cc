@@ -168,7 +168,7 @@ class AuthDraft {
     }
 
     Result<void> set_enabled(bool is_enabled) {
-        // Without a cluster key the request came through a Unix socket, which always lets local_root in.
+        // A cluster without key files needs the user root instead (users/management_rules.h).
         if (is_enabled && !has_root_with_key(state_) && !state_.cluster_keys.empty())
             return Error{
                 Code::name_not_found,

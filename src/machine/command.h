@@ -160,6 +160,9 @@ struct ChangeAuth {
         std::make_shared<const AuthChange>();  // too large for a Change
     std::string_view user{};
     std::string_view host{};
+    // From level_management_rules on: see users/management_rules.h.
+    bool is_anonymous = false;     // The caller has no user; Command::by is a gateway's root credential.
+    bool is_from_gateway = false;  // The caller is a client of etcd's API.
 };
 
 using TokenDigest = std::pair<std::uint64_t, std::uint64_t>;

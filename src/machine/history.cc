@@ -60,6 +60,7 @@ void History::fill_gap(Key& key, Value* tombstone) {
 void History::add_released(Key& key, Value* value) {
     KV_CHECK(key.newest == nullptr);
     value->released = telling_.mark();
+    ++released_values_;
     if (value->is_tombstone()) bytes_ += value->bytes_held() + key.bytes_held();
     value->push_onto(key.newest);
 }
@@ -89,6 +90,7 @@ void History::release_some(std::size_t events_max, const std::function<void(Key*
         changes_.pop_front();
         bytes_ -= weights::change;
         change.value->released = telling_.mark();
+        ++released_values_;
         if (change.value->older != nullptr) release_value(std::exchange(change.value->older, nullptr));
         if (change.value->is_tombstone() && change.key->newest == change.value) {
             bytes_ -= change.key->bytes_held();
@@ -114,6 +116,8 @@ inline const History::Change* History::prefetch_after(Position change) const {
 
 void History::release_value(Value* value) {
     bytes_ -= value->bytes_held();
+    --released_values_;
+    checks_.forget(*value);
     heap_.destroy(value);
 }
 
@@ -155,6 +159,7 @@ void History::visit(Revision first, const std::function<bool(const Event&)>& vis
 void History::begin_image(ImageSink& sink) {
     telling_.begin(sink);
     KV_CHECK(gaps_.empty());
+    checks_.begin_image(released_values_);
     told_ = 0;
     untold_ = changes_.end() - changes_.first();
     if (untold_ == 0) telling_.end();
@@ -178,8 +183,8 @@ std::size_t History::tell_next() {
     const Change& change = changes_[changes_.first() + told_];
     const Value* older = change.value->older;
     const bool has_base = older != nullptr && was_released(*older);
-    if (has_base) telling_.sink().base(record_of(*change.key, *older));
-    telling_.sink().change(record_of(*change.key, *change.value));
+    if (has_base) checks_.write_base(telling_.sink(), *change.key, *older);
+    checks_.write_change(telling_.sink(), *change.key, *change.value);
     ++told_;
     if (--untold_ == 0) telling_.end();
     return std::max(change.value->image_parts(), has_base ? older->image_parts() : 0);

@@ -18,6 +18,7 @@
 #include "machine/retention/retained_events.h"
 #include "machine/sparse_queue.h"
 #include "machine/tally.h"
+#include "machine/verification/record_checks.h"
 
 namespace kvbus::machine {
 
@@ -67,6 +68,10 @@ class History {
     [[nodiscard]] bool was_released(const Value& value) const {  // when the last image began
         return value.released != 0 && value.released != telling_.mark();
     }
+
+    // Checks about so many bytes of replaced values. Returns true at the end of a pass.
+    bool scrub(std::uint64_t bytes);
+    [[nodiscard]] RecordChecks& checks() { return checks_; }
 
     [[nodiscard]] ValueHeap& heap() { return heap_; }
     void defragment(std::uint64_t bytes);
@@ -118,6 +123,9 @@ class History {
     Telling telling_;
     std::size_t told_ = 0;
     std::size_t untold_ = 0;
+    std::uint64_t released_values_ = 0;  // An image has each as a base.
+    Position scrubbed_ = 0;
+    RecordChecks checks_;
     ValueHeap heap_;
 };
 

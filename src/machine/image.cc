@@ -8,6 +8,7 @@ namespace kvbus::machine {
 ImageHeader Machine::begin_image(ImageSink& sink) {
     KV_CHECK(continue_image(0), "one image at a time");
     Contents& contents = state_->contents;
+    state_->check_auth();
     if (auth().state().revision != 0) sink.auth(auth().state(), tokens().all());
     if (migration().phase != MigrationPhase::none) sink.migration(migration());
     contents.keys.begin_image(sink);

@@ -173,6 +173,7 @@ Value* Keys::add_tombstone(const Removal& removal, Key& key) {
     set_live(&key, false);
     Value* tombstone = ValueHeap::make_tombstone();
     tombstone->mod_revision = removal.revision;
+    tombstone->hash = hash_of_tombstone(*tombstone);
     before_change(key, *tombstone);
     tombstone->push_onto(key.newest);
     return tombstone;

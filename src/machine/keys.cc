@@ -163,8 +163,13 @@ const Key& Keys::put_verbatim(const Record& record) {
 void Keys::add_to_hash(std::string_view name, std::uint64_t hash) {
     const Key& key = *find(Probe{name, hash_bytes(name)});
     key.newest->hash += hash;
+    checks().note_added_hash(*key.newest, hash);
     live_.hash += hash;
     if (!restoring_) zones_.zone_of(key).live.hash += hash;
+}
+
+void Keys::check(std::string_view name) {
+    if (const Key* key = find(Probe{name, hash_bytes(name)})) checks().check(*key, *key->newest);
 }
 
 bool Keys::has_added_hash(std::string_view name, Revision at) const {
@@ -226,6 +231,7 @@ const Key* Keys::restore(const Record& record) {
     Key* key = add_key(probe);
     history_.add_released(*key, value);
     if (value->is_tombstone()) {
+        value->hash = hash_of_tombstone(*value);
         set_live(key, false);
     } else {
         value->hash = hash_of(probe.hash, record.value, *value);
@@ -286,6 +292,7 @@ void Keys::remove_live(Key* key, Revision revision, const OnRemoved& on_removed)
     set_live(key, false);
     Value* tombstone = ValueHeap::make_tombstone();
     tombstone->mod_revision = revision;
+    tombstone->hash = hash_of_tombstone(*tombstone);
     add_change(*key, tombstone);
 }
 
@@ -337,17 +344,19 @@ void Keys::begin_image(ImageSink& sink) {
 void Keys::continue_image(std::size_t& parts) {
     history_.continue_image(parts);
     if (telling_.running()) tell_bases(parts);
+    if (!in_image()) checks().finish_image();
 }
 
 void Keys::end_image() {
     telling_.end();
     history_.end_image();
+    checks().abandon_image();
 }
 
 // The base of a key is its newest value here, or one that changes have replaced: then it is told with the
 // first of those that were held when the image began, or was told before the first of later ones was made.
 void Keys::tell_base(const Key& key) {
-    if (history_.was_released(*key.newest)) telling_.sink().base(record_of(key, *key.newest));
+    if (history_.was_released(*key.newest)) checks().write_base(telling_.sink(), key, *key.newest);
 }
 
 void Keys::tell_bases(std::size_t& parts) {

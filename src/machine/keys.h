@@ -130,6 +130,11 @@ class Keys {
     // The lowest revision whose changes are not compacted; none if there is no such change.
     [[nodiscard]] Revision oldest_event() const { return history_.oldest(); }
 
+    bool scrub(std::uint64_t bytes);  // as Machine::scrub()
+    // Call it before a new value is derived from the key's live one, and so gets a hash of its own.
+    void check(std::string_view key);
+    [[nodiscard]] RecordChecks& checks() { return history_.checks(); }
+
     // An image (machine/image.h) of bases and changes.
     void begin_image(ImageSink& sink);
     void continue_image(std::size_t& parts);  // takes off what it told
@@ -243,6 +248,8 @@ class Keys {
     std::list<Removal> removals_;  // the oldest first; each with keys left has a gap in the history
     OnRemoved on_swept_;
     mutable std::uint64_t visited_ = 0;
+
+    PointIndex<Key>::Cursor scrub_cursor_;
 
     bool restoring_ = false;
     std::vector<Ordered> unordered_;  // those that are to be in ordered_

@@ -27,7 +27,8 @@ constexpr Level level_migration{13};         // Migrate; bcrypt hashes
 constexpr Level level_requested_compaction{14};  // Compact::accepts_automatic
 constexpr Level level_peer_urls{15};             // wire::PeerAddress; kvbus-etcd moves into `member`
 constexpr Level level_database_export{16};       // A stopped kvbus-etcd has its data in member/snap/db too.
-constexpr Level level_newest = level_database_export;
+constexpr Level level_management_rules{17};      // users/management_rules.h; wire::epochs_max_later
+constexpr Level level_newest = level_management_rules;
 
 // Below level_large_commands.
 constexpr std::size_t early_value_bytes_max = 1 << 20;

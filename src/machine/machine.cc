@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/mutant.h"
+#include "base/overloaded.h"
 #include "base/sometimes.h"
 #include "machine/answers.h"
 #include "machine/auth_change.h"
@@ -18,6 +19,7 @@
 #include "machine/range_scan.h"
 #include "machine/tokens/enable_mark.h"
 #include "machine/transaction.h"
+#include "machine/users/management_rules.h"
 
 namespace kvbus::machine {
 namespace {
@@ -147,9 +149,16 @@ Outcome Machine::State::write(const Compact& compact) {
     return {Code::ok, contents.revision, 0};
 }
 
-template <>
-Outcome Machine::State::write(const ChangeAuth& command) {
-    Result<Auth> next = changed(auth, *command.change);
+Result<Auth> Machine::State::auth_after(const Auth& before, const ChangeAuth& command,
+                                        CredentialId by) const {
+    if (contents.level >= level_management_rules)
+        if (const Result<void> allowed = check_management_rules(before, command, by); !allowed)
+            return allowed.error();
+    return changed(before, *command.change);
+}
+
+Outcome Machine::State::change_auth(const ChangeAuth& command, CredentialId by) {
+    Result<Auth> next = auth_after(auth, command, by);
     if (!next) return refuse(next.error().code);
     if (contents.level >= level_access_control && command.change->kind == AuthChangeKind::enable &&
         !auth.state().is_enabled)
@@ -178,8 +187,9 @@ Outcome Machine::State::write(const Command& command) {
         return refuse(Code::permission_denied);
     if (command.by && !check_command(auth, contents, command)) return refuse(Code::permission_denied);
     if (const auto* put = std::get_if<Put>(&command.operation)) return write(*put);  // spares a move
-    Outcome outcome =
-        std::visit([this](const auto& operation) { return write(operation); }, command.operation);
+    const Overloaded write_any{[&](const ChangeAuth& change) { return change_auth(change, command.by); },
+                               [this](const auto& operation) { return write(operation); }};
+    Outcome outcome = std::visit(write_any, command.operation);
     const auto* grant = command.by ? std::get_if<LeaseGrant>(&command.operation) : nullptr;
     if (grant != nullptr && outcome.code == Code::ok)
         contents.leases.give(grant->lease, auth.find(command.by)->id);
@@ -275,8 +285,13 @@ Outcome Machine::apply(const Command& command) {
     return outcome;
 }
 
-Result<void> Machine::check_permission(const Command& command) const {
-    const Result<void> allowed = check_command(state_->auth, state_->contents, command);
+Result<Auth> Machine::auth_after(const Auth& before, const Command& command) const {
+    if (const Result<void> allowed = check_permission(before, command); !allowed) return allowed.error();
+    return state_->auth_after(before, std::get<ChangeAuth>(command.operation), command.by);
+}
+
+Result<void> Machine::check_permission(const Auth& auth, const Command& command) const {
+    const Result<void> allowed = check_command(auth, state_->contents, command);
     return allowed && is_in_progress(migration().phase) ? check_during_migration(command.operation) : allowed;
 }
 
@@ -455,6 +470,10 @@ std::uint64_t Machine::sessions_max() const {
 }
 std::uint64_t Machine::lease_count() const {
     return state_->contents.leases.count();
+}
+
+bool Machine::has_key_deadlines() const {
+    return !state_->contents.deadlines.empty();
 }
 
 std::uint64_t Machine::keys_visited() const {

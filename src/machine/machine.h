@@ -187,7 +187,12 @@ class Machine {
 
     Outcome apply(const Command& command);
     // Errors: permission_denied, with which apply() would refuse the command; also during a migration.
-    [[nodiscard]] Result<void> check_permission(const Command& command) const;
+    [[nodiscard]] Result<void> check_permission(const Command& command) const {
+        return check_permission(auth(), command);
+    }
+    [[nodiscard]] Result<void> check_permission(const Auth& auth, const Command& command) const;
+    // What apply() would make of these users and roles, or its refusal. The command is a ChangeAuth.
+    [[nodiscard]] Result<Auth> auth_after(const Auth& before, const Command& command) const;
     [[nodiscard]] Result<void> check_lease_keys(CredentialId by,
                                                 LeaseId lease) const;    // that they may be read
     [[nodiscard]] Result<void> check_all_leases(CredentialId by) const;  // the same of each lease
@@ -201,6 +206,11 @@ class Machine {
     // node sweeps at its own pace.
     void sweep();
     [[nodiscard]] Revision unswept_through() const;  // of the last removal with work left; else none
+
+    // Compares about so many bytes of records with their hashes. Returns true when that completes a pass.
+    bool scrub(std::uint64_t bytes);
+    // What scrub(), an image or a write has found damaged. The machine and its image must not be used then.
+    [[nodiscard]] const std::optional<std::string>& damage() const;
 
     // What apply() would answer to a transaction that only_reads().
     [[nodiscard]] Outcome read(const Txn& txn) const;
@@ -264,6 +274,7 @@ class Machine {
     [[nodiscard]] std::uint64_t session_count() const;
     [[nodiscard]] std::uint64_t sessions_max() const;  // at this level
     [[nodiscard]] std::uint64_t lease_count() const;
+    [[nodiscard]] bool has_key_deadlines() const;
     [[nodiscard]] std::uint64_t state_hash() const;
 
     // What all replicas must have in common after the same entry: the state, how far it is compacted, cluster

@@ -24,7 +24,11 @@ struct Machine::State {
     template <class Operation>
     Outcome write(const Operation& operation);
     [[nodiscard]] Code check_removal(const Delete& remove) const;
+    [[nodiscard]] Result<Auth> auth_after(const Auth& before, const ChangeAuth& command,
+                                          CredentialId by) const;
+    Outcome change_auth(const ChangeAuth& command, CredentialId by);
 
+    void check_auth();  // in verification/scrub.cc
     void update_retention();
     [[nodiscard]] std::uint64_t automatically_compacted() const;  // see ImageHeader
 

@@ -66,6 +66,21 @@ class PointIndex {
         if (!table.slots.empty()) __builtin_prefetch(&table.slots[table.home(hash)]);
     }
 
+    // A position in a walk over all items. The walk may miss or repeat items that move meanwhile.
+    struct Cursor {
+        std::size_t table = 0;
+        std::size_t slot = 0;
+        [[nodiscard]] bool is_at_end() const { return table >> table_bits != 0; }
+    };
+    // Returns nullptr at the end.
+    [[nodiscard]] Item* next(Cursor& cursor) const {
+        for (; !cursor.is_at_end(); cursor = {cursor.table + 1, 0}) {
+            for (const std::vector<Slot>& slots = tables_[cursor.table].slots; cursor.slot < slots.size();)
+                if (Item* item = slots[cursor.slot++].item()) return item;
+        }
+        return nullptr;
+    }
+
   private:
     // Twelve bytes: a pointer would have it take sixteen, and there are two slots for each item.
     struct Slot {

@@ -109,7 +109,10 @@ PutAnswer Write::apply(const Put& put) {
     if (put.prev_kv || put.ignore_value) {
         const auto record = contents_.keys.find(put.key);
         KV_CHECK(record || !put.ignore_value, "checked before anything was changed");
-        if (put.ignore_value) kept = record->value;
+        if (put.ignore_value) {
+            contents_.keys.check(put.key);
+            kept = record->value;
+        }
         if (put.prev_kv && record) answer.previous.push_back(owned(*record));
     }
     const std::string_view value = put.ignore_value ? kept : put.value;
@@ -153,6 +156,7 @@ DeleteAnswer Write::apply(const Delete& remove) {
 }
 
 AppendAnswer Write::apply(const Append& append) {
+    contents_.keys.check(append.key);
     const auto record = contents_.keys.find(append.key);
     std::string value(record ? record->value : std::string_view{});
     value += append.value;
@@ -161,6 +165,7 @@ AppendAnswer Write::apply(const Append& append) {
 }
 
 IncrementAnswer Write::apply(const Increment& increment) {
+    contents_.keys.check(increment.key);
     const Sum sum = sum_of(contents_.keys, increment);
     KV_CHECK(sum.code == Code::ok, "checked before anything was changed");
     put_keeping_tenure(increment.key, Decimal(sum.number).view());

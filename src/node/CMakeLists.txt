@@ -1,6 +1,6 @@
 kvbus_library(node SIMULATED
   SOURCES answers.cc apply.cc callers.cc frames.cc node.cc promises.cc status.cc
-          auth/audit.cc auth/gate.cc auth/logins.cc
+          auth/audit.cc auth/gate.cc auth/logins.cc auth/logged_restrictions.cc
           writes/writes.cc writes/dispatch.cc writes/forwarding.cc writes/proposals.cc writes/duplicate_filter.cc
           reads/reads.cc reads/range_reads.cc reads/lock_queues.cc reads/watches.cc reads/watch_set.cc
           reads/change_waits.cc reads/history_scan.cc reads/usage.cc

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/sometimes.h"
-#include "machine/auth_change.h"
+#include "machine/auth.h"
 #include "wire/limits.h"
 
 namespace kvbus::node {
@@ -80,14 +80,13 @@ std::string explain_write(Code code, const machine::Machine& machine, const mach
                " clients that wrote within ten minutes, and takes up no further one before some of them were "
                "idle for so long; write more with each client";
     if (code == Code::ok) return {};
+    if (std::holds_alternative<machine::ChangeAuth>(command.operation) && machine::is_evaluated(code)) {
+        const auto next = machine.auth_after(machine.auth(), command);
+        return next ? "" : next.error().message;
+    }
     if (code == Code::permission_denied) {
         const Result<void> allowed = machine.check_permission(command);
         return allowed ? "" : allowed.error().message;
-    }
-    if (const auto* auth = std::get_if<machine::ChangeAuth>(&command.operation);
-        auth && machine::is_evaluated(code)) {
-        const auto next = machine::changed(machine.auth(), *auth->change);
-        return next ? "" : next.error().message;
     }
     if (const auto* migrate = std::get_if<machine::Migrate>(&command.operation);
         migrate && machine::is_evaluated(code)) {

@@ -5,6 +5,7 @@
 #include <variant>
 
 #include "machine/permissions.h"
+#include "machine/users/management_rules.h"
 #include "node/state.h"
 #include "wire/announced_member.h"
 #include "wire/auth.h"
@@ -42,10 +43,25 @@ Node::State::Caller Node::State::caller_of(const Route& route, const wire::Beare
                   .is_anonymous = bearer.is_anonymous,
                   .connection = bearer.connection};
     if (!names_host || !config.has_users()) return caller;
+    if (bearer.is_by_certificate && route.is_in_process) {
+        const CredentialId user = user_of_certificate(bearer);
+        caller.is_anonymous = !user;
+        if (user) caller.by = user;
+    }
     caller.gateways_client = Blob::copy_of(bearer.host);
     if (!bearer.certificate.empty()) caller.certificate = Blob::copy_of(bearer.certificate);
     caller.port = bearer.port;
     return caller;
+}
+
+// Returns zero if there is no such user. The user's own id is not valid with the role root.
+CredentialId Node::State::user_of_certificate(const wire::Bearer& bearer) const {
+    const machine::Auth& auth = replica.machine.auth();
+    const User* user = auth.user(bearer.certificate);
+    if (user == nullptr) return {};
+    if (auth.find(user->id) != nullptr) return user->id;
+    const bool may_be_root = bearer.may_be_root && replica.machine.level() >= machine::level_access_control;
+    return may_be_root ? machine::stream_credential_of(user->id) : CredentialId{};
 }
 
 Result<CredentialId> Node::State::credential_of(const Route& route, const wire::Bearer& bearer) {
@@ -54,6 +70,10 @@ Result<CredentialId> Node::State::credential_of(const Route& route, const wire::
     if (route.key().empty()) return Error{Code::unauthenticated, "a token needs a connection with a key"};
     if (const CredentialId own = gate.client_with(route.key())) {
         if (token.empty()) return own;
+        // Enabling authentication ends all tokens.
+        if (const machine::Auth* logged = restrictions.auth();
+            logged != nullptr && logged->state().is_enabled && !replica.machine.auth().state().is_enabled)
+            return Error{Code::unavailable, "authentication is being enabled; try again"};
         return !bearer.host.empty() && gate.is_gateway(route.key()) ? logins.bearer_at_gateway(own, bearer)
                                                                     : logins.bearer_of(token);
     }
@@ -62,16 +82,17 @@ Result<CredentialId> Node::State::credential_of(const Route& route, const wire::
 }
 
 Result<void> Node::State::check_rule(const Asker& asker, const wire::AccessRule& rule) const {
-    const machine::Auth& auth = replica.machine.auth();
     if (rule.need == wire::Need::denied)
         return Error{Code::permission_denied, "no client may use this method"};
-    if (asker.is_anonymous && auth.state().is_enabled && rule.need != wire::Need::nothing)
-        return Error{Code::permission_denied,
-                     "a client without a user may not " + std::string(rule.doing) + "; log in"};
     const bool is_checked_when_applied =
         asker.type == wire::RequestType::compact || asker.type == wire::RequestType::migrate;
-    if (rule.need != wire::Need::root || is_checked_when_applied) return {};
-    return machine::check_root(auth, asker.by, rule.doing);
+    return restrictions.check_both([&](const machine::Auth& auth) -> Result<void> {
+        if (asker.is_anonymous && auth.state().is_enabled && rule.need != wire::Need::nothing)
+            return Error{Code::permission_denied,
+                         "a client without a user may not " + std::string(rule.doing) + "; log in"};
+        if (rule.need != wire::Need::root || is_checked_when_applied) return {};
+        return machine::check_root(auth, asker.by, rule.doing);
+    });
 }
 
 // Any caller that the peer port admits gets here, so a joiner may only claim a member that root has added.
@@ -116,13 +137,26 @@ Result<void> Node::State::check_at_intake(const Asker& asker, const wire::Reques
         asker, names_method ? wire::access_rule_of(question->etcd_method) : wire::access_rule_of(asker.type));
 }
 
-void Node::State::sign(const Asker& asker, machine::Command& command) {
+Result<void> Node::State::sign(const Asker& asker, machine::Command& command) {
+    const machine::Machine& machine = replica.machine;
     command.by = asker.by;
-    command.client = gate.session_of(asker.by, command.client);
-    if (auto* change = std::get_if<machine::ChangeAuth>(&command.operation)) {
-        change->user = audit.name_of(asker.by);
-        change->host = asker.host();
-    }
+    // Earlier releases make the calls of root's certificate as local_root, and a retry may go to one of them.
+    const machine::Principal* who = asker.certificate.empty() ? nullptr : machine.auth().find(asker.by);
+    const bool is_root_by_certificate = config.is_behind_tunnel && who != nullptr && who->is_root &&
+                                        asker.by == machine::stream_credential_of(who->id);
+    command.client = gate.session_of(is_root_by_certificate ? machine::local_root : asker.by, command.client);
+
+    auto* change = std::get_if<machine::ChangeAuth>(&command.operation);
+    if (change == nullptr) return {};
+    *change = {.change = change->change,
+               .user = audit.name_of(asker.by),
+               .host = asker.host(),
+               .is_anonymous = asker.is_anonymous,
+               .is_from_gateway = !asker.gateways_client.empty()};
+    if (machine.level() >= machine::level_management_rules) return {};
+    const Result<void> allowed = machine::check_management_rules(machine.auth(), *change, asker.by);
+    change->is_anonymous = change->is_from_gateway = false;
+    return allowed;
 }
 
 // Returns why the key does not belong to the sender, or "" if it may.

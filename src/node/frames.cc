@@ -76,7 +76,9 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
         const auto* bearer = std::get_if<wire::Bearer>(&request.body);
         if (bearer != nullptr && !reader.done()) {
             caller = node.caller_of(route, *bearer);
-            if (route.is_in_process && caller.by && !bearer->token.empty())
+            const bool has_user =
+                !bearer->token.empty() || (bearer->is_by_certificate && !caller.is_anonymous);
+            if (route.is_in_process && caller.by && has_user)
                 node.clients.note_user(bearer->connection, *caller.by);
         } else if (addressee != nullptr && !reader.done()) {
             is_ours = addressee->cluster == node.config.cluster;
@@ -126,7 +128,8 @@ void Node::State::serve(Instant now, Asker&& asker, Instant deadline, wire::Requ
 
     const Overloaded dispatch{
         [&](machine::Command& command) {
-            if (asker.by) sign(asker, command);
+            if (const Result<void> allowed = asker.by ? sign(asker, command) : Result<void>{}; !allowed)
+                return answers.error(asker, allowed.error());
             writes.serve(now, std::move(asker), deadline, command);
         },
         [&](wire::RangeRequest& range) { reads.serve_read(std::move(asker), deadline, range); },
@@ -149,7 +152,9 @@ void Node::State::serve(Instant now, Asker&& asker, Instant deadline, wire::Requ
                 if (const auto problem = wire::check_member_change(change))
                     return answers.error(asker, *problem);
             }
-            member_changes.serve(asker, deadline, change);
+            const bool has_rules = config.is_behind_tunnel || asker.route.is_in_process;
+            member_changes.serve(asker, deadline, change,
+                                 has_rules ? config.member_rules : wire::MemberRules{});
         },
         [&](wire::MembersRequest& members) {
             membership.serve(asker);

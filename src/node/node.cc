@@ -97,6 +97,7 @@ void Node::State::turn(Instant now) {
     writes.extend_clock(now);
     member_changes.answer(now);
     health.log_outage(now, newcomer.has_nothing(), lost_entries.is_old_copy(), snapshots.is_fetching());
+    if (health.scrub(now)) on_standing_changed(now);
     if (health.verify(now)) on_standing_changed(now);
     if (snapshots.needs_state_dropped()) drop_state(now);
     // Replies to writes do not wait for this turn's part of a sweep, a large read or the watches.
@@ -172,6 +173,7 @@ void Node::State::carry_out(Instant now, raft::Ready ready) {
     if (ready.has_new_members) membership.on_new_members(now);
     if (ready.offer && members.can_reach(ready.offer->holder)) snapshots.on_offer(now, *ready.offer);
     if (ready.role) on_role(now, *ready.role);
+    restrictions.update();
     update_reply_header();
 }
 
@@ -198,6 +200,7 @@ void Node::State::apply(Instant now, const raft::Entry& entry) {
     const std::uint64_t visited_before = machine.keys_visited();
     const machine::Level level_before = machine.level();
     const std::size_t cluster_keys_before = machine.auth().state().cluster_keys.size();
+    founding.will_apply(entry);
     counters.writes_applied += writes.apply(now, entry);
     note_revision(now);
     if (mutated(Mutant::state_differs_on_one_node)) differ_on_purpose(config.self, replica);
@@ -330,6 +333,10 @@ void Node::persisted(Instant now, raft::WriteId through) {
     state_->keep_promises(now, through);
 }
 
+LogPosition Node::log_position() const {
+    return {state_->config.cluster, state_->replica.core.durable()};
+}
+
 std::optional<FinalState> Node::take_final_state() {
     if (!state_->alarms.is_trusted()) return std::nullopt;
     Replica& replica = state_->replica;
@@ -337,7 +344,10 @@ std::optional<FinalState> Node::take_final_state() {
     const machine::Level committed_level = replica.machine.level();
     for (const raft::Entry& entry : replica.core.unapplied())
         if (!apply_entry(replica.machine, entry)) return std::nullopt;
-    return FinalState{std::move(replica.machine), replica.core.membership(), committed_level};
+    return FinalState{std::move(replica.machine), replica.core.membership(), committed_level, log_position()};
+}
+bool Node::is_damaged() const {
+    return state_->health.is_damaged();
 }
 bool Node::has_lost_state() const {
     return state_->snapshots.has_lost_state();

@@ -31,6 +31,7 @@
 #include "wire/client_frames.h"
 #include "wire/key_file.h"
 #include "wire/limits.h"
+#include "wire/members.h"
 
 namespace kvbus::node {
 
@@ -71,6 +72,8 @@ struct Config {
     std::string etcd_urls;      // advertised to etcd's clients: Member::etcd_urls
     std::function<void(const AuditRecord&)> audit;  // optional
     bool audits_writes = false;
+    // They apply to every caller of kvbus-etcd, and under kvd to the clients of etcd's API.
+    wire::MemberRules member_rules;
     raft::Config raft;
     machine::Limits machine;
     std::size_t request_bytes_max = wire::limits::usual_request_bytes;  // of clients; not of forwarded writes
@@ -123,12 +126,19 @@ struct Boot {
     std::optional<std::string> corrupt{};  // how this node's state differed from the others', before
 };
 
+// The end of the log on a node's disk.
+struct LogPosition {
+    ClusterId cluster;
+    Index index;
+};
+
 // The state after all entries of a stopped node's log. The node may not know that the last ones were
 // committed and acknowledged, so they count, as in a recovery from quorum loss.
 struct FinalState {
     machine::Machine machine;
     raft::Membership membership;
     machine::Level committed_level;
+    LogPosition position;
 };
 
 struct Ports {
@@ -195,6 +205,8 @@ class Node {
     // Whether the node dropped its state for a snapshot that then failed to load. The process must end; its
     // disk has the former state.
     [[nodiscard]] bool has_lost_state() const;
+    // Whether a record in memory does not match its hash. The node serves nothing; its disk is intact.
+    [[nodiscard]] bool is_damaged() const;
 
     [[nodiscard]] Admission admission(Port port, std::string_view key) const;
     // The fingerprint of other keys that this node found in the state as a leader; it serves nobody then.
@@ -211,6 +223,7 @@ class Node {
     [[nodiscard]] std::vector<Alarm> alarms(Instant now) const;
     [[nodiscard]] const machine::Machine& machine() const;
     [[nodiscard]] const raft::Core& core() const;
+    [[nodiscard]] LogPosition log_position() const;
     // Returns nothing if the state must not be served. The node may only be destroyed afterwards.
     [[nodiscard]] std::optional<FinalState> take_final_state();
 

@@ -20,7 +20,7 @@ class Peers {
     void send(NodeId to, const wire::PeerBody& body, Lane lane = Lane::control) {
         ++counters_.peer_frames_out;
         const wire::PeerHeader header{
-            .cluster = config_.cluster, .from = config_.self, .to = to, .log = founding_.identity()};
+            .cluster = config_.cluster, .from = config_.self, .to = to, .log = founding_.identity_for(to)};
         std::string frame = wire::encode_peer_frame(header, body);
         if (wire::LinkStatus* link = link_to(to)) link->sent_bytes += frame.size();
         transport_.send(to, std::move(frame), lane);

@@ -5,6 +5,7 @@
 
 #include <string_view>
 
+#include "node/auth/logged_restrictions.h"
 #include "node/clients/clients.h"
 #include "node/health/monitor.h"
 #include "node/health/resignation.h"
@@ -38,11 +39,12 @@ struct Node::State {
 
     void note_arrival(Instant now, const Route& route);
     [[nodiscard]] Result<CredentialId> credential_of(const Route& route, const wire::Bearer& bearer);
+    [[nodiscard]] CredentialId user_of_certificate(const wire::Bearer& bearer) const;
     [[nodiscard]] Caller caller_of(const Route& route, const wire::Bearer& bearer);
     [[nodiscard]] Result<void> check_rule(const Asker& asker, const wire::AccessRule& rule) const;
     [[nodiscard]] Result<void> check_joiner(const wire::Request& request) const;
     [[nodiscard]] Result<void> check_at_intake(const Asker& asker, const wire::Request& request) const;
-    void sign(const Asker& asker, machine::Command& command);
+    [[nodiscard]] Result<void> sign(const Asker& asker, machine::Command& command);
     [[nodiscard]] std::string_view flaw_of_key(NodeId from, std::string_view key) const;
 
     // frames.cc
@@ -88,6 +90,7 @@ struct Node::State {
     Answers answers{ports.replies, config.in_flight_requests_max, config.in_flight_bytes_max};
 
     Gate gate{config, replica};
+    LoggedRestrictions restrictions{replica};
     Audit audit{config, replica, counters};
     Clients clients{config, ports.replies, traffic, gate, audit, answers};
     Logins logins{config, replica, gate, answers, audit};
@@ -107,7 +110,7 @@ struct Node::State {
     LeaseTimes lease_times{config, replica, delegated_leases, peers, answers};
 
     Snapshots snapshots;
-    Reads reads{config, replica, alarms, snapshots, logins, lease_times, answers, counters};
+    Reads reads{config, replica, alarms, restrictions, snapshots, logins, lease_times, answers, counters};
     MemoryGovernor memory{config, replica, ports, alarms, reads, answers};
     Writes writes{config,  replica, membership.members(), alarms, full_disk, reads, gate, audit, peers,
                   answers, clock,   delegated_leases};

@@ -351,6 +351,14 @@ std::vector<Entry> Core::unapplied() const {
     return state_->log.range(state_->applied + 1, last());
 }
 
+std::optional<Term> Core::term_of(Index index) const {
+    return state_->log.term_of(index);
+}
+
+Instant Core::quorum_heard() const {
+    return state_->leadership ? raft::quorum_heard(*state_) : Instant{};
+}
+
 bool Core::has_in_memory(EntryId entry) const {
     return state_->log.term_of(entry.index) == entry.term;
 }

@@ -163,6 +163,8 @@ class Core {
     [[nodiscard]] Index commit() const;
     [[nodiscard]] Index last() const;
     [[nodiscard]] bool has_in_memory(EntryId entry) const;
+    [[nodiscard]] std::optional<Term> term_of(Index index) const;  // nothing unless the entry is in memory
+    [[nodiscard]] Instant quorum_heard() const;                    // when this leader last heard a quorum
     [[nodiscard]] std::vector<Entry> unapplied() const;  // what take() has not handed out, committed or not
     [[nodiscard]] const Membership& membership() const;  // in effect: the last in the log
     [[nodiscard]] const Membership& applied_membership() const;  // as of what take() has handed out to apply

@@ -9,18 +9,18 @@
 namespace kvbus::raft {
 namespace {
 
+Instant quorum_deadline(const State& state) {
+    return std::max(quorum_heard(state), state.leadership->excused) + state.config.election_timeout_min;
+}
+
+}  // namespace
+
 Instant quorum_heard(const State& state) {
     return reached_by_quorum(state.membership(), [&](NodeId voter) {
         if (voter == state.config.self) return state.now;
         return std::ranges::find(state.leadership->followers, voter, &Progress::id)->heard();
     });
 }
-
-Instant quorum_deadline(const State& state) {
-    return std::max(quorum_heard(state), state.leadership->excused) + state.config.election_timeout_min;
-}
-
-}  // namespace
 
 void become_leader(State& state) {
     state.kind = RoleKind::leader;

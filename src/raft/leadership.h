@@ -8,6 +8,8 @@ namespace kvbus::raft {
 void become_leader(State& state);
 void track_members(State& state);  // leading: knows of all members there are now, and of no others
 
+[[nodiscard]] Instant quorum_heard(const State& state);
+
 // Gives the followers a whole election timeout to answer. Has no effect again until a quorum was heard.
 void restart_quorum_check(State& state, Instant from);
 

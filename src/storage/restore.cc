@@ -143,7 +143,7 @@ Result<std::optional<Restored>> find_restored(const fs::path& dir) {
     if (!head.ok()) return not_restored(dir, head.error());
     if (auto known = wire::check_level(head->manifest); !known) return not_restored(dir, known.error());
     return std::optional(
-        Restored{wire::from_portable(std::move(head->manifest)), wire::hash_of_backup(bytes)});
+        Restored{wire::from_portable(std::move(head->manifest)), wire::hash_of_backup(bytes), head->cluster});
 }
 
 Result<void> move_restored(const fs::path& from, const fs::path& to) {

@@ -42,7 +42,8 @@ struct RestoreOptions {
 struct Restored {
     wire::SnapshotManifest manifest;
     std::uint64_t origin =
-        0;  // the hash of RESTORE: the same wherever the same was restored, and nowhere else
+        0;                // the hash of RESTORE: the same wherever the same was restored, and nowhere else
+    ClusterId cluster{};  // that the data is from
 };
 [[nodiscard]] bool is_restored(const std::filesystem::path& dir);
 // Nothing when there is no RESTORE. Errors: damaged, unsupported, io.

@@ -4,7 +4,6 @@
 #include <array>
 #include <string>
 
-#include "machine/auth.h"
 #include "machine/key_span.h"
 #include "machine/permissions.h"
 #include "wire/limits.h"

@@ -9,6 +9,8 @@
 #include <kvbus/auth.h>
 #include <kvbus/error.h>
 
+#include "machine/auth.h"
+
 namespace kvbus::wire {
 
 constexpr std::size_t key_text_bytes = 40;  // A CURVE key has this length in Z85.
@@ -17,9 +19,7 @@ constexpr std::size_t password_proof_bytes = 32;  // A verifier has the same siz
 constexpr std::size_t token_bytes_max = 256;
 constexpr std::size_t token_key_bytes = 32;
 
-// These Argon2id parameters follow OWASP's "Password Storage Cheat Sheet".
-constexpr std::uint32_t password_memory_kib = 19 << 10;
-constexpr std::uint32_t password_passes = 2;
+using machine::password_memory_kib, machine::password_passes;
 
 // Passwords from etcd use bcrypt (machine::is_bcrypt). At the highest cost a login takes seconds.
 constexpr std::uint32_t bcrypt_cost_min = 4;

@@ -174,6 +174,9 @@ struct Bearer {
     std::uint32_t connection = 0;    // the gateway's number for it; each connection gets a fair share
     std::uint32_t port = 0;          // 0: a Unix socket
     std::string_view certificate{};  // the common name
+    // Only in the node's own process, in place of a token:
+    bool is_by_certificate = false;  // The certificate names the user, if there is one of that name.
+    bool may_be_root = false;        // That user may have the role root.
 };
 
 // The client no longer waits for a write that it has sent on this connection. The node makes no further copy

@@ -19,6 +19,14 @@
 
 namespace kvbus::wire {
 
+// etcd's rules for a new member. The member that gets a request names its settings, and the leader decides.
+struct MemberRules {
+    std::uint64_t learners_max = 0;  // Applies to a member that is added as a learner. 0: no limit.
+    bool needs_spare_vote = false;   // The voters that answer must be a majority even with one more voter.
+
+    friend bool operator==(const MemberRules&, const MemberRules&) = default;
+};
+
 // Of somebody who is a member, or was one: who is in the directory, but in none of the membership's lists,
 // was removed, and is told so when he comes back.
 struct MemberRecord {

@@ -40,6 +40,7 @@ struct NodeStatus : EndpointStatus {
     std::vector<LinkStatus> links{};
     std::uint64_t migration_phase = 0;
     std::uint64_t migration_source = 0;
+    std::uint64_t state_rebuilds = 0;
     std::vector<Member> members{};  // Only the status page uses it. It is not sent.
 
     [[nodiscard]] machine::MigrationPhase migration() const {

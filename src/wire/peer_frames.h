@@ -115,6 +115,7 @@ struct ForwardedChange {
     std::uint32_t timeout_ms = 0;  // what is left of it
     MemberChange change;
     CredentialId by{};
+    MemberRules rules{};
 };
 struct ChangeReply {
     std::uint64_t id = 0;

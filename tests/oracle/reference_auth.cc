@@ -15,8 +15,14 @@ bool is_within(std::string_view from, std::string_view range_end, std::string_vi
 
 }  // namespace
 
-Code ReferenceAuth::change(const AuthChange& change) {
+Code ReferenceAuth::change(const AuthChange& change, bool is_from_gateway) {
     using enum AuthChangeKind;
+    const bool has_root = users_.contains("root");
+    if (is_from_gateway && change.kind == enable && !(has_root && users_["root"].roles.contains("root")))
+        return Code::name_not_found;
+    if (is_from_gateway && is_enabled_ && has_root && change.name == "root" &&
+        (change.kind == delete_user || (change.kind == revoke_role && change.role == "root")))
+        return Code::still_needed;
     if (change.kind == found) {
         if (ids_ > 0) return Code::name_exists;
         ids_ = change.nodes.size();

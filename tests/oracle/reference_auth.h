@@ -17,8 +17,9 @@ namespace kvbus::oracle {
 
 class ReferenceAuth {
   public:
-    Code change(const AuthChange& change);
+    Code change(const AuthChange& change, bool is_from_gateway = false);
 
+    [[nodiscard]] bool is_enabled() const { return is_enabled_; }
     [[nodiscard]] CredentialId credential_of(const std::string& public_key) const;  // none: it is nobody's
     [[nodiscard]] CredentialId user_of(CredentialId key) const;                     // none: it was removed
     [[nodiscard]] bool is_root(CredentialId key) const;

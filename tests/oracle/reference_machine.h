@@ -152,7 +152,7 @@ class ReferenceMachine {
     machine::Outcome write(const machine::LeaseKeepAlive& keep_alive);
     machine::Outcome write(const machine::LeaseCheckpoint& checkpoint);
     machine::Outcome write(const machine::ChangeAuth& command) {
-        return refusal(auth_.change(*command.change));
+        return refusal(auth_.change(*command.change, command.is_from_gateway));
     }
     machine::Outcome write(const machine::UseToken&) { return refusal(Code::ok); }
     // Not modelled: unit/machine/migration_test.cc compares a migrated machine with its source.

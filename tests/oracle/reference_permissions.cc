@@ -64,7 +64,9 @@ bool ReferenceMachine::is_allowed(CredentialId by, const Operation& operation) c
         [&](const machine::LeaseCheckpoint&) { return false; },
         [&](const machine::Compact&) { return auth_.may_do_all(by); },
         [&](const machine::Migrate&) { return auth_.is_root(by); },
-        [&](const machine::ChangeAuth&) { return auth_.is_root(by); }};
+        [&](const machine::ChangeAuth& command) {
+            return auth_.is_root(by) && !(command.is_anonymous && auth_.is_enabled());
+        }};
     return auth_.user_of(by) && allows(operation);
 }
 

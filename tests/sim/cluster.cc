@@ -1,5 +1,6 @@
 #include "sim/cluster.h"
 
+#include <algorithm>
 #include <chrono>
 #include <utility>
 #include <variant>
@@ -128,7 +129,8 @@ void Cluster::deliver(PeerMessage message, node::Lane lane, bool is_trapped) {
     for (const Instant arrival : message.arrivals) {
         agenda_.at(arrival,
                    [this, to = message.to, number = message.number, frame = std::string{message.frame}] {
-                       if (!traps_.is_dropped(number)) replica(to).peer_frame(frame);
+                       if (!traps_.is_dropped(number) && agenda_.now() >= all_cut_until_)
+                           replica(to).peer_frame(frame);
                    });
     }
     if (Onlooker* onlooker = agenda_.onlooker()) onlooker->sent(message);
@@ -155,6 +157,12 @@ void Cluster::ask(NodeId node, const MemberChange& change) {
     replica(node).client_frame(std::string{nobody}, false, std::move(frame));
 }
 
+void Cluster::ask(NodeId node, const machine::Command& command) {
+    std::string frame;
+    wire::append_request(frame, {.id = ++asked_, .body = command});
+    replica(node).client_frame(std::string{nobody}, false, std::move(frame));
+}
+
 void Cluster::reply(NodeId from, std::string_view address, std::string frame) {
     note(Noted::replied, from.value, frame);
     if (address == nobody) return;
@@ -172,6 +180,13 @@ void Cluster::pause_all(Instant until) {
         if (each->has_joined() && !each->is_up()) is_outage = false;  // it may start meanwhile
     }
     if (is_outage)
+        ledger_.begin_outage(agenda_.now() + std::chrono::microseconds{5 * plan_.heartbeat_us}, until);
+}
+
+// A paused node hears what has waited for it, and a single voter is a quorum.
+void Cluster::cut_all(Instant until) {
+    all_cut_until_ = std::max(all_cut_until_, until);
+    if (plan_.nodes > 1 && !changes_members(plan_) && std::ranges::none_of(replicas_, &Replica::is_paused))
         ledger_.begin_outage(agenda_.now() + std::chrono::microseconds{5 * plan_.heartbeat_us}, until);
 }
 
@@ -197,6 +212,7 @@ void Cluster::mend() {
     ledger_.end_outage(agenda_.now());
     if (Onlooker* onlooker = agenda_.onlooker()) onlooker->mended();
     mended_ = true;
+    all_cut_until_ = {};
     network_.heal();
     traps_.clear();
     for (const auto& client : clients_)

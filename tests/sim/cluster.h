@@ -38,6 +38,7 @@ class Cluster {
     // A change of members, asked of one node, once; nobody waits for the answer.
     static constexpr Duration ask_timeout = std::chrono::seconds{5};
     void ask(NodeId node, const MemberChange& change);
+    void ask(NodeId node, const machine::Command& command);
 
     // Told of each part of a snapshot that goes from its holder to who needs it.
     using OnChunk = std::function<void(NodeId holder, NodeId receiver)>;
@@ -46,6 +47,9 @@ class Cluster {
     // Gets a copy of each frame between nodes.
     using OnFrame = std::function<void(NodeId from, NodeId to, const std::string& frame)>;
     void tap_frames(OnFrame on_frame) { on_frame_ = std::move(on_frame); }
+    [[nodiscard]] bool is_tapped() const { return on_frame_ != nullptr; }
+    // Processes that start from now on draw other random numbers than in another run of the same plan.
+    void reseed(std::uint64_t seed) { plan_.seed = seed; }
 
     // Gets the frames that nodes send to this address.
     static constexpr std::string_view users_address = "users";
@@ -63,6 +67,7 @@ class Cluster {
     // Ends a node's process, which is started again after `down`, unless all is mended by then.
     void crash(NodeId node, Duration down);
     void pause_all(Instant until);
+    void cut_all(Instant until);  // Frames in flight are lost too.
     // No more faults of the network, no more load, and no process starts by itself.
     void mend();
     [[nodiscard]] bool is_mended() const { return mended_; }
@@ -119,6 +124,7 @@ class Cluster {
     std::uint64_t crashes_ = 0;
     std::uint64_t trace_ = 0;
     std::uint64_t asked_ = 0;
+    Instant all_cut_until_{};
     bool mended_ = false;
 };
 

@@ -88,7 +88,7 @@ void Committed::apply(const machine::Command& command, Index index, std::size_t 
         return;
     }
     if (outcome.code == Code::ok && std::holds_alternative<machine::ChangeAuth>(command.operation))
-        auth_states_.push_back({before, reference_.auth()});
+        auth_states_.push_back({before, reference_.auth(), entries_.back().id});
     const bool wrote = reference_.revision() != before;
     if (command.client) numbered_[{command.client, command.sequence}] = commands_.size();
     commands_.push_back({command.client, command.sequence, index, position, wrote, outcome});

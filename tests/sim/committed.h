@@ -33,6 +33,7 @@ class Committed {
 
     [[nodiscard]] const oracle::ReferenceMachine& reference() const { return reference_; }
     [[nodiscard]] Index applied() const { return Index{revisions_.size() - 1}; }
+    [[nodiscard]] const std::vector<raft::Entry>& entries() const { return entries_; }
     [[nodiscard]] Revision revision() const { return reference_.revision(); }
     [[nodiscard]] Revision revision_at(Index index) const { return revisions_.at(index.value); }
     [[nodiscard]] Revision compacted_by(Instant time) const;  // as far as any node knew
@@ -58,6 +59,7 @@ class Committed {
     struct AuthSince {
         Revision revision;
         oracle::ReferenceAuth auth;
+        raft::EntryId entry{};
     };
     [[nodiscard]] const std::vector<AuthSince>& auth_states() const { return auth_states_; }
 

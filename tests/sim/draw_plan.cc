@@ -54,6 +54,9 @@ constexpr FaultRange fault_ranges[] = {
     {FaultKind::fill_up, 1'000, 20'000, 200, 10'000},
     {FaultKind::pause_all, 8'000, 60'000, 100, 6'000},
     {FaultKind::second_founding, 20'000, 120'000, 200, 4'000},
+    {FaultKind::old_copies, 5'000, 120'000, 1'000, 8'000},
+    {FaultKind::flip_memory, 5'000, 60'000, 0, 0},
+    {FaultKind::cut_all, 3'000, 60'000, 20, 2'000},
 };
 static_assert(std::size(fault_ranges) == fault_kinds);
 

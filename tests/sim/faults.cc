@@ -83,7 +83,14 @@ void Faults::inflict(const Fault& fault) {
         case FaultKind::pause_all:
             return cluster_.pause_all(until);
         case FaultKind::second_founding:
-            return second_founding_.begin(dice, fault.lasts);
+            if (!cluster_.is_tapped()) second_founding_.begin(dice, fault.lasts);
+            return;
+        case FaultKind::old_copies:
+            return old_copies_.begin(dice, fault.lasts);
+        case FaultKind::flip_memory:
+            return flip_memory(dice);
+        case FaultKind::cut_all:
+            return cluster_.cut_all(until);
     }
 }
 
@@ -142,6 +149,15 @@ void Faults::flip_bit(Random& dice) {
     if (changes_members(cluster_.plan()) || !can_do_without(cluster_, std::array{victim.id()})) return;
     victim.damage();
     cluster_.crash(victim.id(), 0ms);
+}
+
+// A member serves a damaged value until it finds the damage. So the value is one that no client reads, and
+// the first of these faults writes it.
+void Faults::flip_memory(Random& dice) {
+    constexpr std::string_view key = "!";
+    if (cluster_.plan().users > 0) return;
+    if (cluster_.replica(any_node(dice)).flip_bit_in_value(key, dice.next())) return;
+    cluster_.ask(any_node(dice), machine::without_session(machine::Put{key, "a value that no client reads"}));
 }
 
 bool Faults::notices_flip_in_log(const SimulatedDisk& disk, Random& dice) const {

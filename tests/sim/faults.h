@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "sim/cluster.h"
+#include "sim/founding/old_copies.h"
 #include "sim/founding/second_founding.h"
 #include "sim/plan.h"
 
@@ -22,6 +23,7 @@ class Faults {
     void isolate(Random& dice, Instant until);
     void split(Random& dice, Instant until, bool bridge);
     void flip_bit(Random& dice);
+    void flip_memory(Random& dice);
     [[nodiscard]] bool notices_flip_in_log(const SimulatedDisk& disk, Random& dice) const;
     [[nodiscard]] bool notices_flip_in_snapshot(const SimulatedDisk& disk, Random& dice) const;
     void fill_disk(Random& dice, Duration lasts);
@@ -48,6 +50,7 @@ class Faults {
     std::vector<Ambush> ambushes_;
     Cluster& cluster_;
     SecondFounding second_founding_{cluster_};
+    OldCopies old_copies_{cluster_};
 };
 
 }  // namespace kvbus::sim

@@ -19,7 +19,8 @@ constexpr std::array<std::string_view, fault_kinds> fault_names{
     "crash",          "crash_all",   "crash_lead",   "pause",        "isolate",      "split",
     "bridge",         "clog",        "slow_disk",    "sync_error",   "full_disk",    "rot",
     "drop_client",    "strand",      "comeback",     "leave_behind", "crash_holder", "crash_receiver",
-    "change_members", "lose_member", "stall_client", "fill_up",      "pause_all",    "second_founding"};
+    "change_members", "lose_member", "stall_client", "fill_up",      "pause_all",    "second_founding",
+    "old_copies",     "flip_memory", "cut_all"};
 
 // The fields of a plan by their names in its text, for both directions.
 template <class P, class Visitor>

@@ -44,8 +44,11 @@ enum class FaultKind : std::uint8_t {
     fill_up,          // disks of some nodes have little room, or none, and get it back
     pause_all,        // every process is stopped, as when the host of all virtual machines stalls
     second_founding,  // a majority of the founders runs with empty disks for a while
+    old_copies,   // nodes start from old copies of their disks, and are a majority with one that has lagged
+    flip_memory,  // a bit flips in a value in one node's memory
+    cut_all,      // no node hears another
 };
-inline constexpr std::size_t fault_kinds = 24;
+inline constexpr std::size_t fault_kinds = 27;
 [[nodiscard]] std::string_view name_of(FaultKind kind);
 
 struct Fault {

@@ -179,7 +179,10 @@ TEST(Plan, EachKindOfFaultHasItsName) {
                                                        {stall_client, "stall_client"},
                                                        {fill_up, "fill_up"},
                                                        {pause_all, "pause_all"},
-                                                       {second_founding, "second_founding"}};
+                                                       {second_founding, "second_founding"},
+                                                       {old_copies, "old_copies"},
+                                                       {flip_memory, "flip_memory"},
+                                                       {cut_all, "cut_all"}};
     EXPECT_EQ(std::size(names), fault_kinds);
     for (const auto& [kind, name] : names)
         EXPECT_EQ(name_of(kind), name);

@@ -190,12 +190,32 @@ node::Boot Replica::boot() {
 void Replica::kill() {
     if (!is_up()) return;
     node_.reset();
+    flip_.reset();
     disk_.crash();
     paused_until_ = {};
     waiting_.clear();
     turn_due_ = never;
     ++turn_;
     crashes_for_.reset();
+}
+
+bool Replica::flip_bit_in_value(std::string_view key, std::uint64_t bit) {
+    constexpr Duration pass_time_max = std::chrono::seconds{60};
+    if (!is_up()) return false;
+    const machine::RangeResult found = node_->machine().range({.key = key, .range_end = {}});
+    if (found.records.empty() || flip_) return flip_.has_value();
+    const std::string_view value = found.records.front().value;
+    const_cast<char&>(value[bit / 8 % value.size()]) ^= static_cast<char>(1 << bit % 8);
+    flip_ = {std::string(key), std::string(value), clock() + pass_time_max};
+    environment_.checker.expect_damage(id_);
+    return true;
+}
+
+void Replica::check_flip_is_found() const {
+    if (!flip_ || clock() < flip_->found_by) return;
+    const machine::RangeResult found = node_->machine().range({.key = flip_->key, .range_end = {}});
+    if (!found.records.empty() && found.records.front().value == flip_->value)
+        throw Violation(std::to_string(id_.value) + " has not found a flipped bit within a minute");
 }
 
 void Replica::crash_in_next_sync(Duration down) {
@@ -245,6 +265,7 @@ void Replica::repair() {
     crashes_for_.reset();
     crashes_now_ = false;
     disk_.repair();
+    if (flip_) environment_.process_died(id_, Duration{});
     resume();
 }
 
@@ -311,6 +332,8 @@ void Replica::turn() {
         throw Violation(std::to_string(id_.value) +
                         " runs a release that cannot read what the cluster writes");
     if (node_->has_lost_state()) return environment_.process_died(id_, Duration{});
+    if (node_->is_damaged()) return environment_.process_died(id_, Duration{});
+    check_flip_is_found();
     if (node_->is_removed()) {
         removed_ = true;
         return environment_.process_died(id_, Duration{});

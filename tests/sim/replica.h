@@ -53,6 +53,8 @@ class Replica final : private node::Transport, private node::Replies {
     [[nodiscard]] bool is_damaged() const { return damaged_; }
     [[nodiscard]] bool has_joined() const { return has_joined_; }
     void damage() { damaged_ = true; }  // shows at the next start
+    // Returns false if the node lacks the key. The node must find the damage soon, and then starts again.
+    bool flip_bit_in_value(std::string_view key, std::uint64_t bit);
     [[nodiscard]] const node::Node* node() const { return node_.get(); }
     // Changes when the node gets another state machine, by a restart or a snapshot.
     [[nodiscard]] std::uint64_t machines() const { return lives_ + snapshots_loaded_; }
@@ -75,6 +77,7 @@ class Replica final : private node::Transport, private node::Replies {
     void crash_in_this_sync(Duration down);
     void see_entries_without_room(const raft::Write& write);
     void turn();
+    void check_flip_is_found() const;
     [[nodiscard]] Duration time_of_a_turn();
     void plan_turn(Instant due);
     void plan_deadline();
@@ -93,6 +96,11 @@ class Replica final : private node::Transport, private node::Replies {
     std::uint64_t snapshots_loaded_ = 0;
     machine::Level reads_{};  // of its release
     bool damaged_ = false;
+    struct Flip {
+        std::string key, value;  // as it is after the flip
+        Instant found_by;
+    };
+    std::optional<Flip> flip_;
     bool has_joined_;
     bool removed_ = false;                 // for good
     std::optional<Duration> crashes_for_;  // in the next sync

@@ -19,16 +19,22 @@ StepChecker::StepChecker(std::span<const scenario::MemoryDisk> disks, const Plan
       agenda_(agenda),
       checker_(disks, founders_of(plan)),
       committed_(machine_limits(plan)),
-      is_founded_twice_(std::ranges::count(plan.faults, FaultKind::second_founding, &Fault::kind) > 0),
+      is_founded_twice_(std::ranges::any_of(plan.faults,
+                                            [](const Fault& fault) {
+                                                return fault.kind == FaultKind::second_founding ||
+                                                       fault.kind == FaultKind::old_copies;
+                                            })),
       bounded_history_(has_bounded_history(plan)),
       vote_lag_bytes_max_(sim::vote_lag_bytes_max(plan)),
       roles_(disks.size()),
-      is_new_(disks.size()) {
+      is_new_(disks.size()),
+      has_flipped_bit_(disks.size()) {
     if (plan.precautions == 0) checker_.wait_for_damage();
 }
 
 void StepChecker::booted(NodeId id, const node::Node& node, Index base) {
     roles_[id.value - 1] = {};
+    has_flipped_bit_[id.value - 1] = false;
     checker_.restored(id, base);
     compare(id, base, node);
     is_new_[id.value - 1] = node.core().status().snapshot > Index{};
@@ -55,7 +61,8 @@ bool has_dropped_state(const node::Node& node) {
 }  // namespace
 
 void StepChecker::compare(NodeId id, Index applied, const node::Node& node) {
-    if (!nodes_are_left_to_themselves()) agreement_.check(id, applied, node.machine(), committed_);
+    if (!nodes_are_left_to_themselves() && !has_flipped_bit_[id.value - 1])
+        agreement_.check(id, applied, node.machine(), committed_);
 }
 
 void StepChecker::compare_all(const node::Node& node) const {
@@ -125,7 +132,8 @@ void StepChecker::turned(NodeId id, const node::Node& node) {
     see_applied(id, node);
     compare_what_was_built(id, node);
     for (const Alarm& alarm : node.alarms(agenda_.now()))
-        if (alarm.type == "CORRUPT" || (alarm.type == "SPLIT" && !is_founded_twice_))
+        if ((alarm.type == "CORRUPT" && !(has_flipped_bit_[id.value - 1] && node.is_damaged())) ||
+            (alarm.type == "SPLIT" && !is_founded_twice_))
             throw Violation("an alarm is raised: " + alarm.message);
 }
 
@@ -144,7 +152,9 @@ void StepChecker::see_applied(NodeId id, const node::Node& node) {
 
 // In everything, as soon as the log goes no further.
 void StepChecker::compare_what_was_built(NodeId id, const node::Node& node) {
-    if (!is_new_[id.value - 1] || checker_.applied_by(id) != committed_.applied()) return;
+    if (!is_new_[id.value - 1] || has_flipped_bit_[id.value - 1] ||
+        checker_.applied_by(id) != committed_.applied())
+        return;
     compare_all(node);
     is_new_[id.value - 1] = false;
 }

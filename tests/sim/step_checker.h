@@ -28,7 +28,8 @@ class StepChecker {
     void will_submit(NodeId id, const node::Node& node, const raft::Write& write);
     void will_publish(NodeId id, const node::Node& node, const wire::SnapshotManifest& manifest);
     void completed(NodeId id, const raft::Write& write) { checker_.completed(id, write); }
-    void loaded(NodeId id, const node::Node& node);  // and maybe installed
+    void loaded(NodeId id, const node::Node& node);                           // and maybe installed
+    void expect_damage(NodeId id) { has_flipped_bit_[id.value - 1] = true; }  // until the node boots again
     void turned(NodeId id, const node::Node& node);
     void compare_all(const node::Node& node) const;  // with the log, which goes no further
 
@@ -59,6 +60,7 @@ class StepChecker {
     Agreement agreement_;
     std::vector<raft::Role> roles_;  // by node
     std::vector<bool> is_new_;  // whether its machine is of a snapshot, and not compared as a whole since
+    std::vector<bool> has_flipped_bit_;
     std::uint64_t snapshots_taken_ = 0;
     std::uint64_t snapshots_installed_ = 0;
 };

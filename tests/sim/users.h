@@ -7,6 +7,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -29,10 +30,15 @@ class Users {
         std::string public_key;
         std::string key, range_end;
         std::size_t first_state = 0;  // Indexes Committed::auth_states() at the time of sending.
+        bool is_serializable = false;
     };
 
     void act();
-    void send(const std::string& public_key, const wire::RequestBody& body);
+    void change_users();
+    void send(NodeId node, const std::string& public_key, const wire::RequestBody& body,
+              const std::optional<wire::Bearer>& bearer = {});
+    [[nodiscard]] NodeId any_node();
+    [[nodiscard]] std::size_t last_state_in_log_of(NodeId node) const;
     void read(const std::string& public_key, const machine::RangeQuery& query, bool watches);
     void judge(const wire::Reply& reply);
     [[nodiscard]] bool is_so_since(std::size_t state, const Read& read, bool is_allowed) const;

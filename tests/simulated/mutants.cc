@@ -165,6 +165,9 @@ constexpr std::array mutants_in_order = std::to_array<MutantInfo>({
     {Mutant::outage_counts_against_leases, "outage-counts-against-leases",
      "A leader's clock runs on while no keep-alive can succeed.",
      "Time in which the cluster cannot serve does not count against a lease."},
+    {Mutant::clock_runs_without_quorum, "clock-runs-without-quorum",
+     "A leader's clock runs on while it hears no quorum, as long as it has nothing to commit.",
+     "Time in which the cluster cannot serve does not count against a lease."},
     {Mutant::keep_alive_without_effect, "keep-alive-without-effect",
      "A keep-alive is answered, and the lease ends as if it had not been.",
      "A keep-alive gives a lease its whole time again."},
@@ -257,6 +260,18 @@ constexpr std::array mutants_in_order = std::to_array<MutantInfo>({
     {Mutant::uncommitted_founding_counts, "uncommitted-founding-counts",
      "A first leader that crashes before its founding is committed takes its own cluster for another.",
      "A founding counts once it is committed."},
+    {Mutant::failover_without_epoch, "failover-without-epoch",
+     "A new leader takes writes without an epoch of its own, although old copies may have elected it.",
+     "Two histories never mix."},
+    {Mutant::anonymous_change_after_enable, "anonymous-change-after-enable",
+     "A change of users that was admitted while authentication was off is applied after it was enabled.",
+     "A write is authorized when it is applied."},
+    {Mutant::root_may_be_deleted, "root-may-be-deleted",
+     "A client of etcd's API deletes the user root while authentication is on.",
+     "The user root exists while authentication is on."},
+    {Mutant::logged_restrictions_ignored, "logged-restrictions-ignored",
+     "A member without a leader serves a user whose permission was revoked by the last entry of its log.",
+     "A restart never lowers protection."},
     {Mutant::entry_above_the_level, "entry-above-the-level",
      "A write that older releases cannot read comes into the log before the cluster's level allows it.",
      "Nothing new is written until all members can read it."},
@@ -270,13 +285,15 @@ constexpr std::array mutants_in_order = std::to_array<MutantInfo>({
     {Mutant::state_differs_on_one_node, "state-differs-on-one-node",
      "One node grants a lease, now and then, that no entry of the log asks for.",
      "The state of a node follows from the log alone. §2"},
+    {Mutant::damaged_record_in_snapshot, "damaged-record-in-snapshot",
+     "A value with a flipped bit enters a snapshot unchecked.", "A node can start from its own snapshot."},
 });
 
 constexpr bool lists_all_mutants() {
     for (std::size_t i = 0; i < mutants_in_order.size(); ++i) {
         if (mutants_in_order[i].mutant != static_cast<Mutant>(i + 1)) return false;
     }
-    return mutants_in_order.back().mutant == Mutant::state_differs_on_one_node;
+    return mutants_in_order.back().mutant == Mutant::damaged_record_in_snapshot;
 }
 static_assert(lists_all_mutants());
 
@@ -305,6 +322,7 @@ std::string_view topic_of(Mutant mutant) {
         {Mutant::watch_resume_off_by_one, "Watches and locks"},
         {Mutant::sessions_missing_from_snapshot, "Snapshots"},
         {Mutant::configuration_missing_from_snapshot, "Members"},
+        {Mutant::anonymous_change_after_enable, "Users"},
         {Mutant::entry_above_the_level, "The same state everywhere"}};
     std::string_view topic;
     for (const auto& [first, name] : firsts)

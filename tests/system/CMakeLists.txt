@@ -264,3 +264,5 @@ set_tests_properties(${slow_programs} client_url_cluster etcd_deployments_config
 include(deploy.cmake)
 include(large_replies/tests.cmake)
 include(overload/tests.cmake)
+include(protection/tests.cmake)
+include(integrity/tests.cmake)

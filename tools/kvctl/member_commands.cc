@@ -89,6 +89,7 @@ struct AddFlags {
     std::string name;
     std::string peer_url;
     bool learner = false;
+    bool force = false;
 };
 
 void add_add_flags(CLI::App& app, AddFlags& flags) {
@@ -96,6 +97,7 @@ void add_add_flags(CLI::App& app, AddFlags& flags) {
     add_required(app, "--peer-urls", flags.peer_url,
                  "The node's --advertise-peer, tcp://HOST:PORT, or the peer URLs of kvbus-etcd");
     add_switch(app, "--learner", flags.learner, "Keep the node a learner until \"member promote\"");
+    add_switch(app, "--force", flags.force, "Proceed even if the reachable voters have no spare vote");
 }
 
 // Through a node that answered just now: the first endpoint may be the one that is to be replaced.
@@ -121,7 +123,8 @@ Finish add(const Globals& globals, const AddFlags& flags) {
                               .member = id,
                               .name = is_of_etcd ? wire::announced_name(id) : flags.name,
                               .peer_url = address,
-                              .stays_learner = flags.learner};
+                              .stays_learner = flags.learner,
+                              .is_forced = flags.force};
     Finish finish = change(globals, wanted, "added to");
     if (finish.status != exit_ok || globals.print.format != Format::simple) return finish;
     if (is_of_etcd)

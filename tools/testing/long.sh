@@ -24,6 +24,8 @@ long_proofs=(
     'env -C ../tests/system /usr/bin/python3 -B -m memory.large_state'
     'bin/watch_test --rounds 10'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest overload.recovery_test'
+    'env -C ../tests/system KVBUS_TEST_CUTS=167 /usr/bin/python3 -B -m unittest integrity.power_cuts_test'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest integrity.large_state'
     'env -C ../tests/system /usr/bin/python3 -B -m blackbox.run --seconds 3600'
     'env -C ../tests/system /usr/bin/python3 -B -m blackbox.run --seconds 600 --members 5'
     '../tests/system/releases/test.sh .. . --rounds 10'

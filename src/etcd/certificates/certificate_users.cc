@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include <kvbus/password.h>
-
 #include "base/clock.h"
 #include "client/extensions.h"
 #include "etcd/gateway.h"
@@ -28,12 +26,9 @@ void CertificateUsers::log_in(const std::string& name, OnIdentity done) {
     std::vector<OnIdentity>& waiting = waiting_[name];
     waiting.push_back(std::move(done));
     if (waiting.size() > 1) return;
-    auto deliver =
-        tasks_.on_loop([this, name, changes = shared_.user_changes.load()](const Result<Identity>& identity) {
-            logged_in(name, identity, changes);
-        });
-    if (!shared_.workers.add([this, name, deliver]() mutable { deliver(look_up(name)); }))
-        deliver(Result<Identity>(Error{Code::overloaded, "too many logins wait"}));
+    look_up(name, [this, name, changes = shared_.user_changes.load()](const Result<Identity>& identity) {
+        logged_in(name, identity, changes);
+    });
 }
 
 void CertificateUsers::tick() {
@@ -48,21 +43,30 @@ void CertificateUsers::tick() {
 }
 
 // Checks first that the user exists, since the audit log would otherwise record a failed login.
-Result<CertificateUsers::Identity> CertificateUsers::look_up(const std::string& name) const {
-    // A backup must work without a quorum. An anonymous caller gains no right from a stale answer.
-    const Result<AuthResult> local = client::auth(client_, {.serializable = true});
-    if (local && !local->header.leader && !local->state.is_enabled) return Identity{};
-    const Result<AuthResult> auth = root_ ? root_->auth() : AuthResult{};
-    if (root_ && auth && client::is_of_root(*auth)) {
+void CertificateUsers::look_up(const std::string& name, const OnIdentity& done) {
+    if (root_ == nullptr) return get_token(name, done);
+    const auto use = [this, name, done](const Result<AuthResult>& auth) {
+        if (!auth || !client::is_of_root(*auth)) {
+            // Without a token, only the root key could have told whether the user is root.
+            return get_token(name, [done, auth](const Result<Identity>& found) {
+                done(found && found->token.empty() && !auth ? auth.error() : found);
+            });
+        }
         const auto user = std::ranges::find(auth->state.users, name, &User::name);
-        if (user == auth->state.users.end()) return Identity{};
-        if (std::ranges::count(user->roles, root_role) > 0) return Identity{.is_root = true};
-    }
-    const Result<std::string> token = log_in_by_name(client_, name);
-    if (token) return Identity{*token};
-    if (token.error().code != Code::unauthenticated) return token.error();
-    if (!auth) return auth.error();
-    return Identity{};
+        if (user == auth->state.users.end()) return done(Identity{});
+        if (std::ranges::count(user->roles, root_role) > 0) return done(Identity{.is_root = true});
+        get_token(name, done);
+    };
+    client::auth_async(*root_, {.serializable = !cluster_.has_leader()}, tasks_.on_loop(use));
+}
+
+void CertificateUsers::get_token(const std::string& name, const OnIdentity& done) {
+    client::log_in_async(client_, {.name = name, .by_name = true},
+                         tasks_.on_loop([done](const Result<wire::LoginReply>& reply) {
+                             if (reply) return done(Identity{reply->token});
+                             if (reply.error().code == Code::unauthenticated) return done(Identity{});
+                             done(reply.error());
+                         }));
 }
 
 void CertificateUsers::logged_in(const std::string& name, const Result<Identity>& identity,

@@ -1,4 +1,5 @@
-// Caches the users that client certificates name. Owned by the loop thread.
+// Caches the users that client certificates name, for a separate kvetcd, which has no state of its own. A
+// member resolves the certificate of each request itself (node/callers.cc). Owned by the loop thread.
 #pragma once
 
 #include <cstdint>
@@ -10,6 +11,7 @@
 #include <kvbus/client.h>
 
 #include "base/time.h"
+#include "etcd/cluster_view.h"
 #include "etcd/tasks.h"
 #include "etcd/threads/shared_state.h"
 
@@ -24,8 +26,9 @@ class CertificateUsers {
     };
     using OnIdentity = std::function<void(const Result<Identity>&)>;
 
-    CertificateUsers(Client& client, Client* root, Tasks& tasks, SharedState& shared)
-        : client_(client), root_(root), tasks_(tasks), shared_(shared) {}
+    CertificateUsers(Client& client, Client* root, const ClusterView& cluster, Tasks& tasks,
+                     SharedState& shared)
+        : client_(client), root_(root), cluster_(cluster), tasks_(tasks), shared_(shared) {}
 
     // Returns null if the caller has to call log_in().
     [[nodiscard]] const Identity* find(const std::string& name) const;
@@ -44,11 +47,13 @@ class CertificateUsers {
         [[nodiscard]] bool is_absent() const { return identity.token.empty() && !identity.is_root; }
     };
 
-    [[nodiscard]] Result<Identity> look_up(const std::string& name) const;  // Runs on a worker.
+    void look_up(const std::string& name, const OnIdentity& done);
+    void get_token(const std::string& name, const OnIdentity& done);
     void logged_in(const std::string& name, const Result<Identity>& identity, std::uint64_t user_changes);
 
     Client& client_;
     Client* root_;  // It may be null.
+    const ClusterView& cluster_;
     Tasks& tasks_;
     SharedState& shared_;
     std::map<std::string, Known> known_;

@@ -47,6 +47,8 @@ void RequestHead::add_field(std::string_view lower_case_name, std::string_view v
         has_bad_timeout = !timeout;
     } else if (name == "origin") {
         is_from_web_page = true;
+    } else if (name == "grpcgateway-accept") {
+        is_from_json_proxy = true;
     }
 }
 

@@ -34,6 +34,7 @@ struct RequestHead {
     bool is_grpc = false;
     bool needs_leader = false;
     bool is_from_web_page = false;
+    bool is_from_json_proxy = false;  // The proxy calls on behalf of a client of its own.
 
     void add_field(std::string_view lower_case_name, std::string_view value);
 };

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "etcd/limits/quota.h"
+#include "wire/auth.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -22,13 +23,16 @@ BufferShares divide_buffers(std::uint64_t available, std::size_t request_bytes_m
     const std::size_t least = std::max(share_bytes_min, Quota::scarce_divisor * request_bytes_max);
     const std::size_t quarter = available / 4;
     const std::size_t sorting = reply_memory == 0 ? quarter : std::min<std::size_t>(reply_memory, available);
+    const std::size_t workers = std::clamp<std::size_t>(available / bytes_per_worker, 1, workers_max);
     return {.sorting = std::max(sorting, least),
             .unsent = std::max(available / 2, least),
             .held = std::clamp(quarter, least, held_by_all_max),
             .admitted = std::clamp(quarter / copies_in_flight, share_bytes_min / 2, admitted_bytes_max),
             .waiting = std::min(std::max(quarter / copies_in_flight, least), waiting_bytes_max),
             .watch_keys = std::min(quarter / copies_in_flight, watch_key_bytes_max),
-            .workers = std::clamp<std::size_t>(available / bytes_per_worker, 1, workers_max)};
+            .workers = workers,
+            .password_hash =
+                std::max<std::size_t>(quarter / workers, std::size_t{wire::password_memory_kib} << 10)};
 }
 
 }  // namespace kvbus::etcd

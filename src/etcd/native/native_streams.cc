@@ -12,14 +12,10 @@ namespace {
 
 constexpr std::size_t unread_native_bytes_max = 1 << 20;
 constexpr std::size_t host_streams_max = native_streams_max * 3 / 4;  // A quarter is kept for other hosts.
-// Refusals and changes of users have small replies, and larger ones are not worth decoding twice.
+// Refusals are small, and larger replies are not worth decoding twice.
 constexpr std::size_t inspected_bytes_max = 512 << 10;
 // The node does not say when it has read a request.
 constexpr Duration full_pipes_pause = std::chrono::milliseconds{1};
-
-Status login_outdated() {
-    return {GrpcCode::unavailable, "kvbus: the user of the certificate has to be looked up again"};
-}
 
 }  // namespace
 
@@ -38,13 +34,12 @@ class NativeStream final : public Handler {
     void request(Message& message) override {
         if (!pipe_ && !connect()) return;
         const Options& options = gateway_.options;
-        const client::Identity& caller = call_.identity();
+        wire::Bearer caller = call_.identity().bearer();
+        caller.is_stream = false;  // A client whose token has ended logs in again.
         RelayedFrames relayed =
             relay_frame(static_cast<pb::NativeFrame&>(message).body(),
-                        {.caller = {caller.token, caller.host, caller.is_anonymous, false, caller.connection,
-                                    caller.port, caller.certificate},
+                        {.caller = caller,
                          .has_anonymous_discovery = options.has_anonymous_discovery,
-                         .is_unconfirmed = call_.is_unconfirmed(),
                          .request_bytes_max = options.request_bytes_max,
                          .has_quota_for = [this](std::size_t bytes) { return gateway_.has_quota_for(bytes); },
                          .header = gateway_.cluster.header()});
@@ -58,10 +53,6 @@ class NativeStream final : public Handler {
         return undecided_.empty() && (!pipe_ || all_.has_capacity());
     }
 
-    void tick(Instant /*now*/) override {
-        if (call_.is_unconfirmed() && gateway_.cluster.has_leader()) call_.finish(login_outdated());
-    }
-
     // Returns the bytes that the node has not read.
     std::size_t pass_replies() {
         std::size_t unread = 0;
@@ -69,7 +60,8 @@ class NativeStream final : public Handler {
             if (pipe == nullptr) continue;
             const bool is_closed = pipe->state() == FramePipe::State::closed;
             while (std::optional<std::string> frame = pipe->replies.pop()) {
-                if (frame->size() <= inspected_bytes_max) notice_changed_users(*frame);
+                if (!call_.token().empty() && frame->size() <= inspected_bytes_max)
+                    notice_ended_token(*frame);
                 to_client(std::move(*frame));
             }
             if (is_closed)
@@ -84,8 +76,7 @@ class NativeStream final : public Handler {
   private:
     // An empty frame tells the client that it is connected.
     bool connect() {
-        const RelayDialer& dial =
-            call_.is_root() ? gateway_.node.relay_as_root : gateway_.node.relay_as_gateway;
+        const RelayDialer& dial = gateway_.node.relay_as_gateway;
         if (!dial)
             return refuse({GrpcCode::unimplemented, "a separate kvetcd does not carry the native protocol"});
         const auto of_host = std::ranges::count_if(
@@ -113,17 +104,13 @@ class NativeStream final : public Handler {
     }
 
     // When its login has ended, the client connects again and gets a new one.
-    void notice_changed_users(std::string_view frame) {
+    void notice_ended_token(std::string_view frame) {
         for (wire::ReplyReader reader(frame); !reader.done();) {
             const Result<wire::Reply> reply = reader.next();
             if (!reply) return;
             const Error* error = std::get_if<Error>(&reply->body);
-            if (error == nullptr && reply->head.type == wire::RequestType::auth_change)
-                ++gateway_.shared.user_changes;
-            if (error != nullptr && error->code == Code::unauthenticated && !call_.token().empty()) {
-                const Status ended = call_.note_refusal(errors::invalid_token);
-                call_.finish(call_.is_by_certificate() ? login_outdated() : ended);
-            }
+            if (error != nullptr && error->code == Code::unauthenticated)
+                return call_.finish(errors::invalid_token);
         }
     }
 
@@ -137,7 +124,7 @@ class NativeStream final : public Handler {
 
     void administer(std::vector<AdministrativeRequest> requests) {
         undecided_ = std::move(requests);
-        if (call_.is_root() || !gateway_.root) return decide(false);
+        if (!gateway_.root) return decide(false);
         std::size_t bytes = 0;
         for (const AdministrativeRequest& each : undecided_)
             bytes += each.as_caller.size() + each.as_root.size();

@@ -31,14 +31,6 @@ bool concerns_key_files(const wire::RequestBody& body) {
            (!auth->change->public_key.empty() || auth->change->kind > AuthChangeKind::disable);
 }
 
-bool reads_own_state(const wire::RequestBody& body) {
-    using enum wire::RequestType;
-    if (const auto* read = std::get_if<wire::RangeRequest>(&body)) return read->serializable;
-    if (const auto* query = std::get_if<wire::AuthRequest>(&body)) return query->serializable;
-    constexpr wire::RequestType local[] = {status, members, timeline, settings, snapshot, snapshot_chunk};
-    return std::ranges::count(local, wire::type_of(body)) > 0;
-}
-
 // Refuses requests that the gateway's key or the root key permits, but etcd's clients must not make.
 std::optional<Error> relay_refusal(const wire::RequestBody& body, std::size_t bytes,
                                    const RelayRules& rules) {
@@ -49,8 +41,6 @@ std::optional<Error> relay_refusal(const wire::RequestBody& body, std::size_t by
         return Error{Code::permission_denied,
                      "key files and migrations cannot be managed at a client URL of etcd's API; use the "
                      "member's native endpoint"};
-    if (rules.is_unconfirmed && !reads_own_state(body))
-        return Error{Code::unavailable, "this member has no leader; see 'kvctl doctor'"};
     const auto* command = std::get_if<machine::Command>(&body);
     if (command != nullptr && adds_data(command->operation) && !rules.has_quota_for(bytes))
         return Error{Code::no_space,
@@ -111,27 +101,30 @@ class FrameRewriter {
         } else if (is_administrative(request.body)) {
             result_.administrative.push_back({{request.id, type, rules_.header},
                                               preamble(rules_.caller).append(encoded),
-                                              preamble(caller_with({}, false)).append(encoded)});
+                                              preamble(without_user(true)).append(encoded)});
         } else {
-            pass_on(encoded, rules_.caller.is_anonymous &&
-                                 !(rules_.has_anonymous_discovery && is_discovery(request.body)));
+            const bool may_lack_user = rules_.caller.is_anonymous || rules_.caller.is_by_certificate;
+            pass_on(encoded, may_lack_user && rules_.has_anonymous_discovery && is_discovery(request.body));
         }
     }
 
-    void pass_on(std::string_view encoded, bool is_anonymous) {
-        if (std::exchange(is_anonymous_, is_anonymous) != is_anonymous || free_slots_ == 0) {
-            result_.frames.push_back(preamble(caller_with(rules_.caller.token, is_anonymous)));
+    // A request that is open to everybody is made as the gateway itself.
+    void pass_on(std::string_view encoded, bool is_open) {
+        if (std::exchange(is_open_, is_open) != is_open || free_slots_ == 0) {
+            result_.frames.push_back(preamble(is_open ? without_user(false) : rules_.caller));
             free_slots_ = relayed_requests_max;
         }
         result_.frames.back() += encoded;
         --free_slots_;
     }
 
-    [[nodiscard]] wire::Bearer caller_with(std::string_view token, bool is_anonymous) const {
-        wire::Bearer bearer = rules_.caller;
-        bearer.token = token;
-        bearer.is_anonymous = is_anonymous;
-        return bearer;
+    [[nodiscard]] wire::Bearer without_user(bool is_anonymous) const {
+        const wire::Bearer& caller = rules_.caller;
+        return {.host = caller.host,
+                .is_anonymous = is_anonymous,
+                .connection = caller.connection,
+                .port = caller.port,
+                .certificate = caller.certificate};
     }
 
     [[nodiscard]] std::string preamble(const wire::Bearer& bearer) const {
@@ -154,7 +147,7 @@ class FrameRewriter {
     RelayedFrames result_;
     std::optional<wire::Addressee> addressee_;
     std::size_t free_slots_ = 0;  // The last frame can take this many more requests.
-    bool is_anonymous_ = false;   // It describes the bearer of the last frame.
+    bool is_open_ = false;        // It describes the bearer of the last frame.
 };
 
 }  // namespace

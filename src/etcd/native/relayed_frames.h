@@ -16,7 +16,6 @@ namespace kvbus::etcd {
 struct RelayRules {
     wire::Bearer caller;
     bool has_anonymous_discovery = true;
-    bool is_unconfirmed = false;  // See Call::is_unconfirmed().
     std::size_t request_bytes_max = wire::limits::usual_request_bytes;
     std::function<bool(std::size_t bytes)> has_quota_for = [](std::size_t) { return true; };
     Header header{};  // Refusals carry this header.
@@ -26,7 +25,7 @@ struct RelayRules {
 struct AdministrativeRequest {
     wire::ReplyHead head;
     std::string as_caller;
-    std::string as_root;  // This form is for a connection that has the root key.
+    std::string as_root;  // With the root key. The node refuses this form if authentication is on by then.
 };
 
 struct RelayedFrames {

@@ -102,8 +102,7 @@ void Call::check_deadline(Instant now) {
 }
 
 void Call::tick(Instant now) {
-    if (is_open() && caller_ == CallerState::root && (!is_unconfirmed_ || gateway_.cluster.has_leader()))
-        check_root_again();
+    if (is_open() && caller_ == CallerState::root) check_root_again();
     if (!is_open()) return;
     record_->watches.add(handler_->watches());
     record_->watches.subtract(std::exchange(watches_, handler_->watches()));

@@ -77,16 +77,16 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     [[nodiscard]] std::string address() const { return record_->address(); }
     [[nodiscard]] const client::Identity& identity() const { return identity_; }
     [[nodiscard]] bool is_anonymous() const { return caller_ == CallerState::anonymous; }
-    [[nodiscard]] bool is_by_certificate() const { return is_by_certificate_; }
-    // If the user was looked up without a quorum, the call may read only this member's own state.
-    [[nodiscard]] bool is_unconfirmed() const { return is_unconfirmed_; }
     // Whether the call acts under the root key.
     [[nodiscard]] bool is_root() const {
         return caller_ == CallerState::root || caller_ == CallerState::rechecking_root;
     }
     [[nodiscard]] const std::string& token() const { return identity_.token; }
     // Streams with the same credential have the same permissions.
-    [[nodiscard]] std::string credential() const { return (is_root() ? "root " : "token ") + token(); }
+    [[nodiscard]] std::string credential() const {
+        if (identity_.is_by_certificate) return "certificate " + identity_.certificate;
+        return (is_root() ? "root " : "token ") + token();
+    }
     // Authorizes a request that the gateway answers itself. A node checks the caller against that rule of
     // wire/access/rules.h, and audits a refusal, which ends the call.
     void authorize(std::string_view rule, std::function<void()> then);
@@ -192,7 +192,6 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     void detach() override;
 
     void identify();
-    void identify_without_leader();
     void act_as(const CertificateUsers::Identity& identity);
     void check_root_again();
 
@@ -259,7 +258,6 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
     std::unique_ptr<Handler> handler_;
 
     CallerState caller_ = CallerState::anonymous;
-    bool is_unconfirmed_ = false;
     BodyState body_ = BodyState::arriving;
     DispatchState dispatch_ = DispatchState::idle;
     ResponseState response_ = ResponseState::pending;

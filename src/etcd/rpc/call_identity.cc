@@ -9,19 +9,18 @@ namespace kvbus::etcd {
 // Users need kvbus-etcd or a gateway key. As in etcd, JSON calls ignore the certificate, possibly a proxy's.
 void Call::identify() {
     const bool has_users = gateway_.options.has_users();
-    if (!has_users || !head_.token.empty() || !head_.is_grpc) is_by_certificate_ = false;
+    if (!has_users || !head_.token.empty() || !head_.is_grpc || head_.is_from_json_proxy)
+        is_by_certificate_ = false;
     if (!has_users || method_.need == wire::Need::nothing) return act_as({});
     if (!is_by_certificate_) return act_as({head_.token.substr(0, wire::token_bytes_max)});
-    // etcd's clients repeat a call whose token has ended. A native client gets a new token if it can.
-    const bool has_leader = gateway_.cluster.has_leader();
-    const auto* known = gateway_.certificate_users.find(identity_.certificate);
-    if (known != nullptr && (known->token.empty() || method_.open != open_native || !has_leader))
-        return act_as(*known);
+    if (gateway_.options.is_in_process) {
+        identity_.is_by_certificate = true;
+        identity_.may_be_root = gateway_.root != nullptr;
+        return act_as({});
+    }
+    // etcd's clients repeat a call whose token has ended.
+    if (const auto* known = gateway_.certificate_users.find(identity_.certificate)) return act_as(*known);
     transition(dispatch_, DispatchState::idle, DispatchState::authenticating);
-    const bool needs_no_quorum = method_.open == open_native || method_.name() == "Maintenance/Status" ||
-                                 method_.name() == "Maintenance/Snapshot" ||
-                                 method_.name() == "Cluster/MemberList";
-    if (!has_leader && needs_no_quorum && gateway_.root) return identify_without_leader();
     gateway_.certificate_users.log_in(
         identity_.certificate, [call = shared_from_this()](const auto& identity) {
             if (!identity) return call->fail(identity.error());
@@ -31,26 +30,8 @@ void Call::identify() {
         });
 }
 
-// A recovery begins with the status and a backup. Other users than root get no token without a quorum.
-void Call::identify_without_leader() {
-    client::auth_async(
-        *gateway_.root, {.serializable = true}, on_result([this](const Result<AuthResult>& auth) {
-            if (!auth) return fail(auth.error());
-            const auto user = std::ranges::find(auth->state.users, identity_.certificate, &User::name);
-            const bool is_known = user != auth->state.users.end();
-            const bool names_root = is_known && std::ranges::count(user->roles, root_role) > 0;
-            if (is_known && !names_root && auth->state.is_enabled &&
-                !gateway_.options.has_anonymous_discovery)
-                return finish(errors::no_leader);
-            is_unconfirmed_ = is_known;
-            transition(dispatch_, DispatchState::authenticating, DispatchState::idle);
-            act_as({.is_root = names_root});
-            take_requests();
-        }));
-}
-
 void Call::act_as(const CertificateUsers::Identity& identity) {
-    if (identity.is_root || !identity.token.empty())
+    if (identity.is_root || !identity.token.empty() || identity_.is_by_certificate)
         transition(caller_, CallerState::anonymous, identity.is_root ? CallerState::root : CallerState::user);
     identity_.token = identity.token;
     identity_.is_anonymous = gateway_.options.has_users() && is_anonymous();

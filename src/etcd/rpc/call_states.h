@@ -15,8 +15,8 @@ void transition(State& state, State from, State to) {
 
 enum class CallerState : std::uint8_t {
     anonymous,        // The caller has no token, or is not identified yet.
-    user,             // The nodes check the caller's token.
-    root,             // The caller's certificate names a user with the role root.
+    user,             // The nodes check the caller's token, or the member finds the certificate's user.
+    root,             // A separate kvetcd has found that the certificate's user has the role root.
     rechecking_root,  // The caller is root, and a node is being asked whether that still holds.
 };
 

@@ -50,13 +50,19 @@ struct Administration {
         const Result<Done> done = client.change_auth(change);
         if (!done && done.error().code == Code::name_exists)
             return change.kind == Kind::add_user ? errors::user_exists : errors::role_exists;
+        if (!done && change.kind == Kind::enable && done.error().code == Code::name_not_found)
+            return user(root_role) == nullptr ? errors::no_root : errors::root_without_role;
+        if (!done && change.name == root_role && done.error().code == Code::still_needed &&
+            auth.state.is_enabled)
+            return errors::invalid_management;
         if (!done) return status_of(done.error());
         ++gateway.shared.user_changes;
         return pb::Done{};
     }
 };
 
-// While authentication is off etcd lets everybody administer. Here that takes root-key.
+// While authentication is off etcd lets everybody administer. Here that takes root-key. Such a change is
+// marked as anonymous, so that the state machine refuses it if authentication is on by then.
 template <class Reply>
 OrStatus<Reply> administer(const Caller& caller,
                            const std::function<OrStatus<Reply>(const Administration&)>& act) {
@@ -69,7 +75,8 @@ OrStatus<Reply> administer(const Caller& caller,
         if (!auth) return status_of(auth.error());
         client::Identity as_root = caller.identity;
         as_root.token.clear();
-        as_root.is_anonymous = false;
+        as_root.is_by_certificate = false;
+        as_root.is_anonymous = true;
         if (!auth->state.is_enabled)
             return act({*client::acting_as(*gateway.root, as_root, caller.scope), gateway, std::move(*auth)});
         if (caller.is_anonymous) return errors::denied;
@@ -107,11 +114,10 @@ OrStatus<pb::Done> change_user(const Caller& caller, const AuthChange& change) {
     return administer<pb::Done>(caller, [&](const Administration& users) -> OrStatus<pb::Done> {
         const User* user = users.user(change.name);
         if (user == nullptr) return users.unless_hidden(errors::user_not_found);
-        const bool demotes = change.kind == Kind::delete_user ||
-                             (change.kind == Kind::revoke_role && change.role == root_role);
-        if (demotes && user->name == root_role && users.auth.state.is_enabled)
-            return errors::invalid_management;
-        if (const auto refusal = refusal_for_gateways(users, *user, change)) return *refusal;
+        // The state machine keeps root, and has etcd's error for that.
+        const bool is_kept = user->name == root_role && users.auth.state.is_enabled;
+        if (const auto refusal = is_kept ? std::nullopt : refusal_for_gateways(users, *user, change))
+            return *refusal;
         if (change.kind == Kind::set_password && user->password_id && !wire::has_password(*user))
             return errors::no_password_user;
         if (change.kind == Kind::grant_role && !users.has_role(change.role))
@@ -154,12 +160,8 @@ OrStatus<pb::AuthStatusReply> auth_status(const Caller& caller, const pb::Empty&
 }
 
 OrStatus<pb::Done> enable_auth(const Caller& caller, const pb::Empty& /*request*/) {
-    return administer<pb::Done>(caller, [](const Administration& users) -> OrStatus<pb::Done> {
-        const User* root = users.user(root_role);
-        if (root == nullptr) return users.unless_hidden(errors::no_root);
-        if (std::ranges::count(root->roles, root_role) == 0) return errors::root_without_role;
-        return users.change({.kind = Kind::enable});
-    });
+    return administer<pb::Done>(
+        caller, [](const Administration& users) { return users.change({.kind = Kind::enable}); });
 }
 
 OrStatus<pb::Done> disable_auth(const Caller& caller, const pb::Empty& /*request*/) {

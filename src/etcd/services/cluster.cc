@@ -67,16 +67,6 @@ OrStatus<pb::MembersReply> change_member(const Caller& caller, MemberChange chan
     return members_reply(*list, caller.gateway.options);
 }
 
-// etcd's rule: the voters that answer must be a majority even with one more voter, unless there is only one.
-bool keeps_quorum_with_new_voter(const EndpointStatus& own) {
-    std::size_t voters = own.is_learner ? 0 : 1, answering = voters;
-    for (const PeerStatus& peer : own.peers) {
-        voters += peer.is_learner ? 0 : 1;
-        answering += peer.is_learner || peer.is_silent() ? 0 : 1;
-    }
-    return voters == 1 || answering > (voters + 1) / 2;
-}
-
 OrStatus<Member> find_member(const Caller& caller, NodeId id) {
     const Result<MemberList> list = caller.client.members();
     if (!list) return status_of(list.error());
@@ -102,15 +92,13 @@ void list_members(Call& call, pb::MemberList& request) {
 OrStatus<pb::MemberAddReply> add_member(const Caller& caller, const pb::MemberAdd& request) {
     const auto peer_url = peer_url_of(request, caller.gateway.options);
     if (!peer_url) return errors::bad_member_urls;
-    const Result<MemberList> before = caller.client.members();
-    if (!before) return status_of(before.error());
-    if (request.islearner() &&
-        std::ranges::count(before->members, true, &Member::learner) >= caller.gateway.options.learners_max)
-        return errors::too_many_learners;
-    if (caller.gateway.options.is_kvbus_etcd && caller.gateway.options.is_reconfiguration_strict) {
-        const Result<EndpointStatus> own = caller.client.status(caller.endpoints.front());
-        if (!own) return status_of(own.error());
-        if (!keeps_quorum_with_new_voter(*own)) return errors::unhealthy;
+    const Options& options = caller.gateway.options;
+    // No member knows the settings of a separate kvetcd.
+    if (request.islearner() && !options.is_in_process) {
+        const Result<MemberList> before = caller.client.members();
+        if (!before) return status_of(before.error());
+        if (std::ranges::count(before->members, true, &Member::learner) >= options.learners_max)
+            return errors::too_many_learners;
     }
     const NodeId id{random_seed() | 1};
     const auto added = change_member(caller, {.kind = MemberChangeKind::add,
@@ -118,7 +106,10 @@ OrStatus<pb::MemberAddReply> add_member(const Caller& caller, const pb::MemberAd
                                               .name = wire::announced_name(id),
                                               .peer_url = *peer_url,
                                               .stays_learner = request.islearner()});
-    if (const auto* failure = std::get_if<Status>(&added)) return *failure;
+    if (const auto* failure = std::get_if<Status>(&added)) {
+        if (*failure == errors::too_large && request.islearner()) return errors::too_many_learners;
+        return *failure == errors::too_few_members && options.is_kvbus_etcd ? errors::unhealthy : *failure;
+    }
     pb::MemberAddReply reply;
     *reply.mutable_members() = std::get<pb::MembersReply>(added).members();
     for (const pb::Member& member : reply.members())

@@ -94,8 +94,11 @@ class KeepAliveStream final : public Handler {
 
 void grant_lease(Call& call, pb::Grant& request) {
     if (request.ttl() > etcd_ttl_max) return call.finish(errors::ttl_too_large);
-    const std::chrono::seconds ttl{
-        std::clamp<std::int64_t>(request.ttl(), 1, wire::limits::ttl_ms_max / 1000)};
+    // As in etcd, a lease outlasts an election.
+    const auto ttl_min =
+        std::chrono::ceil<std::chrono::seconds>(call.gateway().options.election_timeout * 3 / 2);
+    const std::chrono::seconds ttl{std::clamp<std::int64_t>(
+        request.ttl(), std::max<std::int64_t>(ttl_min.count(), 1), wire::limits::ttl_ms_max / 1000)};
     call.client().grant_lease_async(ttl, lease_id_of(request.id()),
                                     call.answer_with([](const LeaseResult& granted) {
                                         return lease_reply(granted.lease, seconds_of(granted.ttl));

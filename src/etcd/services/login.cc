@@ -20,6 +20,8 @@ void ask_to_log_in(Call& call, const wire::LoginRequest& request, Use use) {
             if (!call->is_open()) return;
             if (reply) return use(*reply);
             const Code code = reply.error().code;
+            if (code == Code::unsupported)
+                return call->finish({GrpcCode::invalid_argument, "kvbus: " + reply.error().message});
             const bool is_wrong = code == Code::unauthenticated || category_of(code) == Category::invalid;
             if (is_wrong) return call->finish(errors::wrong_password);
             call->fail(reply.error());
@@ -50,6 +52,11 @@ OrStatus<std::string> bcrypt_proof_of(const std::string& password, const wire::L
 }
 
 void compute_proof(Call& call, const pb::User& user, const wire::LoginReply& asked) {
+    if (const std::size_t kib = asked.recipe.memory_kib; kib << 10 > call.gateway().shares.password_hash)
+        return call.finish({GrpcCode::resource_exhausted,
+                            "kvbus: the hash of this password takes " + std::to_string(kib >> 10) +
+                                " MiB, which the memory budget cannot spare; root sets the password again "
+                                "with 'kvctl user passwd'"});
     const auto compute = [password = user.password(), asked](const Caller&) -> OrStatus<std::string> {
         if (asked.bcrypt_cost != 0) return bcrypt_proof_of(password, asked);
         const Result<std::string> proof = client::proof_of(password, asked.recipe);

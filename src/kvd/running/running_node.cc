@@ -10,6 +10,7 @@
 #include "kvd/exit_status.h"
 #include "kvd/freed_memory.h"
 #include "kvd/reload.h"
+#include "kvd/running/rebuild.h"
 #include "kvd/supervision.h"
 #include "machine/auth.h"
 #include "process/machine_memory.h"
@@ -76,7 +77,8 @@ class RunningNode final : public bus::Handler {
                     [&server = api_->server()](int fd) { server.adopt_from_peer_port(fd); });
         }
         if (config_.on_loaded)
-            if (const Result<void> done = config_.on_loaded(); !done) stop_at_once(done.error());
+            if (const Result<void> done = config_.on_loaded(node_.log_position()); !done)
+                stop_at_once(done.error());
         bus_.add_source(disk_.completions_fd(), [this] { complete(disk_, node_); });
         bus_.add_source(opened_.stop.fd(), [this] { take_stop_signal(); });
         bus_.add_source(opened_.reload.fd(), [this] { take_reload_signal(); });
@@ -124,6 +126,7 @@ class RunningNode final : public bus::Handler {
             stop_at_once({Code::io, "node " + config_.name +
                                         " could not load the snapshot for which it dropped its state; the "
                                         "next start loads that state from disk"});
+        if (node_.is_damaged() && !is_stopping_ && may_rebuild(now - started_)) rebuild(config_.argv);
         if (!config_.key_file.empty()) end_when_refused(now);
         if (!node_.foreign_keys().empty()) end_with_foreign_keys();
         if (node_.machine().level() >= machine::level_dealer_router) bus_.change_over();
@@ -153,7 +156,7 @@ class RunningNode final : public bus::Handler {
     void take_stop_signal() {
         if (!opened_.stop.take()) return;
         supervision_.begin_to_stop();
-        if (api_ && !std::exchange(is_api_stopping_, true)) return api_->server().stop();
+        if (!std::exchange(is_stopping_, true) && api_) return api_->server().stop();
         node_.begin_to_stop(monotonic_now());
     }
 
@@ -292,12 +295,13 @@ class RunningNode final : public bus::Handler {
     Supervision supervision_{config_.name, node_, disk_, opened_.published,
                              config_.listen_http || config_.api};
     std::optional<HostedApi> api_;
-    bool is_api_stopping_ = false;
+    bool is_stopping_ = false;
     bool has_api_ended_ = false;
     Result<void> outcome_;
     std::optional<std::uint64_t> machine_memory_;
     Instant next_memory_check_ = at_once;
-    Instant admitted_at_ = monotonic_now();
+    const Instant started_ = monotonic_now();
+    Instant admitted_at_ = started_;
 };
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <cstdio>
 #include <fstream>
 #include <iomanip>
+#include <set>
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -11,49 +12,25 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "base/log.h"
-#include "bolt/etcd/placeholder.h"
 #include "bolt/mapped_file.h"
 #include "kvd/recover.h"
 #include "launcher/directory/paths.h"
+#include "launcher/directory/refusals.h"
 #include "storage/data_dir.h"
 #include "storage/durable_file.h"
 #include "storage/restore.h"
-#include "wire/stored_chunk.h"
 
 namespace kvbus::launcher {
 namespace {
 
 namespace fs = std::filesystem;
-using Content = EtcdFiles::Content;
 
 // A member that was killed takes a moment to free its memory.
 constexpr Duration lock_timeout = std::chrono::seconds{5};
-constexpr const char *node_name = "kvbus", *next_name = "kvbus.next", *former_name = "kvbus.former",
-                     *identity_name = "kvbus.member", *restored_name = "kvbus.restored",
-                     *run_name = "kvbus.run", *link_target = "member/kvbus";
-
-std::string shell_word(const fs::path& path) {
-    constexpr std::string_view plain = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789/._-";
-    if (path.native().find_first_not_of(plain) == std::string::npos) return path;
-    std::string word = "'";
-    for (const char letter : path.native())
-        word += letter == '\'' ? R"('\'')" : std::string(1, letter);
-    return word + "'";
-}
-
-Error holds_etcds_data(const fs::path& dir) {
-    return {
-        Code::invalid_argument,
-        dir.native() +
-            " holds etcd's data, which kvbus-etcd neither reads nor changes. Stop etcd, and convert it:\n" +
-            "  kvctl snapshot convert " + shell_word(dir / "member/snap/db") + " etcd.kvb\n" + "  mv " +
-            shell_word(dir / "member") + " etcd-member\n" + "  kvctl snapshot restore etcd.kvb --data-dir " +
-            shell_word(dir / node_name) + "\n" +
-            "All members must restore the same etcd.kvb, and start with the same initial-cluster; see "
-            "KVBUS-ETCD.md"};
-}
+constexpr const char* run_name = "kvbus.run";
 
 Error cannot_use(const fs::path& dir) {
     return {Code::io, system_failure("use " + dir.native()).message + "; give the data directory to user " +
@@ -90,49 +67,6 @@ bool succeeds_in_child(const std::function<int()>& work) {
     return child > 0 && waitpid(child, &status, 0) == child && status == 0;
 }
 
-bool has_files(const fs::path& dir) {
-    if (!is_present(dir)) return false;
-    const Result<bool> is_unused = storage::is_unused(dir);
-    return !is_unused || !*is_unused;
-}
-
-bool has_log(const fs::path& node_dir) {
-    return has_files(node_dir) && !storage::is_restored(node_dir);
-}
-
-// Frees the path `node_dir`. If a node has run on its data, the data is kept in `home`.
-Result<void> set_aside(const fs::path& node_dir, const fs::path& home) {
-    remove_tree(home / restored_name);
-    if (!has_log(node_dir)) {
-        remove_tree(node_dir);
-        return {};
-    }
-    remove_tree(home / former_name);
-    log_warn("the member's former data moves to " + (home / former_name).native());
-    return rename_durably(node_dir, home / former_name);
-}
-
-// Many filesystems cannot exchange two directories. The new one is whole before the old one is renamed.
-Result<void> finish_replacement(const fs::path& home) {
-    if (is_present(home / node_name) || !is_present(home / former_name) ||
-        !storage::is_restored(home / next_name))
-        return {};
-    return rename_durably(home / next_name, home / node_name);
-}
-
-// A restore by kvctl writes its chunks first.
-Result<void> check_for_unfinished_restore(const fs::path& dir) {
-    std::error_code ignored;
-    for (const fs::directory_entry& entry : fs::directory_iterator(dir, ignored)) {
-        const std::string name = entry.path().filename();
-        if (name == wire::snapshot_file_name(std::strtoull(name.c_str(), nullptr, 16)))
-            return Error{Code::invalid_argument,
-                         "a restore into " + dir.native() +
-                             " was interrupted; empty that directory, and restore again"};
-    }
-    return {};
-}
-
 fs::path absolute_path_of(const std::string& path) {
     std::error_code unknown;
     return (fs::absolute(path, unknown) / "").lexically_normal().parent_path();
@@ -144,7 +78,7 @@ DataDirectory::DataDirectory(const std::string& path, const std::string& wal_dir
     : given_path_(path), path_(absolute_path_of(path)), etcd_files_(member_, wal_dir) {}
 
 // A script may have moved the directory meanwhile, and restored another one in its place.
-DataDirectory::~DataDirectory() {
+void DataDirectory::close() {
     if (upgrade_.joinable()) upgrade_.join();
     struct stat locked = {}, named = {};
     if (fstat(lock_.fd(), &locked) != 0 || stat(path_.c_str(), &named) != 0 || locked.st_ino != named.st_ino)
@@ -152,14 +86,29 @@ DataDirectory::~DataDirectory() {
     if (run_lock_) remove_tree(path_ / run_name);
     if (!is_prepared_) return;
     remove_links();
-    if (etcd_files_.content() != Content::own || etcd_files_.restored_cluster()) return;
-    if (home_ != member_) {
+    const Listing files = list();
+    const Layout layout = classify(files);
+    if (layout == Layout::movable_old_layout && files.etcd != EtcdContent::none) {
         (void)move_into_member(/*leaves_link=*/false);
-    } else if (!has_files(node_dir())) {
+    } else if (layout == Layout::node_directory_missing ||
+               (layout == Layout::current && files.member.node == NodeFiles::empty)) {
+        KV_CHECK(files.etcd != EtcdContent::exported);
         for (const char* name : {"snap", "wal", identity_name, node_name})
             remove_tree(member_ / name);
         rmdir(member_.c_str());
     }
+}
+
+Listing DataDirectory::list() const {
+    const std::optional<RestoredCluster> restored = etcd_files_.restored_cluster();
+    return {.top = list_home(path_),
+            .member = list_home(member_),
+            .etcd = etcd_files_.content(),
+            .has_database = is_present(etcd_files_.database()),
+            .has_restored_wal = restored.has_value(),
+            .has_etcd_run = restored && etcd_files_.applied_index() > restored->members.size(),
+            .has_top_database = is_present(path_ / "snap/db"),
+            .has_top_log = is_present(path_ / "CURRENT")};
 }
 
 Result<DirectoryState> DataDirectory::inspect() {
@@ -168,77 +117,56 @@ Result<DirectoryState> DataDirectory::inspect() {
         return Error{Code::invalid_argument,
                      "'" + given_path_ + "' has a ~ or $ that no shell has expanded; write the path out"};
     if (!fs::is_directory(path_, unknown)) return DirectoryState{};
-    Result<void> found = lock_directory(path_, lock_);
-    if (found) found = check_etcd_files();
+    if (const Result<void> locked = lock_directory(path_, lock_); !locked) return locked.error();
+    for (const fs::path& each : {member_, member_ / "snap", member_ / "wal", etcd_files_.database()})
+        if (is_present(each) && access(each.c_str(), R_OK) != 0) return cannot_use(each);
     // Older releases lock only this directory.
-    if (found && is_present(path_ / run_name))
-        found = lock_directory(path_ / run_name, run_lock_, O_NOFOLLOW);
-    if (found) remove_links();
-    if (found && !awaits_import_) found = find_node_data();
-    if (!found) return found.error();
+    if (is_present(path_ / run_name))
+        if (const Result<void> locked = lock_directory(path_ / run_name, run_lock_, O_NOFOLLOW); !locked)
+            return locked.error();
+
+    const Result<Layout> layout = recover();
+    if (!layout) return layout.error();
+    if (*layout == Layout::awaits_import) awaits_import_ = etcd_files_.restored_cluster();
+    if (*layout == Layout::old_layout) home_ = path_;
     return directory_state();
 }
 
-Result<void> DataDirectory::check_etcd_files() {
-    const auto refusal = [&](const std::string& why) {
-        return Error{Code::invalid_argument, path_.native() + why};
-    };
-    if (is_present(path_ / "snap/db"))
-        return is_present(path_ / node_name) ? refusal(" is the directory 'member'; name its parent")
-                                             : holds_etcds_data(path_.parent_path());
-    if (is_present(path_ / "CURRENT"))
-        return refusal(" is a data directory of kvd itself; move its contents into " +
-                       (path_ / node_name).native());
-    for (const fs::path& each : {member_, member_ / "snap", member_ / "wal", etcd_files_.database()})
-        if (is_present(each) && access(each.c_str(), R_OK) != 0) return cannot_use(each);
-
-    const Content content = etcd_files_.content();
-    const std::optional<RestoredCluster> restored = etcd_files_.restored_cluster();
-    if (content == Content::data) {
-        if (!restored && is_present(etcd_files_.database()) && has_log(member_ / node_name))
-            return refusal(
-                " has the member's data, and a file member/snap/db that its last stop did not write. Move "
-                "that file away. Then start again to keep the member's data, or restore the file on all "
-                "members to go back to it");
-        if (!restored || etcd_files_.applied_index() > restored->members.size())
-            return holds_etcds_data(path_);
-        if (storage::is_restored(path_) || storage::is_restored(path_ / node_name))
-            return refusal(
-                " has a restore by etcdutl and one by kvctl; restore once, into an empty directory");
-        awaits_import_ = restored;
-    } else if (restored && !storage::is_restored(member_ / node_name)) {
-        return refusal(" was restored from a file that is no backup: " +
-                       std::string(bolt::placeholder_explanation));
+Result<Layout> DataDirectory::recover() {
+    for (std::set<Layout> seen;;) {
+        const Layout layout = classify(list());
+        if (is_refused(layout)) return refusal_of(layout, path_);
+        if (is_startable(layout)) return layout;
+        if (!seen.insert(layout).second)
+            return Error{Code::io, "the files in " + path_.native() +
+                                       " cannot be changed; give the data directory to user " +
+                                       std::to_string(geteuid())};
+        const Result<void> done = take_step(layout);
+        if (!done && layout == Layout::movable_old_layout) return Layout::old_layout;  // as on a mount point
+        if (!done) return done.error();
     }
-    return {};
 }
 
-Result<void> DataDirectory::find_node_data() {
-    const fs::path outer = path_ / node_name, inner = member_ / node_name;
-    Result<void> done = finish_replacement(member_);
-    if (done) done = finish_replacement(path_);
-    for (const fs::path& dir : {path_, member_}) {
-        if (done) done = storage::move_restored(dir, outer);
-        if (done) done = check_for_unfinished_restore(dir);
+Result<void> DataDirectory::take_step(Layout layout) {
+    const auto in_both_homes = [&](const auto& step) {
+        const Result<void> done = step(path_);
+        return done ? step(member_) : done;
+    };
+    switch (layout) {
+        case Layout::leftover_link:
+            remove_links();
+            return {};
+        case Layout::interrupted_replacement:
+            return in_both_homes(finish_replacement);
+        case Layout::loose_restore:
+            return in_both_homes(
+                [&](const fs::path& home) { return storage::move_restored(home, path_ / node_name); });
+        case Layout::restore_over_member:
+            return set_aside(member_ / node_name, member_);
+        default:
+            KV_CHECK(layout == Layout::movable_old_layout, "the layout has no step");
+            return move_into_member(/*leaves_link=*/false);
     }
-    if (done && storage::is_restored(outer)) done = set_aside(inner, member_);
-    if (!done) return done;
-
-    const bool has_own_files = etcd_files_.content() == Content::own;
-    if (has_files(outer) && has_files(inner))
-        return Error{Code::invalid_argument, "both " + outer.native() + " and " + inner.native() +
-                                                 " have data; move away the one that you do not want"};
-    if (is_present(outer) && !has_files(inner)) {
-        const bool may_move = has_own_files || storage::is_restored(outer);
-        if (!may_move || !move_into_member(/*leaves_link=*/false)) home_ = path_;
-    } else if (has_own_files ? !is_present(inner) : has_log(inner)) {
-        return Error{Code::invalid_argument,
-                     member_.native() +
-                         " is incomplete. Delete all of it to start without data. To keep the data, " +
-                         (has_own_files ? "put " + inner.native() + " back"
-                                        : "move its files kvbus* up into " + path_.native())};
-    }
-    return {};
 }
 
 // A running node finds its files through a link, which takes the place of its directory in one step.
@@ -270,7 +198,7 @@ void DataDirectory::remove_links() const {
 void DataDirectory::upgrade_layout() {
     if (home_ == member_) return;
     upgrade_ = std::thread([this] {
-        if (etcd_files_.content() == Content::data) return;  // A restore waits for the next start.
+        if (etcd_files_.content() == EtcdContent::foreign) return;  // A restore waits for the next start.
         Result<void> moved = move_into_member(/*leaves_link=*/true);
         if (moved) moved = export_.reset(member_ / "snap");
         if (moved) return log_info("the member's data is in " + member_.native() + " now");
@@ -280,8 +208,20 @@ void DataDirectory::upgrade_layout() {
     });
 }
 
-Result<void> DataDirectory::discard_export() {
-    return etcd_files_.content() == Content::own ? export_.reset(member_ / "snap") : Result<void>{};
+Result<void> DataDirectory::discard_export(node::LogPosition loaded) {
+    if (!etcd_files_.are_own()) return {};
+    const fs::path snap = member_ / "snap";
+    const auto origin = DatabaseExport::origin_of(snap);
+    if (!origin || (origin->cluster == loaded.cluster && origin->index <= loaded.index))
+        return export_.reset(snap);
+    const fs::path kept = unused_path(member_ / (std::string(former_name) + "-db"));
+    log_warn("the export of the last stop may have data that " + node_dir().native() +
+             " lacks, and moves to " + kept.native());
+    return export_.reset(snap, kept);
+}
+
+std::string DataDirectory::describe_copies() const {
+    return launcher::describe_copies(path_);
 }
 
 Result<void> DataDirectory::export_database(node::FinalState state, Duration timeout) {
@@ -290,7 +230,7 @@ Result<void> DataDirectory::export_database(node::FinalState state, Duration tim
 }
 
 bool DataDirectory::has_started_before() const {
-    return !awaits_import_ && has_log(node_dir());
+    return !awaits_import_ && node_files_in(node_dir()) == NodeFiles::log;
 }
 
 DirectoryState DataDirectory::directory_state() const {
@@ -328,13 +268,18 @@ Result<wire::SocketDirectory> DataDirectory::claim(bool holds_socket) {
 
 Result<void> DataDirectory::prepare(const Plan& plan, bool forces_new_cluster) {
     Result<void> done = storage::make_data_dir(home_);
-    if (has_started_before()) remove_tree(home_ / restored_name);
+    if (has_started_before()) {
+        remove_tree(home_ / restored_name);
+    } else {
+        protect_former(home_);
+    }
     if (done && awaits_import_) done = import_restore();
     if (done && forces_new_cluster && has_started_before()) done = force_new_cluster();
     if (done) done = write_identity(plan);
     if (done) done = storage::make_data_dir(node_dir());
     if (done && home_ == member_) done = etcd_files_.write_placeholders();
     is_prepared_ = done.ok();
+    KV_CHECK(!is_prepared_ || !awaits_import_, "the node would start beside etcd's database");
     return done;
 }
 
@@ -371,14 +316,20 @@ Result<void> DataDirectory::import_restore() {
     return rename_durably(member_ / next_name, node_dir());
 }
 
-Result<void> DataDirectory::force_new_cluster() const {
+Result<void> DataDirectory::force_new_cluster() {
     remove_tree(home_ / next_name);
     if (!succeeds_in_child(
             [&] { return kvd::run_recover({.data_dir = node_dir(), .into = home_ / next_name}); }))
-        return Error{Code::io, "force-new-cluster has changed nothing; the reason stands above"};
-    if (Result<void> cleared = set_aside(node_dir(), home_); !cleared) return cleared;
+        return Error{Code::io,
+                     "force-new-cluster has changed nothing; the reason stands above" + describe_copies()};
+    if (Result<void> replaced = replace_by_forced_copy(home_); !replaced) return replaced;
     log_warn("force-new-cluster: this member is a new cluster now. Remove the flag before you add members");
-    return finish_replacement(home_);
+    // discard_export() would take the new cluster for another one.
+    const auto origin = DatabaseExport::origin_of(member_ / "snap");
+    const auto copy = storage::find_restored(node_dir());
+    const bool has_all_exported = origin && copy && *copy && (*copy)->cluster == origin->cluster &&
+                                  (*copy)->manifest.header.revision >= origin->revision;
+    return has_all_exported ? export_.reset(member_ / "snap") : Result<void>{};
 }
 
 }  // namespace kvbus::launcher

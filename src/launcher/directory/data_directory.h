@@ -3,7 +3,7 @@
 //   member/kvbus/          the node's data
 //   member/kvbus.member    the member's name and peer URLs, for a start with other flags or without them
 //   member/kvbus.restored  the members that were passed to etcdutl, until the node has started
-//   member/kvbus.former/   the node's data before the last restore or --force-new-cluster
+//   member/kvbus.former*   earlier data, from before a restore or --force-new-cluster (homes.h)
 //   member/snap, wal       placeholders, an export, or what etcdutl has restored (etcd_files.h)
 //   kvbus.run/             the Unix socket for kvctl, while the member runs
 //
@@ -11,7 +11,7 @@
 // files therefore move only once the cluster's level rules out a rollback.
 //
 // Invariant: a directory on which etcd has run is refused before anything is written. After a crash, the next
-// start completes or repeats each change.
+// start completes or repeats each change. No start destroys a copy of the data that may be the only one.
 #pragma once
 
 #include <filesystem>
@@ -22,6 +22,7 @@
 
 #include "launcher/directory/database_export.h"
 #include "launcher/directory/etcd_files.h"
+#include "launcher/directory/homes.h"
 #include "launcher/plan.h"
 #include "net/descriptor.h"
 #include "wire/local/socket_directory.h"
@@ -31,11 +32,11 @@ namespace kvbus::launcher {
 class DataDirectory {
   public:
     DataDirectory(const std::string& path, const std::string& wal_dir);
-    ~DataDirectory();  // Leaves only the member's data, since scripts test whether the directory is empty.
     DataDirectory(const DataDirectory&) = delete;
     DataDirectory& operator=(const DataDirectory&) = delete;
 
-    // Locks the directory if it exists, and finds the node's data. Errors: invalid_argument, in_use, io.
+    // Locks the directory if it exists, and brings it into a layout that can start. Errors: invalid_argument,
+    // in_use, io.
     [[nodiscard]] Result<DirectoryState> inspect();
     // Creates the directory, and kvbus.run unless the socket is elsewhere. Errors: in_use, io.
     [[nodiscard]] Result<wire::SocketDirectory> claim(bool holds_socket);
@@ -45,19 +46,23 @@ class DataDirectory {
     void upgrade_layout();
     // Call it once the node's data has loaded. Until then, the export may be the only intact copy. Errors:
     // io.
-    [[nodiscard]] Result<void> discard_export();
+    [[nodiscard]] Result<void> discard_export(node::LogPosition loaded);
     [[nodiscard]] Result<void> export_database(node::FinalState state, Duration timeout);
+    // Call it last. It leaves only the member's data, since scripts test whether the directory is empty.
+    void close();
 
-    [[nodiscard]] std::filesystem::path node_dir() const { return home_ / "kvbus"; }
+    [[nodiscard]] std::string describe_copies() const;  // See refusals.h.
+    [[nodiscard]] std::filesystem::path node_dir() const { return home_ / node_name; }
     [[nodiscard]] bool has_started_before() const;
 
   private:
-    [[nodiscard]] Result<void> check_etcd_files();
-    [[nodiscard]] Result<void> find_node_data();
+    [[nodiscard]] Listing list() const;
+    [[nodiscard]] Result<Layout> recover();  // Returns a layout that is_startable().
+    [[nodiscard]] Result<void> take_step(Layout layout);
     [[nodiscard]] Result<void> move_into_member(bool leaves_link) const;
     [[nodiscard]] Result<void> write_identity(const Plan& plan) const;
     [[nodiscard]] Result<void> import_restore();
-    [[nodiscard]] Result<void> force_new_cluster() const;
+    [[nodiscard]] Result<void> force_new_cluster();
     [[nodiscard]] DirectoryState directory_state() const;
     void remove_links() const;
 

@@ -1,5 +1,7 @@
 #include "launcher/directory/database_export.h"
 
+#include <sstream>
+
 #include <fcntl.h>
 #include <sys/file.h>
 
@@ -91,10 +93,23 @@ bool DatabaseExport::is_being_written(const fs::path& snap) {
     return dir && flock(dir.fd(), LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
 
-Result<void> DatabaseExport::reset(const fs::path& snap) {
-    if (is_in(snap))
-        if (Result<void> moved = rename_durably(placeholder_for_export(snap), snap / "db"); !moved)
-            return moved;
+std::optional<DatabaseExport::Origin> DatabaseExport::origin_of(const fs::path& snap) {
+    std::istringstream tag(meta_value(snap / "db", etcd::SnapshotFile::tag_key));
+    std::uint64_t random = 0;
+    Origin origin;
+    tag >> random;
+    for (std::uint64_t* number : {&origin.cluster.value, &origin.index.value, &origin.revision.value})
+        tag.ignore() >> *number;
+    return tag && is_in(snap) ? std::optional(origin) : std::nullopt;
+}
+
+Result<void> DatabaseExport::reset(const fs::path& snap, const fs::path& kept) {
+    if (is_in(snap)) {
+        const fs::path placeholder = placeholder_for_export(snap);
+        Result<void> moved = kept.empty() ? Result<void>{} : rename_durably(snap / "db", kept);
+        if (moved) moved = rename_durably(placeholder, snap / "db");
+        if (!moved) return moved;
+    }
     std::error_code ignored;
     for (const fs::directory_entry& entry : fs::directory_iterator(snap, ignored)) {
         const std::string name = entry.path().filename();
@@ -118,7 +133,10 @@ Result<void> DatabaseExport::write(node::FinalState state, Duration timeout) con
     flock(snap_.fd(), LOCK_EX);  // The lock lasts until the process ends; see is_being_written().
     log_info("exporting revision " + std::to_string(state.machine.revision().value) + " to member/snap/db");
     const Instant deadline = monotonic_now() + timeout;
-    const std::string tag = std::to_string(random_seed());
+    std::string tag = std::to_string(random_seed());
+    for (const auto number :
+         {state.position.cluster.value, state.position.index.value, state.machine.revision().value})
+        tag += "_" + std::to_string(number);
     Result<void> done = storage::make_data_dir(scratch);
     if (done) done = write_backup(std::move(state), scratch / "backup", deadline);
     if (done) done = convert_backup(scratch, tag, deadline);

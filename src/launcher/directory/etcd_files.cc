@@ -64,14 +64,15 @@ bool EtcdFiles::has_export() const {
     return DatabaseExport::is_in(member_ / "snap") && applied_index() == 0;
 }
 
-EtcdFiles::Content EtcdFiles::content() const {
-    if (has_export()) return Content::own;
+EtcdContent EtcdFiles::content() const {
+    using enum EtcdContent;
+    if (has_export()) return exported;
     if (is_present(database()))
-        return bolt::is_placeholder(bolt::MappedFile(database()).bytes()) ? Content::own : Content::data;
+        return bolt::is_placeholder(bolt::MappedFile(database()).bytes()) ? placeholders : foreign;
     const std::vector<fs::path> logs = files_with(".wal", member_ / "wal");
     for (const fs::path& file : logs)
-        if (bolt::MappedFile(file).bytes() != empty_etcd_wal()) return Content::data;
-    return logs.empty() ? Content::none : Content::own;
+        if (bolt::MappedFile(file).bytes() != empty_etcd_wal()) return foreign;
+    return logs.empty() ? none : placeholders;
 }
 
 std::optional<RestoredCluster> EtcdFiles::restored_cluster() const {
@@ -108,7 +109,7 @@ Result<void> EtcdFiles::convert_into(const fs::path& node_dir) const {
 }
 
 Result<void> EtcdFiles::write_placeholders() const {
-    if (!is_present(database()) || content() != Content::own)
+    if (!is_present(database()) || !are_own())
         if (Result<void> written = write_if_different(database(), bolt::placeholder_file()); !written)
             return written;
     std::error_code ignored;

@@ -6,6 +6,7 @@
 #include <kvbus/error.h>
 
 #include "launcher/directory/etcd_wal.h"
+#include "launcher/directory/layout.h"
 
 namespace kvbus::launcher {
 
@@ -14,18 +15,16 @@ namespace kvbus::launcher {
 
 class EtcdFiles {
   public:
-    enum class Content : std::uint8_t {
-        none,
-        own,   // kvbus-etcd has written the files: placeholders, or an export (database_export.h).
-        data,  // etcd or etcdutl has written the files.
-    };
-
     // `wal_dir` is etcd's setting, and may be empty.
     EtcdFiles(const std::filesystem::path& member, const std::filesystem::path& wal_dir)
         : member_(member), wal_dir_(wal_dir.empty() ? member / "wal" : wal_dir) {}
 
     [[nodiscard]] std::filesystem::path database() const { return member_ / "snap/db"; }
-    [[nodiscard]] Content content() const;
+    [[nodiscard]] EtcdContent content() const;
+    [[nodiscard]] bool are_own() const {
+        const EtcdContent found = content();
+        return found == EtcdContent::placeholders || found == EtcdContent::exported;
+    }
     // Returns nothing unless the log is as etcdutl has left it, and no etcd has the database open.
     [[nodiscard]] std::optional<RestoredCluster> restored_cluster() const;
 

@@ -41,7 +41,7 @@ constexpr FlagGroup groups[] = {
     {Effect::mapped, ordinary, "export-db-timeout~",
      "only in kvbus: how long a stop may spend on writing member/snap/db. The default is 20s, and 0 skips it"},
     {Effect::mapped, protective, "auth-token=simple auth-token-ttl#",
-     "tokens have the given lifetime, and are valid at every member, but are no JWTs. By default, and at the latest, they expire 12 hours after their last use"},
+     "tokens have the given lifetime, and are valid at every member, but are no JWTs. By default, and at the latest, they expire 12 hours after their last use. With an empty auth-token, or jwt without priv-key, no password logs in"},
     {Effect::mapped, protective,
      "cert-file key-file trusted-ca-file client-cert-auth? client-crl-file client-cert-allowed-hostname auto-tls? "
      "cipher-suites tls-min-version tls-max-version",
@@ -63,7 +63,7 @@ constexpr FlagGroup groups[] = {
      "kvbus does not run on bbolt"},
     {Effect::none, ordinary,
      "initial-corrupt-check? corrupt-check-time~ compact-hash-check-enabled? compact-hash-check-time~",
-     "each start verifies the stored data, and members compare their hashes every second"},
+     "members check their data at each start and in the background, and compare their hashes every second"},
     {Effect::none, ordinary,
      "pre-vote? initial-election-tick-advance? enable-lease-checkpoint? enable-lease-checkpoint-persist? feature-gates",
      "kvbus always uses pre-vote, campaigns early after a restart, stores the deadlines of leases, and has no feature gates"},

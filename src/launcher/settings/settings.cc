@@ -125,7 +125,9 @@ Result<void> EtcdSettings::set(const Flag& flag, std::string_view value, const s
     Result<std::string> canonical = canonical_value(flag.type, trimmed(value));
     if (!canonical) return bad_usage(origin + ": " + canonical.error().message);
     by_flag.erase(std::string(flag.name));
-    if (!canonical->empty()) by_flag.emplace(flag.name, Setting{std::move(*canonical), origin});
+    // An empty auth-token switches tokens off. Any other empty value means the default.
+    if (!canonical->empty() || flag.name == "auth-token")
+        by_flag.emplace(flag.name, Setting{std::move(*canonical), origin});
     return {};
 }
 

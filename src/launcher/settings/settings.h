@@ -19,7 +19,7 @@ struct Setting {
 };
 
 struct EtcdSettings {
-    std::map<std::string, Setting, std::less<>> by_flag;  // No value is empty.
+    std::map<std::string, Setting, std::less<>> by_flag;  // Only auth-token may be empty.
     std::vector<std::string> warnings;
     bool wants_help = false;
     bool wants_version = false;

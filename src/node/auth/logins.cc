@@ -149,6 +149,10 @@ Result<CredentialId> Logins::check_gateway(CredentialId by, const std::string& n
 }
 
 void Logins::answer(Instant now, const Asker& asker, const wire::LoginRequest& request) {
+    if (!request.by_name && !config_.token_lifetime.allows_passwords)
+        return answers_.error(asker, Code::unsupported,
+                              "this member's setting auth-token allows no login by password; use a "
+                              "client certificate");
     if (request.proof.empty() && !request.by_name)
         return answers_.reply(asker, wire::append_login_reply, recipe_for(asker, request.name));
     const auto credential =
@@ -203,7 +207,8 @@ Result<CredentialId> Logins::bearer_of(std::string_view token) {
     if (who == nullptr) return token_has_ended();
     const machine::ClusterTime issued = issue_time_of(token), used = last != nullptr ? last->time : issued;
     const bool is_of_password = *credential != who->id;  // The others stand for certificates.
-    if (is_of_password && (config_.token_lifetime.has_ended(machine.time() - issued, machine.time() - used) ||
+    if (is_of_password && (!config_.token_lifetime.allows_passwords ||
+                           config_.token_lifetime.has_ended(machine.time() - issued, machine.time() - used) ||
                            horizon_.has_ended(issued, used)))
         return token_has_ended();
     note_use({digest, *credential, who->id});
@@ -258,6 +263,10 @@ void Logins::answer(const Asker& asker, const wire::AuthRequest& request) {
             status.state = {auth.state().revision, auth.state().is_enabled};
         return answers_.reply(asker, wire::append_auth_reply, status);
     }
+    // Authentication may have been enabled since the request arrived.
+    if (asker.is_anonymous && auth.state().is_enabled)
+        return answers_.error(asker, Code::permission_denied,
+                              "a client without a user may not see users; log in");
     const machine::Principal& who = *auth.find(asker.by);
     AuthResult result{.header = {}, .caller = std::string(who.name), .state = as_seen_by(auth, who)};
     if (request.with_cluster_secret) {

@@ -13,6 +13,7 @@ struct TokenLifetime {
 
     Duration idle = idle_max;          // Counts from the last use.
     Duration total = Duration::max();  // Counts from the login.
+    bool allows_passwords = true;      // Otherwise no such token is issued or accepted.
 
     [[nodiscard]] bool is_limited() const { return std::min(idle, total) < idle_max; }
 

@@ -81,6 +81,7 @@ HealthMonitor::HealthMonitor(const Config& config, Replica& replica, Disk& disk,
       members_(members),
       alarms_(alarms),
       verifier_(config.self, corrupt ? Verifier::Standing::unproven : Verifier::Standing::good),
+      scrubber_(now),
       started_(now) {
     verifier_.applied(replica.applied.index, replica.machine.replica_hash());
     if (!corrupt) return;
@@ -89,16 +90,37 @@ HealthMonitor::HealthMonitor(const Config& config, Replica& replica, Disk& disk,
 }
 
 Instant HealthMonitor::deadline() const {
-    return std::min(
-        {verifier_.deadline(), outage_.deadline(), foreign_peers_.deadline(), other_foundings_.deadline()});
+    if (!is_damaged_ && replica_.machine.damage()) return at_once;
+    return std::min({scrubber_.deadline(), verifier_.deadline(), outage_.deadline(),
+                     foreign_peers_.deadline(), other_foundings_.deadline()});
+}
+
+// The disk gets no mark, since no damaged record has reached it.
+bool HealthMonitor::scrub(Instant now) {
+    if (const auto since = verifier_.tie_since()) scrubber_.hurry(*since);
+    scrubber_.turn(now, replica_.machine);
+    const std::optional<std::string>& damage = replica_.machine.damage();
+    if (!damage || std::exchange(is_damaged_, true)) return false;
+    alarms_.raise(now, AlarmType::corrupt,
+                  "in the memory of node " + config_.name + ", " + *damage +
+                      "; it serves nothing until it has started again from its disk. Test the memory of that "
+                      "machine");
+    replica_.core.abstain(now, true);
+    return true;
 }
 
 // A corrupt member still votes and acknowledges, as its log is intact, but never serves or saves its state.
 bool HealthMonitor::verify(Instant now) {
-    const std::span<const NodeId> voters = replica_.core.membership().voters;
-    if (replica_.leads()) verifier_.set_round_trip(members_.round_trip());
-    verifier_.turn(now, replica_.leads() ? voters : std::span<const NodeId>{},
-                   replica_.applied.term == replica_.role.term);
+    const raft::Membership& membership = replica_.core.membership();
+    Verifier::Leadership leadership;
+    if (replica_.leads()) {
+        verifier_.set_round_trip(members_.round_trip());
+        leadership = {.voters = membership.voters,
+                      .learners = membership.learners,
+                      .has_applied_own_term = replica_.applied.term == replica_.role.term,
+                      .verified_as_of = scrubber_.verified_as_of()};
+    }
+    verifier_.turn(now, leadership);
     for (const auto& [to, body] : verifier_.take_messages())
         peers_.send(to, body);
     if (verifier_.standing() == standing_) return false;
@@ -106,7 +128,7 @@ bool HealthMonitor::verify(Instant now) {
     standing_ = verifier_.standing();
     if (verifier_.is_good()) {
         disk_.mark_corrupt(std::nullopt);
-        alarms_.clear(AlarmType::corrupt);
+        if (!is_damaged_) alarms_.clear(AlarmType::corrupt);
     } else if (standing_ == Verifier::Standing::differs || !alarms_.is_raised(AlarmType::corrupt)) {
         // The second case is a snapshot that replaced the state in the iteration that found the difference.
         const std::string why = describe(config_.name, *verifier_.difference());

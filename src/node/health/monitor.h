@@ -1,5 +1,5 @@
-// Decides whether this member may serve. Raises CORRUPT (verifier.h) and SPLIT (foreign_peers.h), and logs
-// why there is no leader (outage.h). full_disk.h measures the other alarms. Owned by the loop thread.
+// Decides whether this member may serve. Raises CORRUPT (verifier.h, scrubber.h) and SPLIT (foreign_peers.h),
+// and logs why there is no leader (outage.h). full_disk.h measures the other alarms. Loop thread.
 #pragma once
 
 #include <optional>
@@ -8,6 +8,7 @@
 #include "node/health/alarms.h"
 #include "node/health/foreign_peers.h"
 #include "node/health/outage.h"
+#include "node/health/scrubber.h"
 #include "node/health/verifier.h"
 #include "node/membership/members.h"
 #include "node/peers.h"
@@ -36,8 +37,11 @@ class HealthMonitor {
     [[nodiscard]] bool check_other_foundings(Instant now);
     void check_foreign_peers(Instant now);
     void log_outage(Instant now, bool disk_is_empty, bool is_old_copy, bool fetches_snapshot);
+    [[nodiscard]] bool scrub(Instant now);
     [[nodiscard]] bool verify(Instant now);
     [[nodiscard]] Instant deadline() const;
+
+    [[nodiscard]] bool is_damaged() const { return is_damaged_; }
 
     // The error for clients of a node that began a cluster alone, and may have done so by mistake.
     [[nodiscard]] std::optional<Error> refusal_alone(Instant now) const;
@@ -52,6 +56,8 @@ class HealthMonitor {
 
     Verifier verifier_;
     Verifier::Standing standing_ = verifier_.standing();  // CORRUPT is raised unless this is `good`.
+    Scrubber scrubber_;
+    bool is_damaged_ = false;  // CORRUPT then stays raised.
     Outage outage_;
     ForeignPeers foreign_peers_;
     ForeignPeers other_foundings_;  // These peers have this cluster's id, but another history.

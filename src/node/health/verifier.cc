@@ -77,27 +77,30 @@ Duration Verifier::interval() const {
     return std::max(interval_min, 3 * round_trip_);
 }
 
-void Verifier::turn(Instant now, std::span<const NodeId> voters, bool has_applied_own_term) {
+void Verifier::turn(Instant now, const Leadership& leadership) {
     deadline_ = never;
-    if (voters.size() < 2) return round_.reset();
-    if (round_ && round_->split_since && !round_->agreed) decide(now, voters);
-    const bool is_open = round_ && round_->split_since && !round_->agreed;
+    if (leadership.voters.size() + leadership.learners.size() < 2) return round_.reset();
+    if (tie_since()) decide(now, leadership);
     if (now >= due_) {
-        if (has_applied_own_term && !is_open && applied_ && (!round_ || applied_ > round_->own.index))
+        if (leadership.has_applied_own_term && !tie_since() && applied_ &&
+            (!round_ || applied_ > round_->own.index))
             round_ = Round{.own = recent_[applied_.value % recent_max]};
-        ask(now, voters);
+        ask(now, leadership);
     }
-    const bool all_settled = std::ranges::all_of(voters, [&](NodeId node) { return is_settled(node); });
+    const auto is_done = [&](NodeId node) { return is_settled(node); };
+    const bool all_settled =
+        std::ranges::all_of(leadership.voters, is_done) && std::ranges::all_of(leadership.learners, is_done);
     if (!all_settled || !round_ || applied_ > round_->own.index) deadline_ = due_;
 }
 
 // Also asks the members that differ, since they may be rebuilt at any time.
-void Verifier::ask(Instant now, std::span<const NodeId> voters) {
+void Verifier::ask(Instant now, const Leadership& leadership) {
     due_ = now + interval();
     if (!round_) return;
-    for (const NodeId node : voters) {
-        if (!is_settled(node))
-            messages_.emplace_back(node, wire::StateCheck{round_->own.index, form, round_->agreed});
+    for (const std::span<const NodeId> members : {leadership.voters, leadership.learners}) {
+        for (const NodeId node : members)
+            if (!is_settled(node))
+                messages_.emplace_back(node, wire::StateCheck{round_->own.index, form, round_->agreed});
     }
 }
 
@@ -115,19 +118,24 @@ void Verifier::reported(Instant now, NodeId from, const wire::StateReport& repor
     if (wants_verdict && !round_->split_since) round_->split_since = now;
 }
 
-void Verifier::decide(Instant now, std::span<const NodeId> voters) {
-    std::map<std::uint64_t, std::size_t> nodes;  // Counts the members with each hash.
-    ++nodes[round_->own.hash];
-    for (const auto& [node, report] : round_->reports)
+void Verifier::decide(Instant now, const Leadership& leadership) {
+    const std::span<const NodeId> voters = leadership.voters;
+    std::map<std::uint64_t, std::size_t> nodes{{round_->own.hash, 1}};  // Counts the voters with each hash.
+    std::size_t reported = 1;
+    for (const auto& [node, report] : round_->reports) {
+        if (std::ranges::count(voters, node) == 0) continue;
         ++nodes[report.hash];
+        ++reported;
+    }
     for (const auto& [hash, count] : nodes)
-        if (2 * count > voters.size()) round_->agreed = hash;
-    const bool all_reported = round_->reports.size() + 1 >= voters.size();
-    if (!round_->agreed && (all_reported || now - *round_->split_since >= split_intervals * interval()))
+        if (count > 1 && 2 * count > voters.size()) round_->agreed = hash;
+    const Instant since = *round_->split_since;
+    const bool has_waited = reported >= voters.size() || now - since >= split_intervals * interval();
+    if (!round_->agreed && has_waited && leadership.verified_as_of >= since)
         round_->agreed = round_->own.hash;
     if (!round_->agreed) return;
     compare(round_->own.index, round_->own.hash, *round_->agreed);
-    ask(now, voters);
+    ask(now, leadership);
 }
 
 }  // namespace kvbus::node

@@ -1,6 +1,7 @@
-// Verifies that all replicas have the same state. About once a second, the leader collects the voters' hashes
-// at an index that it has applied. The majority's hash is correct or, without a majority, the leader's. A
-// member that differs gets that hash, and marks itself; so does the leader. Owned by the loop thread.
+// Verifies that all replicas have the same state. About once a second, the leader collects the members'
+// hashes at an index that it has applied. The hash of a majority of the voters is correct. Without two such
+// voters the leader's is, once the leader has found its own records intact. A member that differs gets that
+// hash, and marks itself; so does the leader. Owned by the loop thread.
 //
 // Invariant: hashes are compared only at equal indexes, and describe the state right after that entry.
 #pragma once
@@ -40,9 +41,18 @@ class Verifier {
     void checked(NodeId from, const wire::StateCheck& check);
     void reported(Instant now, NodeId from, const wire::StateReport& report);
 
-    // `voters` is empty unless this node leads. A round begins only once the leader has applied an entry of
-    // its own term. Until then the leader may be behind a restarted member, which has no earlier hash.
-    void turn(Instant now, std::span<const NodeId> voters, bool has_applied_own_term = true);
+    struct Leadership {
+        std::span<const NodeId> voters{};  // It is empty unless this node leads.
+        std::span<const NodeId> learners{};
+        // Until then the leader may be behind a restarted member, which has no earlier hash.
+        bool has_applied_own_term = true;
+        Instant verified_as_of = never;  // See Scrubber.
+    };
+    void turn(Instant now, const Leadership& leadership);
+    // Since then a verdict has waited for the leader to check its records.
+    [[nodiscard]] std::optional<Instant> tie_since() const {
+        return round_ && !round_->agreed ? round_->split_since : std::nullopt;
+    }
     void set_round_trip(Duration round_trip) { round_trip_ = round_trip; }
     [[nodiscard]] Instant deadline() const { return deadline_; }
 
@@ -73,8 +83,8 @@ class Verifier {
     void compare(Index index, std::uint64_t own, std::uint64_t agreed);
 
     [[nodiscard]] Duration interval() const;
-    void ask(Instant now, std::span<const NodeId> voters);
-    void decide(Instant now, std::span<const NodeId> voters);
+    void ask(Instant now, const Leadership& leadership);
+    void decide(Instant now, const Leadership& leadership);
     [[nodiscard]] bool is_settled(NodeId node) const;
 
     static constexpr std::size_t recent_max = 1024;

@@ -1,9 +1,11 @@
 #include "node/membership/founding_guard.h"
 
 #include <algorithm>
+#include <utility>
 
 #include "base/mutant.h"
 #include "base/sometimes.h"
+#include "machine/mix.h"
 #include "node/membership/member_plan.h"
 
 namespace kvbus::node {
@@ -16,7 +18,7 @@ std::optional<Index> first_difference(std::span<const wire::Epoch> own, const wi
     if (other.founding != own.front()) return std::min(own.front().index, other.founding.index);
     if (other.newest.id == 0 || other.newest == own.back()) return std::nullopt;
 
-    const bool may_be_forgotten = own.size() == wire::epochs_max && other.newest.index < own[1].index;
+    const bool may_be_forgotten = own.size() >= wire::epochs_max && other.newest.index < own[1].index;
     if (may_be_forgotten) return own[1].index;
     const auto shared = std::ranges::find(own, other.newest);
     return shared == own.end() ? other.newest.index : std::next(shared)->index;
@@ -41,51 +43,85 @@ const std::vector<wire::Epoch>& FoundingGuard::epochs() const {
     return epochs_;
 }
 
+void FoundingGuard::will_apply(const raft::Entry& entry) {
+    if (entry.type != raft::EntryType::no_op) return;
+    if (std::exchange(last_no_op_, entry.id) != replica_.applied) before_no_ops_ = replica_.applied;
+}
+
+// A leader may begin its epoch before it has applied its own no-op.
+raft::EntryId FoundingGuard::last_before_no_ops() const {
+    const Term term = replica_.role.term;
+    const bool has_applied_no_op = replica_.applied == last_no_op_ || replica_.applied.term == term;
+    raft::EntryId last = has_applied_no_op ? before_no_ops_ : replica_.applied;
+    for (const raft::Entry& entry : replica_.core.unapplied())
+        if (entry.id.term < term && entry.type != raft::EntryType::no_op) last = entry.id;
+    return last;
+}
+
 void FoundingGuard::turn(Instant now) {
     raft::Core& core = replica_.core;
     if (allows_proposals() || !replica_.leads()) return;
-    const auto own = std::ranges::find(epochs(), config_.founding_id, &wire::Epoch::id);
+    const Term term = replica_.role.term;
+    const std::uint64_t id = machine::mix(config_.founding_id, term.value) | 1;
+    const auto own = std::ranges::find(epochs(), id, &wire::Epoch::id);
     if (own != epochs_.end()) {
-        is_current_ = own->index <= core.commit();
+        if (own->index <= core.commit()) epoch_term_ = term;
     } else if (core.may_reconfigure()) {
-        (void)core.reconfigure(now, with_epoch(core.membership(), {config_.founding_id, core.last() + 1}));
+        const bool may_keep_more = replica_.machine.level() >= machine::level_management_rules;
+        (void)core.reconfigure(now, with_epoch(core.membership(), {id, core.last() + 1, last_before_no_ops()},
+                                               may_keep_more ? wire::epochs_max_later : wire::epochs_max));
     }
 }
 
 bool FoundingGuard::allows_proposals() const {
-    return config_.founding_id == 0 || is_current_;
+    if (mutated(Mutant::failover_without_epoch) && !epochs().empty() &&
+        epochs_.back().index <= replica_.core.commit())
+        return true;
+    return config_.founding_id == 0 || epoch_term_ == replica_.role.term;
 }
 
-std::optional<wire::LogIdentity> FoundingGuard::identity() const {
+std::optional<wire::LogIdentity> FoundingGuard::identity_for(NodeId receiver) const {
     if (config_.founding_id == 0) return std::nullopt;
-    if (epochs().empty()) return wire::LogIdentity{.commit = replica_.core.commit()};
-    return wire::LogIdentity{epochs_.front(), replica_.core.commit(), epochs_.back(), is_current_};
+    const Index commit = replica_.core.commit();
+    if (epochs().empty()) return wire::LogIdentity{.commit = commit};
+    const auto proof = contradicted_at_.find(receiver);
+    return wire::LogIdentity{.founding = epochs_.front(),
+                             .commit = commit,
+                             .newest = epochs_.back(),
+                             .commit_term = replica_.core.term_of(commit).value_or(Term{}),
+                             .contradicted_at = proof == contradicted_at_.end() ? Index{} : proof->second};
+}
+
+// Finds a history whose own writes are so few that they end before the epoch of this one.
+bool FoundingGuard::ends_beside_epoch(const wire::LogIdentity& other) const {
+    return other.commit_term > Term{} && std::ranges::any_of(epochs_, [&](const wire::Epoch& epoch) {
+               return epoch.index <= replica_.core.commit() && other.commit > epoch.preceding.index &&
+                      other.commit_term <= epoch.preceding.term;
+           });
 }
 
 FoundingGuard::Verdict FoundingGuard::judge(const wire::PeerFrame& frame) {
-    if (mutated(Mutant::foundings_not_compared)) return Verdict::accept;
-    const std::optional<wire::LogIdentity> own = identity();
     const std::optional<wire::LogIdentity>& other = frame.header.log;
-    if (!own || !other) return Verdict::accept;
-    const std::optional<Index> known_difference = first_difference(epochs_, *other);
-    if (!known_difference) {
-        // A node that has caught up with a running cluster is no old copy, so a failover needs no new epoch.
-        is_current_ = is_current_ || (other->is_current && replica_.core.last() >= other->commit);
-        return Verdict::accept;
-    }
-
-    const Index difference = *known_difference;
-    bool is_proven = own->commit >= difference && other->commit >= difference;
-    if (mutated(Mutant::uncommitted_founding_counts))
-        is_proven = own->founding.id != 0 && other->founding.id != 0;
-    if (is_proven) {
+    if (config_.founding_id == 0 || !other || mutated(Mutant::foundings_not_compared)) return Verdict::accept;
+    const Index commit = replica_.core.commit();
+    const std::optional<Index> known_difference = first_difference(epochs(), *other);
+    bool is_proven = known_difference && std::min(commit, other->commit) >= *known_difference;
+    if (mutated(Mutant::uncommitted_founding_counts) && known_difference)
+        is_proven = !epochs_.empty() && other->founding.id != 0;
+    if (is_proven || (known_difference && ends_beside_epoch(*other))) {
         sometimes(Sometimes::frame_of_another_founding);
+        contradicted_at_[frame.header.from] = other->commit;
         return Verdict::foreign;
     }
+    contradicted_at_.erase(frame.header.from);
+    // A frame names only the newest epoch, so the node with the shorter log may lack the proof.
+    if (other->contradicted_at && other->contradicted_at <= commit) return Verdict::foreign;
+    if (!known_difference) return Verdict::accept;
+
+    const Index difference = *known_difference;
     const auto* message = std::get_if<raft::Message>(&frame.body);
     if (message == nullptr || is_from_follower(*message)) return Verdict::accept;
-    return own->commit >= difference || matches_entry_from(difference, *message) ? Verdict::drop
-                                                                                 : Verdict::accept;
+    return commit >= difference || matches_entry_from(difference, *message) ? Verdict::drop : Verdict::accept;
 }
 
 // Raft would keep such an entry, although the logs are known to differ there.

@@ -1,10 +1,12 @@
 // Keeps this log apart from logs with other epochs (wire/founding/founding.h). Raft assumes that equal terms
 // and indexes mean equal entries, which fails if a majority loses or rolls back its data. Loop thread.
 //
-// Invariant: after a start of the cluster, a leader proposes no write before it has committed a new epoch. An
-// epoch that may still be replaced therefore has no write behind it, and nodes of one history never judge
-// each other foreign.
+// Invariant: a leader proposes no write before it has committed an epoch of its own. Histories part only at
+// an election, so two that both have new writes differ in their epochs. An epoch that may still be replaced
+// has no write behind it, so nodes of one history never judge each other foreign.
 #pragma once
+
+#include <map>
 
 #include "node/node.h"
 #include "node/replica.h"
@@ -16,11 +18,12 @@ class FoundingGuard {
   public:
     FoundingGuard(const Config& config, Replica& replica) : config_(config), replica_(replica) {}
 
-    // A leader begins an epoch, unless the newest one is current.
+    void will_apply(const raft::Entry& entry);
+    // A new leader begins its epoch.
     void turn(Instant now);
     [[nodiscard]] bool allows_proposals() const;
 
-    [[nodiscard]] std::optional<wire::LogIdentity> identity() const;
+    [[nodiscard]] std::optional<wire::LogIdentity> identity_for(NodeId receiver) const;
 
     enum class Verdict : std::uint8_t {
         accept,
@@ -31,12 +34,17 @@ class FoundingGuard {
 
   private:
     [[nodiscard]] const std::vector<wire::Epoch>& epochs() const;
+    [[nodiscard]] raft::EntryId last_before_no_ops() const;
+    [[nodiscard]] bool ends_beside_epoch(const wire::LogIdentity& other) const;
     [[nodiscard]] bool matches_entry_from(Index first, const raft::Message& message) const;
 
     const Config& config_;
     Replica& replica_;
-    bool is_current_ = false;  // See wire::LogIdentity.
-    mutable Blob directory_;   // epochs_ caches the decoded form of these bytes.
+    raft::EntryId before_no_ops_;  // Only no-ops follow this entry, up to the next one.
+    raft::EntryId last_no_op_;
+    Term epoch_term_;  // This node has committed its epoch as the leader of that term.
+    std::map<NodeId, Index> contradicted_at_;  // It lists the peers whose last frame proved them foreign.
+    mutable Blob directory_;                   // epochs_ caches the decoded form of these bytes.
     mutable std::vector<wire::Epoch> epochs_;
 };
 

@@ -29,10 +29,11 @@ StandingOf standing_by(const raft::Status& status, const CatchUp& catch_up, Node
 
 }  // namespace
 
-void MemberChanges::serve(const Asker& asker, Instant deadline, const MemberChange& change) {
+void MemberChanges::serve(const Asker& asker, Instant deadline, const MemberChange& change,
+                          const wire::MemberRules& rules) {
     if (pending_.size() >= pending_max)
         return answers_.error(asker, Code::overloaded, "too many changes of members wait; try again later");
-    pending_.push_back({asker, deadline, change, next_id_++});
+    pending_.push_back({asker, deadline, change, rules, next_id_++});
 }
 
 // The sender repeats the change until it has a reply, so a full queue may drop it.
@@ -45,7 +46,8 @@ void MemberChanges::on_forwarded_change(Instant now, NodeId from, const wire::Fo
            .id = forwarded.id,
            .type = wire::RequestType::member_change,
            .by = forwarded.by},
-          config_.deadline(now, std::chrono::milliseconds{forwarded.timeout_ms}), forwarded.change);
+          config_.deadline(now, std::chrono::milliseconds{forwarded.timeout_ms}), forwarded.change,
+          forwarded.rules);
 }
 
 void MemberChanges::on_change_reply(Instant now, const wire::ChangeReply& reply) {
@@ -101,7 +103,7 @@ void MemberChanges::try_change(Instant now, Pending& pending) {
                         "the change of members is not complete yet, and goes on if the leader took it up; "
                         "'kvctl member list' shows how far it is"};
     peers_.send(replica_.role.leader, wire::ForwardedChange{pending.id, static_cast<std::uint32_t>(left),
-                                                            pending.change, pending.asker.by});
+                                                            pending.change, pending.asker.by, pending.rules});
 }
 
 Result<void> MemberChanges::hand_over(Instant now, Pending& pending) {
@@ -124,8 +126,8 @@ Result<void> MemberChanges::reconfigure(Instant now, Pending& pending) {
                          std::to_string(change.reads_level) + "; install a newer kvbus there"};
     }
     const raft::Status status = replica_.core.status();
-    auto wanted =
-        plan(replica_.core.membership(), pending.change, standing_by(status, catch_up_, config_.self));
+    auto wanted = plan(replica_.core.membership(), pending.change,
+                       standing_by(status, catch_up_, config_.self), pending.rules);
     if (!wanted.ok()) return wanted.error();
     pending.index = status.commit;
     if (*wanted) {

@@ -23,7 +23,8 @@ class MemberChanges {
           answers_(answers),
           audit_(audit) {}
 
-    void serve(const Asker& asker, Instant deadline, const MemberChange& change);
+    void serve(const Asker& asker, Instant deadline, const MemberChange& change,
+               const wire::MemberRules& rules);
     void on_forwarded_change(Instant now, NodeId from, const wire::ForwardedChange& forwarded);
     void on_change_reply(Instant now, const wire::ChangeReply& reply);
     void leader_changed();  // Retries all changes.
@@ -42,6 +43,7 @@ class MemberChanges {
         Asker asker;
         Instant deadline;
         MemberChange change;
+        wire::MemberRules rules;
         std::uint64_t id = 0;  // Identifies the change when it is forwarded.
         Stage stage = Stage::here;
         Instant next_try{};

@@ -21,6 +21,22 @@ void insert(std::vector<NodeId>& nodes, NodeId node) {
     nodes.insert(std::ranges::lower_bound(nodes, node), node);
 }
 
+Result<void> check_new_member(const raft::Membership& membership, const MemberChange& change,
+                              const StandingOf& standing_of, const wire::MemberRules& rules) {
+    if (change.stays_learner && rules.learners_max != 0 && membership.learners.size() >= rules.learners_max)
+        return Error{Code::too_large, "max-learners allows no further learner beside the present " +
+                                          std::to_string(membership.learners.size()) +
+                                          "; promote or remove one first, or raise that setting"};
+    const std::size_t voters = membership.voters.size();
+    const auto heard = static_cast<std::size_t>(
+        std::ranges::count_if(membership.voters, [&](NodeId voter) { return standing_of(voter).is_heard; }));
+    if (!rules.needs_spare_vote || change.is_forced || voters == 1 || heard > (voters + 1) / 2) return {};
+    return Error{Code::quorum_at_risk,
+                 "only " + std::to_string(heard) + " of the " + std::to_string(voters) +
+                     " voting members can be heard, which is no majority with one more. Start the missing "
+                     "ones first, or remove those that are gone; --force adds the member all the same"};
+}
+
 // A membership whose parts can be changed one by one.
 class Draft {
   public:
@@ -75,6 +91,8 @@ class Draft {
                          "those that are gone; --force does it all the same"};
     }
 
+    [[nodiscard]] std::size_t learner_count() const { return membership_.learners.size(); }
+
     // Returns whether a learner was promoted.
     [[nodiscard]] bool promote_ready() {
         const std::size_t voters = membership_.voters.size();
@@ -85,8 +103,8 @@ class Draft {
         return membership_.voters.size() > voters;
     }
 
-    void add(const wire::Epoch& epoch) {
-        if (std::cmp_equal(std::ranges::count_if(directory_, wire::is_epoch), wire::epochs_max)) {
+    void add(const wire::Epoch& epoch, std::size_t epochs_max) {
+        while (std::cmp_greater_equal(std::ranges::count_if(directory_, wire::is_epoch), epochs_max)) {
             const auto founding = std::ranges::find_if(directory_, wire::is_epoch);
             directory_.erase(std::find_if(founding + 1, directory_.end(), wire::is_epoch));
         }
@@ -95,14 +113,14 @@ class Draft {
 
     // The directory keeps the most recently removed members, so that they can be notified.
     [[nodiscard]] raft::Membership take() {
-        const auto is_gone = [&](const MemberRecord& record) {
-            return !raft::is_member(membership_, record.id);
+        const auto is_removed = [&](const MemberRecord& record) {
+            return !raft::is_member(membership_, record.id) && !wire::is_epoch(record);
         };
-        auto surplus = std::ranges::count_if(directory_, is_gone) -
-                       static_cast<std::ptrdiff_t>(limits::removed_members_max);
-        std::erase_if(directory_, [&](const MemberRecord& record) {
-            return is_gone(record) && !wire::is_epoch(record) && surplus-- > 0;
-        });
+        // Older releases read no more removed members and epochs together.
+        auto surplus = std::ranges::count_if(directory_, is_removed) -
+                       static_cast<std::ptrdiff_t>(limits::removed_members_max - wire::epochs_max);
+        std::erase_if(directory_,
+                      [&](const MemberRecord& record) { return is_removed(record) && surplus-- > 0; });
         membership_.directory = wire::encode_directory(directory_);
         return std::move(membership_);
     }
@@ -229,9 +247,12 @@ class Draft {
 }  // namespace
 
 Result<std::optional<raft::Membership>> plan(const raft::Membership& membership, const MemberChange& change,
-                                             const StandingOf& standing_of) {
+                                             const StandingOf& standing_of, const wire::MemberRules& rules) {
     Draft draft(membership, standing_of);
     if (auto made = draft.make(change); !made.ok()) return made.error();
+    if (draft.learner_count() > membership.learners.size())
+        if (auto allowed = check_new_member(membership, change, standing_of, rules); !allowed.ok())
+            return allowed.error();
     if (auto checked = draft.check_quorum(); !checked.ok()) {
         if (!change.is_forced || checked.error().code != Code::quorum_at_risk) return checked.error();
     }
@@ -267,10 +288,11 @@ std::optional<raft::Membership> with_new_addresses(const raft::Membership& membe
     return wanted;
 }
 
-raft::Membership with_epoch(const raft::Membership& membership, const wire::Epoch& epoch) {
+raft::Membership with_epoch(const raft::Membership& membership, const wire::Epoch& epoch,
+                            std::size_t epochs_max) {
     const StandingOf not_needed;
     Draft draft(membership, not_needed);
-    draft.add(epoch);
+    draft.add(epoch, epochs_max);
     return draft.take();
 }
 

@@ -25,7 +25,8 @@ using StandingOf = std::function<Standing(NodeId)>;
 // quorum_at_risk, unavailable (temporary), not_caught_up, invalid_argument (no voter is left), too_large.
 [[nodiscard]] Result<std::optional<raft::Membership>> plan(const raft::Membership& membership,
                                                            const MemberChange& change,
-                                                           const StandingOf& standing_of);
+                                                           const StandingOf& standing_of,
+                                                           const wire::MemberRules& rules = {});
 
 // Promotes the learners that have caught up, except permanent ones. Returns nothing if there are none.
 [[nodiscard]] std::optional<raft::Membership> with_ready_learners(const raft::Membership& membership,
@@ -35,7 +36,8 @@ using StandingOf = std::function<Standing(NodeId)>;
 [[nodiscard]] std::optional<raft::Membership> with_new_addresses(const raft::Membership& membership,
                                                                  const std::vector<Member>& moved);
 
-[[nodiscard]] raft::Membership with_epoch(const raft::Membership& membership, const wire::Epoch& epoch);
+[[nodiscard]] raft::Membership with_epoch(const raft::Membership& membership, const wire::Epoch& epoch,
+                                          std::size_t epochs_max);
 
 [[nodiscard]] bool was_removed(const raft::Membership& membership, NodeId node);
 

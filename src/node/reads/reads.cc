@@ -41,11 +41,13 @@ std::pair<std::string_view*, std::string_view*> views_of(Reads::Query& query) {
 
 }  // namespace
 
-Reads::Reads(const Config& config, Replica& replica, const Alarms& alarms, Snapshots& snapshots,
-             Logins& logins, LeaseTimes& lease_times, Answers& answers, wire::NodeStatus& counters)
+Reads::Reads(const Config& config, Replica& replica, const Alarms& alarms,
+             const LoggedRestrictions& restrictions, Snapshots& snapshots, Logins& logins,
+             LeaseTimes& lease_times, Answers& answers, wire::NodeStatus& counters)
     : config_(config),
       replica_(replica),
       alarms_(alarms),
+      restrictions_(restrictions),
       snapshots_(snapshots),
       logins_(logins),
       lease_times_(lease_times),
@@ -64,7 +66,10 @@ void Reads::serve_read(Asker&& asker, Instant deadline, const Query& query) {
     if (range != nullptr && range->paging && range->paging->only_holds)
         return ranges_.serve_hold(now_, asker, *range->paging);
     if (mutated(Mutant::local_read)) return answer_read(asker, deadline, query);
-    const bool is_serializable = asks_serializable(query);
+    // A separate kvetcd logs the users of certificates in by name, which must work without a quorum.
+    const auto* login = std::get_if<wire::LoginRequest>(&query);
+    const bool is_serializable =
+        asks_serializable(query) || (login != nullptr && login->by_name && !replica_.role.leader);
     if (is_serializable && !must_wait(query)) return answer_read(asker, deadline, query);
     if (!answers_.admit_request(asker, 0)) return;
     if (is_serializable) return postpone({std::move(asker), deadline, query});
@@ -323,8 +328,12 @@ void Reads::answer_pending(const Pending& read) {
 }
 
 Result<void> Reads::check_permission(CredentialId by, const Query& query) const {
+    return restrictions_.check_both(
+        [&](const machine::Auth& auth) { return check_permission(auth, by, query); });
+}
+
+Result<void> Reads::check_permission(const machine::Auth& auth, CredentialId by, const Query& query) const {
     const machine::Machine& machine = replica_.machine;
-    const machine::Auth& auth = machine.auth();
     const auto check_lease_status = [&](const wire::LeaseStatusRequest& status) {
         return status.with_keys ? machine.check_lease_keys(by, status.lease) : machine::check_user(auth, by);
     };
@@ -343,7 +352,7 @@ Result<void> Reads::check_permission(CredentialId by, const Query& query) const 
                                          machine::OwnedSpan::of_prefix(usage.prefix).view());
         },
         [&](const wire::SnapshotRequest&) { return machine::check_root(auth, by, "take a backup"); },
-        [&](const Txn& txn) { return machine.check_permission(txn->view()); },
+        [&](const Txn& txn) { return machine.check_permission(auth, txn->view()); },
         [&](const wire::LeasesRequest&) { return machine.check_all_leases(by); },
         [&](const wire::AuthRequest&) { return machine::check_user(auth, by); },
         [&](const wire::LoginRequest&) { return machine::check_user(auth, by); }};

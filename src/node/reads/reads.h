@@ -17,6 +17,7 @@
 #include <variant>
 #include <vector>
 
+#include "node/auth/logged_restrictions.h"
 #include "node/auth/logins.h"
 #include "node/health/alarms.h"
 #include "node/leases/lease_times.h"
@@ -45,7 +46,8 @@ class Reads {
                                wire::WatchRequest, wire::SnapshotRequest, wire::AuthRequest,
                                wire::LoginRequest, wire::UsageRequest, Txn, Renewal, TimedLeaseStatus>;
 
-    Reads(const Config& config, Replica& replica, const Alarms& alarms, Snapshots& snapshots, Logins& logins,
+    Reads(const Config& config, Replica& replica, const Alarms& alarms,
+          const LoggedRestrictions& restrictions, Snapshots& snapshots, Logins& logins,
           LeaseTimes& lease_times, Answers& answers, wire::NodeStatus& counters);
 
     void serve_read(Asker&& asker, Instant deadline, const Query& query);
@@ -117,6 +119,8 @@ class Reads {
     void answer_pending(const Pending& read);
     void answer_read(const Asker& asker, Instant deadline, const Query& query);
     [[nodiscard]] Result<void> check_permission(CredentialId by, const Query& query) const;
+    [[nodiscard]] Result<void> check_permission(const machine::Auth& auth, CredentialId by,
+                                                const Query& query) const;
     void answer_txn(const Asker& asker, const machine::Txn& txn);
     void answer_renewal(const Asker& asker, const Renewal& renewal);
     void answer_lease_status(const Asker& asker, Instant deadline, const wire::LeaseStatusRequest& request,
@@ -129,6 +133,7 @@ class Reads {
     const Config& config_;
     Replica& replica_;
     const Alarms& alarms_;
+    const LoggedRestrictions& restrictions_;
     Snapshots& snapshots_;
     Logins& logins_;
     LeaseTimes& lease_times_;

@@ -209,8 +209,12 @@ bool Watches::refuse_unless_allowed(const WatchGroup& group, const Asker& asker,
                                     const machine::Machine& machine, Answers& answers) {
     if (!asker.by) return false;
     const Result<void> allowed = machine::check_access(machine.auth(), asker.by, Access::read, group.range());
-    if (!allowed) answers.error(asker, allowed.error());
-    return !allowed;
+    if (allowed) return false;
+    // A gateway's client that had no user may have one now. It asks again, and is then identified anew.
+    const machine::Principal* who = machine.auth().find(asker.by);
+    const bool may_have_user = who != nullptr && who->is_gateway && asker.route.is_in_process;
+    answers.error(asker, may_have_user ? Code::unavailable : allowed.error().code, allowed.error().message);
+    return true;
 }
 
 void Watches::forget(const WatchGroup& group, const Asker& asker) {

@@ -132,6 +132,7 @@ void SnapshotTaker::turn(Instant now, raft::EntryId applied, const raft::Members
         due_ = now;
         return;
     }
+    if (machine.damage()) return abandon(machine, disk);
     if (demand.last_is_backed_up && usage.free_bytes > usage.bytes + 4 * bytes_left_to_log) {
         due_ = now + backup_pause;
         return;

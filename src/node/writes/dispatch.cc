@@ -57,7 +57,7 @@ void Writes::admit(Instant now, const machine::Command& command, PendingWrite&& 
 bool Writes::may_dispatch(Instant now) const {
     const std::uint64_t in_flight = cost_in_flight();
     return replica_.role.leader && in_flight < cost_max(config_, answers_, window_eighths) &&
-           (in_flight < config_.write_window_bytes_min || in_flight < window_.limit(now));
+           in_flight < window_.limit(now);
 }
 
 void Writes::dispatch_queued(Instant now) {
@@ -94,6 +94,7 @@ void Writes::propose_once(Instant now, const machine::Command& command, PendingW
     }
     if (std::holds_alternative<machine::ChangeAuth>(command.operation)) suspend_all_pacing(now);
     ++proposed_;
+    shortest_ttl_.note_proposed(command.operation);
     proposals_.add(command, std::move(write), clock_.at(now));
 }
 

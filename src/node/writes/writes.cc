@@ -127,6 +127,7 @@ void Writes::leader_changed() {
 
 void Writes::began_leading(Instant now) {
     duplicates_.reset();
+    shortest_ttl_ = {};
     uncommitted_since_ = never;
     clock_.start(now, clock_notices_.start_time());
 }
@@ -230,8 +231,19 @@ bool Writes::times_expiries() const {
                                 replica_.machine.next_expiry() != machine::ClusterTime::max());
 }
 
-// Time in which no keep-alive could succeed must not count against a lease: the process is stalled, entries
-// do not commit, or the disk is full. Each iteration therefore lets the clock run only a little further.
+// Time in which no keep-alive could succeed must not count against a lease: the process is stalled, no quorum
+// answers, or the disk is full. Each iteration therefore lets the clock run only a little further.
+//
+// Clients renew after a third of the TTL, and a renewal in the log may wait for two commits. So the clock
+// keeps running on slow disks, as long as a commit takes no more than another third.
+Instant Writes::clock_limit(Instant now) const {
+    if (alarms_.refusal_by_disk(machine::LeaseKeepAlive{})) return now;
+    const Duration heartbeat = config_.raft.heartbeat_interval, silence_max = outage_heartbeats * heartbeat;
+    const Duration third = is_settled() ? shortest_ttl_.value() / 3 : Duration{};
+    const Instant heard = mutated(Mutant::clock_runs_without_quorum) ? now : replica_.core.quorum_heard();
+    return std::min(heard + silence_max, std::min(uncommitted_since_, now) + std::max(silence_max, third));
+}
+
 void Writes::extend_clock(Instant now) {
     next_clock_tick_ = now + config_.raft.heartbeat_interval;
     if (is_settled()) clock_notices_.send_when_due(now, clock_.at(now));
@@ -242,9 +254,7 @@ void Writes::extend_clock(Instant now) {
           Mutant::stopped_process_goes_on})
         if (mutated(hidden)) return;
     uncommitted_since_ = proposals_.empty() ? never : std::min(uncommitted_since_, now);
-    const bool takes_keep_alives = !alarms_.refusal_by_disk(machine::LeaseKeepAlive{});
-    const Duration allowance = (takes_keep_alives ? outage_heartbeats : 0) * config_.raft.heartbeat_interval;
-    clock_.run_until(now, times_expiries() ? std::min(uncommitted_since_, now) + allowance : never);
+    clock_.run_until(now, times_expiries() ? clock_limit(now) : never);
 }
 
 Instant Writes::time_deadline() const {
@@ -349,6 +359,7 @@ std::size_t Writes::apply(Instant now, const raft::Entry& entry) {
         if (mutated(Mutant::clock_goes_back_with_the_first_commit)) clock_.start(now, machine.time());
         clock_term_ = replica_.role.term;
         delegated_leases_.take_over(now);
+        shortest_ttl_.note_existing(machine);
     }
     return commands;
 }

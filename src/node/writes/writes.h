@@ -16,6 +16,7 @@
 #include "node/health/full_disk.h"
 #include "node/leases/clock_notices.h"
 #include "node/leases/delegated_leases.h"
+#include "node/leases/shortest_ttl.h"
 #include "node/reads/reads.h"
 #include "node/writes/cancellations.h"
 #include "node/writes/cluster_clock.h"
@@ -110,6 +111,7 @@ class Writes {
     void propose_keys(Instant now);
     [[nodiscard]] bool is_settled() const;
     [[nodiscard]] bool times_expiries() const;
+    [[nodiscard]] Instant clock_limit(Instant now) const;
     [[nodiscard]] Instant time_deadline() const;
     [[nodiscard]] Instant expiry_deadline() const;
     [[nodiscard]] Instant release_deadline() const;
@@ -144,6 +146,7 @@ class Writes {
     Forwarding forwarding_{config_.session, config_.machine.unanswered_max};
     DuplicateFilter duplicates_{config_.machine.session_idle_max};
     ClockNotices clock_notices_{config_, replica_, peers_};
+    ShortestTtl shortest_ttl_;
     Instant next_clock_tick_{};
     Instant uncommitted_since_ = never;  // Proposals have waited since then, and none was applied.
     Term clock_term_;                    // This leader has applied all entries from before this term.

@@ -23,6 +23,7 @@ ImageSource image_source_of(machine::Machine& machine) {
         machine::ImageHeader header = machine.begin_image(sink);
         while (!machine.continue_image(parts_at_once)) {
         }
+        if (machine.damage()) return Error{Code::damaged, "in memory, " + *machine.damage()};
         return header;
     };
 }

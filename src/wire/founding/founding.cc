@@ -12,7 +12,11 @@ constexpr std::string_view epoch_name = "(founding)";  // No member can have thi
 }  // namespace
 
 MemberRecord record_of(const Epoch& epoch) {
-    return {NodeId{epoch.id}, std::string(epoch_name), std::to_string(epoch.index.value)};
+    std::string numbers = std::to_string(epoch.index.value);
+    if (epoch.preceding.index)
+        numbers += " " + std::to_string(epoch.preceding.index.value) + " " +
+                   std::to_string(epoch.preceding.term.value);
+    return {NodeId{epoch.id}, std::string(epoch_name), numbers};
 }
 
 bool is_epoch(const MemberRecord& record) {
@@ -25,9 +29,13 @@ std::vector<Epoch> epochs_of(const raft::Membership& membership) {
     std::vector<Epoch> epochs;
     for (const MemberRecord& record : *directory) {
         if (!is_epoch(record)) continue;
-        epochs.push_back({record.id.value, {}});
-        const std::string& index = record.peer_url;
-        std::from_chars(index.data(), index.data() + index.size(), epochs.back().index.value);
+        Epoch& epoch = epochs.emplace_back(Epoch{record.id.value, {}});
+        const char *next = record.peer_url.data(), *end = next + record.peer_url.size();
+        for (std::uint64_t* number :
+             {&epoch.index.value, &epoch.preceding.index.value, &epoch.preceding.term.value}) {
+            next = std::from_chars(next, end, *number).ptr;
+            if (next != end) ++next;
+        }
     }
     return epochs;
 }

@@ -10,24 +10,33 @@
 
 namespace kvbus::wire {
 
-// The first leader after a start of the cluster begins an epoch, as part of a membership entry. The first
-// epoch of a log is its founding.
+// Each leader begins an epoch, as part of a membership entry. The first epoch of a log is its founding.
 struct Epoch {
     std::uint64_t id = 0;  // random; 0: the log has none yet
     Index index;           // Locates the membership entry.
+    // The entry before the no-ops that lead up to the epoch, so all later entries have higher terms. Frames
+    // and the epochs of older releases lack it.
+    raft::EntryId preceding{};
 
-    friend bool operator==(const Epoch&, const Epoch&) = default;
+    friend bool operator==(const Epoch& one, const Epoch& other) {
+        return one.id == other.id && one.index == other.index;
+    }
 };
 
 // A log remembers its founding and its newest epochs.
 constexpr std::size_t epochs_max = 16;
+constexpr std::size_t epochs_max_later = 64;  // from level_management_rules on
 
 // What each frame between nodes says about the log of its sender.
 struct LogIdentity {
     Epoch founding;  // Both epochs may be uncommitted.
     Index commit;
-    Epoch newest{};           // Release 0.19.0 sends none.
-    bool is_current = false;  // The cluster has not been stopped since the newest epoch was committed.
+    Epoch newest{};  // Release 0.19.0 sends none.
+    // Releases before 0.25 begin no epoch while they believe that the cluster has run since the newest one.
+    bool is_current = false;
+    Term commit_term{};  // of the entry at `commit`
+    // The receiver's commit index at which the sender found the two logs contradictory, if it did.
+    Index contradicted_at{};
 
     friend bool operator==(const LogIdentity&, const LogIdentity&) = default;
 };

@@ -27,6 +27,9 @@ void fields(auto& io, Of<LogIdentity> auto& log) {
     io("epoch_id", log.newest.id);
     io("epoch_index", log.newest.index);
     io("is_current", log.is_current);
+    if (!io.rare(log.commit_term > Term{} || log.contradicted_at > Index{})) return;
+    io("commit_term", log.commit_term);
+    if (io.rare(log.contradicted_at > Index{})) io("contradicted_at", log.contradicted_at);
 }
 
 // --- Raft --------------------------------------------------------------------------------------------------
@@ -244,7 +247,12 @@ void fields(auto& io, Of<ForwardedChange> auto& forwarded) {
     io("id", forwarded.id);
     io("timeout_ms", forwarded.timeout_ms);
     fields(io, forwarded.change);
-    if (io.rare(forwarded.by.value != 0)) io("credential", forwarded.by);
+    const bool has_rules = forwarded.rules != MemberRules{};
+    if (!io.rare(forwarded.by.value != 0 || has_rules)) return;
+    io("credential", forwarded.by);
+    if (!io.rare(has_rules)) return;
+    io("learners_max", forwarded.rules.learners_max);
+    io("needs_spare_vote", forwarded.rules.needs_spare_vote);
 }
 
 template <>

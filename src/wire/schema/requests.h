@@ -175,9 +175,11 @@ template <>
 inline constexpr AnsweredBy<void> kind_of<machine::ChangeAuth>{RequestType::auth_change, "auth_change"};
 void fields(auto& io, Of<machine::ChangeAuth> auto& command) {
     fields(io, content(command.change));
-    if (!io.rare(!command.user.empty() || !command.host.empty())) return;
+    const bool has_options = command.is_anonymous || command.is_from_gateway;
+    if (!io.rare(!command.user.empty() || !command.host.empty() || has_options)) return;
     io("user", command.user, user_name_size);
     io("host", command.host, url_size);
+    if (io.rare(has_options)) io("options", options(&command.is_anonymous, &command.is_from_gateway));
 }
 
 template <>
@@ -419,7 +421,8 @@ void fields(auto& io, Of<Bearer> auto& bearer) {
     if (!io.rare(!bearer.host.empty() || bearer.is_anonymous || bearer.is_stream || names_connection)) return;
     io.optional();
     io("host", bearer.host, name_size);
-    io("options", options(&bearer.is_anonymous, &bearer.is_stream));
+    io("options",
+       options(&bearer.is_anonymous, &bearer.is_stream, &bearer.is_by_certificate, &bearer.may_be_root));
     if (!io.rare(names_connection)) return;
     io("connection", bearer.connection);
     io("port", bearer.port);

@@ -186,6 +186,8 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
        gauge("migration_phase",
              "Of a live migration from etcd. 0: none; 1: following; 2: verified; 3: finished."));
     io("migration_source", status.migration_source);
+    io("state_rebuilds", status.state_rebuilds,
+       counter("state_rebuilds_total", "Times that the state was loaded again because memory was damaged."));
 }
 
 }  // namespace kvbus::wire

@@ -25,7 +25,8 @@ using Inode = std::uint64_t;
 struct Name {
     Inode inode = 0;
     bool is_dir = false;
-    std::string path;  // "/data/CURRENT"
+    std::string path;    // "/data/CURRENT"
+    std::string target;  // of a symbolic link
 };
 using Names = std::vector<Name>;
 
@@ -66,7 +67,7 @@ Names choose_names(const fs::path& memory, bool is_strict, Random& random) {
         } else {
             Name name;
             char kind = 0;
-            std::istringstream(line) >> name.inode >> kind >> name.path;
+            std::istringstream(line) >> name.inode >> kind >> name.path >> name.target;
             name.is_dir = kind == 'd';
             names.push_back(std::move(name));
         }
@@ -162,7 +163,7 @@ Disk::Left Disk::cut(Random& random) {
     std::map<Inode, fs::path> files;
     for (const fs::path& dir : {dir_, memory_ / "gone"}) {
         for (const auto& entry : fs::recursive_directory_iterator(dir)) {
-            if (entry.is_regular_file()) files[inode_of(entry.path())] = entry.path();
+            if (!entry.is_symlink() && entry.is_regular_file()) files[inode_of(entry.path())] = entry.path();
         }
     }
     const auto sizes = synced_sizes(memory_);
@@ -175,6 +176,10 @@ Disk::Left Disk::cut(Random& random) {
         if (name.is_dir) {
             fs::create_directory(path);
             fs::permissions(path, fs::perms::owner_all);
+            continue;
+        }
+        if (!name.target.empty()) {
+            fs::create_symlink(name.target, path);
             continue;
         }
         const auto file = files.find(name.inode);
@@ -204,7 +209,6 @@ Disk::Left Disk::cut(Random& random) {
     return result;
 }
 
-// What is on the disk now is durable.
 void Disk::remember_all() const {
     fs::remove_all(memory_);
     fs::create_directories(memory_ / "gone");
@@ -212,6 +216,11 @@ void Disk::remember_all() const {
     for (const auto& entry : fs::recursive_directory_iterator(dir_)) {
         const std::string inode = std::to_string(inode_of(entry.path()));
         const std::string name = entry.path().native().substr(dir_.native().size());
+        if (entry.is_symlink()) {
+            names.append(inode).append(" l ").append(name).append(" " + fs::read_symlink(entry).native() +
+                                                                  "\n");
+            continue;
+        }
         names.append(inode).append(entry.is_directory() ? " d " : " f ").append(name).append("\n");
         if (entry.is_directory()) {
             synced.append("synced ").append(name).append("/\n");

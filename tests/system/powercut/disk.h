@@ -41,10 +41,9 @@ class Disk {
     Left cut(Random& random);
 
     void clear();
+    void remember_all() const;  // What is on the disk now is durable.
 
   private:
-    void remember_all() const;
-
     std::filesystem::path dir_;
     std::filesystem::path memory_;
     bool is_strict_;

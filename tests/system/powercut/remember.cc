@@ -4,6 +4,7 @@
 //
 //   POWERCUT_DISK    a directory that stands for the node's disk; what lies below it is remembered
 //   POWERCUT_MEMORY  where to: another directory, on the same filesystem
+//   POWERCUT_AFTER   optional: the process group is killed when it begins its Nth sync or change of names
 //
 // In there:
 //   sizes   a line "INODE SIZE" for each sync of a file. What lies before SIZE is durable, unless it is
@@ -12,11 +13,13 @@
 //           and the old bytes. A write to a file with O_DSYNC is a write, and then a sync.
 //   names   what the disk holds, again after each change, each time up to a line "."; a line "synced PATH"
 //           tells of which directory that is durable, and of "" when a file was synced
+//   steps   one byte for each sync or change of names that has begun
 //   gone/   the files that lost their names, by INODE
 //
 // All of it is written by single system calls and in this order, so that a kill at any moment leaves nothing
 // that counts as durable before it is.
 #include <cerrno>
+#include <csignal>
 #include <cstdlib>
 #include <filesystem>
 #include <mutex>
@@ -55,6 +58,7 @@ class Memory {
         struct stat file {};
         const std::string path = path_of(fd);
         if (!path.starts_with(disk_) || fstat(fd, &file) != 0) return;
+        count_step();
         if (S_ISREG(file.st_mode)) take_time();
         const std::lock_guard lock(mutex_);
         if (S_ISREG(file.st_mode)) {
@@ -80,9 +84,11 @@ class Memory {
     template <class Change>
     int change(const char* path, Change change) {
         const std::lock_guard lock(mutex_);
-        const std::string full = fs::absolute(path).native();
-        if (!full.starts_with(disk_)) return change();
+        std::error_code unknown;
+        if (!fs::canonical(fs::absolute(path).parent_path(), unknown).native().starts_with(disk_))
+            return change();
         note_names();
+        count_step();
         struct stat file {};
         if (lstat(path, &file) == 0 && S_ISREG(file.st_mode)) {
             const std::string grave = dir_ + "/gone/" + std::to_string(file.st_ino);
@@ -102,6 +108,12 @@ class Memory {
         const ssize_t size = readlink(link.c_str(), path.data(), path.size());
         path.resize(size > 0 ? static_cast<std::size_t>(size) : 0);
         return path;
+    }
+
+    // The file also counts the steps of child processes.
+    void count_step() const {
+        add("steps", ".");
+        if (last_step_ != 0 && fs::file_size(dir_ + "/steps") >= last_step_) kill(0, SIGKILL);
     }
 
     // As a disk does, so that power cuts find writes that are not synced.
@@ -134,9 +146,15 @@ class Memory {
         for (; !error && entry != fs::recursive_directory_iterator{}; entry.increment(error)) {
             struct stat file {};
             const std::string& path = entry->path().native();
-            if (lstat(path.c_str(), &file) != 0) continue;
-            names += std::to_string(file.st_ino) + (S_ISDIR(file.st_mode) ? " d " : " f ") +
-                     path.substr(disk_.size()) + "\n";
+            if (lstat(path.c_str(), &file) != 0 || S_ISSOCK(file.st_mode)) continue;
+            const std::string name = path.substr(disk_.size());
+            names += std::to_string(file.st_ino);
+            if (S_ISLNK(file.st_mode)) {
+                std::error_code gone;
+                names += " l " + name + " " + fs::read_symlink(path, gone).native() + "\n";
+            } else {
+                names += (S_ISDIR(file.st_mode) ? " d " : " f ") + name + "\n";
+            }
         }
         if (names == names_) return;
         add("names", names + ".\n");
@@ -154,6 +172,7 @@ class Memory {
 
     std::string disk_;
     std::string dir_;
+    std::uintmax_t last_step_ = std::strtoull(variable("POWERCUT_AFTER").c_str(), nullptr, 10);
     std::mutex mutex_;
     std::string names_;
 };
@@ -190,6 +209,19 @@ int remove(const char* path) noexcept {
 }
 int rename(const char* from, const char* to) noexcept {
     return memory().change(to, [&] { return real<int(const char*, const char*)>("rename")(from, to); });
+}
+
+int renameat2(int from_dir, const char* from, int to_dir, const char* to, unsigned flags) noexcept {
+    return memory().change(to, [&] {
+        return real<int(int, const char*, int, const char*, unsigned)>("renameat2")(from_dir, from, to_dir,
+                                                                                    to, flags);
+    });
+}
+int unlinkat(int dir, const char* name, int flags) noexcept {
+    const bool is_relative = dir != AT_FDCWD && *name != '/';
+    const std::string path = (is_relative ? "/proc/self/fd/" + std::to_string(dir) + "/" : "") + name;
+    return memory().change(path.c_str(),
+                           [&] { return real<int(int, const char*, int)>("unlinkat")(dir, name, flags); });
 }
 
 }  // extern "C"

@@ -64,14 +64,7 @@ TEST(RelayedFrames, AStaleViewOfTheUsersIsNeverRoots) {
     EXPECT_EQ(text_of(relayed.frames), "[anonymous auth]");
     ASSERT_EQ(relayed.administrative.size(), 1U);
     EXPECT_EQ(text_of({relayed.administrative[0].as_caller, relayed.administrative[0].as_root}),
-              "[anonymous auth][ auth]");
-}
-
-TEST(RelayedFrames, AnUnconfirmedCallerOnlyReadsTheMembersOwnState) {
-    const RelayRules rules{.caller = {}, .is_unconfirmed = true};
-    EXPECT_EQ(refusal_of(put, rules), Code::unavailable);
-    EXPECT_EQ(refusal_of(wire::RangeRequest{{.key = "k"}}, rules), Code::unavailable);
-    EXPECT_EQ(refusal_of(wire::RangeRequest{{.key = "k"}, true}, rules), Code::ok);
+              "[anonymous auth][anonymous auth]");
 }
 
 TEST(RelayedFrames, TheQuotaStopsOnlyWritesThatAdd) {

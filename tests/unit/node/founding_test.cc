@@ -83,27 +83,48 @@ TEST_F(Founding, AMajorityOfOldCopiesStaysApartFromTheNewestMember) {
 }
 
 TEST_F(Founding, AMemberThatMissedMoreEpochsThanALogRemembersCatchesUp) {
-    for (std::size_t start = 0; start < wire::epochs_max + 4; ++start) {
+    for (std::size_t start = 0; start < wire::epochs_max_later + 4; ++start) {
         if (start == 2) cluster.cut(3);
         restart_all_as_release(true);
         cluster.advance(seconds{2});
     }
-    EXPECT_EQ(epochs_at(1), wire::epochs_max);
+    EXPECT_EQ(epochs_at(1), wire::epochs_max_later);
     cluster.heal();
     EXPECT_EQ(write(3, "later"), Code::ok);
     EXPECT_EQ(version_of(cluster, 3, "later"), 1U);
 }
 
-TEST_F(Founding, AFailoverBeginsNoEpoch) {
+TEST_F(Founding, EachLeaderBeginsOneEpoch) {
     cluster.elect(1);
     for (const int node : {2, 3}) {
         cluster.restart(node);
         cluster.advance(seconds{1});
     }
+    const std::size_t before = epochs_at(2);
     cluster.cut(1);
     cluster.advance(seconds{2});
     EXPECT_EQ(write(2, "later"), Code::ok);
-    EXPECT_EQ(epochs_at(2), 1U);
+    EXPECT_EQ(epochs_at(2), before + 1);
+}
+
+// Node 3 has never restarted. Node 1 misses several elections, so its log ends before the newest epoch.
+TEST_F(Founding, AnOldCopyBesideALaggingMemberStaysApartFromTheWholeCopy) {
+    cluster.elect(1);
+    ASSERT_EQ(write(1, "shared"), Code::ok);
+    const FakeDisk copy = cluster.disk(2);
+    cluster.cut(3);
+    ASSERT_EQ(write(1, "old"), Code::ok);
+    cluster.heal();
+    cluster.cut(1);
+    restart_with(2, copy);
+    ASSERT_EQ(write(2, "new"), Code::ok);
+    for (const int node : {2, 3}) {
+        cluster.restart(node);
+        ASSERT_EQ(write(2, "more"), Code::ok);
+    }
+    cluster.heal();
+    cluster.advance(seconds{3});
+    expect_two_histories();
 }
 
 TEST_F(Founding, OneSideServesOnceTheOtherHasStopped) {
@@ -171,8 +192,8 @@ TEST_F(Founding, AnOldCopyAndAMemberThatLagsElectNobody) {
 
 TEST(FoundingRecord, OutlastsAnyNumberOfRemovedMembers) {
     const wire::Epoch founding{4711, Index{2}};
-    raft::Membership membership =
-        with_epoch(wire::founding_membership({{{NodeId{1}, "n1", "tcp://n1:1"}}}), founding);
+    raft::Membership membership = with_epoch(wire::founding_membership({{{NodeId{1}, "n1", "tcp://n1:1"}}}),
+                                             founding, wire::epochs_max);
     const StandingOf all_well = [](NodeId) { return Standing{true, true, false}; };
     for (NodeId id{2}; id.value < 200; ++id.value)
         for (const auto kind : {MemberChangeKind::add, MemberChangeKind::remove})

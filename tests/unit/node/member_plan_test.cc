@@ -36,7 +36,7 @@ class MemberPlan : public ::testing::Test {
                 .peer_url = url_of(node.value)};
     }
     Result<std::optional<raft::Membership>> plan(const MemberChange& change) const {
-        return node::plan(now, change, standing());
+        return node::plan(now, change, standing(), rules);
     }
     [[nodiscard]] StandingOf standing() const {
         return [this](NodeId node) {
@@ -55,6 +55,7 @@ class MemberPlan : public ::testing::Test {
     }
 
     raft::Membership now;
+    wire::MemberRules rules;
     std::set<NodeId> away;
     std::set<NodeId> behind;
     std::set<NodeId> empty;
@@ -226,6 +227,20 @@ TEST_F(MemberPlan, MembersMayMoveToWhereOthersWere) {
         urls.push_back(record.name + " " + record.peer_url);
     EXPECT_THAT(urls,
                 ::testing::UnorderedElementsAre("n1 " + url_of(2), "n2 " + url_of(1), "n3 " + url_of(3)));
+}
+
+TEST_F(MemberPlan, TheRulesOfEtcdApplyOnlyToANewMember) {
+    rules = {.learners_max = 1, .needs_spare_vote = true};
+    MemberChange learner = adding(four), second = adding(five);
+    learner.stays_learner = second.stays_learner = true;
+    make(learner);
+    EXPECT_EQ(refusal(second), Code::too_large);
+    EXPECT_EQ(refusal(adding(five)), Code::ok);
+    away = {three};
+    EXPECT_EQ(refusal(adding(five)), Code::quorum_at_risk);
+    EXPECT_EQ(refusal(learner), Code::ok) << "a repeat, or the claim of the announced place";
+    rules = {};
+    EXPECT_EQ(refusal(second), Code::ok);
 }
 
 }  // namespace

@@ -79,7 +79,8 @@ class NodeWithUsers : public ::testing::Test {
     }
 
     static PasswordHash hash_of_proof(const std::string& proof) {
-        return {std::string(16, 's'), 8, 1, secure_hash(proof, 32)};
+        return {std::string(16, 's'), machine::password_memory_kib, machine::password_passes,
+                secure_hash(proof, 32)};
     }
     std::string token_of(const wire::LoginRequest& login, char who = 'b') {
         return std::get<wire::LoginReply>(ask(who, login).body).token;

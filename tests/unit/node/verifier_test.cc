@@ -20,7 +20,9 @@ constexpr std::uint64_t wrong = 0xbb;
 // Node 1 of three, or of as many as are named, at second 0 at first.
 class VerifierTest : public ::testing::Test {
   protected:
-    void lead(seconds at = seconds{0}) { verifier.turn(Instant{} + at, voters); }
+    void lead(seconds at = seconds{0}) {
+        verifier.turn(Instant{} + at, {voters, learners, true, verified_as_of});
+    }
     void report(std::uint64_t from, std::uint64_t index, std::uint64_t hash, bool is_corrupt = false) {
         verifier.reported(now, NodeId{from}, {Index{index}, form, hash, is_corrupt});
     }
@@ -45,6 +47,8 @@ class VerifierTest : public ::testing::Test {
 
     Instant now{};
     std::vector<NodeId> voters{NodeId{1}, NodeId{2}, NodeId{3}};
+    std::vector<NodeId> learners;
+    Instant verified_as_of = never;
     Verifier verifier{NodeId{1}, Standing::good};
 };
 
@@ -124,6 +128,35 @@ TEST_F(VerifierTest, OfTwoNodesTheLeaderIsBelieved) {
     report(2, 5, wrong);
     lead();
     EXPECT_EQ(checks(), (Checks{{2, verdict(5, right)}}));
+}
+
+TEST_F(VerifierTest, TheLeaderChecksItsOwnRecordsBeforeItBreaksATie) {
+    voters.pop_back();
+    verified_as_of = Instant{};
+    verifier.applied(Index{5}, right);
+    lead();
+    (void)checks();
+    now += seconds{1};
+    report(2, 5, wrong);
+    lead(seconds{100});
+    EXPECT_EQ(checks(), (Checks{{2, question(5)}}));
+    EXPECT_EQ(verifier.tie_since(), now);
+    verified_as_of = now;
+    lead(seconds{100});
+    EXPECT_EQ(checks(), (Checks{{2, verdict(5, right)}}));
+}
+
+TEST_F(VerifierTest, LearnersAreCheckedAndOutvoteNobody) {
+    voters = {NodeId{1}};
+    learners = {NodeId{2}, NodeId{3}};
+    verifier.applied(Index{5}, right);
+    lead();
+    EXPECT_EQ(checks(), (Checks{{2, question(5)}, {3, question(5)}}));
+    report(2, 5, wrong);
+    report(3, 5, wrong);
+    lead();
+    EXPECT_EQ(checks(), (Checks{{2, verdict(5, right)}, {3, verdict(5, right)}}));
+    EXPECT_TRUE(verifier.is_good());
 }
 
 TEST_F(VerifierTest, WithoutAMajorityASilentNodeIsWaitedFor) {

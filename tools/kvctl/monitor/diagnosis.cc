@@ -203,6 +203,10 @@ class Diagnosis {
         if (!node.filesystem_warning.empty())
             add("filesystem", "the data of " + node.name + " is on " + node.filesystem_warning,
                 "Move data-dir to ext4 or XFS");
+        if (node.state_rebuilds > 0)
+            add("damaged-memory",
+                node.name + " has found damaged data in its memory, and has loaded its state again",
+                "See its log, and test the memory of its machine");
         if (node.is_open_to_network)
             add("open-port", node.name + " has a port that is open to the network without keys",
                 "See kvctl keys --help");

@@ -1,0 +1,84 @@
+// Reads all records again, a part at a time: first the newest value of each key, then the values that the
+// history's changes have replaced. The keys come from the hash index, whose order no damaged key can disturb.
+#include <algorithm>
+#include <array>
+#include <span>
+
+#include "machine/machine_state.h"
+
+namespace kvbus::machine {
+namespace {
+
+constexpr std::size_t records_per_group = 32;  // These wait for memory together.
+
+// The cost resembles the record's part of Machine::memory_bytes().
+void check_record(RecordChecks& checks, const Key& key, const Value& value, std::uint64_t& bytes) {
+    checks.check(key, value);
+    bytes -= std::min(bytes, std::uint64_t{key.size} + value.size + weights::live_key);
+}
+
+}  // namespace
+
+bool Keys::scrub(std::uint64_t bytes) {
+    std::array<Key*, records_per_group> group;
+    while (bytes > 0 && !scrub_cursor_.is_at_end()) {
+        PointIndex<Key>::Cursor ahead = scrub_cursor_;
+        std::size_t count = 0;
+        while (count < group.size() && (group[count] = points_.next(ahead)) != nullptr)
+            __builtin_prefetch(group[count++]);
+        for (const Key* key : std::span(group).first(count)) {
+            __builtin_prefetch(key->view().data() + key->size);
+            key->newest->prefetch_head();
+        }
+        for (const Key* key : std::span(group).first(count))
+            key->newest->prefetch_content();
+        for (std::size_t done = 0; done < group.size() && bytes > 0; ++done)
+            if (const Key* key = points_.next(scrub_cursor_))
+                check_record(history_.checks(), *key, *key->newest, bytes);
+    }
+    if (!scrub_cursor_.is_at_end() || !history_.scrub(bytes)) return false;
+    scrub_cursor_ = {};
+    return true;
+}
+
+// The changes of a gap are checked in the next pass.
+bool History::scrub(std::uint64_t bytes) {
+    constexpr std::size_t heads_ahead = 16, replaced_ahead = 8, contents_ahead = 4;
+    const auto ahead = [&](std::size_t changes) -> const Change& {
+        return changes_[std::min<Position>(scrubbed_ + changes, first_gap() - 1)];
+    };
+    for (scrubbed_ = std::max(scrubbed_, changes_.first()); scrubbed_ < changes_.end();) {
+        if (bytes == 0) return false;
+        if (const auto gap = gap_from(scrubbed_); gap != gaps_.end() && scrubbed_ >= gap->first) {
+            scrubbed_ = gap->end;
+            continue;
+        }
+        if (scrubbed_ < first_gap()) {
+            ahead(heads_ahead).value->prefetch_head();
+            __builtin_prefetch(ahead(heads_ahead).key);
+            if (const Value* soon = ahead(replaced_ahead).value->older) soon->prefetch_head();
+            if (const Value* soon = ahead(contents_ahead).value->older) soon->prefetch_content();
+        }
+        const Change& change = changes_[scrubbed_++];
+        bytes -= std::min(bytes, weights::change);
+        if (change.value->older != nullptr) check_record(checks_, *change.key, *change.value->older, bytes);
+    }
+    scrubbed_ = 0;
+    return true;
+}
+
+bool Machine::scrub(std::uint64_t bytes) {
+    if (!state_->contents.keys.scrub(bytes)) return false;
+    state_->check_auth();
+    return true;
+}
+
+void Machine::State::check_auth() {
+    if (!auth.matches_hash()) contents.keys.checks().report("the users and roles do not match their hash");
+}
+
+const std::optional<std::string>& Machine::damage() const {
+    return state_->contents.keys.checks().damage();
+}
+
+}  // namespace kvbus::machine

@@ -1,0 +1,190 @@
+"""One table of certificates and names, and the places in which a program judges them."""
+import socket
+import ssl
+import subprocess
+import unittest
+from contextlib import suppress
+from typing import NamedTuple
+
+from etcd_member.fixture import READY, MemberCase
+from harness.cluster import PATIENCE
+from harness.ports import reserve_ports
+from security.namespaces import can_make_namespaces
+
+NAME, ADDRESS = "m0.etcd", "127.0.0.1"
+HOSTS_FILE = f"{ADDRESS} localhost {NAME} pod.peers.svc.test\n"
+NAMES = f"subjectAltName=DNS:{NAME},IP:{ADDRESS}"
+CA = "basicConstraints=critical,CA:TRUE\nkeyUsage=keyCertSign"
+P256 = "ec -pkeyopt ec_paramgen_curve:P-256"
+CLIENT, PEER, SERVER = "client", "peer", "server"
+EVERYWHERE, NOWHERE = frozenset({CLIENT, PEER, SERVER}), frozenset()
+
+
+class Certificate(NamedTuple):
+    extensions: str = CA
+    key: str = P256
+    options: str = "-days 2"  # of `openssl x509`
+    subject: str = ""
+    is_trusted: bool = False
+
+
+def leaf(extensions=NAMES, **options):
+    return Certificate(extensions, **options)
+
+
+ROOT = Certificate(is_trusted=True)
+
+
+class Case(NamedTuple):
+    """`accepted` has the roles in which the last certificate of the chain is accepted. A server is dialed as `host`."""
+    accepted: frozenset
+    chain: tuple
+    host: str = NAME
+
+
+def named(names, accepted, host=NAME, **options):
+    return Case(frozenset(accepted), (ROOT, leaf(f"subjectAltName={names}", **options)), host)
+
+
+def chain(accepted, *certificates):
+    return Case(frozenset(accepted), certificates)
+
+
+TABLE = {
+    "plain": chain(EVERYWHERE, ROOT, leaf()),
+    "by address": named(f"IP:{ADDRESS}", EVERYWHERE, ADDRESS),
+    "mapped address": named(f"IP:::ffff:{ADDRESS}", EVERYWHERE, ADDRESS),
+    "another address": named("IP:192.0.2.1", {CLIENT}, ADDRESS),
+    "address as a DNS name": named(f"DNS:{ADDRESS}", {CLIENT, PEER}, ADDRESS),
+    "upper case": named("DNS:M0.ETCD", EVERYWHERE),
+    "wildcard above one label": named("DNS:*.etcd", EVERYWHERE),
+    "wildcard far above the reverse name": named("DNS:*.svc.test", {CLIENT, PEER}),
+    "wildcard of another domain": named("DNS:*.other", {CLIENT}),
+    "partial wildcard": named("DNS:m*.etcd", {CLIENT}),
+    "wildcard at the end": named("DNS:m0.*", {CLIENT}),
+    "bare wildcard": named("DNS:*", {CLIENT}),
+    "wildcard below the name": named(f"DNS:*.{NAME}", {CLIENT}),
+    "common name beside an address": named(f"IP:{ADDRESS}", {CLIENT, PEER}, subject=f"/CN={NAME}"),
+    "common name alone": chain({CLIENT, PEER}, ROOT, leaf("keyUsage=digitalSignature", subject=f"/CN={NAME}")),
+    "for clients": chain({CLIENT, PEER}, ROOT, leaf(f"{NAMES}\nextendedKeyUsage=clientAuth")),
+    "for servers": chain({SERVER}, ROOT, leaf(f"{NAMES}\nextendedKeyUsage=serverAuth")),
+    "for any purpose": chain(EVERYWHERE, ROOT, leaf(f"{NAMES}\nextendedKeyUsage=anyExtendedKeyUsage")),
+    "for gated cryptography": chain(NOWHERE, ROOT, leaf(f"{NAMES}\nextendedKeyUsage=msSGC")),
+    "unfit key usage": chain(EVERYWHERE, ROOT, leaf(f"{NAMES}\nkeyUsage=nonRepudiation,digitalSignature\nnsCertType=email")),
+    "CA for servers": chain({SERVER}, ROOT, Certificate(f"{CA}\nextendedKeyUsage=serverAuth"), leaf()),
+    "expired": chain(NOWHERE, ROOT, leaf(options="-days -1")),
+    "expired CA": chain(NOWHERE, Certificate(options="-days -1", is_trusted=True), leaf()),
+    "unknown CA": chain(NOWHERE, Certificate(), leaf()),
+    "intermediate CA": chain(EVERYWHERE, ROOT, Certificate(), leaf()),
+    "trusted intermediate CA": chain(EVERYWHERE, Certificate(), ROOT, leaf()),
+    "trusted itself": chain(EVERYWHERE, leaf(is_trusted=True)),
+    "path too long": chain(NOWHERE, Certificate("basicConstraints=CA:TRUE,pathlen:0", is_trusted=True), Certificate(), leaf()),
+    "issued by a leaf": chain(NOWHERE, ROOT, Certificate("basicConstraints=CA:FALSE"), leaf()),
+    "root without constraints": chain(NOWHERE, Certificate("keyUsage=keyCertSign", is_trusted=True), leaf()),
+    "root that may not sign": chain(NOWHERE, Certificate("basicConstraints=CA:TRUE\nkeyUsage=cRLSign", is_trusted=True), leaf()),
+    "subject of its CA": chain(EVERYWHERE, Certificate(subject="/CN=same", is_trusted=True), leaf(f"{NAMES}\nauthorityKeyIdentifier=none", subject="/CN=same")),
+    "name outside constraints": chain(NOWHERE, ROOT, Certificate(f"{CA}\nnameConstraints=critical,permitted;DNS:other"), leaf()),
+    "common name outside constraints": chain({CLIENT, PEER}, ROOT, Certificate(f"{CA}\nnameConstraints=critical,permitted;DNS:other"),
+                                             leaf(f"subjectAltName=IP:{ADDRESS}", subject="/CN=app.example")),
+    "unknown critical extension": chain(NOWHERE, ROOT, leaf(f"{NAMES}\n1.2.3.4=critical,ASN1:NULL")),
+    "critical Netscape type": chain(NOWHERE, ROOT, leaf(f"{NAMES}\nnsCertType=critical,client,server")),
+    "SHA-1": chain(NOWHERE, ROOT, leaf(options="-days 2 -sha1")),
+    "SHA-224": chain(NOWHERE, ROOT, leaf(options="-days 2 -sha224")),
+    "negative serial number": chain(NOWHERE, ROOT, leaf(options="-days 2 -set_serial -5")),
+    "Ed25519": chain(EVERYWHERE, Certificate(key="ed25519", is_trusted=True), leaf(key="ed25519")),
+    "RSA with PSS": chain(EVERYWHERE, Certificate(key="rsa:2048", is_trusted=True),
+                          leaf(options="-days 2 -sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:digest")),
+    "CA on another curve": chain(NOWHERE, ROOT, Certificate(key="ec -pkeyopt ec_paramgen_curve:brainpoolP256r1"), leaf()),
+    "RSA of 1,024 bits": chain(NOWHERE, ROOT, Certificate(key="rsa:1024"), leaf()),
+}
+
+
+def lenient_context(protocol, name):
+    context = ssl.SSLContext(protocol)
+    context.set_ciphers("ALL:@SECLEVEL=0")
+    context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+    context.load_cert_chain(f"{name}.crt", f"{name}.key")
+    context.set_alpn_protocols(["h2", "http/1.1"] if protocol == ssl.PROTOCOL_TLS_SERVER else ["http/1.1"])
+    return context
+
+
+@unittest.skipUnless(can_make_namespaces(), "a hosts file of its own needs root")
+class TableCase(MemberCase):
+    """Each method returns the names of the cases that a program accepts."""
+    peer_scheme = "https"
+    own_hosts = ("unshare", "--mount", "sh", "-c", 'mount --bind hosts /etc/hosts && exec "$@"', "sh")
+
+    def setUp(self):
+        super().setUp()
+        (self.dir / "hosts").write_text(HOSTS_FILE)
+        self.files = {name: self.dir / f"case{number}" for number, name in enumerate(TABLE)}
+        self.sh("\n".join(line for name, case in TABLE.items() for line in self.commands_to_issue(self.files[name].name, case.chain)))
+        self.own = self.files["plain"]
+
+    @staticmethod
+    def commands_to_issue(name, certificates):
+        for depth, each in enumerate(certificates):
+            own = f"{name}-{depth}"
+            signer = f"-CA {name}-{depth - 1}.crt -CAkey {name}-{depth - 1}.key" if depth else f"-key {own}.key"
+            yield f"openssl req -newkey {each.key} -nodes -subj {each.subject or '/O=' + own} -keyout {own}.key -out csr"
+            yield f"openssl x509 -req -in csr {signer} {each.options} -extfile <(echo '{each.extensions}') -out {own}.crt"
+            if each.is_trusted:
+                yield f"cat {own}.crt >> ca.crt"
+        last = len(certificates) - 1
+        yield f"cp {name}-{last}.key {name}.key; cat {' '.join(f'{name}-{depth}.crt' for depth in range(last, 0, -1) or [0])} > {name}.crt"
+
+    def expected(self, role):
+        return {name for name, case in TABLE.items() if role in case.accepted}
+
+    def start_server(self, program, *flags, ready=READY):
+        port = self.port_of("m1")
+        tls = [f"--{side}{flag}" for side in ("", "peer-")
+               for flag in (f"cert-file={self.own}.crt", f"key-file={self.own}.key", "trusted-ca-file=ca.crt", "client-cert-auth")]
+        urls = [f"--{flag}-client-urls=https://{ADDRESS}:{port}" for flag in ("listen", "advertise")]
+        self.spawn("m1", [*self.own_hosts, program, "--name=m1", *urls, f"--listen-peer-urls=https://{ADDRESS}:{port + 1}",
+                          f"--initial-advertise-peer-urls=https://{ADDRESS}:{port + 1}", *tls, *flags], ready)
+
+    def accepted_at(self, port, request):
+        def is_answered(name):
+            context = lenient_context(ssl.PROTOCOL_TLS_CLIENT, self.files[name])
+            with suppress(ssl.SSLError, ConnectionError), context.wrap_socket(socket.create_connection((ADDRESS, port), PATIENCE)) as connection:
+                connection.sendall(request)
+                return connection.recv(100) != b""
+        return set(filter(is_answered, TABLE))
+
+    def listen(self):
+        return self.enterContext(socket.create_server((ADDRESS, reserve_ports(1))))
+
+    def is_trusted_by_next_caller(self, listener, name):
+        context = lenient_context(ssl.PROTOCOL_TLS_SERVER, self.files[name])
+        listener.settimeout(PATIENCE)
+        while True:
+            with listener.accept()[0] as plain, suppress(ConnectionError, ssl.SSLEOFError, TimeoutError):
+                plain.settimeout(2)
+                if plain.recv(1, socket.MSG_PEEK) != b"\x16":  # Members also probe ports without a handshake.
+                    continue
+                try:
+                    with context.wrap_socket(plain, server_side=True):
+                        return True
+                except ssl.SSLError as error:
+                    if "ALERT" in str(error.reason):
+                        return False
+
+    def accepted_by_member(self, program):
+        listeners = {host: self.listen() for host in (NAME, ADDRESS)}
+        others = ",".join(f"other{number}=https://{host}:{each.getsockname()[1]}" for number, (host, each) in enumerate(listeners.items()))
+        self.start_server(program, f"--initial-cluster=m1=https://{ADDRESS}:{self.port_of('m1') + 1},{others}", ready="")
+        return {name for name, case in TABLE.items() if self.is_trusted_by_next_caller(listeners[case.host], name)}
+
+    def accepted_by_command(self, command):
+        """URL in the command is replaced."""
+        accepted = set()
+        for name, case in TABLE.items():
+            with socket.create_server((ADDRESS, 0)) as listener:
+                words = command.replace("URL", f"https://{case.host}:{listener.getsockname()[1]}").split()
+                with subprocess.Popen([*self.own_hosts, *words], cwd=self.dir, env=self.env, stderr=subprocess.DEVNULL) as process:
+                    try:
+                        accepted |= {name} if self.is_trusted_by_next_caller(listener, name) else set()
+                    finally:
+                        process.kill()
+        return accepted
