@@ -6,6 +6,8 @@
 
 #include <openssl/x509v3.h>
 
+#include "certificates/names.h"
+
 namespace kvbus::certificates {
 namespace {
 
@@ -76,6 +78,17 @@ int check_issuance(X509* certificate, X509* issuer) {
     if (encoding_of(X509_get_issuer_name(certificate)) != encoding_of(X509_get_subject_name(issuer)))
         return X509_V_ERR_SUBJECT_ISSUER_MISMATCH;
     return has_supported_signature(certificate) ? X509_V_OK : X509_V_ERR_CA_MD_TOO_WEAK;
+}
+
+int check_name_syntax(const X509* leaf, const X509* authority) {
+    const auto is_malformed = [](const std::string& name) {
+        return name.starts_with('.') || name.ends_with('.') || name.find("..") != name.npos ||
+               std::ranges::any_of(name, [](unsigned char letter) { return letter <= ' ' || letter > '~'; });
+    };
+    const bool has_constraints = X509_get_ext_by_NID(authority, NID_name_constraints, -1) >= 0;
+    return has_constraints && std::ranges::any_of(hosts_of(leaf), is_malformed)
+               ? X509_V_ERR_UNSUPPORTED_NAME_SYNTAX
+               : X509_V_OK;
 }
 
 }  // namespace kvbus::certificates

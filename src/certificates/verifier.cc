@@ -4,12 +4,14 @@
 #include <memory>
 #include <utility>
 
+#include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
 #include "base/check.h"
 #include "certificates/chain_rules.h"
 #include "certificates/names.h"
+#include "certificates/paths.h"
 #include "certificates/revocation_lists.h"
 
 namespace kvbus::certificates {
@@ -30,6 +32,7 @@ class Verifier {
   private:
     using Certificate = std::unique_ptr<X509, decltype(&X509_free)>;
 
+    static int verify_any_path(X509_STORE_CTX* check, void* verifier);
     static int verify(int is_good, X509_STORE_CTX* check);
     [[nodiscard]] bool is_excused(int error, X509* certificate) const;
     [[nodiscard]] int check_chain(const STACK_OF(X509) * chain) const;
@@ -72,12 +75,40 @@ bool has_subject(const X509* certificate, const X509_NAME* name) {
     return X509_NAME_cmp(X509_get_subject_name(certificate), name) == 0;
 }
 
+// Repeats the failed `check` with only these certificates. If that passes, `check` takes over its result.
+bool verify_path(X509_STORE_CTX* check, const Path& path) {
+    using Stack = std::unique_ptr<STACK_OF(X509), void (*)(STACK_OF(X509)*)>;
+    const auto stack_of = [](std::span<X509* const> certificates) {
+        Stack stack(sk_X509_new_null(), [](STACK_OF(X509) * owned) { sk_X509_free(owned); });
+        for (X509* certificate : certificates)
+            KV_CHECK(sk_X509_push(stack.get(), certificate) > 0, "out of memory");
+        return stack;
+    };
+    const Stack untrusted = stack_of(std::span(path).first(path.size() - 1)),
+                trusted = stack_of({&path.back(), 1});
+    const std::unique_ptr<X509_STORE_CTX, decltype(&X509_STORE_CTX_free)> again(X509_STORE_CTX_new(),
+                                                                                X509_STORE_CTX_free);
+    const int slot = SSL_get_ex_data_X509_STORE_CTX_idx();
+    KV_CHECK(again && X509_STORE_CTX_init(again.get(), nullptr, path.front(), untrusted.get()) == 1 &&
+                 X509_VERIFY_PARAM_set1(X509_STORE_CTX_get0_param(again.get()),
+                                        X509_STORE_CTX_get0_param(check)) == 1 &&
+                 X509_STORE_CTX_set_ex_data(again.get(), slot, X509_STORE_CTX_get_ex_data(check, slot)) == 1,
+             "out of memory");
+    X509_STORE_CTX_set0_trusted_stack(again.get(), trusted.get());
+    X509_STORE_CTX_set_verify_cb(again.get(), X509_STORE_CTX_get_verify_cb(check));
+    if (X509_verify_cert(again.get()) != 1) return false;
+    X509_STORE_CTX_set0_verified_chain(check, X509_STORE_CTX_get1_chain(again.get()));
+    X509_STORE_CTX_set_error(check, X509_V_OK);
+    return true;
+}
+
 Verifier::Verifier(SSL_CTX* context, Policy policy) : policy_(std::move(policy)) {
     X509_STORE* store = SSL_CTX_get_cert_store(context);
     X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);  // A trusted CA need not be a root.
     // Name constraints would otherwise apply to a common name that looks like a host.
     X509_VERIFY_PARAM_set_hostflags(SSL_CTX_get0_param(context), X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
     SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, verify);
+    SSL_CTX_set_cert_verify_callback(context, verify_any_path, this);
     STACK_OF(X509)* trusted = X509_STORE_get1_all_certs(store);
     while (X509* authority = sk_X509_shift(trusted)) {
         authorities_.emplace_back(authority, X509_free);
@@ -143,6 +174,9 @@ int Verifier::check_chain(const STACK_OF(X509) * chain) const {
         if (const int error =
                 depth == 0 ? X509_V_OK : check_issuance(sk_X509_value(chain, depth - 1), certificate))
             return error;
+        if (const int error =
+                depth == 0 ? X509_V_OK : check_name_syntax(sk_X509_value(chain, 0), certificate))
+            return error;
     }
     return revokes_any(chain) ? X509_V_ERR_CERT_REVOKED : X509_V_OK;
 }
@@ -157,6 +191,22 @@ int Verifier::check_names(const X509* certificate, const SSL* connection) const 
                                 return names_host(certificate, host);
                             });
     return is_allowed ? X509_V_OK : X509_V_ERR_APPLICATION_VERIFICATION;
+}
+
+// As in etcd, a revoked certificate in the chain is final. A refusal keeps the error of the first path.
+int Verifier::verify_any_path(X509_STORE_CTX* check, void* verifier) {
+    if (X509_verify_cert(check) == 1) return 1;
+    if (X509_STORE_CTX_get_error(check) == X509_V_ERR_CERT_REVOKED) return 0;
+    std::vector<X509*> untrusted, trusted;
+    const STACK_OF(X509)* sent = X509_STORE_CTX_get0_untrusted(check);
+    for (int i = 0; i < sk_X509_num(sent); ++i)
+        untrusted.push_back(sk_X509_value(sent, i));
+    for (const Certificate& authority : static_cast<const Verifier*>(verifier)->authorities_)
+        trusted.push_back(authority.get());
+    const bool is_found = find_path(X509_STORE_CTX_get0_cert(check), untrusted, trusted,
+                                    [&](const Path& path) { return verify_path(check, path); });
+    ERR_clear_error();  // A signature that does not fit leaves an error, which SSL_get_error() would report.
+    return is_found ? 1 : 0;
 }
 
 // OpenSSL calls this for each error that it finds, and then for each certificate, the other side's own last.
@@ -221,6 +271,8 @@ std::string refusal_in(const SSL* connection) {
             return "negative serial number in the chain" + issue + "a positive one";
         case X509_V_ERR_UNHANDLED_CRITICAL_EXTENSION:
             return reason + issue + "that extension not marked as critical";
+        case X509_V_ERR_UNSUPPORTED_NAME_SYNTAX:
+            return reason + issue + "DNS names that have no empty label";
         case X509_V_ERR_SUBJECT_ISSUER_MISMATCH:
             return reason + issue + "the very certificate of the trusted CA";
         case X509_V_ERR_APPLICATION_VERIFICATION:

@@ -26,6 +26,8 @@ class Certificate(NamedTuple):
     options: str = "-days 2"  # of `openssl x509`
     subject: str = ""
     is_trusted: bool = False
+    issuer: int = -1  # Counts back in the chain. 0: self-signed
+    has_previous_key: bool = False
 
 
 def leaf(extensions=NAMES, **options):
@@ -83,6 +85,15 @@ TABLE = {
     "root without constraints": chain(NOWHERE, Certificate("keyUsage=keyCertSign", is_trusted=True), leaf()),
     "root that may not sign": chain(NOWHERE, Certificate("basicConstraints=CA:TRUE\nkeyUsage=cRLSign", is_trusted=True), leaf()),
     "subject of its CA": chain(EVERYWHERE, Certificate(subject="/CN=same", is_trusted=True), leaf(f"{NAMES}\nauthorityKeyIdentifier=none", subject="/CN=same")),
+    "rotated CA": chain(EVERYWHERE, *[Certificate(subject="/CN=rotated", is_trusted=True, issuer=0)] * 3,
+                        leaf(f"{NAMES}\nauthorityKeyIdentifier=none", issuer=-2)),
+    "cross-signed CA": chain(EVERYWHERE, ROOT, Certificate(issuer=0), Certificate(subject="/CN=cross", issuer=-2),
+                             Certificate(subject="/CN=cross", issuer=-2, has_previous_key=True), leaf()),
+    "rotated CA, expired": chain(NOWHERE, Certificate(subject="/CN=old", is_trusted=True),
+                                 Certificate(subject="/CN=old", options="-days -1", is_trusted=True, issuer=0),
+                                 leaf(f"{NAMES}\nauthorityKeyIdentifier=none")),
+    "malformed name under constraints": chain(NOWHERE, ROOT, Certificate(f"{CA}\nnameConstraints=critical,permitted;DNS:etcd"),
+                                              leaf(f"{NAMES},DNS:.etcd")),
     "name outside constraints": chain(NOWHERE, ROOT, Certificate(f"{CA}\nnameConstraints=critical,permitted;DNS:other"), leaf()),
     "common name outside constraints": chain({CLIENT, PEER}, ROOT, Certificate(f"{CA}\nnameConstraints=critical,permitted;DNS:other"),
                                              leaf(f"subjectAltName=IP:{ADDRESS}", subject="/CN=app.example")),
@@ -124,9 +135,10 @@ class TableCase(MemberCase):
     @staticmethod
     def commands_to_issue(name, certificates):
         for depth, each in enumerate(certificates):
-            own = f"{name}-{depth}"
-            signer = f"-CA {name}-{depth - 1}.crt -CAkey {name}-{depth - 1}.key" if depth else f"-key {own}.key"
-            yield f"openssl req -newkey {each.key} -nodes -subj {each.subject or '/O=' + own} -keyout {own}.key -out csr"
+            own, issuer = f"{name}-{depth}", f"{name}-{depth + each.issuer}"
+            signer = f"-CA {issuer}.crt -CAkey {issuer}.key" if depth and each.issuer else f"-key {own}.key"
+            key = f"-new -key {name}-{depth - 1}.key" if each.has_previous_key else f"-newkey {each.key}"
+            yield f"openssl req {key} -nodes -subj {each.subject or '/O=' + own} -keyout {own}.key -out csr"
             yield f"openssl x509 -req -in csr {signer} {each.options} -extfile <(echo '{each.extensions}') -out {own}.crt"
             if each.is_trusted:
                 yield f"cat {own}.crt >> ca.crt"

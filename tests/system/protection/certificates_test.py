@@ -27,9 +27,9 @@ class Advice(ClientUrlCase):
         for name in ("server", "root"):
             self.issue_host(name)
         self.bootstrap(["m1"])
-        self.says(self.kvctl("get k"), 4, "issue the CA's certificate again with basicConstraints=critical,CA:TRUE")
         self.attempt(self.kvctl("--insecure-skip-tls-verify get k"))
         self.wait_for_log("m1", "basicConstraints=critical,CA:TRUE")
+        self.says(self.kvctl("get k"), 4, "issue the CA's certificate again with basicConstraints=critical,CA:TRUE")
         self.stop("m1")
         self.issue_authority("ca")
         self.issue_host("root")
