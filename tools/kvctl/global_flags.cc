@@ -53,6 +53,7 @@ SelectionFlags selection_flags(const GlobalFlags& flags, const CLI::App& parsed,
         .context = typed("--context", flags.context),
         .has_endpoints = names_flag(words, "--endpoints"),
         .wants_tls = !flags.is_transport_insecure,
+        .wants_verification = parsed.count("--insecure-skip-tls-verify") > 0 && !flags.skips_verification,
         .discovery = {flags.discovery_domain, flags.discovery_service, !flags.is_discovery_insecure},
         .reads_contexts = !parsed.get_subcommand("context")->parsed(),
         .dial_timeout = parse_duration(flags.dial_timeout).value_or(Duration{})};
@@ -187,7 +188,9 @@ Result<Globals> check(GlobalFlags& flags, const CLI::App& parsed, const std::vec
     static_cast<Selection&>(globals) = *selection;
     flags.user = selection->user;
     if (!names_flag(words, "--password")) flags.password = environment_variable("KVCTL_PASSWORD");
-    if (globals.uses_etcdctl_variables && !flags.user.empty() && !password_of(flags))
+    // As for etcdctl, ETCDCTL_USER is all name beside ETCDCTL_PASSWORD.
+    const bool is_etcdctl_user = flags.password.empty() && flags.user == environment_variable("ETCDCTL_USER");
+    if (globals.uses_etcdctl_variables && !flags.user.empty() && (is_etcdctl_user || !password_of(flags)))
         flags.password = environment_variable("ETCDCTL_PASSWORD");
     globals.user = flags.user.substr(0, end_of_user_name(flags));
     globals.given = selecting.given;

@@ -46,10 +46,19 @@ class Certificates(Shells, ClientUrlCase):
     def test_unix_sockets(self):
         self.issue_host("server", "DNS:localhost,IP:127.0.0.1")
         self.bootstrap(["m1"], f"--listen-client-urls={self.url()},unix://plain:0,unixs://localhost:0")
-        for flags in ("--endpoints unix://plain:0", "--endpoints unix://$PWD/plain:0",
-                      f"--endpoints unixs://localhost:0 {certificate('root')}", f"--endpoints unix://$PWD/localhost:0 {certificate('root')}"):
-            self.assertEqual([self.sh(f"{tool} {flags} put k v") for tool in ("kvctl", "etcdctl")], ["OK\n"] * 2)
-        self.sh("kvctl --endpoints unix:plain:0 put k v")  # etcdctl takes this form from 3.5 on.
+        for flags in ("unix://plain:0", "unix://$PWD/plain:0", f"unixs://localhost:0 {certificate('root')}"):
+            self.assertEqual([self.sh(f"{tool} --endpoints {flags} put k v") for tool in ("kvctl", "etcdctl")], ["OK\n"] * 2)
+        for flags in ("unix:plain:0", f"unix://$PWD/localhost:0 {certificate('root')}"):  # etcdctl 3.4 lacks these forms.
+            self.sh(f"kvctl --endpoints {flags} put k v")
+
+    def test_only_a_plain_yes_skips_the_verification(self):
+        self.bootstrap(["m1"])
+        self.issue_authority("other")
+        command = self.kvctl("put k v").replace("ca.crt", "other.crt")
+        self.sh(f"ETCDCTL_INSECURE_SKIP_TLS_VERIFY=true {command}")
+        for refused in (f"ETCDCTL_INSECURE_SKIP_TLS_VERIFY=true {command} --insecure-skip-tls-verify=false",
+                        f"ETCDCTL_INSECURE_SKIP_TLS_VERIFY=trusted-only {command}"):
+            self.says(refused, 4, "its certificate is not trusted")
 
     def test_a_port_of_any_number_is_found_by_the_variables(self):
         self.bootstrap(["m1"])
@@ -101,6 +110,14 @@ class Passwords(Shells, MemberCase):
         self.sh(f"{self.kvctl} lock outer -- sh job")
         self.assertEqual(self.sh(f"{self.kvctl} get seen --print-value-only"), "yes\n")
         self.assertNotIn("secret", (self.dir / "environment").read_text())
+
+    def test_mixed_forms_of_endpoints_and_a_name_with_a_colon(self):
+        self.begin()
+        for command in ("user add a:b --new-user-password p:q", "user grant-role a:b root", "auth enable"):
+            self.ctl("m1", command)
+        address = f"{HOST}:{self.ports['m1']}"
+        for endpoints in (f"HTTP://{address}", f"{HOST}:1,http://{address}"):
+            self.sh(f"ETCDCTL_USER=a:b ETCDCTL_PASSWORD=p:q kvctl --endpoints {endpoints} put k v")
 
     def test_a_login_from_before_auth_enable_is_made_up_for(self):
         self.begin()

@@ -1,8 +1,10 @@
 #include "kvctl/contexts/selection.h"
 
 #include <algorithm>
+#include <cctype>
 #include <cstdlib>
 #include <filesystem>
+#include <span>
 #include <sstream>
 
 #include "client/key_files.h"
@@ -58,7 +60,7 @@ bool leads_to(const Selection& selection, const Context& context) {
 }
 
 bool is_true_in_go(const std::string& text) {
-    return text == "1" || text.starts_with('t') || text.starts_with('T');
+    return text == "1" || text == "t" || text == "T" || text == "true" || text == "True" || text == "TRUE";
 }
 
 // These switches are on by default. A misspelt value counts as the safer one.
@@ -196,15 +198,21 @@ class Selector {
         return variables_want_tls() || !etcdctl_.user.empty() || !settings_.user.empty();
     }
 
-    // `scheme` is for HOST:PORT. Without one, a port that may be etcd's is asked what it speaks.
+    // `scheme` is for HOST:PORT. Without one, a client URL in the list decides, or else a port that may be
+    // etcd's is asked what it speaks.
     void use_endpoints(const std::string& list, std::string scheme) {
         result_.endpoints = split_endpoints(list);
         for (std::string& each : result_.endpoints) {
+            for (char& letter : std::span(each).first(each.size() - without_scheme(each).size()))
+                letter = static_cast<char>(std::tolower(static_cast<unsigned char>(letter)));
             // etcdctl takes unix:PATH too, and uses TLS on a socket whenever it has settings for that.
             if ((each.starts_with("unix:") || each.starts_with("unixs:")) && each == without_scheme(each))
                 each.insert(each.find(':') + 1, "//");
             if (each.starts_with("unix://") && (wants_tls() || variables_want_tls()))
                 each.insert(each.find(':'), "s");
+            if (scheme.empty() && each.starts_with("https://")) scheme = "https://";
+            if (scheme.empty() && each.starts_with("http://"))
+                scheme = variables_want_tls() ? "https://" : "http://";
         }
         for (const std::string& each : result_.endpoints) {
             if (!scheme.empty() || each != without_scheme(each) || !may_be_client_port(each)) continue;
@@ -256,7 +264,7 @@ class Selector {
         if (settings_.cert.empty() != settings_.key.empty() && (urls > 0 || flags_.given.has_tls()))
             return refusal("--cert and --key go together, as do their variables; give both");
         const grpc::TlsFiles files{settings_.cacert, settings_.cert, settings_.key,
-                                   settings_.skips_verification, server_name_};
+                                   settings_.skips_verification && !flags_.wants_verification, server_name_};
         const bool is_as_in_shell =
             shell_ != nullptr && shell_->etcd_port && shell_->etcd_port->files() == files;
         result_.etcd_port = is_as_in_shell ? shell_->etcd_port : std::make_shared<EtcdPort>(files);

@@ -36,8 +36,9 @@ struct Selection {
 struct SelectionFlags {
     Context given{};
     std::string context{};
-    bool has_endpoints = false;  // even an empty list
-    bool wants_tls = false;      // without any file
+    bool has_endpoints = false;       // even an empty list
+    bool wants_tls = false;           // without any file
+    bool wants_verification = false;  // whatever a variable or a context says
     Discovery discovery{};
     bool reads_contexts = true;
     Duration dial_timeout{};
