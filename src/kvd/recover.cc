@@ -21,6 +21,7 @@
 #include "storage/log_store.h"
 #include "storage/mark.h"
 #include "storage/restore.h"
+#include "wire/founding/founding.h"
 #include "wire/members.h"
 
 namespace kvbus::kvd {
@@ -152,7 +153,7 @@ std::optional<Revision> revision_in(const std::string& dir) {
     return survivor.ok() ? std::optional(survivor->machine.revision()) : std::nullopt;
 }
 
-int run_recover(const RecoverOptions& options) {
+int run_recover(const RecoverOptions& options, const std::function<void(node::LogPosition)>& on_copied) {
     set_log_level(LogLevel::warn);
     std::error_code ignored;
     fs::path dir = fs::path(options.data_dir) / "member/kvbus";  // the layout of kvbus-etcd
@@ -167,6 +168,9 @@ int run_recover(const RecoverOptions& options) {
     const auto stored = storage::restore(survivor->machine, survivor->identity.cluster,
                                          {.dir = options.into, .bump = options.bump});
     if (!stored.ok()) return fail(stored.error());
+    if (on_copied)
+        on_copied({survivor->identity.cluster, survivor->last.index,
+                   wire::newest_epoch_of(survivor->membership).id});
     std::printf("%s is the beginning of a new cluster with that.\n", options.into.c_str());
     std::printf("Start it alone, without --initial-cluster and --join: kvd --name %s --data-dir %s\n",
                 survivor->identity.node_name.c_str(), options.into.c_str());

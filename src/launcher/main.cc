@@ -113,7 +113,11 @@ int run_member(const EtcdSettings& settings, const Plan& plan, DataDirectory& di
     kvd::prepare_process(*config);
     config->network = network->get();
     config->on_level_peer_urls = [&] { directory.upgrade_layout(); };
-    config->on_loaded = [&](node::LogPosition loaded) { return directory.discard_export(loaded); };
+    bool has_loaded = false;
+    config->on_loaded = [&](node::LogPosition loaded) {
+        has_loaded = true;
+        return directory.on_loaded(loaded);
+    };
     config->argv = argv;
     std::optional<node::FinalState> final_state;
     bool exports = false;
@@ -127,7 +131,8 @@ int run_member(const EtcdSettings& settings, const Plan& plan, DataDirectory& di
     if (exports) export_database(directory, std::move(final_state), plan.export_timeout);
     if (!served) {
         Error error = served.error();
-        if (error.code == Code::damaged) error.message += directory.describe_copies();
+        if (error.code == Code::damaged || (error.code == Code::invalid_argument && !has_loaded))
+            error.message += directory.describe_copies();
         return fail(error, kvd::exit_status_of(error.code));
     }
     finish_log();

@@ -334,7 +334,7 @@ void Node::persisted(Instant now, raft::WriteId through) {
 }
 
 LogPosition Node::log_position() const {
-    return {state_->config.cluster, state_->replica.core.durable()};
+    return {state_->config.cluster, core().durable(), wire::newest_epoch_of(core().membership()).id};
 }
 
 std::optional<FinalState> Node::take_final_state() {

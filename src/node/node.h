@@ -130,6 +130,7 @@ struct Boot {
 struct LogPosition {
     ClusterId cluster;
     Index index;
+    std::uint64_t epoch = 0;  // The id of the newest epoch tells histories of one cluster apart.
 };
 
 // The state after all entries of a stopped node's log. The node may not know that the last ones were

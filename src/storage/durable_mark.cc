@@ -54,9 +54,9 @@ Result<DurableMark> DurableMark::open(const fs::path& dir) {
         if (!*unused && !is_restored(dir)) {
             return Error{
                 Code::invalid_argument,
-                fmt::format(
-                    "{} is not empty, and has no file {} as kvbus's data has; choose another --data-dir",
-                    dir.native(), file_name)};
+                fmt::format("{} is not empty, and has no file {} as kvbus's data has; if that file was "
+                            "deleted, restore a copy of the data, and otherwise choose another --data-dir",
+                            dir.native(), file_name)};
         }
         fd = ::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     }

@@ -208,11 +208,18 @@ void DataDirectory::upgrade_layout() {
     });
 }
 
+Result<void> DataDirectory::on_loaded(node::LogPosition loaded) {
+    // Without the mark, one more copy is kept.
+    if (has_forced_) (void)mark_former_as_source(home_, loaded.cluster);
+    return discard_export(loaded);
+}
+
 Result<void> DataDirectory::discard_export(node::LogPosition loaded) {
     if (!etcd_files_.are_own()) return {};
     const fs::path snap = member_ / "snap";
     const auto origin = DatabaseExport::origin_of(snap);
-    if (!origin || (origin->cluster == loaded.cluster && origin->index <= loaded.index))
+    if (!origin ||
+        (origin->cluster == loaded.cluster && origin->epoch == loaded.epoch && origin->index <= loaded.index))
         return export_.reset(snap);
     const fs::path kept = unused_path(member_ / (std::string(former_name) + "-db"));
     log_warn("the export of the last stop may have data that " + node_dir().native() +
@@ -268,11 +275,7 @@ Result<wire::SocketDirectory> DataDirectory::claim(bool holds_socket) {
 
 Result<void> DataDirectory::prepare(const Plan& plan, bool forces_new_cluster) {
     Result<void> done = storage::make_data_dir(home_);
-    if (has_started_before()) {
-        remove_tree(home_ / restored_name);
-    } else {
-        protect_former(home_);
-    }
+    if (has_started_before()) remove_tree(home_ / restored_name);
     if (done && awaits_import_) done = import_restore();
     if (done && forces_new_cluster && has_started_before()) done = force_new_cluster();
     if (done) done = write_identity(plan);
@@ -318,18 +321,16 @@ Result<void> DataDirectory::import_restore() {
 
 Result<void> DataDirectory::force_new_cluster() {
     remove_tree(home_ / next_name);
+    // The export is compared with the former cluster. If that fails, on_loaded() keeps the export.
+    const auto on_copied = [&](node::LogPosition source) { (void)discard_export(source); };
     if (!succeeds_in_child(
-            [&] { return kvd::run_recover({.data_dir = node_dir(), .into = home_ / next_name}); }))
+            [&] { return kvd::run_recover({.data_dir = node_dir(), .into = home_ / next_name}, on_copied); }))
         return Error{Code::io,
                      "force-new-cluster has changed nothing; the reason stands above" + describe_copies()};
     if (Result<void> replaced = replace_by_forced_copy(home_); !replaced) return replaced;
     log_warn("force-new-cluster: this member is a new cluster now. Remove the flag before you add members");
-    // discard_export() would take the new cluster for another one.
-    const auto origin = DatabaseExport::origin_of(member_ / "snap");
-    const auto copy = storage::find_restored(node_dir());
-    const bool has_all_exported = origin && copy && *copy && (*copy)->cluster == origin->cluster &&
-                                  (*copy)->manifest.header.revision >= origin->revision;
-    return has_all_exported ? export_.reset(member_ / "snap") : Result<void>{};
+    has_forced_ = true;
+    return {};
 }
 
 }  // namespace kvbus::launcher

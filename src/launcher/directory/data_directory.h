@@ -46,7 +46,7 @@ class DataDirectory {
     void upgrade_layout();
     // Call it once the node's data has loaded. Until then, the export may be the only intact copy. Errors:
     // io.
-    [[nodiscard]] Result<void> discard_export(node::LogPosition loaded);
+    [[nodiscard]] Result<void> on_loaded(node::LogPosition loaded);
     [[nodiscard]] Result<void> export_database(node::FinalState state, Duration timeout);
     // Call it last. It leaves only the member's data, since scripts test whether the directory is empty.
     void close();
@@ -61,6 +61,7 @@ class DataDirectory {
     [[nodiscard]] Result<void> take_step(Layout layout);
     [[nodiscard]] Result<void> move_into_member(bool leaves_link) const;
     [[nodiscard]] Result<void> write_identity(const Plan& plan) const;
+    [[nodiscard]] Result<void> discard_export(node::LogPosition loaded);
     [[nodiscard]] Result<void> import_restore();
     [[nodiscard]] Result<void> force_new_cluster();
     [[nodiscard]] DirectoryState directory_state() const;
@@ -75,6 +76,7 @@ class DataDirectory {
     std::optional<RestoredCluster> awaits_import_;
     Descriptor lock_, run_lock_;
     bool is_prepared_ = false;
+    bool has_forced_ = false;  // This start has founded a new cluster.
     std::thread upgrade_;
 };
 

@@ -98,7 +98,7 @@ std::optional<DatabaseExport::Origin> DatabaseExport::origin_of(const fs::path& 
     std::uint64_t random = 0;
     Origin origin;
     tag >> random;
-    for (std::uint64_t* number : {&origin.cluster.value, &origin.index.value, &origin.revision.value})
+    for (std::uint64_t* number : {&origin.cluster.value, &origin.index.value, &origin.epoch})
         tag.ignore() >> *number;
     return tag && is_in(snap) ? std::optional(origin) : std::nullopt;
 }
@@ -134,8 +134,7 @@ Result<void> DatabaseExport::write(node::FinalState state, Duration timeout) con
     log_info("exporting revision " + std::to_string(state.machine.revision().value) + " to member/snap/db");
     const Instant deadline = monotonic_now() + timeout;
     std::string tag = std::to_string(random_seed());
-    for (const auto number :
-         {state.position.cluster.value, state.position.index.value, state.machine.revision().value})
+    for (const auto number : {state.position.cluster.value, state.position.index.value, state.position.epoch})
         tag += "_" + std::to_string(number);
     Result<void> done = storage::make_data_dir(scratch);
     if (done) done = write_backup(std::move(state), scratch / "backup", deadline);

@@ -30,7 +30,7 @@ class DatabaseExport {
     struct Origin {
         ClusterId cluster;
         Index index;
-        Revision revision;
+        std::uint64_t epoch = 0;
     };
     // Returns nothing without an export, or for one from before release 0.25.
     [[nodiscard]] static std::optional<Origin> origin_of(const std::filesystem::path& snap);

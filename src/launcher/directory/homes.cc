@@ -1,6 +1,7 @@
 #include "launcher/directory/homes.h"
 
 #include <algorithm>
+#include <fstream>
 
 #include "base/log.h"
 #include "launcher/directory/paths.h"
@@ -13,7 +14,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// While this file exists, the node's directory has all data of kvbus.former.
+// This file has the id of the cluster that force-new-cluster has made from kvbus.former.
 constexpr const char* forced_mark = "kvbus.forced";
 
 bool has_restore_chunks(const fs::path& dir) {
@@ -52,7 +53,7 @@ fs::path unused_path(const fs::path& path) {
 
 Result<void> set_aside(const fs::path& node_dir, const fs::path& home) {
     remove_tree(home / restored_name);
-    protect_former(home);
+    remove_tree(home / forced_mark);
     if (node_files_in(node_dir) != NodeFiles::log) {
         remove_tree(node_dir);
         return {};
@@ -69,10 +70,13 @@ Result<void> set_aside(const fs::path& node_dir, const fs::path& home) {
 
 // The flag is often left set, and a copy for each start would fill the disk.
 Result<void> replace_by_forced_copy(const fs::path& home) {
-    if (is_present(home / forced_mark)) remove_tree(home / former_name);
-    Result<void> done = set_aside(home / node_name, home);
-    if (done) done = finish_replacement(home);
-    return done ? storage::write_durable_file(home, forced_mark, "") : done;
+    ClusterId successor;
+    std::ifstream(home / forced_mark) >> successor.value;
+    if (const auto copy = storage::find_restored(home / next_name);
+        successor && copy && *copy && (*copy)->cluster == successor)
+        remove_tree(home / former_name);
+    const Result<void> done = set_aside(home / node_name, home);
+    return done ? finish_replacement(home) : done;
 }
 
 // Many filesystems cannot exchange two directories. The new one is whole before the old one is renamed.
@@ -82,8 +86,8 @@ Result<void> finish_replacement(const fs::path& home) {
     return rename_durably(home / next_name, home / node_name);
 }
 
-void protect_former(const fs::path& home) {
-    remove_tree(home / forced_mark);
+Result<void> mark_former_as_source(const fs::path& home, ClusterId successor) {
+    return storage::write_durable_file(home, forced_mark, std::to_string(successor.value));
 }
 
 std::vector<fs::path> former_copies(const fs::path& home) {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include <kvbus/error.h>
+#include <kvbus/types.h>
 
 #include "launcher/directory/layout.h"
 
@@ -32,8 +33,8 @@ constexpr const char *node_name = "kvbus", *next_name = "kvbus.next", *former_na
 [[nodiscard]] Result<void> replace_by_forced_copy(const std::filesystem::path& home);
 // Completes that after a crash. Does nothing if there is no such replacement.
 [[nodiscard]] Result<void> finish_replacement(const std::filesystem::path& home);
-// Call it when the node's directory begins anew, and so no longer has what kvbus.former has.
-void protect_former(const std::filesystem::path& home);
+// Records that the cluster `successor` has all data of kvbus.former, which its own data may then replace.
+[[nodiscard]] Result<void> mark_former_as_source(const std::filesystem::path& home, ClusterId successor);
 
 // Lists the directories and databases that were set aside, sorted by name.
 [[nodiscard]] std::vector<std::filesystem::path> former_copies(const std::filesystem::path& home);

@@ -77,6 +77,8 @@ bool FoundingGuard::allows_proposals() const {
     if (mutated(Mutant::failover_without_epoch) && !epochs().empty() &&
         epochs_.back().index <= replica_.core.commit())
         return true;
+    // Older releases remember so few epochs that a process begins only one.
+    if (replica_.machine.level() < machine::level_management_rules && epoch_term_ > Term{}) return true;
     return config_.founding_id == 0 || epoch_term_ == replica_.role.term;
 }
 

@@ -146,7 +146,7 @@ void MemberChanges::promote_learners(Instant now) {
     if (replica_.core.membership().learners.empty()) return;
     const raft::Status status = replica_.core.status();
     catch_up_.update(now, replica_.core, status);
-    if (!replica_.core.may_reconfigure().ok()) return;
+    if (!membership_.members().has_automatic_learner() || !replica_.core.may_reconfigure().ok()) return;
     auto wanted =
         with_ready_learners(replica_.core.membership(), standing_by(status, catch_up_, config_.self));
     if (!wanted) return;

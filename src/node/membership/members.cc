@@ -35,6 +35,13 @@ std::vector<Member> members_in(const raft::Membership& membership) {
     return members;
 }
 
+bool has_automatic_learner_in(const raft::Membership& membership) {
+    const auto directory = wire::decode_directory(membership.directory.view());
+    return std::ranges::any_of(*directory, [&](const wire::MemberRecord& record) {
+        return !record.stays_learner && std::ranges::count(membership.learners, record.id) > 0;
+    });
+}
+
 const Member* find_in(const std::vector<Member>& members, NodeId node) {
     const auto found = std::ranges::find(members, node, &Member::id);
     return found == members.end() ? nullptr : &*found;
@@ -58,6 +65,7 @@ Members::Members(const Member& self, machine::Level self_reads, const raft::Memb
 
 void Members::changed(Instant now, const raft::Membership& membership) {
     std::vector<Member> before = std::exchange(members_, members_in(membership));
+    has_automatic_learner_ = has_automatic_learner_in(membership);
     const std::vector<Member> recorded = std::exchange(recorded_, members_);
     for (Member& member : members_) {
         const Member* known = find_in(before, member.id);

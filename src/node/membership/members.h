@@ -27,6 +27,9 @@ class Members {
     // A member that the new membership omits stays a guest for a while.
     void changed(Instant now, const raft::Membership& membership);
 
+    // Whether a learner is to be promoted as soon as it has caught up.
+    [[nodiscard]] bool has_automatic_learner() const { return has_automatic_learner_; }
+
     void greeted(Instant now, NodeId from, const wire::Greeting& greeting);
     // Applies --new-addresses, until a greeting or the log has a newer address. Returns the unknown names.
     std::vector<std::string> expect_at(const std::vector<Member>& moved);
@@ -98,6 +101,7 @@ class Members {
     std::map<NodeId, Capabilities> capabilities_;  // Has the other members that have greeted.
     Duration greeting_interval_;
     std::vector<Member> members_;
+    bool has_automatic_learner_ = false;
     std::vector<Member> recorded_;  // Parallels members_, with the addresses from the log.
     std::vector<Guest> guests_;
     std::map<NodeId, std::string> advertised_;

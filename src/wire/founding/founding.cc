@@ -40,6 +40,11 @@ std::vector<Epoch> epochs_of(const raft::Membership& membership) {
     return epochs;
 }
 
+Epoch newest_epoch_of(const raft::Membership& membership) {
+    const std::vector<Epoch> epochs = epochs_of(membership);
+    return epochs.empty() ? Epoch{} : epochs.back();
+}
+
 Epoch founding_of(const raft::Membership& membership) {
     const std::vector<Epoch> epochs = epochs_of(membership);
     return epochs.empty() ? Epoch{} : epochs.front();

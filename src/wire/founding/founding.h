@@ -25,7 +25,7 @@ struct Epoch {
 
 // A log remembers its founding and its newest epochs.
 constexpr std::size_t epochs_max = 16;
-constexpr std::size_t epochs_max_later = 64;  // from level_management_rules on
+constexpr std::size_t epochs_max_later = 1000;  // from level_management_rules on
 
 // What each frame between nodes says about the log of its sender.
 struct LogIdentity {
@@ -46,6 +46,7 @@ struct LogIdentity {
 [[nodiscard]] MemberRecord record_of(const Epoch& epoch);
 [[nodiscard]] bool is_epoch(const MemberRecord& record);
 [[nodiscard]] std::vector<Epoch> epochs_of(const raft::Membership& membership);  // Sorted oldest first.
+[[nodiscard]] Epoch newest_epoch_of(const raft::Membership& membership);
 [[nodiscard]] Epoch founding_of(const raft::Membership& membership);
 
 }  // namespace kvbus::wire

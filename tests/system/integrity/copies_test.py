@@ -35,6 +35,36 @@ class Copies(RestoreCase):
         self.run_member("m2")
         self.assertEqual(self.keys("m2"), ["later", "newest", "saved"])
 
+    def test_a_longer_log_of_another_founding_does_not_cost_the_export(self):
+        self.save_and_go_on()
+        self.run_member("m1")
+        self.stop("m1")
+        self.sh("mv m1.etcd other")
+        for flags in ((), ("--force-new-cluster",)):
+            self.sh("rm -rf m1.etcd m2.etcd")
+            self.bootstrap(["m1"])
+            self.put("precious", "", node="m1")
+            self.stop("m1")
+            self.sh(f"rm -r {MEMBER}/kvbus; cp -a other/member/kvbus {MEMBER}")
+            self.run_member("m1", *flags)
+            self.stop("m1")
+            self.assertIn(b"precious", (self.dir / MEMBER / "kvbus.former-db").read_bytes())
+
+    def test_a_forced_start_from_an_older_copy_keeps_the_former_data(self):
+        self.save_and_go_on("--export-db-timeout=0")
+        self.sh(f"cp -a {MEMBER}/kvbus older")
+        self.run_member("m1")
+        self.put("precious", "", node="m1")
+        self.kill("m1")
+        self.run_member("m1", "--force-new-cluster")
+        self.kill("m1")
+        self.sh(f"rm -r {MEMBER}/kvbus; mv older {MEMBER}/kvbus")
+        self.run_member("m1", "--force-new-cluster")
+        self.kill("m1")
+        self.sh(f"rm {MEMBER}/kvbus/DURABLE")
+        self.assertNotEqual(self.run_member("m1", wait=False).wait(PATIENCE), 0)
+        self.assertIn("kvbus.former.1, at revision 4", self.log("m1"))
+
     def test_a_second_restore_keeps_what_the_first_has_set_aside(self):
         self.save_and_go_on("--export-db-timeout=0")
         for _ in range(2):

@@ -46,6 +46,16 @@ class Founding : public ::testing::Test {
         for (const int node : {1, 2, 3})
             cluster.restart(node);
     }
+    void change_leader(int one, int other, std::size_t times) {
+        cluster.advance(seconds{3});
+        for (std::size_t done = 0; done < times; ++done) {
+            if (cluster.node(one).core().role().kind == raft::RoleKind::leader) std::swap(one, other);
+            const MemberChange move{.kind = MemberChangeKind::lead, .member = NodeId(one)};
+            cluster.request(other, "operator", {.id = 1, .timeout_ms = 800, .body = move});
+            cluster.advance(std::chrono::milliseconds{2});
+            ASSERT_EQ(cluster.node(one).core().role().kind, raft::RoleKind::leader);
+        }
+    }
     std::size_t epochs_at(int node) { return wire::epochs_of(cluster.node(node).core().membership()).size(); }
     wire::Epoch founding_at(int node) {
         return wire::founding_of(cluster.node(node).core().applied_membership());
@@ -83,15 +93,33 @@ TEST_F(Founding, AMajorityOfOldCopiesStaysApartFromTheNewestMember) {
 }
 
 TEST_F(Founding, AMemberThatMissedMoreEpochsThanALogRemembersCatchesUp) {
-    for (std::size_t start = 0; start < wire::epochs_max_later + 4; ++start) {
-        if (start == 2) cluster.cut(3);
-        restart_all_as_release(true);
-        cluster.advance(seconds{2});
-    }
+    ASSERT_EQ(write(1, "shared"), Code::ok);
+    cluster.cut(3);
+    change_leader(1, 2, wire::epochs_max_later + 4);
     EXPECT_EQ(epochs_at(1), wire::epochs_max_later);
     cluster.heal();
     EXPECT_EQ(write(3, "later"), Code::ok);
     EXPECT_EQ(version_of(cluster, 3, "later"), 1U);
+}
+
+TEST_F(Founding, ManyElectionsDoNotHideASecondHistory) {
+    for (const machine::Level level : {machine::level_database_export, machine::level_newest}) {
+        cluster.config().reads = level;
+        for (const int node : {1, 2, 3})
+            restart_with(node, {});
+        ASSERT_EQ(write(1, "shared"), Code::ok);
+        const FakeDisk second = cluster.disk(2), third = cluster.disk(3);
+        for (const auto* key : {"old", "more"})
+            ASSERT_EQ(write(1, key), Code::ok);
+        cluster.cut(1);
+        restart_with(2, second);
+        restart_with(3, third);
+        ASSERT_EQ(write(2, "new"), Code::ok);
+        change_leader(2, 3, 100);
+        cluster.heal();
+        cluster.advance(seconds{3});
+        expect_two_histories();
+    }
 }
 
 TEST_F(Founding, EachLeaderBeginsOneEpoch) {
