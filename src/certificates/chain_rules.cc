@@ -64,8 +64,6 @@ bool fits_purpose(X509* certificate, bool is_of_server) {
 }
 
 int check_certificate(X509* certificate, bool is_of_server) {
-    if (ASN1_STRING_type(X509_get0_serialNumber(certificate)) == V_ASN1_NEG_INTEGER)
-        return X509_V_ERR_CERT_REJECTED;
     if (!has_supported_key(certificate)) return X509_V_ERR_UNABLE_TO_DECODE_ISSUER_PUBLIC_KEY;
     if (has_unsupported_critical_extension(certificate)) return X509_V_ERR_UNHANDLED_CRITICAL_EXTENSION;
     return fits_purpose(certificate, is_of_server) ? X509_V_OK : X509_V_ERR_INVALID_PURPOSE;

@@ -267,8 +267,6 @@ std::string refusal_in(const SSL* connection) {
         case X509_V_ERR_UNABLE_TO_DECODE_ISSUER_PUBLIC_KEY:
             return "unsupported key type in the chain" + issue +
                    "a key of RSA, P-256, P-384, P-521 or Ed25519";
-        case X509_V_ERR_CERT_REJECTED:
-            return "negative serial number in the chain" + issue + "a positive one";
         case X509_V_ERR_UNHANDLED_CRITICAL_EXTENSION:
             return reason + issue + "that extension not marked as critical";
         case X509_V_ERR_UNSUPPORTED_NAME_SYNTAX:

@@ -1,4 +1,5 @@
 """One table of certificates and names, and the places in which a program judges them."""
+import re
 import socket
 import ssl
 import subprocess
@@ -101,7 +102,7 @@ TABLE = {
     "critical Netscape type": chain(NOWHERE, ROOT, leaf(f"{NAMES}\nnsCertType=critical,client,server")),
     "SHA-1": chain(NOWHERE, ROOT, leaf(options="-days 2 -sha1")),
     "SHA-224": chain(NOWHERE, ROOT, leaf(options="-days 2 -sha224")),
-    "negative serial number": chain(NOWHERE, ROOT, leaf(options="-days 2 -set_serial -5")),
+    "negative serial number": chain(EVERYWHERE, ROOT, leaf(options="-days 2 -set_serial -5")),
     "Ed25519": chain(EVERYWHERE, Certificate(key="ed25519", is_trusted=True), leaf(key="ed25519")),
     "RSA with PSS": chain(EVERYWHERE, Certificate(key="rsa:2048", is_trusted=True),
                           leaf(options="-days 2 -sigopt rsa_padding_mode:pss -sigopt rsa_pss_saltlen:digest")),
@@ -179,7 +180,7 @@ class TableCase(MemberCase):
                     with context.wrap_socket(plain, server_side=True):
                         return True
                 except ssl.SSLError as error:
-                    if "ALERT" in str(error.reason):
+                    if re.search("ALERT|SIGNATURE_ALGORITHM", str(error.reason)):  # Go's hello already rules out some signatures.
                         return False
 
     def accepted_by_member(self, program):
