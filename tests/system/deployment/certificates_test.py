@@ -58,6 +58,7 @@ class Certificates(Issuer, DeploymentCase):
             self.says(f"{etcdctl('client')} put other v", 1, "permission denied")
 
     def test_a_user_that_is_added_elsewhere_is_noticed_without_a_denial(self):
+        self.has_kvetcd = True  # Only a separate kvetcd caches the users of certificates.
         self.needs_etcd()
         self.serve(keys=True, scheme="https", settings='audit = "changes"\n', section=TLS + ROOT_KEY + "client-cert-auth = true\n")
         self.add_alice()
