@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include <openssl/err.h>
+#include <openssl/x509.h>
 
 namespace kvbus::certificates {
 namespace {

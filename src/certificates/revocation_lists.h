@@ -6,13 +6,13 @@
 #include <string_view>
 #include <vector>
 
-#include <openssl/x509.h>
+struct X509_crl_st;
 
 namespace kvbus::certificates {
 
 class RevocationLists {
   public:
-    using List = std::unique_ptr<X509_CRL, decltype(&X509_CRL_free)>;
+    using List = std::unique_ptr<X509_crl_st, void (*)(X509_crl_st*)>;
 
     // The file holds any number of lists in PEM or DER. Returns false if it has none, or an incomplete one.
     [[nodiscard]] bool load(const std::string& path);

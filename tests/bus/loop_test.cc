@@ -1,8 +1,6 @@
 #include "bus/loop.h"
 
 #include <filesystem>
-#include <future>
-#include <thread>
 #include <utility>
 
 #include <gtest/gtest.h>
@@ -90,24 +88,20 @@ TEST(Loop, CallsASourceWhileItIsReadable) {
     EXPECT_GE(handler.turns, 3);
 }
 
-TEST(Loop, DoesNotBackdateAFrameThatArrivesDuringATurn) {
-    std::promise<void> turn_began;
-    std::promise<void> second_sent;
-    TestNode node({.on_request = [&](std::string_view body) {
-        if (body != "first") return;
-        turn_began.set_value();
-        second_sent.get_future().wait();
-        std::this_thread::sleep_for(50ms);  // The second frame arrives within this turn.
-    }});
+// A frame may have arrived while the previous one was handled.
+TEST(Loop, DoesNotBackdateTheFramesOfATurn) {
+    constexpr std::size_t frames = 500;
+    TestNode node;
     ClientSocket client(ClientSocket::Kind::dealer, node.client_url());
-    ASSERT_TRUE(client.send("first"));
-    turn_began.get_future().wait();
-    const Instant sent = monotonic_now();
-    EXPECT_TRUE(client.send("second"));
-    second_sent.set_value();
+    node.on_loop([&](Loop&) {
+        for (std::size_t sent = 0; sent < frames; ++sent)
+            EXPECT_TRUE(client.send("frame"));
+    });
+    ASSERT_TRUE(node.await_record([&](const Record& record) { return record.requests.size() == frames; }));
 
-    ASSERT_TRUE(node.await_record([](const Record& record) { return record.requests.size() == 2; }));
-    EXPECT_GE(node.record().requests[1].time, sent);
+    const Record record = node.record();
+    for (std::size_t at = 1; at < frames; ++at)
+        ASSERT_GE(record.requests[at].time, record.requests[at - 1].handled) << at;
 }
 
 TEST(Loop, GivesATurnAtTheDeadlineAndNotBefore) {

@@ -11,19 +11,15 @@ namespace kvbus::bus::test {
 
 class TestNode::Recorder final : public Handler {
   public:
-    Recorder(Loop& loop, const Options& options)
-        : loop_(loop),
-          echo_(options.echo),
-          next_deadline_(options.deadline),
-          on_request_(options.on_request) {
+    Recorder(Loop& loop, bool echo, std::function<Instant(Instant)> next_deadline)
+        : loop_(loop), echo_(echo), next_deadline_(std::move(next_deadline)) {
         if (next_deadline_) deadline_ = next_deadline_(monotonic_now());
     }
 
     void client_frame(Instant now, const node::Route& route, std::string_view body) override {
-        if (on_request_) on_request_(body);
         if (echo_) loop_.replies().send(route, std::string(body));
         change([&](Record& record) {
-            record.requests.push_back({route, std::string(body), now});
+            record.requests.push_back({route, std::string(body), now, monotonic_now()});
             ++record.inputs_since_turn;
         });
     }
@@ -80,7 +76,6 @@ class TestNode::Recorder final : public Handler {
     Loop& loop_;
     const bool echo_;
     const std::function<Instant(Instant)> next_deadline_;
-    const std::function<void(std::string_view)> on_request_;
     Instant deadline_ = never;
     std::mutex mutex_;
     std::condition_variable changed_;
@@ -102,7 +97,7 @@ TestNode::TestNode(Options options)
         for (const auto& action : actions_.take_all())
             action();
     });
-    recorder_ = std::make_unique<Recorder>(*loop_, options);
+    recorder_ = std::make_unique<Recorder>(*loop_, options.echo, std::move(options.deadline));
     thread_ = std::thread([this] { loop_->run(*recorder_); });
 }
 

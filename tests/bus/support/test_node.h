@@ -20,7 +20,8 @@ namespace kvbus::bus::test {
 struct Request {
     node::Route route;
     std::string body;
-    Instant time;
+    Instant time;     // as the loop gave it
+    Instant handled;  // as the handler read it
 };
 
 // What a handler was told.
@@ -49,7 +50,6 @@ class TestNode {
         std::shared_ptr<ReservedPort> peer_port;  // one of its own when empty
         PeerSockets sockets = PeerSockets::dealer_router;
         std::uint64_t queue_bytes_max = BusOptions{}.queue_bytes_max;
-        std::function<void(std::string_view)> on_request;  // runs in the loop thread
     };
     TestNode() : TestNode(Options{}) {}
     explicit TestNode(Options options);

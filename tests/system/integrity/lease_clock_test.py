@@ -23,7 +23,7 @@ class LeaseClock(MemberCase):
         self.sh(f"{kvctl} put k v --lease {lease}; {kvctl} lease keep-alive --once {lease}")
         self.background("renewer", f"{kvctl} lease keep-alive {lease}")
         self.links.cut([leader])
-        time.sleep(3.2)
+        time.sleep(3.2)  # The cut must outlast the TTL.
         self.links.heal()
         self.put("after", "", node=follower)
         self.assertTrue(self.has_key(follower))

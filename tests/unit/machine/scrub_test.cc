@@ -34,7 +34,8 @@ std::vector<std::string_view> all_bytes_of(const Machine& machine) {
 }
 
 void flip(std::string_view bytes, std::uint64_t bit) {
-    const_cast<char&>(bytes[bit / 8 % bytes.size()]) ^= static_cast<char>(1 << bit % 8);
+    char& byte = const_cast<char&>(bytes[bit / 8 % bytes.size()]);
+    byte = static_cast<char>(byte ^ 1 << bit % 8);
 }
 
 void scrub_in_small_steps(Machine& machine) {
