@@ -34,6 +34,7 @@ class OldCopies(MemberCase):
             self.await_ready(name)
         for number in range(6):
             self.eventually(f"etcdctl --endpoints {HOST}:{self.ports[copied[0]]} put new{number} v")
+        self.eventually(f"etcdctl --endpoints {HOST}:{self.ports['lagging']} get new5")  # Until then it fits both histories.
         self.links.heal()
         for name in names:
             self.wait_for_log(name, "SPLIT")
