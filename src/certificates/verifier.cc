@@ -171,12 +171,9 @@ int Verifier::check_chain(const STACK_OF(X509) * chain) const {
     for (int depth = 0; depth < sk_X509_num(chain); ++depth) {
         X509* certificate = sk_X509_value(chain, depth);
         if (const int error = check_certificate(certificate, policy_.verifies_servers)) return error;
-        if (const int error =
-                depth == 0 ? X509_V_OK : check_issuance(sk_X509_value(chain, depth - 1), certificate))
-            return error;
-        if (const int error =
-                depth == 0 ? X509_V_OK : check_name_syntax(sk_X509_value(chain, 0), certificate))
-            return error;
+        if (depth == 0) continue;
+        if (const int error = check_issuance(sk_X509_value(chain, depth - 1), certificate)) return error;
+        if (const int error = check_name_syntax(sk_X509_value(chain, 0), certificate)) return error;
     }
     return revokes_any(chain) ? X509_V_ERR_CERT_REVOKED : X509_V_OK;
 }
