@@ -69,8 +69,8 @@ class History {
         return value.released != 0 && value.released != telling_.mark();
     }
 
-    // Checks about so many bytes of replaced values. Returns true at the end of a pass.
-    bool scrub(std::uint64_t bytes);
+    // Checks replaced values while `bytes` is positive, and deducts them. Returns true at the end of a pass.
+    bool scrub(std::int64_t& bytes);
     [[nodiscard]] RecordChecks& checks() { return checks_; }
 
     [[nodiscard]] ValueHeap& heap() { return heap_; }

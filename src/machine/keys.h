@@ -130,7 +130,7 @@ class Keys {
     // The lowest revision whose changes are not compacted; none if there is no such change.
     [[nodiscard]] Revision oldest_event() const { return history_.oldest(); }
 
-    bool scrub(std::uint64_t bytes);  // as Machine::scrub()
+    bool scrub(std::int64_t& bytes);  // As Machine::scrub(); deducts what it has checked.
     // Call it before a new value is derived from the key's live one, and so gets a hash of its own.
     void check(std::string_view key);
     [[nodiscard]] RecordChecks& checks() { return history_.checks(); }

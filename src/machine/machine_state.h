@@ -73,7 +73,8 @@ struct Machine::State {
     EventPosition needed_by_watches = EventPosition::none();
     Revision compacted_on_request;
     Revision compacted_early;
-    Revision image_revision;  // of the image from which this state was built
+    Revision image_revision;         // of the image from which this state was built
+    std::int64_t scrub_balance = 0;  // The bytes that scrub() may still check.
 };
 
 }  // namespace kvbus::machine

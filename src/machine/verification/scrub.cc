@@ -12,14 +12,14 @@ namespace {
 constexpr std::size_t records_per_group = 32;  // These wait for memory together.
 
 // The cost resembles the record's part of Machine::memory_bytes().
-void check_record(RecordChecks& checks, const Key& key, const Value& value, std::uint64_t& bytes) {
+void check_record(RecordChecks& checks, const Key& key, const Value& value, std::int64_t& bytes) {
     checks.check(key, value);
-    bytes -= std::min(bytes, std::uint64_t{key.size} + value.size + weights::live_key);
+    bytes -= static_cast<std::int64_t>(weights::live_key + key.size + value.size);
 }
 
 }  // namespace
 
-bool Keys::scrub(std::uint64_t bytes) {
+bool Keys::scrub(std::int64_t& bytes) {
     std::array<Key*, records_per_group> group;
     while (bytes > 0 && !scrub_cursor_.is_at_end()) {
         PointIndex<Key>::Cursor ahead = scrub_cursor_;
@@ -42,13 +42,13 @@ bool Keys::scrub(std::uint64_t bytes) {
 }
 
 // The changes of a gap are checked in the next pass.
-bool History::scrub(std::uint64_t bytes) {
+bool History::scrub(std::int64_t& bytes) {
     constexpr std::size_t heads_ahead = 16, replaced_ahead = 8, contents_ahead = 4;
     const auto ahead = [&](std::size_t changes) -> const Change& {
         return changes_[std::min<Position>(scrubbed_ + changes, first_gap() - 1)];
     };
     for (scrubbed_ = std::max(scrubbed_, changes_.first()); scrubbed_ < changes_.end();) {
-        if (bytes == 0) return false;
+        if (bytes <= 0) return false;
         if (const auto gap = gap_from(scrubbed_); gap != gaps_.end() && scrubbed_ >= gap->first) {
             scrubbed_ = gap->end;
             continue;
@@ -60,15 +60,19 @@ bool History::scrub(std::uint64_t bytes) {
             if (const Value* soon = ahead(contents_ahead).value->older) soon->prefetch_content();
         }
         const Change& change = changes_[scrubbed_++];
-        bytes -= std::min(bytes, weights::change);
+        bytes -= static_cast<std::int64_t>(weights::change);
         if (change.value->older != nullptr) check_record(checks_, *change.key, *change.value->older, bytes);
     }
     scrubbed_ = 0;
     return true;
 }
 
+// What a large record takes beyond `bytes` is deducted from the next calls.
 bool Machine::scrub(std::uint64_t bytes) {
-    if (!state_->contents.keys.scrub(bytes)) return false;
+    std::int64_t& balance = state_->scrub_balance;
+    balance += static_cast<std::int64_t>(bytes);
+    if (!state_->contents.keys.scrub(balance)) return false;
+    balance = 0;
     state_->check_auth();
     return true;
 }

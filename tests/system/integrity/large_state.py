@@ -25,7 +25,7 @@ class LargeState(DamageCase):
         began = cpu_seconds(self.nodes["m1"])
         time.sleep(IDLE_SECONDS)
         share = (cpu_seconds(self.nodes["m1"]) - began) / IDLE_SECONDS
-        print(f"\nvalues of {value_bytes} bytes, a state of {self.metric('m1', 'kvbus_memory_bytes') / 1e6:.0f} MB: the idle member takes {share:.2%} of a core")
+        print(f"\nvalues of {value_bytes} bytes, a state of {self.metric('m1', 'kvbus_state_memory_bytes') / 1e6:.0f} MB: the idle member takes {share:.2%} of a core")
         self.assertLessEqual(share, 0.02)
         for count, (kind, text) in enumerate(TEXTS.items(), 1):
             began = time.monotonic()
