@@ -3,6 +3,7 @@ import os
 import time
 
 from harness.cluster import wait_for
+from harness.conditions import HOST
 from integrity.fixture import DamageCase
 from limits.fixture import cpu_seconds
 from memory.native import OK, PUT, Native
@@ -21,7 +22,7 @@ class LargeState(DamageCase):
         self.assertEqual({code for _, code, _ in native.pipeline((PUT, key, value) for key in keys)}, {OK})
         for text in (TEXTS["history"], TEXTS["value"]):
             self.put(TEXTS["key"], text, node="m1")
-        self.ctl("m1", "snapshot save s.db")  # Afterwards no snapshot is in progress.
+        self.sh(f"kvctl --endpoints http://{HOST}:{self.ports['m1']} snapshot save s.kvb")  # Afterwards no snapshot is in progress.
         began = cpu_seconds(self.nodes["m1"])
         time.sleep(IDLE_SECONDS)
         share = (cpu_seconds(self.nodes["m1"]) - began) / IDLE_SECONDS
