@@ -95,6 +95,15 @@ Result<void> Node::State::check_rule(const Asker& asker, const wire::AccessRule&
     });
 }
 
+// etcd's API shows the hash only to root. It asks for the status in its own name if a certificate may lack a
+// user.
+bool Node::State::may_see_hash(Asker asker) const {
+    constexpr wire::AccessRule rule = wire::access_rule_of("Maintenance/HashKV");
+    if (asker.gateways_client.empty() || check_rule(asker, rule)) return true;
+    asker.by = user_of_certificate({.certificate = asker.certificate.view(), .may_be_root = true});
+    return asker.route.is_in_process && asker.by && check_rule(asker, rule);
+}
+
 // Any caller that the peer port admits gets here, so a joiner may only claim a member that root has added.
 Result<void> Node::State::check_joiner(const wire::Request& request) const {
     if (std::holds_alternative<wire::MembersRequest>(request.body)) return {};

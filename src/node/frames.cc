@@ -162,10 +162,7 @@ void Node::State::serve(Instant now, Asker&& asker, Instant deadline, wire::Requ
         },
         [&](wire::StatusRequest&) {
             wire::NodeStatus own = status(now);
-            // etcd's API shows the hash only to root.
-            if (!asker.gateways_client.view().empty() &&
-                !check_rule(asker, wire::access_rule_of("Maintenance/HashKV")))
-                own.state_hash = 0;
+            if (!may_see_hash(asker)) own.state_hash = 0;
             answers.reply(asker, wire::append_status_reply, own);
         },
         [&](wire::ConnectionsRequest& connections) { clients.serve(now, asker, connections); },

@@ -42,6 +42,7 @@ struct Node::State {
     [[nodiscard]] CredentialId user_of_certificate(const wire::Bearer& bearer) const;
     [[nodiscard]] Caller caller_of(const Route& route, const wire::Bearer& bearer);
     [[nodiscard]] Result<void> check_rule(const Asker& asker, const wire::AccessRule& rule) const;
+    [[nodiscard]] bool may_see_hash(Asker asker) const;
     [[nodiscard]] Result<void> check_joiner(const wire::Request& request) const;
     [[nodiscard]] Result<void> check_at_intake(const Asker& asker, const wire::Request& request) const;
     [[nodiscard]] Result<void> sign(const Asker& asker, machine::Command& command);

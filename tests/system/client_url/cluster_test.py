@@ -82,8 +82,8 @@ class WholeCluster(ClientUrlCase):
         self.run_member("m1", "--auth-token=jwt,ttl=4s")
         self.add_users()
         self.background("watch", self.kvctl("--user alice:pw watch app/key --rev 1"))
-        until_it_ends = "sh -c 'while kvctl put app/key early; do sleep 0.2; done'"
-        self.says(self.kvctl(f"--user alice:pw lock app/lock {until_it_ends}"), 0, "the login has ended")
+        for_two_lifetimes = "bash -ec 'while ((SECONDS < 9)); do kvctl put app/key early; sleep 0.2; done'"
+        self.sh(self.kvctl(f"--user alice:pw lock app/lock {for_two_lifetimes}"))
         self.assertEqual(self.sh(self.kvctl("get --prefix app/lock")), "")
         for value in ("late", "last"):
             self.sh(self.kvctl("lock l " + self.kvctl(f"put app/key {value}").replace("kvctl", "etcdctl")))
