@@ -10,6 +10,7 @@
 
 #include "raft/state.h"
 #include "scenario/violation.h"
+#include "sim/key_range.h"
 #include "sim/lost_member.h"
 #include "sim/members.h"
 #include "wire/log_record.h"
@@ -154,10 +155,10 @@ void Faults::flip_bit(Random& dice) {
 // A member serves a damaged value until it finds the damage. So the value is one that no client reads, and
 // the first of these faults writes it.
 void Faults::flip_memory(Random& dice) {
-    constexpr std::string_view key = "!";
     if (cluster_.plan().users > 0) return;
-    if (cluster_.replica(any_node(dice)).flip_bit_in_value(key, dice.next())) return;
-    cluster_.ask(any_node(dice), machine::without_session(machine::Put{key, "a value that no client reads"}));
+    if (cluster_.replica(any_node(dice)).flip_bit_in_value(flipped_key, dice.next())) return;
+    cluster_.ask(any_node(dice),
+                 machine::without_session(machine::Put{flipped_key, "a value that no client reads"}));
 }
 
 bool Faults::notices_flip_in_log(const SimulatedDisk& disk, Random& dice) const {

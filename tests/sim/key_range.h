@@ -7,6 +7,8 @@
 namespace kvbus::sim {
 
 constexpr std::string_view to_the_end{"\0", 1};  // as a range_end
+// Its value gets flipped bits in memory. No client reads it, but a watcher of all keys does.
+constexpr std::string_view flipped_key = "!";
 
 [[nodiscard]] inline bool covers(std::string_view key, std::string_view range_end,
                                  std::string_view candidate) {

@@ -62,6 +62,14 @@ Change change_of(const WatchEvent& event) {
     return change;
 }
 
+// A member serves a damaged value until it finds the damage, so of that one value only the length counts.
+Change without_flipped_bits(Change change) {
+    if (change.record.key != flipped_key) return change;
+    std::ranges::fill(change.record.value, '?');
+    if (change.previous) std::ranges::fill(change.previous->value, '?');
+    return change;
+}
+
 }  // namespace
 
 void check_watch_reply(const Committed& committed, const wire::WatchRequest& request,
@@ -83,7 +91,8 @@ void check_watch_reply(const Committed& committed, const wire::WatchRequest& req
             i < reply.events.size() ? oracle::describe(change_of(reply.events[i])) : "nothing";
         const std::string there = i < expected.size() ? oracle::describe(expected[i]) : "nothing";
         const bool is_same =
-            i < expected.size() && i < reply.events.size() && change_of(reply.events[i]) == expected[i];
+            i < expected.size() && i < reply.events.size() &&
+            without_flipped_bits(change_of(reply.events[i])) == without_flipped_bits(expected[i]);
         if (is_same) continue;
         throw Violation(describe(request) + " was told " + told + " as number " + std::to_string(i) +
                         ", and the log has " + there + "; it goes on from revision " +
