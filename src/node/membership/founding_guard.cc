@@ -32,6 +32,12 @@ bool is_from_follower(const raft::Message& message) {
            std::holds_alternative<raft::ReadRequest>(message.body);
 }
 
+// Such a reply was meant for an earlier process that led the same term with another log.
+bool acknowledges_from(Index difference, const raft::Message& message) {
+    const auto* reply = std::get_if<raft::AppendReply>(&message.body);
+    return reply != nullptr && reply->accepted && reply->match >= difference;
+}
+
 }  // namespace
 
 const std::vector<wire::Epoch>& FoundingGuard::epochs() const {
@@ -122,7 +128,9 @@ FoundingGuard::Verdict FoundingGuard::judge(const wire::PeerFrame& frame) {
 
     const Index difference = *known_difference;
     const auto* message = std::get_if<raft::Message>(&frame.body);
-    if (message == nullptr || is_from_follower(*message)) return Verdict::accept;
+    if (message == nullptr) return Verdict::accept;
+    if (is_from_follower(*message))
+        return acknowledges_from(difference, *message) ? Verdict::drop : Verdict::accept;
     return commit >= difference || matches_entry_from(difference, *message) ? Verdict::drop : Verdict::accept;
 }
 

@@ -122,6 +122,26 @@ TEST_F(Founding, ManyElectionsDoNotHideASecondHistory) {
     }
 }
 
+TEST_F(Founding, AnAcknowledgementOfAnotherEpochDoesNotCount) {
+    cluster.elect(1);
+    ASSERT_EQ(write(1, "old"), Code::ok);
+    Node& leader = cluster.node(1);
+    const wire::Epoch foreign{founding_at(1).id + 2, founding_at(1).index};
+    const auto is_dropped = [&](Index match) {
+        const std::uint64_t before = leader.status(cluster.now()).bad_peer_frames;
+        const wire::PeerHeader header{.cluster = leader.log_position().cluster,
+                                      .from = NodeId{2},
+                                      .to = NodeId{1},
+                                      .log = wire::LogIdentity{.founding = foreign, .newest = foreign}};
+        const raft::Message reply{leader.core().role().term,
+                                  raft::AppendReply{.accepted = true, .match = match}};
+        leader.peer_frame(cluster.now(), wire::encode_peer_frame(header, reply));
+        return leader.status(cluster.now()).bad_peer_frames > before;
+    };
+    EXPECT_FALSE(is_dropped(foreign.index - 1));
+    EXPECT_TRUE(is_dropped(foreign.index));
+}
+
 TEST_F(Founding, EachLeaderBeginsOneEpoch) {
     cluster.elect(1);
     for (const int node : {2, 3}) {
