@@ -1,6 +1,7 @@
 #include "sim/founding/second_founding.h"
 
 #include "wire/founding/founding.h"
+#include "wire/peer_frames.h"
 
 namespace kvbus::sim {
 namespace {
@@ -25,6 +26,16 @@ Plan plan_of_second_founding(const Plan& first, std::uint64_t seed) {
 bool is_guarded(Replica& replica) {
     if (!replica.is_up() || !replica.is_upgraded()) return false;
     return wire::founding_of(replica.node()->core().applied_membership()).id != 0;
+}
+
+// Only no-ops precede a founding, and the other founding may have the same ones. But the receiver's checker
+// cannot see the sender's disk, and would take the acknowledgement for false.
+bool acknowledges_only_no_ops(const std::string& bytes, Replica& receiver) {
+    const auto frame = wire::decode_peer_frame(bytes);
+    const auto* message = frame ? std::get_if<raft::Message>(&frame->body) : nullptr;
+    const auto* reply = message != nullptr ? std::get_if<raft::AppendReply>(&message->body) : nullptr;
+    return reply != nullptr && reply->accepted &&
+           reply->match < wire::founding_of(receiver.node()->core().applied_membership()).index;
 }
 
 }  // namespace
@@ -52,7 +63,8 @@ void SecondFounding::connect(Cluster& senders, Cluster& receivers) {
     senders.tap_frames([&senders, &receivers](NodeId from, NodeId to, const std::string& frame) {
         // Each address has one process.
         if (senders.replica(to).is_up() || receivers.replica(from).is_up()) return;
-        if (senders.replica(from).is_upgraded() && is_guarded(receivers.replica(to)))
+        if (senders.replica(from).is_upgraded() && is_guarded(receivers.replica(to)) &&
+            !acknowledges_only_no_ops(frame, receivers.replica(to)))
             receivers.replica(to).peer_frame(frame);
     });
 }
