@@ -24,6 +24,14 @@ std::optional<Index> first_difference(std::span<const wire::Epoch> own, const wi
     return shared == own.end() ? other.newest.index : std::next(shared)->index;
 }
 
+// An epoch that is not committed proves nothing, and must not hide a committed one that does.
+bool differs_in_committed_epoch(std::span<const wire::Epoch> own, Index commit, wire::LogIdentity other) {
+    if (other.newest_committed.id == 0) return false;
+    other.newest = other.newest_committed;
+    const std::optional<Index> difference = first_difference(own, other);
+    return difference && std::min(commit, other.commit) >= *difference;
+}
+
 // A follower that lacks an epoch sends only these, and must be heard so that it can catch up.
 bool is_from_follower(const raft::Message& message) {
     return std::holds_alternative<raft::VoteReply>(message.body) ||
@@ -93,11 +101,14 @@ std::optional<wire::LogIdentity> FoundingGuard::identity_for(NodeId receiver) co
     const Index commit = replica_.core.commit();
     if (epochs().empty()) return wire::LogIdentity{.commit = commit};
     const auto proof = contradicted_at_.find(receiver);
+    const auto uncommitted = std::ranges::upper_bound(epochs_, commit, {}, &wire::Epoch::index);
+    const bool has_both = uncommitted != epochs_.begin() && uncommitted != epochs_.end();
     return wire::LogIdentity{.founding = epochs_.front(),
                              .commit = commit,
                              .newest = epochs_.back(),
                              .commit_term = replica_.core.term_of(commit).value_or(Term{}),
-                             .contradicted_at = proof == contradicted_at_.end() ? Index{} : proof->second};
+                             .contradicted_at = proof == contradicted_at_.end() ? Index{} : proof->second,
+                             .newest_committed = has_both ? *std::prev(uncommitted) : wire::Epoch{}};
 }
 
 // Finds a history whose own writes are so few that they end before the epoch of this one.
@@ -116,7 +127,8 @@ FoundingGuard::Verdict FoundingGuard::judge(const wire::PeerFrame& frame) {
     bool is_proven = known_difference && std::min(commit, other->commit) >= *known_difference;
     if (mutated(Mutant::uncommitted_founding_counts) && known_difference)
         is_proven = !epochs_.empty() && other->founding.id != 0;
-    if (is_proven || (known_difference && ends_beside_epoch(*other))) {
+    if (is_proven || differs_in_committed_epoch(epochs_, commit, *other) ||
+        (known_difference && ends_beside_epoch(*other))) {
         sometimes(Sometimes::frame_of_another_founding);
         contradicted_at_[frame.header.from] = other->commit;
         return Verdict::foreign;

@@ -37,6 +37,7 @@ struct LogIdentity {
     Term commit_term{};  // of the entry at `commit`
     // The receiver's commit index at which the sender found the two logs contradictory, if it did.
     Index contradicted_at{};
+    Epoch newest_committed{};  // It is set only if that is not `newest`.
 
     friend bool operator==(const LogIdentity&, const LogIdentity&) = default;
 };

@@ -27,9 +27,14 @@ void fields(auto& io, Of<LogIdentity> auto& log) {
     io("epoch_id", log.newest.id);
     io("epoch_index", log.newest.index);
     io("is_current", log.is_current);
-    if (!io.rare(log.commit_term > Term{} || log.contradicted_at > Index{})) return;
+    const bool has_older_epoch = log.newest_committed.id != 0;
+    if (!io.rare(log.commit_term > Term{} || log.contradicted_at > Index{} || has_older_epoch)) return;
     io("commit_term", log.commit_term);
-    if (io.rare(log.contradicted_at > Index{})) io("contradicted_at", log.contradicted_at);
+    if (!io.rare(log.contradicted_at > Index{} || has_older_epoch)) return;
+    io("contradicted_at", log.contradicted_at);
+    if (!io.rare(has_older_epoch)) return;
+    io("committed_epoch_id", log.newest_committed.id);
+    io("committed_epoch_index", log.newest_committed.index);
 }
 
 // --- Raft --------------------------------------------------------------------------------------------------

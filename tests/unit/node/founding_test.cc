@@ -142,6 +142,24 @@ TEST_F(Founding, AnAcknowledgementOfAnotherEpochDoesNotCount) {
     EXPECT_TRUE(is_dropped(foreign.index));
 }
 
+TEST_F(Founding, AnUncommittedEpochDoesNotHideAForeignOne) {
+    cluster.elect(1);
+    ASSERT_EQ(write(1, "old"), Code::ok);
+    Node& node = cluster.node(1);
+    const Index commit = node.core().commit();
+    const wire::LogIdentity log{.founding = founding_at(1),
+                                .commit = commit,
+                                .newest = {4, commit + 1},
+                                .commit_term = node.core().role().term,
+                                .newest_committed = {2, commit}};
+    const wire::PeerHeader header{
+        .cluster = cluster.cluster(), .from = NodeId{2}, .to = NodeId{1}, .log = log};
+    node.peer_frame(cluster.now(),
+                    wire::encode_peer_frame(header, raft::Message{log.commit_term, raft::AppendReply{}}));
+    node.turn(cluster.now());
+    EXPECT_EQ(node.health(), Health::split);
+}
+
 TEST_F(Founding, EachLeaderBeginsOneEpoch) {
     cluster.elect(1);
     for (const int node : {2, 3}) {
