@@ -43,12 +43,12 @@ function(kvbus_test name)
     list(APPEND labels threads)
   endif()
   if(KVBUS_SANITIZE)
-        # Starting a sanitized process takes longer than most tests do, so a program is a few tests.
+    # Starting a sanitized process takes longer than most tests do, so a program is a few tests.
     foreach(shard RANGE 3)
       add_test(NAME ${name}_${shard} COMMAND ${name})
       set_tests_properties(${name}_${shard} PROPERTIES LABELS "${labels}" TIMEOUT 600 ENVIRONMENT
         "GTEST_TOTAL_SHARDS=4;GTEST_SHARD_INDEX=${shard};TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/tests/tsan.supp")
-endforeach()
+    endforeach()
   else()
     gtest_discover_tests(${name} NO_PRETTY_VALUES DISCOVERY_TIMEOUT 60 PROPERTIES LABELS ${part} TIMEOUT 300)
   endif()
