@@ -69,13 +69,28 @@ Result<wire::NodeStatus> defragment(Client& client, const std::string& endpoint)
     return Client::Impl::of(client).ask<wire::NodeStatus>(wire::DefragmentRequest{}, {endpoint, timeout});
 }
 
-Result<wire::Timeline> timeline(Client& client, const std::string& endpoint) {
+Result<wire::Timeline> timeline(Client& client, const std::string& endpoint,
+                                const wire::TimelineRequest& request) {
     if (const Result<void> valid = Client::Impl::of(client).check_endpoint(endpoint); !valid)
         return valid.error();
     const Loop* loop = Client::Impl::of(client).loop();
     if (loop == nullptr) return Client::Impl::of(client).reason();
     const Duration timeout = loop->timeout() / 2;  // Other members can give the same answer.
-    return Client::Impl::of(client).ask<wire::Timeline>(wire::TimelineRequest{}, {endpoint, timeout});
+    return Client::Impl::of(client).ask<wire::Timeline>(request, {endpoint, timeout});
+}
+
+Result<wire::DiskHistoryReply> disk_history(Client& client, const std::string& endpoint,
+                                            const wire::DiskHistoryRequest& request) {
+    if (const Result<void> valid = Client::Impl::of(client).check_endpoint(endpoint); !valid)
+        return valid.error();
+    return Client::Impl::of(client).ask<wire::DiskHistoryReply>(request, {endpoint});
+}
+
+Result<wire::NodeStatus> erase_disk_history(Client& client, const std::string& endpoint) {
+    if (const Result<void> valid = Client::Impl::of(client).check_endpoint(endpoint); !valid)
+        return valid.error();
+    return Client::Impl::of(client).ask<wire::NodeStatus>(wire::EraseDiskHistoryRequest{},
+                                                          {endpoint, std::chrono::minutes{1}});
 }
 
 void txn_async(Client& client, const Txn& txn, Duration timeout, Client::OnTxn done) {

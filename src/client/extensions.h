@@ -49,7 +49,12 @@ void status_async(Client& client, const std::string& endpoint, Duration timeout,
 // Makes one node return its free memory to the system, and returns the status after that.
 [[nodiscard]] Result<wire::NodeStatus> defragment(Client& client, const std::string& endpoint);
 
-[[nodiscard]] Result<wire::Timeline> timeline(Client& client, const std::string& endpoint);
+[[nodiscard]] Result<wire::Timeline> timeline(Client& client, const std::string& endpoint,
+                                              const wire::TimelineRequest& request = {});
+[[nodiscard]] Result<wire::DiskHistoryReply> disk_history(Client& client, const std::string& endpoint,
+                                                          const wire::DiskHistoryRequest& request);
+// Returns the node's status afterwards.
+[[nodiscard]] Result<wire::NodeStatus> erase_disk_history(Client& client, const std::string& endpoint);
 
 void txn_async(Client& client, const Txn& txn, Duration timeout, Client::OnTxn done);
 void wait_async(Client& client, const Claim& claim, Duration timeout, Client::OnCampaign done);

@@ -30,8 +30,8 @@ const char* help_group_of(const FlagText& flag) {
         {"Address options", {"listen-", "advertise-", "socket-dir", "serve-etcd"}},
         {"Membership options", {"initial-cluster", "join", "new-addresses", "no-auto-promote"}},
         {"Timing options", {"heartbeat-interval", "election-timeout", "leader-timeout", "request-timeout"}},
-        {"Capacity options", {"disk-", "memory-", "max-"}},
-        {"MVCC history options", {"history-"}},
+        {"Capacity options", {"disk-free", "memory-", "max-"}},
+        {"MVCC history options", {"history-", "disk-history"}},
         {"Snapshot and archive options", {"snapshot-", "archive-"}}};
     for (const auto& [heading, prefixes] : groups)
         for (const char* prefix : prefixes)

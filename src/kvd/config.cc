@@ -475,6 +475,9 @@ Result<Config> check(const Flags& flags) {
     if (!threads.ok()) return threads.error();
     config.io_threads = *threads;
     if (auto archive = check_archive(flags, config); !archive.ok()) return archive.error();
+    auto disk_history = parse_disk_history(flags.disk_history, flags.disk_history_skip);
+    if (!disk_history.ok()) return disk_history.error();
+    config.disk_history = std::move(*disk_history);
     if (auto log = check_log(flags, config); !log.ok()) return log.error();
     if (auto api = check_api(flags, config); !api.ok()) return api.error();
     return config;

@@ -16,6 +16,7 @@
 #include "base/time.h"
 #include "config/setting_values.h"
 #include "etcd/options.h"
+#include "kvd/history/history_settings.h"
 #include "machine/machine.h"
 #include "node/auth/token_lifetime.h"
 #include "node/node.h"
@@ -67,6 +68,7 @@ struct Config {
     node::MemoryBudget memory;
     machine::HistoryLimits history;
     Duration history_age_min{};
+    DiskHistorySettings disk_history;
     std::vector<std::string> warnings;  // about settings that are valid, but cannot have their effect
     node::SnapshotPolicy snapshots;
     std::filesystem::path archive_dir;  // empty: none
@@ -133,6 +135,8 @@ struct Flags {
     std::string history_min_age = "auto";
     std::string history_revisions = "0";
     std::string history_age = "0s";
+    std::string disk_history = "auto";
+    std::string disk_history_skip = "/registry/events/,/registry/leases/,/registry/masterleases/";
     std::string snapshot_log_bytes = bytes_text(node::SnapshotPolicy{}.log_bytes_min);
     std::string snapshot_log_percent = std::to_string(node::SnapshotPolicy{}.log_percent);
     std::string snapshot_log_kept = bytes_text(node::SnapshotPolicy{}.log_bytes_kept);

@@ -43,6 +43,7 @@ void add_process_figures(wire::NodeStatus& status, const Process& process) {
     status.rss_bytes = resident_bytes();
     status.time_of_day_ms = static_cast<std::uint64_t>(time_of_day().count());
     status.archive_entries_lost = process.archive != nullptr ? process.archive->entries_lost() : 0;
+    process.history.add_figures(status);
     process.disk.sync_meter().add_figures(monotonic_now(), status);
 }
 
@@ -120,6 +121,7 @@ node::Config node_config(const Config& config, const wire::Identity& identity, c
         node.archive = [process](const raft::Entry& entry, std::uint64_t state_hash) {
             process.archive->add(entry, state_hash);
         };
+    process.history.connect(node, config);
     node.raft.self = identity.node;
     node.raft.heartbeat_interval = config.heartbeat_interval;
     node.raft.election_timeout_min = config.election_timeout;

@@ -6,6 +6,7 @@
 #include "bus/loop.h"
 #include "kvd/audit_log.h"
 #include "kvd/config.h"
+#include "kvd/history/hosted_history.h"
 #include "storage/archive/writer.h"
 #include "storage/disk_thread.h"
 #include "wire/log_record.h"
@@ -18,6 +19,7 @@ struct Process {
     const storage::DiskThread& disk;
     AuditLog& audit;
     storage::ArchiveWriter* archive;  // null: there is none
+    const HostedHistory& history;
     std::string filesystem_warning;
 };
 

@@ -47,7 +47,7 @@ void warn_of_open_port(const Config& config) {
 }
 
 Result<storage::LogStore::Opened> recover(const Config& config, storage::ArchiveWriter* archive,
-                                          ProcessHeap& heap) {
+                                          HostedHistory& history, ProcessHeap& heap) {
     storage::StoreOptions options{.dir = config.data_dir,
                                   .identity = {config.cluster, config.self, config.name},
                                   .provisional = !config.is_founder,
@@ -62,7 +62,8 @@ Result<storage::LogStore::Opened> recover(const Config& config, storage::Archive
     }
     const bool is_restored = storage::is_restored(config.data_dir);
     auto opened = storage::LogStore::open(
-        options, [archive, &heap](machine::Machine& machine, const raft::Entry& entry) {
+        options, [archive, &history, &heap](machine::Machine& machine, const raft::Entry& entry) {
+            history.will_replay(machine);
             Result<void> applied = node::apply_entry(machine, entry);
             if (applied.ok() && archive != nullptr) archive->replayed(entry, machine.state_hash());
             heap.replayed(machine, entry.data.size());
@@ -166,7 +167,9 @@ Result<void> serve(const Config& config, const CommandLine& line) {
     if (*gone) return removal_of(config);
     const auto archive = open_archive(config);
     ProcessHeap heap(config.memory);
-    auto recovered = recover(config, archive.ok() ? archive->get() : nullptr, heap);
+    HostedHistory history(config);
+    const bool is_restored = storage::is_restored(config.data_dir);
+    auto recovered = recover(config, archive.ok() ? archive->get() : nullptr, history, heap);
     if (!recovered.ok()) return recovered.error();
     if (!archive.ok()) return given_up(*recovered, archive.error());
     if (!http.ok()) return given_up(*recovered, http.error());
@@ -195,9 +198,11 @@ Result<void> serve(const Config& config, const CommandLine& line) {
     if (!joined.ok() && joined.error().code == Code::member_exists)
         return given_up(*recovered, joined.error());
     if (!joined.ok()) return joined.error();
+    storage::Recovered& stored = recovered->recovered;
+    history.start(config, stored.machine, is_restored || !(stored.last || stored.snapshot));
     Result<void> ran = run_node(config, line,
-                                {*recovered, std::move(*corrupt), **loop, **audit, archive->get(), published,
-                                 stop_signal, reload_signal, heap, std::move(certificates)});
+                                {*recovered, std::move(*corrupt), **loop, **audit, archive->get(), history,
+                                 published, stop_signal, reload_signal, heap, std::move(certificates)});
     if (*archive && !(*archive)->close_within(std::chrono::seconds{5})) {
         loop->reset();
         stop_at_once({Code::io, "the disk of " + std::string(config.archive_dir) +

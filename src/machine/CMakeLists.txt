@@ -10,7 +10,7 @@ kvbus_library(machine SIMULATED
           image.cc image_builder.cc key_cover.cc key_reads.cc key_removals.cc keys.cc leases.cc line.cc machine.cc
           permissions.cc range_scan.cc sessions.cc skip_revisions.cc transaction.cc transaction_flaw.cc writes.cc
           zone_map.cc memory/footprint.cc memory/release.cc memory/value_heap.cc migration/migration.cc retention/retained_events.cc
-          retention/held_ranges.cc tokens/tokens_in_use.cc verification/digests.cc
+          retention/held_ranges.cc retention/machine_events.cc tokens/tokens_in_use.cc verification/digests.cc
           verification/record_checks.cc verification/scrub.cc users/management_rules.cc users/restrictions.cc
   DEPENDS kvbus_base
   PRIVATE_DEPENDS ${iterator_checks})

@@ -71,6 +71,7 @@ class History {
 
     // Checks replaced values while `bytes` is positive, and deducts them. Returns true at the end of a pass.
     bool scrub(std::int64_t& bytes);
+    void check(EventPosition from, EventPosition end);  // As Machine::check_events().
     [[nodiscard]] RecordChecks& checks() { return checks_; }
 
     [[nodiscard]] ValueHeap& heap() { return heap_; }

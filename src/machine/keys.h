@@ -131,6 +131,7 @@ class Keys {
     [[nodiscard]] Revision oldest_event() const { return history_.oldest(); }
 
     bool scrub(std::int64_t& bytes);  // As Machine::scrub(); deducts what it has checked.
+    void check_events(EventPosition from, EventPosition end) { history_.check(from, end); }
     // Call it before a new value is derived from the key's live one, and so gets a hash of its own.
     void check(std::string_view key);
     [[nodiscard]] RecordChecks& checks() { return history_.checks(); }

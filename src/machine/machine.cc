@@ -128,13 +128,6 @@ std::uint64_t Machine::State::automatically_compacted() const {
     return contents.keys.compacted().value - requested_compaction.value;
 }
 
-// etcd's clients may begin a watch at the very revision that they have compacted.
-void Machine::State::update_retention() {
-    const bool is_latest = compacted_on_request && compacted_on_request == contents.keys.compacted();
-    contents.keys.retained_events().retain_from(
-        std::min(needed_by_watches, is_latest ? EventPosition{compacted_on_request} : EventPosition::none()));
-}
-
 template <>
 Outcome Machine::State::write(const Compact& compact) {
     const Revision compacted = contents.keys.compacted();
@@ -371,28 +364,6 @@ std::optional<Record> Machine::first_of_line(std::string_view name) const {
                                      .sort_order = SortOrder::ascend,
                                      .sort_target = SortTarget::create_revision});
     return first.records.empty() ? std::nullopt : std::optional(first.records.front());
-}
-
-void Machine::visit_events(Revision first, const std::function<bool(const Event&)>& visit,
-                           std::uint64_t skipped, const std::function<bool(const Gap&)>& visit_gap) const {
-    if (!visit_gap) state_->contents.keys.sweep_all();
-    const Revision held{compacted().value + 1};
-    state_->contents.keys.visit_events(std::max(first, held), visit, first < held ? 0 : skipped, visit_gap);
-}
-
-void Machine::visit_held_events(EventPosition from, const std::function<bool(const Event&)>& visit,
-                                const std::function<bool(const Gap&)>& visit_gap) const {
-    state_->contents.keys.visit_events(from.revision, visit, from.offset, visit_gap);
-}
-
-EventPosition Machine::first_held_event() const {
-    if (mutated(Mutant::compaction_overtakes_watches)) return EventPosition::after(compacted());
-    return state_->contents.keys.retained_events().first();
-}
-
-void Machine::retain_events_from(EventPosition position) {
-    state_->needed_by_watches = position;
-    state_->update_retention();
 }
 
 // A deadline is part of its record's hash, which the history keeps. An image has the deadlines of live keys

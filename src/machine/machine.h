@@ -244,6 +244,9 @@ class Machine {
                            const std::function<bool(const Gap&)>& visit_gap) const;
     [[nodiscard]] EventPosition first_held_event() const;
     void retain_events_from(EventPosition position);
+    void retain_unrecorded_events_from(EventPosition position);  // The same for the history on disk.
+    // Compares the records of the events from `from` to before `end` with their hashes; see damage().
+    void check_events(EventPosition from, EventPosition end);
     // Begins to tell what the machine is now to `sink` (machine/image.h), which outlives the telling. One
     // image at a time. Commands may be applied between the steps: what one is about to change is told before.
     // All removals are swept first.

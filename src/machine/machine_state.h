@@ -71,6 +71,7 @@ struct Machine::State {
     Revision requested_compaction;  // the highest; the same on all nodes from level_requested_compaction on
     // Local to this node.
     EventPosition needed_by_watches = EventPosition::none();
+    EventPosition unrecorded = EventPosition::none();
     Revision compacted_on_request;
     Revision compacted_early;
     Revision image_revision;         // of the image from which this state was built

@@ -169,10 +169,17 @@ void Node::State::serve(Instant now, Asker&& asker, Instant deadline, wire::Requ
         [&](wire::SettingsRequest&) {
             answers.reply(asker, wire::append_settings_reply, SettingList{.settings = config.settings});
         },
-        [&](wire::TimelineRequest&) {
+        [&](wire::TimelineRequest& times) {
+            if (times.from || times.age.count() != 0)
+                return disk_history.serve(asker, times, reads.has_caught_up());
             const wire::Timeline timeline = revision_times.timeline(now);
             answers.large_reply(asker, timeline.spans.size() * sizeof(wire::RevisionSpan),
                                 wire::append_timeline_reply, timeline);
+        },
+        [&](wire::DiskHistoryRequest& changes) { disk_history.serve(asker, changes); },
+        [&](wire::EraseDiskHistoryRequest& erase) {
+            if (config.has_users()) audit.answered(asker, "disk-history erase");
+            disk_history.serve(asker, erase);
         },
         [&](wire::DefragmentRequest&) { memory.serve_defragment(std::move(asker), deadline); },
         [&](wire::UsageRequest& usage) { reads.serve_read(std::move(asker), deadline, usage); },

@@ -111,6 +111,7 @@ void Node::State::turn(Instant now) {
     if (const auto refusal = full_disk.refusal_of_waiting_reads()) reads.refuse_waiting_for_entries(*refusal);
     expire(now);
     send_replies();
+    disk_history.turn(now, alarms.is_trusted());
 
     manage_memory(now);
     // No reply waits for a step of a snapshot, but those to requests for a backup.
@@ -192,6 +193,7 @@ void Node::State::keep_promises(Instant now, raft::WriteId through) {
 // While a node catches up, it applies revisions long after they were written.
 void Node::State::note_revision(Instant now) {
     if (reads.has_caught_up()) revision_times.note(now, replica.machine.revision());
+    disk_history.note_time(reads.has_caught_up());
 }
 
 void Node::State::apply(Instant now, const raft::Entry& entry) {
@@ -240,6 +242,7 @@ void Node::State::on_installed(Instant now) {
     ++counters.snapshots_installed;
     health.verifier().installed(replica.applied.index, replica.machine.replica_hash());
     reads.on_state_replaced();
+    disk_history.note_time(false);
     membership.on_members_applied();
     if (mutated(Mutant::revision_of_the_machine_before)) return;
     update_reply_header();
@@ -324,6 +327,10 @@ bool Node::may_stop(Instant now) const {
     return state_->resignation.may_stop(now);
 }
 
+void Node::flush_history() {
+    if (state_->alarms.is_trusted()) state_->disk_history.flush();
+}
+
 // To Raft a withheld completion is a slow disk, so its flow control slows the writers, at a leader or a
 // follower.
 void Node::persisted(Instant now, raft::WriteId through) {
@@ -382,13 +389,13 @@ Instant Node::State::next_long_work() const {
 
 Instant Node::deadline() const {
     const State& node = *state_;
-    return std::min({node.replica.core.deadline(), node.membership.members().deadline(),
-                     node.member_changes.deadline(), node.health.deadline(), node.bootstrap.deadline(),
-                     node.next_long_work(),
-                     node.may_submit_writes() ? node.writes.deadline(node.last_turn) : never,
-                     node.logins.deadline(), node.resignation.deadline(), node.next_expiry,
-                     node.memory.deadline(), node.withheld ? node.last_turn + disk_pause : never,
-                     node.last_turn + standstill_max(node.config) / 2});
+    return std::min(
+        {node.replica.core.deadline(), node.membership.members().deadline(), node.member_changes.deadline(),
+         node.health.deadline(), node.bootstrap.deadline(), node.next_long_work(),
+         node.may_submit_writes() ? node.writes.deadline(node.last_turn) : never, node.logins.deadline(),
+         node.resignation.deadline(), node.next_expiry, node.memory.deadline(), node.disk_history.deadline(),
+         node.withheld ? node.last_turn + disk_pause : never,
+         node.last_turn + standstill_max(node.config) / 2});
 }
 
 bool Node::stood_still(Instant now) const {

@@ -35,6 +35,8 @@
 
 namespace kvbus::node {
 
+class HistoryStore;  // node/history/history_store.h
+
 // One line of the audit log. The views last for the call.
 struct AuditRecord {
     std::string_view user{};  // empty: a client without a key, or the leader
@@ -107,6 +109,9 @@ struct Config {
     std::function<void(wire::NodeStatus&)> add_process_figures;
     // Gets each entry once it is applied; optional.
     std::function<void(const raft::Entry&, std::uint64_t state_hash)> archive;
+    HistoryStore* history_store = nullptr;  // Optional; it outlives the node.
+    bool records_history = true;            // If not, the store is only read.
+    std::vector<std::string> unrecorded_prefixes;
     std::vector<NodeSetting> settings;  // as the process was told them, for operators
 
     [[nodiscard]] bool has_users() const { return keys || is_behind_tunnel; }
@@ -189,6 +194,7 @@ class Node {
     // A leader first hands over, for an election timeout at most. A second call ends that wait.
     void begin_to_stop(Instant now);
     [[nodiscard]] bool may_stop(Instant now) const;
+    void flush_history();  // Call it after the last turn, so that the last changes keep their times.
 
     // When turn() must be called at the latest, though nothing comes in.
     [[nodiscard]] Instant deadline() const;

@@ -9,6 +9,7 @@
 #include "node/clients/clients.h"
 #include "node/health/monitor.h"
 #include "node/health/resignation.h"
+#include "node/history/disk_history.h"
 #include "node/history/revision_times.h"
 #include "node/membership/bootstrap.h"
 #include "node/membership/lost_entries.h"
@@ -115,6 +116,8 @@ struct Node::State {
     MemoryGovernor memory{config, replica, ports, alarms, reads, answers};
     Writes writes{config,  replica, membership.members(), alarms, full_disk, reads, gate, audit, peers,
                   answers, clock,   delegated_leases};
+
+    DiskHistory disk_history{config, replica, restrictions, answers, [this] { return status(last_turn); }};
 
     RefusalLog client_refusals{"node " + config.name + " refuses a client's request"};
     RefusalLog peer_refusals{"node " + config.name + " drops a frame at its peer port"};

@@ -5,6 +5,7 @@ endif()
 find_package(fmt REQUIRED)
 find_package(PkgConfig REQUIRED)
 pkg_check_modules(ISAL REQUIRED IMPORTED_TARGET libisal)
+pkg_check_modules(ZSTD REQUIRED IMPORTED_TARGET libzstd)
 # What needs no database: kvctl restores backups with it.
 kvbus_library(storage_files
   SOURCES data_dir.cc durable_file.cc errors.cc format/newer_library.cc restore.cc snapshot_files.cc
@@ -23,7 +24,7 @@ kvbus_library(storage
           snapshot/snapshot_store.cc snapshot/snapshot_tables.cc snapshot_thread.cc snapshot/spare_table.cc
           wal/torn_end.cc filesystem/suitability.cc wal/wal_end.cc wal/entries.cc wal/file_system.cc wal/log_file.cc
           wal/log_map.cc wal/sectors.cc wal/segment_writer.cc wal/segments.cc archive/writer.cc format/pinned_options.cc
-          wal/type_guard.cc
+          wal/type_guard.cc history/block_file.cc history/history_files.cc history/history_reader.cc history/history_thread.cc
   DEPENDS kvbus_archive kvbus_storage_files kvbus_base kvbus_raft kvbus_machine kvbus_wire kvbus_node
-  PRIVATE_DEPENDS RocksDB::rocksdb-shared PkgConfig::ISAL fmt::fmt)
+  PRIVATE_DEPENDS RocksDB::rocksdb-shared PkgConfig::ISAL PkgConfig::ZSTD fmt::fmt)
 set_target_properties(kvbus_storage PROPERTIES UNITY_BUILD_BATCH_SIZE ${small_batch})

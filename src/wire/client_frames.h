@@ -20,6 +20,7 @@
 
 #include "machine/command.h"
 #include "machine/machine.h"
+#include "wire/history/disk_history.h"
 #include "wire/limits.h"
 #include "wire/members.h"
 #include "wire/node_status.h"
@@ -66,6 +67,8 @@ enum class RequestType : std::uint8_t {
     migrate = 32,
     timeline = 33,
     cancel = 34,
+    disk_history = 35,
+    erase_disk_history = 36,
 };
 constexpr RequestType unknown_type{};  // in a reply to a request whose type could not be read
 
@@ -200,7 +203,8 @@ using RequestBody =
     std::variant<machine::Command, RangeRequest, StatusRequest, MembersRequest, LeaseStatusRequest,
                  LeasesRequest, WatchRequest, SnapshotRequest, SnapshotChunkRequest, MemberChange, Addressee,
                  AuthRequest, LoginRequest, Bearer, ConnectionsRequest, SettingsRequest, UsageRequest,
-                 DefragmentRequest, HoldWatchesRequest, TimelineRequest, CancelRequest>;
+                 DefragmentRequest, HoldWatchesRequest, TimelineRequest, CancelRequest, DiskHistoryRequest,
+                 EraseDiskHistoryRequest>;
 
 struct Request {
     std::uint64_t id = 0;          // chosen by the client, echoed in the reply
@@ -310,6 +314,7 @@ void append_login_reply(std::string& out, const ReplyHead& head, const LoginRepl
 void append_connections_reply(std::string& out, const ReplyHead& head, const ConnectionList& list);
 void append_settings_reply(std::string& out, const ReplyHead& head, const SettingList& list);
 void append_timeline_reply(std::string& out, const ReplyHead& head, const Timeline& timeline);
+void append_disk_history_reply(std::string& out, const ReplyHead& head, const DiskHistoryReply& reply);
 void append_usage_reply(std::string& out, const ReplyHead& head, const UsagePart& part);
 void append_hold_watches_reply(std::string& out, const ReplyHead& head, const HoldWatchesReply& reply);
 
@@ -387,7 +392,7 @@ struct Reply {
     ReplyHead head;
     std::variant<Error, machine::Outcome, machine::RangeAnswer, NodeStatus, MembersReply, LeaseStatusReply,
                  std::vector<LeaseId>, WatchReply, SnapshotReply, SnapshotChunkReply, AuthResult, LoginReply,
-                 ConnectionList, SettingList, UsagePart, HoldWatchesReply, Timeline>
+                 ConnectionList, SettingList, UsagePart, HoldWatchesReply, Timeline, DiskHistoryReply>
         body;
 };
 

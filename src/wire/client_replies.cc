@@ -180,6 +180,10 @@ void append_timeline_reply(std::string& out, const ReplyHead& head, const Timeli
     append_reply(out, head, timeline);
 }
 
+void append_disk_history_reply(std::string& out, const ReplyHead& head, const DiskHistoryReply& reply) {
+    append_reply(out, head, reply);
+}
+
 void append_usage_reply(std::string& out, const ReplyHead& head, const UsagePart& part) {
     append_reply(out, head, part);
 }

@@ -41,6 +41,10 @@ struct NodeStatus : EndpointStatus {
     std::uint64_t migration_phase = 0;
     std::uint64_t migration_source = 0;
     std::uint64_t state_rebuilds = 0;
+    std::uint64_t disk_history_enabled = 0;
+    std::uint64_t disk_history_bytes = 0;
+    std::uint64_t disk_history_first_revision = 0;
+    std::uint64_t disk_history_reach_ms = 0;
     std::vector<Member> members{};  // Only the status page uses it. It is not sent.
 
     [[nodiscard]] machine::MigrationPhase migration() const {

@@ -8,7 +8,11 @@
 
 namespace kvbus::wire {
 
-struct TimelineRequest {};
+// With either field, the spans come from the history on disk, and there are none if it lacks that time.
+struct TimelineRequest {
+    Revision from{};                  // The spans begin with the one of this revision.
+    std::chrono::milliseconds age{};  // The only span names the revision that was current so long ago.
+};
 
 // The revisions after those of the previous span, up to `last`. The first span only says that the node had
 // `last` when its timeline began.

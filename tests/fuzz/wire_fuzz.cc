@@ -10,6 +10,7 @@
 #include "wire/backup.h"
 #include "wire/batch.h"
 #include "wire/client_frames.h"
+#include "wire/history/block.h"
 #include "wire/key_file.h"
 #include "wire/peer_frames.h"
 #include "wire/snapshot.h"
@@ -134,6 +135,14 @@ void read_backup(std::string_view bytes) {
     KV_CHECK(reader.offset() <= bytes.size());
 }
 
+void read_history_index(std::string_view bytes) {
+    (void)preamble_of(bytes);
+    (void)visit_index(bytes, [&](const IndexedEvent& event, std::uint64_t /*values_at*/) {
+        KV_CHECK(event.key.size() <= bytes.size());
+        return true;
+    });
+}
+
 void read_key_file(std::string_view bytes) {
     const auto file = parse_key_file(bytes);
     if (!file.ok() || file->name.empty()) return;
@@ -153,6 +162,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     kvbus::wire::read_manifest(bytes);
     kvbus::wire::read_chunk(bytes);
     kvbus::wire::read_backup(bytes);
+    kvbus::wire::read_history_index(bytes);
     kvbus::wire::read_key_file(bytes);
     return 0;
 }

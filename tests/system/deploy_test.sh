@@ -91,6 +91,7 @@ LIBDIR/pkgconfig/kvbus.pc
 /usr/share/doc/kvbus/ROTATION.md
 /usr/share/doc/kvbus/SIZING.md
 /usr/share/doc/kvbus/TROUBLESHOOTING.md
+/usr/share/doc/kvbus/UNDO.md
 /usr/share/doc/kvbus/UPGRADE.md
 /usr/share/doc/kvbus/LIBRARY.md
 /usr/share/doc/kvbus/examples/backup.cc

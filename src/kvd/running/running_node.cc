@@ -80,6 +80,8 @@ class RunningNode final : public bus::Handler {
             if (const Result<void> done = config_.on_loaded(node_.log_position()); !done)
                 stop_at_once(done.error());
         bus_.add_source(disk_.completions_fd(), [this] { complete(disk_, node_); });
+        if (storage::HistoryThread* history = opened_.history.thread())
+            bus_.add_source(history->answered().fd(), [history] { history->answered().clear(); });
         bus_.add_source(opened_.stop.fd(), [this] { take_stop_signal(); });
         bus_.add_source(opened_.reload.fd(), [this] { take_reload_signal(); });
         bus_.add_source(reloader_.fd(), [this] {
@@ -87,6 +89,7 @@ class RunningNode final : public bus::Handler {
         });
         log_info("node " + config_.name + " listens " + addresses_of(config_));
         bus_.run(*this);
+        node_.flush_history();
         log_info("node " + config_.name + " stops");
         if (config_.on_stopped) config_.on_stopped(node_.take_final_state());
         return has_api_ended_ ? api_->server().result() : outcome_;
@@ -177,6 +180,7 @@ class RunningNode final : public bus::Handler {
 
     void follow_memory_limit(Instant now) {
         next_memory_check_ = now + memory_check_interval;
+        opened_.history.update_bounds(in_force_, node_.machine());
         const std::optional<std::uint64_t> memory = machine_memory();
         if (!memory || std::exchange(machine_memory_, memory) == memory) return;
         Config changed = in_force_;
@@ -204,8 +208,9 @@ class RunningNode final : public bus::Handler {
     }
 
     [[nodiscard]] node::Config for_node(const Config& config) const {
-        node::Config node = node_config(config, opened_.store.identity,
-                                        {bus_, disk_, opened_.audit, archive_, filesystem_warning_});
+        node::Config node =
+            node_config(config, opened_.store.identity,
+                        {bus_, disk_, opened_.audit, archive_, opened_.history, filesystem_warning_});
         node.settings = reloader_.settings();
         node.process_memory = &opened_.heap;
         return node;

@@ -21,6 +21,7 @@ struct Opened {
     bus::Loop& bus;
     AuditLog& audit;
     storage::ArchiveWriter* archive;
+    HostedHistory& history;
     admin::Published& published;
     const Signals& stop;
     const Signals& reload;

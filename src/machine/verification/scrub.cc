@@ -67,6 +67,24 @@ bool History::scrub(std::int64_t& bytes) {
     return true;
 }
 
+void History::check(EventPosition from, EventPosition end) {
+    const auto position_of = [&](EventPosition event, std::uint64_t released) {
+        return std::min(first_from(event.revision) + event.offset - std::min(event.offset, released),
+                        first_from(Revision{event.revision.value + 1}));
+    };
+    const std::uint64_t released = from.revision == retained_.end().revision ? retained_.end().offset : 0;
+    const Position last = std::min(position_of(end, 0), first_gap());
+    for (Position at = position_of(from, released); at < last; ++at) {
+        const Change& change = changes_[at];
+        checks_.check(*change.key, *change.value);
+        if (change.value->older != nullptr) checks_.check(*change.key, *change.value->older);
+    }
+}
+
+void Machine::check_events(EventPosition from, EventPosition end) {
+    state_->contents.keys.check_events(from, end);
+}
+
 // What a large record takes beyond `bytes` is deducted from the next calls.
 bool Machine::scrub(std::uint64_t bytes) {
     std::int64_t& balance = state_->scrub_balance;

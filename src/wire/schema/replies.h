@@ -141,6 +141,12 @@ void fields(auto& io, Of<WatchReply> auto& watch) {
     watch_fields(io, watch.next, watch.next_offset, list(watch.events));
 }
 
+void fields(auto& io, Of<DiskHistoryReply> auto& reply) {
+    watch_fields(io, reply.next, reply.next_offset, list(reply.events));
+    io("is_gap", reply.is_gap);
+    io("unrecorded_prefixes", list(reply.unrecorded_prefixes));
+}
+
 void fields(auto& io, Of<HoldWatchesReply> auto& reply) {
     io("goes_on", reply.goes_on);
 }

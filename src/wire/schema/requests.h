@@ -451,7 +451,35 @@ void fields(auto& /*io*/, Of<SettingsRequest> auto& /*request*/) {}
 
 template <>
 inline constexpr AnsweredBy<Timeline> kind_of<TimelineRequest>{RequestType::timeline, "timeline"};
-void fields(auto& /*io*/, Of<TimelineRequest> auto& /*request*/) {}
+void fields(auto& io, Of<TimelineRequest> auto& request) {
+    io.optional();
+    if (!io.rare(request.from || request.age.count() != 0)) return;
+    io("from", request.from);
+    io("age_ms", request.age);
+}
+
+constexpr std::size_t skipped_prefixes_max = 64;
+
+template <>
+inline constexpr AnsweredBy<DiskHistoryReply> kind_of<DiskHistoryRequest>{RequestType::disk_history,
+                                                                          "disk_history"};
+void fields(auto& io, Of<DiskHistoryRequest> auto& request) {
+    io("key", request.key, key_size);
+    io("range_end", request.range_end, range_end_size);
+    io("from", request.from);
+    io("offset", request.offset);
+    io("last", request.last);
+    io.optional();
+    io("options", options(&request.prev_kv, &request.keys_only, &request.no_put));
+    io("replaced_as_of", request.replaced_as_of);
+    io("key_part", request.key_part, range_end_size);
+    io("skipped_prefixes", list(request.skipped_prefixes, skipped_prefixes_max));
+}
+
+template <>
+inline constexpr AnsweredBy<NodeStatus> kind_of<EraseDiskHistoryRequest>{RequestType::erase_disk_history,
+                                                                         "erase_disk_history"};
+void fields(auto& /*io*/, Of<EraseDiskHistoryRequest> auto& /*request*/) {}
 
 template <>
 inline constexpr AnsweredBy<UsagePart> kind_of<UsageRequest>{RequestType::usage, "usage"};

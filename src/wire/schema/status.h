@@ -188,6 +188,14 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
     io("migration_source", status.migration_source);
     io("state_rebuilds", status.state_rebuilds,
        counter("state_rebuilds_total", "Times that the state was loaded again because memory was damaged."));
+    io("disk_history_enabled", status.disk_history_enabled,
+       gauge("disk_history_enabled", "1 if the member records the history on disk."));
+    io("disk_history_bytes", status.disk_history_bytes,
+       gauge("disk_history_bytes", "Disk space of the history on disk."));
+    io("disk_history_first_revision", status.disk_history_first_revision,
+       gauge("disk_history_first_revision", "The history on disk has no gap from this revision on."));
+    io("disk_history_reach_ms", status.disk_history_reach_ms,
+       gauge("disk_history_reach_seconds", "How far back the history on disk reaches without a gap."));
 }
 
 }  // namespace kvbus::wire

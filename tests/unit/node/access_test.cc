@@ -75,6 +75,8 @@ class AccessMatrix : public NodeWithUsers {
                 {readers, wire::RangeRequest{{"app/k"}, true}},
                 {readers, wire::WatchRequest{"app/k"}},
                 {readers, wire::UsageRequest{"app/"}},
+                {readers, wire::DiskHistoryRequest{"app/k"}},
+                {"r", wire::EraseDiskHistoryRequest{}},
                 {all_users, wire::StatusRequest{}},
                 {all_users, wire::MembersRequest{}},
                 {all_users, wire::TimelineRequest{}},

@@ -7,6 +7,7 @@
 #include "wire/backup.h"
 #include "wire/batch.h"
 #include "wire/client_frames.h"
+#include "wire/history/block.h"
 #include "wire/log_record.h"
 #include "wire/peer_frames.h"
 
@@ -102,6 +103,11 @@ void add_other_requests(RecordedSamples& all) {
     request("connections", ConnectionsRequest{5});
     request("settings", SettingsRequest{});
     request("timeline", TimelineRequest{});
+    request("timeline.stored", TimelineRequest{Revision{5}, 9s});
+    request("disk_history",
+            DiskHistoryRequest{
+                "a", "b", Revision{2}, 3, Revision{4}, true, false, true, Revision{5}, "c", {"d"}});
+    request("erase_disk_history", EraseDiskHistoryRequest{});
     request("defragment", DefragmentRequest{});
     request("hold_watches", HoldWatchesRequest{true});
     request("watch.held", WatchRequest{.key = "a", .from = Revision{5}, .may_be_held = true});
@@ -139,6 +145,15 @@ void add_other_replies(RecordedSamples& all) {
                              {{}, 9, {{1, "a", "u", 2, 3, 4, 5, 6, 7}}});
     append_settings_reply(add(all, "reply.settings"), head(settings), {{}, {{"n", "v", "o", "p"}}});
     append_timeline_reply(add(all, "reply.timeline"), head(timeline), {{}, {{Revision{5}, 9s, 8s}}});
+    append_disk_history_reply(
+        add(all, "reply.disk_history"), head(disk_history),
+        {{}, Revision{5}, 6, false, {{true, {"a", "b", Revision{2}, Revision{4}, 3}}}, {"c"}});
+    HistoryBlock block{.preamble = {{"c"}, {{Revision{2}, Revision{4}, 8s, 9s}}}};
+    block.add({true,
+               {"a", "new", Revision{2}, Revision{4}, 3, LeaseId{7}},
+               machine::Record{"a", "old", Revision{2}, Revision{3}, 2}},
+              1, 5s);
+    add(all, "history_block") = block.index() + block.values;
     append_usage_reply(add(all, "reply.usage"), head(usage), {{}, {{"a", 1, 2, 3}}, "b"});
     append_hold_watches_reply(add(all, "reply.hold_watches"), head(hold_watches), {true});
     WatchReplyBuilder events;

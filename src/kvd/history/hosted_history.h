@@ -1,0 +1,43 @@
+// Opens the history on disk in a member's data directory, and keeps its bounds current. Owned by the loop
+// thread.
+//
+// A member runs without a history that cannot be opened, and logs why.
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "kvd/config.h"
+#include "storage/history/history_thread.h"
+
+namespace kvbus::kvd {
+
+class HostedHistory {
+  public:
+    explicit HostedHistory(const Config& config) : dir_(config.data_dir / "history") {}
+
+    // Call it before startup applies an entry, which may compact changes that a crash has left unrecorded.
+    void will_replay(machine::Machine& machine);
+    // `is_new`: the data directory has no log yet, or was just restored, so earlier files belong to other
+    // data.
+    void start(const Config& config, machine::Machine& machine, bool is_new);
+
+    // The history leaves space for a snapshot of the state.
+    void update_bounds(const Config& config, const machine::Machine& machine);
+    void connect(node::Config& node, const Config& config) const;
+    void add_figures(wire::NodeStatus& status) const;
+    [[nodiscard]] storage::HistoryThread* thread() const { return thread_.get(); }
+
+  private:
+    [[nodiscard]] bool exists() const;
+    [[nodiscard]] storage::HistoryBounds bounds(const Config& config, const machine::Machine& machine) const;
+
+    const std::filesystem::path dir_;
+    std::optional<Result<storage::HistoryFiles>> files_;  // Until start().
+    bool has_looked_ = false;
+    bool records_ = false;
+    std::uint64_t disk_bytes_ = 0;
+    std::unique_ptr<storage::HistoryThread> thread_;
+};
+
+}  // namespace kvbus::kvd

@@ -1,0 +1,50 @@
+// The files of the history on disk, as a node sees them. All calls come from the loop thread, and none
+// blocks.
+//
+// Blocks and queries are handled in the order of their submission.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <variant>
+#include <vector>
+
+#include <kvbus/error.h>
+
+#include "wire/history/block.h"
+#include "wire/history/disk_history.h"
+
+namespace kvbus::node {
+
+// Both are answered with spans in the order of their revisions, or with none if the store lacks the time.
+struct TimesFrom {
+    Revision first;  // The first span has this revision, and the others follow without a gap.
+};
+struct TimesAround {
+    std::chrono::milliseconds time;  // The spans are the last one that ends by this time, and the next one.
+};
+struct EraseBefore {
+    Revision end;  // The next block begins with this revision.
+};
+using HistoryQuery = std::variant<wire::DiskHistoryRequest, TimesFrom, TimesAround, EraseBefore>;
+using HistoryAnswer =
+    Result<std::variant<wire::DiskHistoryReply, std::vector<wire::TimeSpan>, std::monostate>>;
+
+class HistoryStore {
+  public:
+    virtual ~HistoryStore() = default;
+
+    // The revision after the last one that was stored before this process began; none: there was none.
+    [[nodiscard]] virtual Revision end_at_start() const = 0;
+    [[nodiscard]] virtual std::chrono::milliseconds time_of_day() const = 0;
+
+    [[nodiscard]] virtual bool takes_block() const = 0;  // False while the disk is behind.
+    // A block that cannot be stored leaves a gap. A block without positions tells that a gap ends there.
+    virtual void append(wire::HistoryBlock block) = 0;
+
+    virtual void ask(HistoryQuery query) = 0;
+    // Has one answer for each query, in order. The node gets a turn whenever there are some.
+    [[nodiscard]] virtual std::vector<HistoryAnswer> take_answers() = 0;
+};
+
+}  // namespace kvbus::node

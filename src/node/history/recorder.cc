@@ -1,0 +1,157 @@
+#include "node/history/recorder.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "machine/migration/step.h"
+
+namespace kvbus::node {
+namespace {
+
+using machine::EventPosition;
+
+constexpr std::size_t block_bytes = 512 << 10;
+constexpr std::size_t copied_bytes_per_turn = 128 << 10;
+constexpr std::size_t bytes_per_event = 64;  // Reading an event costs as much as copying so many bytes.
+// A crash loses the times of the changes since the last block. The next start records the changes again.
+constexpr Duration block_interval = std::chrono::seconds{5};
+constexpr Duration copy_interval = std::chrono::milliseconds{50};
+constexpr Duration stall_tolerance =
+    std::chrono::seconds{1};  // Any burst fills the queue of blocks for a moment.
+constexpr std::chrono::milliseconds time_span_max{100};
+constexpr std::size_t waiting_time_spans_max = 8192;
+
+Revision successor(Revision revision) {
+    return Revision{revision.value + 1};
+}
+
+// The lookup is spared for a put while no key has a TTL.
+std::chrono::milliseconds previous_ttl_of(const machine::Event& event, const machine::Machine& machine) {
+    if (!event.previous || (event.is_put && !machine.has_key_deadlines())) return {};
+    return machine.time_to_live(event.record.key, Revision{event.record.mod_revision.value - 1});
+}
+
+}  // namespace
+
+HistoryRecorder::HistoryRecorder(HistoryStore& store, std::vector<std::string> unrecorded_prefixes,
+                                 const machine::Machine& machine)
+    : store_(store), unrecorded_prefixes_(std::move(unrecorded_prefixes)), noted_(machine.revision()) {
+    // Revision 1 is the empty state, and has no change.
+    skip_to(
+        std::max(store.end_at_start() ? store.end_at_start() : successor(machine.compacted()), Revision{2}));
+}
+
+void HistoryRecorder::note_time(Revision current, bool has_caught_up) {
+    if (current == noted_) return;
+    const Revision first = successor(std::exchange(noted_, current));
+    if (!has_caught_up || current < first) return;
+    const std::chrono::milliseconds now = store_.time_of_day();
+    if (!times_.empty() && successor(times_.back().last) == first && now >= times_.back().end &&
+        now - times_.back().begin <= time_span_max) {
+        times_.back().last = current;
+        times_.back().end = now;
+        return;
+    }
+    if (times_.size() == waiting_time_spans_max) times_.pop_front();
+    times_.push_back({first, current, now, now});
+}
+
+void HistoryRecorder::turn(Instant now, machine::Machine& machine) {
+    if (is_behind(machine) && block_due_ == never) block_due_ = now + block_interval;
+    const bool has_work = block_due_ != never, is_stalled = has_work && !store_.takes_block();
+    if (has_work && !is_stalled && (now >= next_copy_ || now >= block_due_)) {
+        copy(machine);
+        next_copy_ = is_behind(machine) && !machine.unswept_through() ? now : now + copy_interval;
+        if (block_.bytes() >= block_bytes || now >= block_due_) {
+            submit();
+            block_due_ = is_behind(machine) ? now + block_interval : never;
+        }
+    }
+    // While the disk is behind, copies of compacted events would only add to the load.
+    retains_until_ = is_stalled ? std::min(retains_until_, now + stall_tolerance) : never;
+    machine.retain_unrecorded_events_from(now < retains_until_ ? block_.end : EventPosition::none());
+    if (is_stalled) {
+        deadline_ = now + copy_interval;
+    } else {
+        deadline_ = next_copy_ <= now && is_behind(machine) ? now : block_due_;
+    }
+}
+
+void HistoryRecorder::flush(machine::Machine& machine) {
+    if (!store_.takes_block()) return;
+    copy(machine);
+    submit();
+}
+
+void HistoryRecorder::skip_all(const machine::Machine& machine) {
+    block_ = {};
+    skip_to(successor(machine.revision()));
+}
+
+// Each revision has a change, so a revision without one was skipped by a restore or a migration.
+void HistoryRecorder::copy(machine::Machine& machine) {
+    if (machine.damage()) return;
+    if (is_in_progress(machine.migration().phase)) return skip_to(successor(machine.revision()));
+    if (block_.end < machine.first_held_event()) leave_gap_until(successor(machine.compacted()));
+    if (!is_behind(machine)) return;
+    const EventPosition from = block_.end;
+    EventPosition& end = block_.end;
+    Revision resumption;  // Set at a gap.
+    bool is_complete = true;
+    std::size_t copied = 0;
+    const auto reach = [&](Revision revision) {
+        if (end.offset > 0 && revision > end.revision) end = EventPosition::after(end.revision);
+        if (revision != end.revision) resumption = revision;
+        return !resumption;
+    };
+    const auto take = [&](const machine::Event& event) {
+        if (!reach(event.record.mod_revision) || copied >= copied_bytes_per_turn) return is_complete = false;
+        const std::size_t before = block_.bytes();
+        if (is_recorded(event.record.key)) {
+            if (!event.has_values) {
+                resumption = successor(end.revision);
+                return is_complete = false;
+            }
+            block_.add(event, end.offset, previous_ttl_of(event, machine));
+        }
+        ++end.offset;
+        copied += bytes_per_event + block_.bytes() - before;
+        return true;
+    };
+    machine.visit_held_events(from, take, [&](const machine::Gap& unswept) {
+        reach(unswept.revision);
+        return is_complete = false;
+    });
+    if (is_complete) reach(successor(machine.revision()));
+    machine.check_events(from, end);
+    if (machine.damage()) block_ = {.first = block_.first, .end = block_.first};
+    if (resumption) leave_gap_until(resumption);
+}
+
+bool HistoryRecorder::is_recorded(std::string_view key) const {
+    return std::ranges::none_of(unrecorded_prefixes_,
+                                [&](const std::string& prefix) { return key.starts_with(prefix); });
+}
+
+void HistoryRecorder::leave_gap_until(Revision revision) {
+    if (EventPosition{revision} <= block_.end) return;
+    skip_to(revision);
+    store_.append(block_);
+}
+
+void HistoryRecorder::skip_to(Revision revision) {
+    submit();
+    block_.first = block_.end = std::max(EventPosition{revision}, block_.end);
+    while (!times_.empty() && times_.front().last < revision)
+        times_.pop_front();
+}
+
+void HistoryRecorder::submit() {
+    if (block_.first == block_.end) return;
+    block_.preamble.unrecorded_prefixes = unrecorded_prefixes_;
+    for (; !times_.empty() && times_.front().last < block_.end.revision; times_.pop_front())
+        block_.preamble.times.push_back(times_.front());
+    store_.append(std::exchange(block_, {.first = block_.end, .end = block_.end}));
+}
+
+}  // namespace kvbus::node

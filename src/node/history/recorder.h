@@ -1,0 +1,61 @@
+// Copies the changes from the MVCC history into blocks for the history on disk. Owned by the loop thread.
+//
+// The recorder follows the MVCC history like a watch, so that history is its only queue, and no write waits
+// for it. Changes that are compacted before a slow disk has taken them, or that a snapshot skips, leave a
+// gap.
+//
+// Invariant: a block has every change of its positions, except those with an unrecorded prefix.
+#pragma once
+
+#include <chrono>
+#include <deque>
+#include <string>
+#include <vector>
+
+#include "base/time.h"
+#include "machine/machine.h"
+#include "node/history/history_store.h"
+
+namespace kvbus::node {
+
+class HistoryRecorder {
+  public:
+    HistoryRecorder(HistoryStore& store, std::vector<std::string> unrecorded_prefixes,
+                    const machine::Machine& machine);
+
+    // The revisions since the last call were applied just now. Those of a catch-up get no time.
+    void note_time(Revision current, bool has_caught_up);
+
+    void turn(Instant now, machine::Machine& machine);
+    [[nodiscard]] Instant deadline() const { return deadline_; }
+
+    // Submits what one turn can copy, and all that was copied before.
+    void flush(machine::Machine& machine);
+    // Never records the changes up to the machine's revision.
+    void skip_all(const machine::Machine& machine);
+
+    // All changes before this position are submitted, or are in a gap.
+    [[nodiscard]] machine::EventPosition submitted() const { return block_.first; }
+
+  private:
+    [[nodiscard]] bool is_behind(const machine::Machine& machine) const {
+        return block_.end.revision <= machine.revision();
+    }
+    void copy(machine::Machine& machine);
+    [[nodiscard]] bool is_recorded(std::string_view key) const;
+    void leave_gap_until(Revision revision);
+    void skip_to(Revision revision);
+    void submit();
+
+    HistoryStore& store_;
+    const std::vector<std::string> unrecorded_prefixes_;
+    wire::HistoryBlock block_;
+    std::deque<wire::TimeSpan> times_;  // The spans that no submitted block has.
+    Revision noted_;
+    Instant next_copy_{};
+    Instant block_due_ = never;
+    Instant retains_until_ = never;  // Set while the store takes no block.
+    Instant deadline_ = at_once;
+};
+
+}  // namespace kvbus::node
