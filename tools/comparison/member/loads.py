@@ -38,11 +38,13 @@ class Window:
         for thread in threads:
             by_name[f"thread CPU per {unit}, us: {thread.name}"] += 1e6 * thread.cpu_seconds / count
             by_name[f"thread wake-ups per {unit}: {thread.name}"] += thread.wake_ups / count
+        history_bytes = sum(thread.written_bytes for thread in threads if thread.name.endswith("/history"))
         return {"CPU, % of a core": 100 * self.cpu / seconds,
                 f"CPU per {unit}, us": 1e6 * self.cpu / count,
                 f"busiest thread's CPU per {unit}, us": 1e6 * max(thread.cpu_seconds for thread in threads) / count,
                 f"wake-ups per {unit}": sum(thread.wake_ups for thread in threads) / count,
                 f"KB written per {unit}": self.written / 1000 / count,
+                f"KB written per {unit}, without the history on disk": (self.written - history_bytes) / 1000 / count,
                 "MiB per member": sum(map(meters.proportional_bytes, self.pids)) / NODES / 2**20,
                 "processes per member": len(self.pids) / NODES,
                 "threads per member": len(threads) / NODES,

@@ -12,9 +12,12 @@ class Thread(NamedTuple):
     name: str  # PROCESS/THREAD
     cpu_seconds: float
     wake_ups: int
+    written_bytes: int
 
     def since(self, earlier: "Thread | None") -> "Thread":
-        return Thread(self.name, self.cpu_seconds - earlier.cpu_seconds, self.wake_ups - earlier.wake_ups) if earlier else self
+        if not earlier:
+            return self
+        return Thread(self.name, self.cpu_seconds - earlier.cpu_seconds, self.wake_ups - earlier.wake_ups, self.written_bytes - earlier.written_bytes)
 
 
 def field(file: Path, name: str) -> int:
@@ -39,7 +42,7 @@ def threads(pids: list[int]) -> dict[int, Thread]:
             with suppress(FileNotFoundError, ProcessLookupError):
                 found[int(task.name)] = Thread("/".join((each / "comm").read_text().strip() for each in (process, task)),
                                                int((task / "schedstat").read_text().split()[0]) / 1e9,
-                                               field(task / "status", "voluntary_ctxt_switches"))
+                                               field(task / "status", "voluntary_ctxt_switches"), field(task / "io", "write_bytes"))
     return found
 
 
