@@ -57,6 +57,7 @@ Prometheus and a dashboard for Grafana." COMPONENTS server USERS kvbus.conf UNIT
 set(CPACK_DEBIAN_NODE_PACKAGE_DEPENDS "kvbus-client ${same}, ${sysusers}")
 debian_package(COMMANDS kvbus-client "The command line kvctl with completion for bash, zsh and fish, and the load
 generator kvbench." COMPONENTS tools)
+set(CPACK_DEBIAN_COMMANDS_PACKAGE_RECOMMENDS golang-k8s-api-dev)  # Field names of Kubernetes' objects.
 debian_package(GATEWAY kvbus-etcd "The gateway kvetcd, which serves the API of etcd by gRPC and by JSON, so that
 programs made for etcd run on kvbus; kvbus-etcd, which starts a member from
 etcd's configuration; and kvbus-migrate, which moves a running etcd." COMPONENTS etcd USERS kvetcd.conf UNITS kvetcd.service)

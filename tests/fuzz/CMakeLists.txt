@@ -27,4 +27,5 @@ kvbus_fuzzer(json LINKS kvbus_etcd_http kvbus_etcd_messages nlohmann_json::nlohm
 set(decoding decoder descriptor_set difference json_conventions json_tree proto_text protobuf_tree schema_files tree)
 list(TRANSFORM decoding REPLACE ".+" "tools/kvctl/values/\\0.cc")
 kvbus_fuzzer(values LINKS kvbus_bolt nlohmann_json::nlohmann_json
-  SOURCES ${decoding} src/config/go_duration.cc tools/kvctl/go_duration.cc tools/kvctl/input.cc tools/kvctl/parse_text.cc tools/kvctl/text_forms.cc)
+  SOURCES ${decoding} tools/kvctl/kubernetes/object.cc tools/kvctl/kubernetes/protobuf_fields.cc
+          src/config/go_duration.cc tools/kvctl/go_duration.cc tools/kvctl/input.cc tools/kvctl/parse_text.cc tools/kvctl/text_forms.cc)

@@ -245,8 +245,8 @@ kvbus_python_test(etcd_member_compaction system-deployments -m unittest etcd_mem
 add_custom_target(tests_system-deployments)
 add_dependencies(tests_system-deployments product)
 
-kvbus_python_test(console_kubernetes system-kubernetes -m unittest console.kubernetes_test FIXTURES etcd)
-set_tests_properties(console_kubernetes PROPERTIES RESOURCE_LOCK kubernetes TIMEOUT 1800)
+kvbus_python_test(undo_kubernetes system-kubernetes -m unittest undo.kubernetes_test FIXTURES etcd)
+set_tests_properties(undo_kubernetes PROPERTIES RESOURCE_LOCK kubernetes TIMEOUT 1800)
 add_custom_target(tests_system-kubernetes)
 add_dependencies(tests_system-kubernetes product)
 
@@ -266,3 +266,6 @@ include(large_replies/tests.cmake)
 include(overload/tests.cmake)
 include(protection/tests.cmake)
 include(integrity/tests.cmake)
+foreach(part disk_history objects random_history)
+  kvbus_python_test(undo_${part} system -m unittest undo.${part}_test FIXTURES etcd)
+endforeach()

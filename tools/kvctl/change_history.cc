@@ -3,10 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/clock.h"
 #include "client/extensions.h"
 #include "kvctl/exit_status.h"
-#include "kvctl/range_pages.h"
+#include "kvctl/history/old_state.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -20,13 +19,15 @@ client::WatchPlace place_at(const HistoryRange& range, Revision first) {
              .no_put = range.deletions_only}};
 }
 
-// The keys as of a revision, in the order in which they were put.
-Result<bool> visit_keys(Client& client, const HistoryRange& range, Revision at, const VisitChanges& visit) {
+// The keys as of a revision, in the order in which they were put. A later gap may hide them.
+Result<bool> visit_keys(HistorySource& source, const HistoryRange& range, Revision at,
+                        const VisitChanges& visit) {
     std::vector<WatchEvent> changes;
-    client::Pager pages = pager_of(range.keys, at);
+    const PageSource pages =
+        pages_at(source, range.keys.key, {.range_end = range.keys.range_end, .revision = at});
     while (true) {
-        auto page = pages.next(client);
-        if (!page.ok()) return page.error();
+        auto page = pages();
+        if (!page.ok()) return page.error().code == Code::compacted ? Result<bool>(true) : page.error();
         if (page->empty()) break;
         for (KeyValue& entry : *page) {
             if (range.last.value == 0 || entry.mod_revision <= range.last)
@@ -37,6 +38,25 @@ Result<bool> visit_keys(Client& client, const HistoryRange& range, Revision at, 
     return changes.empty() || visit(changes);
 }
 
+// Returns whether to go on.
+Result<bool> read_compacted(HistorySource& source, const HistoryRange& range, const wire::WatchRequest& place,
+                            Revision compacted, Revision last, const VisitChanges& visit) {
+    const auto on_gap = [&](const HistoryGap& gap) -> Result<bool> {
+        if (range.first) return gap.error();
+        if (gap.first.value > 2 || !gap.silent_members.empty()) range.on_gap(gap);
+        return visit_keys(source, range, gap.last == last ? compacted : gap.last, visit);
+    };
+    return source.read_disks({.key = range.keys.key,
+                              .range_end = range.keys.range_end,
+                              .from = place.from,
+                              .offset = place.offset,
+                              .last = last,
+                              .prev_kv = range.with_previous,
+                              .keys_only = range.keys_only,
+                              .no_put = range.deletions_only},
+                             visit, on_gap);
+}
+
 Result<Revision> now(Client& client, const HistoryRange& range) {
     const auto asked = client.get(range.keys.key, {.count_only = true});
     if (!asked.ok()) return asked.error();
@@ -45,20 +65,22 @@ Result<Revision> now(Client& client, const HistoryRange& range) {
 
 }  // namespace
 
-Result<void> read_history(Client& client, const HistoryRange& range, const VisitChanges& visit) {
+Result<void> read_history(HistorySource& source, const HistoryRange& range, const VisitChanges& visit) {
+    Client& client = source.client();
     const auto last = now(client, range);
     if (!last.ok()) return last.error();
     if (range.first > *last) return {};
     Revision first = range.first ? range.first : Revision{1};
     client::WatchPlace place = place_at(range, first);
-    const Instant until = monotonic_now() + range.patience;
     while (first <= *last) {
         auto batch = client::poll_watch(client, place, range.patience);
-        if (!batch.ok() && batch.error().code == Code::compacted && !range.first) {
-            // What is compacted meanwhile is met once more.
+        if (!batch.ok() && batch.error().code == Code::compacted) {
             first = Revision{batch.error().first_revision};
-            const auto more = visit_keys(client, range, Revision{first.value - 1}, visit);
-            if (!more.ok() && more.error().code == Code::compacted && monotonic_now() < until) continue;
+            const Revision compacted{first.value - 1};
+            const auto more =
+                read_compacted(source, range, place.request(), compacted, std::min(*last, compacted), visit);
+            if (!more.ok() && more.error().code == Code::compacted)
+                return Error{Code::compacted, batch.error().message + "; " + more.error().message};
             if (!more.ok()) return more.error();
             if (!*more) return {};
             place = place_at(range, first);

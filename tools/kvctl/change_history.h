@@ -6,9 +6,13 @@
 
 #include <kvbus/client.h>
 
+#include "kvctl/history/history_source.h"
 #include "kvctl/key_range.h"
 
 namespace kvbus::kvctl {
+
+// The timeout for each part of the cluster's history.
+constexpr std::chrono::seconds history_timeout{15};
 
 struct HistoryRange {
     KeyRange keys;
@@ -18,13 +22,14 @@ struct HistoryRange {
     bool keys_only = false;
     bool with_previous = false;
     bool deletions_only = false;  // needs `first`
+    // Without `first`, it is told of each gap after the beginning of the history.
+    std::function<void(const HistoryGap&)> on_gap = [](const HistoryGap&) {};
 };
 
-// Changes in the order of their revisions, a part at a time, until it returns false.
-using VisitChanges = std::function<bool(std::vector<WatchEvent>& changes)>;
-
-// What was there at the compacted revision comes first, as puts at the revisions at which it was put. Errors:
-// compacted (of a first revision that is not held).
-[[nodiscard]] Result<void> read_history(Client& client, const HistoryRange& range, const VisitChanges& visit);
+// Without `first`, what was there at the beginning of the history, or at the end of a gap, comes first, as
+// puts at the revisions at which it was put. Errors: compacted (with `first`, of a revision that is not
+// held).
+[[nodiscard]] Result<void> read_history(HistorySource& source, const HistoryRange& range,
+                                        const VisitChanges& visit);
 
 }  // namespace kvbus::kvctl

@@ -1,6 +1,7 @@
 #include "kvctl/add_command.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
+#include "kvctl/history/old_state.h"
 #include "kvctl/output.h"
 #include "kvctl/parse_text.h"
 #include "kvctl/progress.h"
@@ -61,25 +62,30 @@ Finish diff(const Globals& globals, const DiffFlags& flags) {
     const auto first = revision_meant(globals, revisions.before, flags.at);
     if (!first.ok()) return fail(first.error());
     Client& client = connect(globals);
-    const auto now = size_of(client, *range, revisions.after);
+    const auto now = size_of(client, *range, {});
     if (!now.ok()) return fail(now.error());
 
-    Progress progress("keys compared", now->keys);
+    Progress progress("keys compared", revisions.after ? 0 : now->keys);
     std::uint64_t compared = 0;
-    client::Pager before = pager_of(*range, *first);
-    client::Pager after = pager_of(*range, now->revision);
-    RevisionDiff changes([&] { return before.next(client); },
-                         [&] {
-                             auto page = after.next(client);
+    HistorySource source(globals, client);
+    const auto pages = [&](Revision at) {
+        return pages_at(source, range->key, {.range_end = range->range_end, .revision = at});
+    };
+    RevisionDiff changes(pages(*first),
+                         [&, after = pages(revisions.after ? revisions.after : now->revision)] {
+                             auto page = after();
                              if (page.ok()) progress.at(compared += page->size());
                              return page;
                          });
     while (true) {
         const auto change = changes.next();
         if (!change.ok()) return fail(change.error());
-        if (!*change) return {};
+        if (!*change) break;
+        if (source.unrecorded_prefix_of(key_of(**change)) != nullptr) continue;
         if (!write_out(change_text(**change, globals.print, *decoded))) return fail(exit_error, cannot_write);
     }
+    if (const auto warning = source.unrecorded_warning(*range)) write_warning(*warning);
+    return {};
 }
 
 }  // namespace

@@ -10,16 +10,16 @@
 namespace kvbus::kvctl {
 namespace {
 
-// Most messages name the endpoint already; a node's own do not.
-std::string about(const std::string& endpoint, const std::string& message) {
-    return message.find(endpoint) == std::string::npos ? endpoint + ": " + message : message;
-}
-
 bool lacks_an_endpoint(const MemberList& list) {
     return std::ranges::any_of(list.members, [](const Member& member) { return member.client_url.empty(); });
 }
 
 }  // namespace
+
+// Most messages name the endpoint already; a node's own do not.
+std::string about(const std::string& endpoint, const std::string& message) {
+    return message.find(endpoint) == std::string::npos ? endpoint + ": " + message : message;
+}
 
 // A node may serve before the others have told it their endpoints. It asks them twice a second.
 Result<MemberList> members_as_advertised(const Globals& globals) {

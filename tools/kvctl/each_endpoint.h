@@ -16,6 +16,9 @@ namespace kvbus::kvctl {
 
 constexpr std::string_view place_unknown = "it has not told the cluster its endpoint; does it run?";
 
+// Returns the message with the endpoint's name in it.
+[[nodiscard]] std::string about(const std::string& endpoint, const std::string& message);
+
 // The member list, after a short wait for endpoints that the answering node does not know yet.
 [[nodiscard]] Result<MemberList> members_as_advertised(const Globals& globals);
 // The same, without the client URLs at which another server answers, as happens with etcd's default,

@@ -5,7 +5,8 @@
 #include "kvctl/add_command.h"
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
-#include "kvctl/range_pages.h"
+#include "kvctl/history/old_state.h"
+#include "kvctl/output.h"
 #include "kvctl/requests.h"
 #include "kvctl/text_forms.h"
 #include "kvctl/undo/times.h"
@@ -47,7 +48,8 @@ Finish get_into_file(const Globals& globals, const TxnGet& request, const std::s
     if (!options.range_end.empty() || options.keys_only || options.count_only)
         return fail(exit_arguments, "--file takes the value of one KEY; for a range use kvctl export");
     if (path.empty()) return fail(exit_arguments, "--file: the name is empty");
-    const auto result = connect(globals).get(request.key, options);
+    HistorySource source(globals, connect(globals));
+    const auto result = get_at(source, request.key, options);
     if (!result.ok()) return fail(result.error());
     if (result->kvs.empty())
         return fail({Code::key_not_found, "there is no " + go_quoted(request.key) + "; nothing was written"});
@@ -83,8 +85,11 @@ Finish get(const Globals& globals, const GetCommandFlags& flags) {
     request->options.with_ttl = print.format != Format::simple;
     auto decoded = values::ValuePrinter::make(flags.decoding, print, true);
     if (!decoded.ok()) return fail(exit_arguments, decoded.error().message);
-    const auto result = get_whole(connect(globals), request->key, request->options);
+    HistorySource source(globals, connect(globals));
+    const auto result = get_at(source, request->key, request->options);
     if (!result.ok()) return fail(result.error());
+    if (const auto warning = source.unrecorded_warning({request->key, request->options.range_end}))
+        write_warning(*warning);
     if (!flags.decoding.any())
         return {exit_ok, make_printer(print)->get(*result, request->options.count_only), {}};
     for (const KeyValue& kv : result->kvs)

@@ -45,15 +45,14 @@ void add_flags(CLI::App& app, HistoryFlags& flags) {
 }
 
 Finish with_times(const Globals& globals, const std::vector<WatchEvent>& changes) {
-    const Result<RevisionTimes> times = ask_for_times(globals, connect(globals));
-    if (!times) return fail(times.error());
+    TimeLookup times(globals, connect(globals));
     const auto bytes = [&](const std::string& given) -> Rows::Cell {
         return {globals.print.hex ? hex_bytes(given) : printable(given), json_string(base64(given))};
     };
     Rows rows(
         {{"REVISION", "revision"}, {"TIME", "time"}, {"TYPE", "type"}, {"KEY", "key"}, {"VALUE", "value"}});
     for (const WatchEvent& change : changes) {
-        const std::optional<Moment> time = times->time_of(change.kv.mod_revision);
+        const std::optional<Moment> time = times.time_of(change.kv.mod_revision);
         rows.add_row({Rows::number(change.kv.mod_revision.value),
                       time ? Rows::text(utc_text(*time)) : Rows::Cell{"unknown", "null"},
                       Rows::text(std::string(type_of(change))), bytes(change.kv.key),
@@ -68,12 +67,11 @@ const KeyValue* previous_of(const WatchEvent& change) {
 
 Finish by_field(const Globals& globals, const HistoryFlags& flags, const std::vector<WatchEvent>& changes,
                 values::ValuePrinter& decoded) {
-    const Result<RevisionTimes> times =
-        flags.with_times ? ask_for_times(globals, connect(globals)) : RevisionTimes{};
-    if (!times) return fail(times.error());
+    TimeLookup times(globals, connect(globals));
     for (const WatchEvent& change : changes) {
         std::string heading = std::to_string(change.kv.mod_revision.value) + " ";
-        const std::optional<Moment> time = times->time_of(change.kv.mod_revision);
+        const std::optional<Moment> time =
+            flags.with_times ? times.time_of(change.kv.mod_revision) : std::nullopt;
         if (flags.with_times) heading += time ? utc_text(*time) + " " : "unknown ";
         heading += std::string(type_of(change)) + " " + go_quoted(change.kv.key) + "\n";
         if (!write_out(heading + decoded.change(previous_of(change), change.is_put ? &change.kv : nullptr)))
@@ -98,10 +96,13 @@ Finish history(const Globals& globals, const HistoryFlags& flags) {
         return fail(exit_arguments, "--rev: the second revision is before the first");
     auto decoded = values::ValuePrinter::make(flags.decoding, globals.print);
     if (!decoded.ok()) return fail(exit_arguments, decoded.error().message);
+    HistorySource source(globals, connect(globals));
     auto first = revision_meant(globals, flags.revisions.before, flags.at);
     if (flags.at && first.ok()) {
-        const auto held = connect(globals).get(range->key, {.count_only = true, .revision = *first});
-        first = held.ok() ? Result<Revision>(Revision{first->value + 1}) : held.error();
+        const Revision next{first->value + 1};
+        const auto held = read_history(source, {*range, next, next, history_timeout, true},
+                                       [](std::vector<WatchEvent>&) { return false; });
+        first = held.ok() ? Result<Revision>(next) : held.error();
     }
     if (!first.ok() && first.error().code == Code::compacted) {
         write_warning("the history or its times begin later than --at, so all changes are shown");
@@ -134,8 +135,10 @@ Finish history(const Globals& globals, const HistoryFlags& flags) {
                               .first = *first,
                               .last = flags.revisions.after,
                               .patience = patience,
-                              .with_previous = decoded->may_decode()};
-    const auto done = read_history(connect(globals), wanted, take);
+                              .with_previous = decoded->may_decode(),
+                              .on_gap = [](const HistoryGap& gap) { write_warning(gap.text()); }};
+    const auto done = read_history(source, wanted, take);
+    if (const auto warning = source.unrecorded_warning(*range)) write_warning(*warning);
     if (!written) return fail(exit_error, cannot_write);
     if (!done.ok()) return fail(done.error());
     if (interruption.over()) return fail(exit_error, "interrupted");
@@ -154,16 +157,17 @@ Finish history(const Globals& globals, const HistoryFlags& flags) {
 }  // namespace
 
 void add_history_command(CLI::App& app, Command& chosen) {
-    add_command(app, chosen,
-                {"history", "Shows the MVCC history of a key, oldest first",
-                 "The history is bounded by the nodes' --history-bytes and by compaction; the value at the "
-                 "compacted revision comes first. The default format is table. At a terminal, changes of "
-                 "Kubernetes objects are listed by field.\n\n"
-                 "Examples: kvctl history planet/mars\n"
-                 "          kvctl history --prefix planet/ --limit 20\n"
-                 "          kvctl history --prefix planet/ --at 10m --times\n"
-                 "          kvctl history --prefix \"\" --rev 100..200 -w jsonl --text"},
-                add_flags, history);
+    add_command(
+        app, chosen,
+        {"history", "Shows the MVCC history of a key, oldest first",
+         "Compacted changes come from the members' history on disk. The value at the beginning of the "
+         "history comes first. The default format is table. At a terminal, changes of "
+         "Kubernetes objects are listed by field.\n\n"
+         "Examples: kvctl history planet/mars\n"
+         "          kvctl history --prefix planet/ --limit 20\n"
+         "          kvctl history --prefix planet/ --at 10m --times\n"
+         "          kvctl history --prefix \"\" --rev 100..200 -w jsonl --text"},
+        add_flags, history);
 }
 
 }  // namespace kvbus::kvctl

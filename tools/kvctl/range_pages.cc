@@ -9,15 +9,6 @@
 namespace kvbus::kvctl {
 namespace {
 
-void sort_and_limit(GetResult& result, const GetOptions& options) {
-    std::ranges::sort(result.kvs, [&](const KeyValue& a, const KeyValue& b) {
-        return client::sorts_before(a, b, options);
-    });
-    if (options.limit == 0 || result.kvs.size() <= options.limit) return;
-    result.kvs.resize(options.limit);
-    result.more = true;
-}
-
 Result<GetResult> get_in_pages(Client& client, const std::string& key, const GetOptions& options) {
     auto whole = client.get(key, {.range_end = options.range_end,
                                   .serializable = options.serializable,
@@ -47,6 +38,15 @@ Result<GetResult> get_in_pages(Client& client, const std::string& key, const Get
 }
 
 }  // namespace
+
+void sort_and_limit(GetResult& result, const GetOptions& options) {
+    std::ranges::sort(result.kvs, [&](const KeyValue& a, const KeyValue& b) {
+        return client::sorts_before(a, b, options);
+    });
+    if (options.limit == 0 || result.kvs.size() <= options.limit) return;
+    result.kvs.resize(options.limit);
+    result.more = true;
+}
 
 Result<GetResult> get_whole(Client& client, const std::string& key, GetOptions options) {
     auto result = client.get(key, options);

@@ -24,6 +24,8 @@ struct RangeSize {
 };
 [[nodiscard]] Result<RangeSize> size_of(Client& client, const KeyRange& range, Revision at);
 
+void sort_and_limit(GetResult& result, const GetOptions& options);
+
 // Client::get() for a range of any size. One that fits no reply is read page by page, at one revision. A node
 // that is too old for `with_ttl` is asked without it.
 [[nodiscard]] Result<GetResult> get_whole(Client& client, const std::string& key, GetOptions options);

@@ -16,6 +16,10 @@ struct Change {
     std::optional<KeyValue> after;   // none: it was removed
 };
 
+[[nodiscard]] inline const std::string& key_of(const Change& change) {
+    return (change.before ? change.before : change.after)->key;
+}
+
 // The next entries in byte order of their keys; none left: an empty page.
 using PageSource = std::function<Result<std::vector<KeyValue>>()>;
 

@@ -1,6 +1,8 @@
 #include <cstdio>
 #include <filesystem>
 
+#include <sys/stat.h>
+
 #include "bolt/mapped_file.h"
 #include "bolt/reader.h"
 #include "kvctl/add_command.h"
@@ -95,6 +97,10 @@ Result<storage::ConvertedSnapshot> convert_with_warnings(const std::string& file
     auto converted =
         storage::convert_etcd_snapshot(bytes, {.progress = report, .with_users = !flags.is_without_users});
     if (!converted.ok()) return converted;
+    // A snapshot has no time in it, and is at least as old as its file.
+    if (struct stat source = {}; stat(file.c_str(), &source) == 0 && S_ISREG(source.st_mode))
+        converted->head.taken =
+            std::min<std::chrono::milliseconds>(converted->head.taken, std::chrono::seconds{source.st_mtime});
     if (!converted->had_hash && !flags.skips_hash_check)
         write_warning(file +
                       " has no integrity hash. A copy of member/snap/db lacks the last acknowledged writes "

@@ -42,6 +42,21 @@ bool is_control(std::string_view character) {
            (first == 0xc2 && static_cast<unsigned char>(character[1]) < 0xa0);
 }
 
+// A character that reorders or breaks the text around it becomes \uXXXX.
+void append_visible(std::string& out, std::string_view character) {
+    std::uint32_t code = static_cast<unsigned char>(character[0]) & (0xffU >> (character.size() + 1));
+    for (const char byte : character.substr(1))
+        code = code << 6 | (static_cast<unsigned char>(byte) & 0x3fU);
+    if (code != 0x061c && code != 0x200e && code != 0x200f && (code < 0x2028 || code > 0x202e) &&
+        (code < 0x2066 || code > 0x2069)) {
+        out += character;
+        return;
+    }
+    out += "\\u";
+    append_hex_byte(out, static_cast<unsigned char>(code >> 8));
+    append_hex_byte(out, static_cast<unsigned char>(code));
+}
+
 }  // namespace
 
 std::string hex_bytes(std::string_view bytes) {
@@ -76,7 +91,7 @@ std::string go_quoted(std::string_view bytes) {
         } else if (length == 0 || is_control(character)) {
             out += hex_bytes(character);
         } else {
-            out += character;
+            append_visible(out, character);
         }
         bytes.remove_prefix(character.size());
     }
@@ -88,7 +103,11 @@ std::string printable(std::string_view text) {
     while (!text.empty()) {
         const std::size_t length = utf8_length(text);
         const std::string_view character = text.substr(0, length == 0 ? 1 : length);
-        out += length == 0 || is_control(character) ? hex_bytes(character) : std::string(character);
+        if (length == 0 || is_control(character)) {
+            out += hex_bytes(character);
+        } else {
+            append_visible(out, character);
+        }
         text.remove_prefix(character.size());
     }
     return out;
@@ -117,7 +136,7 @@ std::string json_string(std::string_view text) {
             out += "\\u00";
             append_hex_byte(out, static_cast<unsigned char>(character.back()));
         } else {
-            out += character;
+            append_visible(out, character);
         }
         text.remove_prefix(character.size());
     }

@@ -26,6 +26,9 @@ long_proofs=(
     'env -C ../tests/system /usr/bin/python3 -B -m unittest overload.recovery_test'
     'env -C ../tests/system KVBUS_TEST_CUTS=167 /usr/bin/python3 -B -m unittest integrity.power_cuts_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest integrity.large_state'
+    'env -C ../tests/system /usr/bin/python3 -B -m unittest undo.large_state'
+    'env -C ../tests/system KVBUS_TEST_SEEDS=30 /usr/bin/python3 -B -m unittest undo.random_history_test'
+    'env -C ../tests/system KVBUS_TEST_RESTORES=10 /usr/bin/python3 -B -m unittest undo.kubernetes_test.LargeNamespace'
     'env -C ../tests/system /usr/bin/python3 -B -m blackbox.run --seconds 3600'
     'env -C ../tests/system /usr/bin/python3 -B -m blackbox.run --seconds 600 --members 5'
     '../tests/system/releases/test.sh .. . --rounds 10'
@@ -90,12 +93,12 @@ long_tests() {
     install_packages "${packages_to_test[@]}" "${packages_of_system_tests[@]}"
     [[ ! ${chosen[*]} =~ --kernel|enforced_limit ]] || install_packages user-mode-linux e2fsprogs
     [[ ${chosen[*]} != *arm64* ]] || install_packages lintian
-    [[ ! ${chosen[*]} =~ browser|page_test|console ]] || install_packages chromium chromium-driver python3-selenium
+    [[ ! ${chosen[*]} =~ browser|page_test|console|undo.kubernetes ]] || install_packages chromium chromium-driver python3-selenium
     [[ ! ${chosen[*]} =~ systemd|debian_test ]] || install_packages debootstrap systemd-container
-    [[ ${chosen[*]} != *etcd_member* ]] || install_packages python3-yaml jsonnet
+    [[ ! ${chosen[*]} =~ etcd_member|undo ]] || install_packages python3-yaml jsonnet time
     [[ ! ${chosen[*]} =~ kubernetes_storage|end_to_end ]] || install_packages xz-utils debian-archive-keyring
     [[ ${chosen[*]} != *manual.clients* ]] || command -v npm >/dev/null || install_packages npm
-    if [[ ${chosen[*]} =~ etcd|migration|clients ]]; then
+    if [[ ${chosen[*]} =~ etcd|migration|clients|undo ]]; then
         install_packages "${packages_of_etcds_tests[@]}" python3-etcd3 python3-etcd3gw patroni postgresql
         tools/comparison/prepare etcdctl
     fi

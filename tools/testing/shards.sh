@@ -25,7 +25,7 @@ shard previous full 'system-previous' 'rolling upgrades from releases 0.12.5 and
 shard conditions full 'system-conditions' 'the central system tests with distant members, slow disks, IPv6, little memory and more'
 shard differential full 'system-differential' 'the same random requests to kvbus and to etcd 3.5'
 shard deployments full 'system-deployments' 'public configurations, scripts and recovery guides, on kvbus-etcd and on etcd 3.5'
-shard kubernetes full 'system-kubernetes' 'restoring a deleted namespace under a real control plane'
+shard kubernetes full 'system-kubernetes' 'undo under a real control plane'
 shard manual full 'system-manual' 'the commands of the manual, on emulated hosts'
 shard memory full 'system-memory' 'log, disk and memory stay level under overwrites'
 shard upstream full '' "a part of etcd's own tests"

@@ -126,7 +126,7 @@ class Revert(RevertCase):
         self.sh("kvctl put p/00007 old; kvctl put q old; kvctl snapshot save --overwrite backup.kvb")
         wanted = self.values("p/")
         self.sh("kvctl del --prefix p/000; kvctl put p/new mistake; kvctl put q new")
-        self.sh(f"kvctl compact {self.revision()}")
+        self.sh(f"kvctl compact {self.revision()}; kvctl disk-history erase --yes")
         self.says(f"kvctl revert --prefix p/ --rev {first} --yes", 4, "--from")
         self.sh("kvctl revert --prefix p/ --from backup.kvb --yes")
         self.assertTrue(self.values() == wanted | {b"q": b"new"})

@@ -184,10 +184,11 @@ class KvbusEtcd(BothPrograms, Reader):
         self.follow("migration-by-snapshot", REPLACE_BINARY, "restore-a-backup", edits={"BACKUP_FILE": "etcd.kvb", "--bump-revision 1000000000": ""})
 
     def test_kubernetes(self):
-        """Units stand for the static pods. console/kubernetes_test.py restores a namespace under a real control plane."""
+        """Units stand for the static pods. undo/kubernetes_test.py runs each undo under a real control plane."""
         self.start_etcd()
         namespace = '{"apiVersion":"v1","kind":"Namespace","metadata":{"name":"shop"}}'
-        self.sh(0, self.exports + f"etcdctl put /registry/namespaces/shop '{namespace}'; etcdctl del /registry/namespaces/shop; {MAKE_PKI}")
+        keys = "/registry/{namespaces/shop,deployments/shop/web,apiextensions.k8s.io/customresourcedefinitions/carts.example.com}"
+        self.sh(0, self.exports + f"for key in {keys}; do etcdctl put $key '{namespace}'; etcdctl del $key; done; {MAKE_PKI}")
         for host in (1, 2, 3):
             self.sh(host, USE_PKI)
         for command in procedures()["live-migration"]:
@@ -196,5 +197,6 @@ class KvbusEtcd(BothPrograms, Reader):
         for host in (1, 2, 3):
             self.sh(host, "systemctl start kvbus-etcd")  # A member must report readiness before the cutover, or systemd would stop it.
         self.exports = ""
-        self.follow("move-a-cluster-from-etcd", "restore-a-deleted-namespace", edits={"revert": "revert --yes"})
+        self.follow("move-a-cluster-from-etcd", "undo-a-mistake-in-kubernetes",
+                    edits={"revert": "revert --yes", "--at 14:05": "--rev 2", "4711": "2", "kvctl changes": "kvctl snapshot save nightly.kvb; kvctl changes"})
         self.assertIn(namespace, self.sh(0, self.exports + "kvctl get /registry/namespaces/shop"))

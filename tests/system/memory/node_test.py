@@ -28,7 +28,7 @@ class Quick(MemoryTest):
         self.assert_peaks(260)
 
     def test_a_node_for_etcd_keeps_young_history_until_memory_runs_short(self):
-        self.begin(1, 'memory-limit = "60MiB"\n[etcd]\nlisten-client-urls = "http://127.0.0.1:2379"')
+        self.begin(1, 'memory-limit = "60MiB"\ndisk-history = "off"\n[etcd]\nlisten-client-urls = "http://127.0.0.1:2379"')
         first = self.revision()
         client = Native(self.urls["n1"])
         client.write([(PUT, b"pod", bytes(10_000))] * 4000)  # twice the default history-bytes

@@ -62,6 +62,7 @@ TEST_F(MomentsInNewYork, TakeTheDateOfTheirZone) {
     EXPECT_EQ(parse_moment("02:00Z", now_), now_ - 1h);
     EXPECT_EQ(parse_moment("11:00 +09:00", now_), now_ - 1h);
     EXPECT_EQ(moment_text(now_ - 90s, now_), "2026-11-01 21:58:30 -0500 (1m30s ago)");
+    EXPECT_TRUE(moment_text(now_ - 84h - 1s, now_).ends_with(" (3d12h ago)"));
 }
 
 TEST_F(MomentsInNewYork, MustNameOneInstant) {

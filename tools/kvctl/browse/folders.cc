@@ -6,6 +6,7 @@
 #include <kvbus/async.h>
 
 #include "client/paging/pager.h"
+#include "kvctl/history/old_state.h"
 
 namespace kvbus::kvctl {
 namespace {
@@ -21,6 +22,25 @@ class FolderLister {
         for (const KeyRange& part : scope_.within(query_.prefix, query_.from))
             if (const Result<void> read = read_part(part); !read) return read.error();
         if (const Result<void> counted = count_folders(); !counted) return counted.error();
+        return std::move(page_);
+    }
+
+    // Nothing can be skipped or counted at a compacted revision, so this reads all keys of the folder.
+    Result<FolderPage> list_compacted(HistorySource& source) && {
+        for (const KeyRange& part : scope_.within(query_.prefix, query_.from)) {
+            const PageSource pages =
+                pages_at(source, part.key,
+                         {.range_end = part.range_end, .keys_only = true, .revision = query_.revision});
+            while (page_.next.empty()) {
+                Result<std::vector<KeyValue>> read = pages();
+                if (!read) return read.error();
+                if (read->empty()) break;
+                for (KeyValue& kv : *read) {
+                    if (page_.next.empty()) add(std::move(kv));
+                    if (page_.next.empty() && page_.entries.back().is_folder) ++page_.entries.back().keys;
+                }
+            }
+        }
         return std::move(page_);
     }
 
@@ -91,8 +111,10 @@ class FolderLister {
 
 }  // namespace
 
-Result<FolderPage> list_folder(Client& client, const Scope& scope, const FolderQuery& query) {
-    return FolderLister(client, scope, query).list();
+Result<FolderPage> list_folder(HistorySource& source, const Scope& scope, const FolderQuery& query) {
+    Result<FolderPage> page = FolderLister(source.client(), scope, query).list();
+    if (page || page.error().code != Code::compacted || !query.revision) return page;
+    return FolderLister(source.client(), scope, query).list_compacted(source);
 }
 
 }  // namespace kvbus::kvctl

@@ -11,6 +11,7 @@
 #include <kvbus/client.h>
 
 #include "kvctl/browse/scope.h"
+#include "kvctl/history/history_source.h"
 
 namespace kvbus::kvctl {
 
@@ -37,6 +38,7 @@ struct FolderPage {
     std::string next;                  // empty: this is the last page
 };
 
-[[nodiscard]] Result<FolderPage> list_folder(Client& client, const Scope& scope, const FolderQuery& query);
+[[nodiscard]] Result<FolderPage> list_folder(HistorySource& source, const Scope& scope,
+                                             const FolderQuery& query);
 
 }  // namespace kvbus::kvctl

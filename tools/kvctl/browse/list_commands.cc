@@ -66,7 +66,7 @@ class Folders {
         if (scope->within(flags.prefix).empty())
             return Error{Code::permission_denied,
                          "this user may read no key that begins with " + go_quoted(flags.prefix)};
-        Folders folders(connect(globals), std::move(*scope),
+        Folders folders({globals, connect(globals)}, std::move(*scope),
                         {flags.prefix, flags.separator.front(), {}, 1, *revision});
         if (flags.prefix.empty() || flags.prefix.ends_with(flags.separator)) return folders;
         const Result<FolderPage> inside = folders.page(flags.prefix + flags.separator, {}, 1);
@@ -99,17 +99,17 @@ class Folders {
     }
 
   private:
-    Folders(Client& client, Scope scope, FolderQuery query)
-        : client_(&client), scope_(std::move(scope)), query_(std::move(query)) {}
+    Folders(HistorySource source, Scope scope, FolderQuery query)
+        : source_(std::move(source)), scope_(std::move(scope)), query_(std::move(query)) {}
 
     Result<FolderPage> page(const std::string& prefix, const std::string& from, std::size_t limit) {
         Result<FolderPage> read =
-            list_folder(*client_, scope_, {prefix, query_.separator, from, limit, query_.revision});
+            list_folder(source_, scope_, {prefix, query_.separator, from, limit, query_.revision});
         if (read) query_.revision = read->revision;
         return read;
     }
 
-    Client* client_;
+    HistorySource source_;
     Scope scope_;
     FolderQuery query_;
 };

@@ -1,17 +1,34 @@
 // doctor: finds common trouble, and says what to do.
+#include "base/clock.h"
 #include "kvctl/add_command.h"
 #include "kvctl/monitor/examination.h"
 #include "kvctl/text/rows.h"
 #include "kvctl/text_forms.h"
+#include "kvctl/undo/moments.h"
 
 namespace kvbus::kvctl {
 namespace {
+
+std::string reach_text(const Survey& nodes) {
+    bool is_recorded = false;
+    std::chrono::milliseconds reach{};
+    for (const auto& [member, report] : nodes) {
+        if (!report) continue;
+        is_recorded = is_recorded || report->status.disk_history_enabled != 0;
+        reach = std::max(reach, std::chrono::milliseconds(report->status.disk_history_reach_ms));
+    }
+    if (!is_recorded)
+        return "Undo reaches only to the last compaction. A member with disk-history = on keeps older "
+               "changes.\n";
+    if (reach.count() == 0) return "The history on disk is empty so far.\n";
+    return "Undo reaches back to " + moment_text(time_of_day() - reach, time_of_day()) + ".\n";
+}
 
 Finish doctor(const Globals& globals) {
     Client& client = connect(globals);
     const auto members = members_as_advertised(globals);
     if (!members) return fail(members.error());
-    const std::vector<Finding> findings = examine(globals, client, members->members).findings;
+    const auto [nodes, findings] = examine(globals, client, members->members);
     Rows rows({{"", "kind"}, {"", "finding"}, {"", "wayOut"}});
     std::string text;
     for (const auto& [kind, what, remedy] : findings) {
@@ -21,6 +38,7 @@ Finish doctor(const Globals& globals) {
     if (findings.empty())
         text = "Nothing found: all " + std::to_string(members->members.size()) +
                " members answer, and quorum, links, disks, memory, clocks and releases are in order.\n";
+    text += reach_text(nodes);
     return {findings.empty() ? exit_ok : exit_unhealthy,
             is_for_programs(globals.print.format) ? rows.printed(globals.print) : text,
             {}};

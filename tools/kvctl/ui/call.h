@@ -68,6 +68,10 @@ using UiReply = Result<JsonObject>;
 // Returns the readable parts of a folder. Without any, it returns the whole, so that the node's error shows.
 [[nodiscard]] Result<std::vector<KeyRange>> parts_of(const UiCall& call);
 
+// kubernetes_calls.cc
+[[nodiscard]] UiReply ui_changes(const UiCall& call);
+[[nodiscard]] UiReply ui_reach(const UiCall& call);
+
 // revert_calls.cc
 [[nodiscard]] UiReply ui_plan(const UiCall& call);
 [[nodiscard]] UiReply ui_revert(const UiCall& call);

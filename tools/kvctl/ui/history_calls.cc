@@ -7,7 +7,6 @@
 #include "kvctl/change_history.h"
 #include "kvctl/range_pages.h"
 #include "kvctl/ui/call.h"
-#include "kvctl/undo/past.h"
 #include "kvctl/undo/times.h"
 
 namespace kvbus::kvctl {
@@ -30,8 +29,9 @@ KeyRange range_of(const UiCall& call) {
 
 using NewestFirst = std::map<Revision, ChangesOfRevision, std::greater<>>;
 
-Result<NewestFirst> last_changes(const UiCall& call, const std::vector<KeyRange>& parts, Revision first,
-                                 Revision last, std::size_t count_max) {
+Result<NewestFirst> last_changes(const UiCall& call, HistorySource& source,
+                                 const std::vector<KeyRange>& parts, Revision first, Revision last,
+                                 std::size_t count_max) {
     NewestFirst changes;
     const std::string text = call.bytes("text");
     const auto take = [&](std::vector<WatchEvent>& events) {
@@ -52,7 +52,7 @@ Result<NewestFirst> last_changes(const UiCall& call, const std::vector<KeyRange>
                                  .patience = history_timeout,
                                  .keys_only = true,
                                  .deletions_only = call.number("deletions") != 0};
-        if (const Result<void> read = read_history(call.client, range, take); !read) return read.error();
+        if (const Result<void> read = read_history(source, range, take); !read) return read.error();
     }
     return changes;
 }
@@ -93,16 +93,18 @@ Result<std::vector<KeyRange>> parts_of(const UiCall& call) {
 }
 
 UiReply ui_time(const UiCall& call) {
-    const Result<RevisionTimes> times = ask_for_times(call.globals, call.client);
-    return JsonObject().add("time", times ? times->time_of(call.revision()).value_or(Moment{}) : Moment{});
+    return JsonObject().add(
+        "time", TimeLookup(call.globals, call.client).time_of(call.revision()).value_or(Moment{}));
 }
 
 // A watch only goes forward, so this reads windows backwards from `last`, down to `since`. The changes of a
 // folder can be narrowed to `deletions`, and to keys that contain `text`.
 UiReply ui_history(const UiCall& call) {
     const Result<std::vector<KeyRange>> parts = parts_of(call);
-    const Result<Revision> oldest = parts ? oldest_revision(call.client, parts->front().key) : parts.error();
+    Result<Revision> oldest = parts ? oldest_revision(call.client, parts->front().key) : parts.error();
     if (!oldest) return oldest.error();
+    if (call.revision("oldestOnDisk")) oldest = std::min(*oldest, call.revision("oldestOnDisk"));
+    HistorySource source(call.globals, call.client);
     const Instant deadline = monotonic_now() + history_time_max;
     const Revision since = std::max(*oldest, call.revision("since"));
     Result<RecentChanges> recent =
@@ -113,14 +115,17 @@ UiReply ui_history(const UiCall& call) {
          last > since && changes.size() < listed_revisions_max && monotonic_now() < deadline;
          window = std::min(4 * window, window_revisions_max)) {
         const Revision first{last.value - std::min(window, last.value - since.value) + 1};
-        auto found = last_changes(call, *parts, first, last, listed_revisions_max - changes.size());
-        if (!found && found.error().code == Code::compacted) break;
+        auto found = last_changes(call, source, *parts, first, last, listed_revisions_max - changes.size());
+        if (!found && found.error().code == Code::compacted && last < call.revision("last")) break;
         if (!found) return found.error();
         for (auto& [revision, each] : *found)
             changes.push_back(std::move(each));
         last.value = (changes.size() < listed_revisions_max ? first : changes.back().revision).value - 1;
     }
-    const Result<RevisionTimes> times = ask_for_times(call.globals, call.client);
+    TimeLookup lookup(call.globals, call.client);
+    std::map<Revision, Moment> times;
+    for (auto each = changes.rbegin(); each != changes.rend(); ++each)
+        times[each->revision] = lookup.time_of(each->revision).value_or(Moment{});
     const auto event_json = [](const WatchEvent& event) {
         const char* kind = !event.is_put ? "deleted" : event.kv.version == 1 ? "created" : "changed";
         return JsonObject().add_bytes("key", event.kv.key, false).add("kind", std::string(kind)).text();
@@ -128,7 +133,7 @@ UiReply ui_history(const UiCall& call) {
     const auto revision_json = [&](const ChangesOfRevision& each) {
         return JsonObject()
             .add("revision", each.revision.value)
-            .add("time", times ? times->time_of(each.revision).value_or(Moment{}) : Moment{})
+            .add("time", times[each.revision])
             .add("count", each.count)
             .add_raw("events", json_array(each.first, event_json))
             .text();

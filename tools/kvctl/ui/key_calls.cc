@@ -4,6 +4,7 @@
 
 #include "base/clock.h"
 #include "kvctl/browse/folders.h"
+#include "kvctl/history/old_state.h"
 #include "kvctl/ui/call.h"
 
 namespace kvbus::kvctl {
@@ -83,9 +84,9 @@ UiReply ui_state(const UiCall& call) {
 UiReply ui_list(const UiCall& call) {
     const Result<Scope> scope = scope_of(call.globals, call.client);
     if (!scope) return scope.error();
-    const Result<FolderPage> page =
-        list_folder(call.client, *scope,
-                    {call.bytes("prefix"), '/', call.bytes("from"), ui_page_entries, call.revision()});
+    HistorySource source(call.globals, call.client);
+    const Result<FolderPage> page = list_folder(
+        source, *scope, {call.bytes("prefix"), '/', call.bytes("from"), ui_page_entries, call.revision()});
     if (!page) return page.error();
     const auto entry_json = [](const FolderEntry& entry) {
         return JsonObject()
@@ -153,14 +154,15 @@ UiReply ui_search(const UiCall& call) {
 // With `known`, the mod revision of the record that the page has, an unchanged value is not sent again.
 UiReply ui_get(const UiCall& call) {
     const std::string key = call.bytes("key");
+    HistorySource source(call.globals, call.client);
     if (call.revision("known")) {
         const Result<GetResult> head =
-            call.client.get(key, {.keys_only = true, .revision = call.revision(), .with_ttl = true});
+            get_at(source, key, {.keys_only = true, .revision = call.revision(), .with_ttl = true});
         if (!head) return head.error();
         if (!head->kvs.empty() && head->kvs.front().mod_revision == call.revision("known"))
             return JsonObject().add_raw("unchanged", "true").add("left", time_left(call, head->kvs));
     }
-    const Result<GetResult> read = call.client.get(key, {.revision = call.revision(), .with_ttl = true});
+    const Result<GetResult> read = get_at(source, key, {.revision = call.revision(), .with_ttl = true});
     if (!read) return read.error();
     return JsonObject()
         .add_raw("record", read->kvs.empty() ? "null" : record_json(read->kvs.front()))

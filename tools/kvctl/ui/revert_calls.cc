@@ -20,34 +20,47 @@ Result<RevertPlan> plan_of(const UiCall& call) {
         return Error{Code::permission_denied,
                      "you may read only parts of this folder; revert them one by one"};
     if (!call.revision()) return Error{Code::invalid_argument, "revision: is missing"};
-    Result<RevertPlan> plan = plan_revert(
-        call.client, past_of_cluster(call.client),
-        {.range = parts->front(),
-         .target = call.revision(),
-         .last_undone = call.revision("lastUndone"),
-         .kubernetes_namespace = call.bytes("namespace"),
-         .included = {.live = call.number("includeLive") != 0, .expired = call.number("withoutLeases") != 0},
-         .base = call.revision("base")});
+    HistorySource source(call.globals, call.client);
+    Result<RevertPlan> plan = plan_revert(source, *past_of_cluster(source),
+                                          {.range = parts->front(),
+                                           .target = call.revision(),
+                                           .last_undone = call.revision("lastUndone"),
+                                           .deleted_object = call.bytes("deletedObject"),
+                                           .changed_namespace = call.bytes("changedNamespace"),
+                                           .included = {.live = call.number("includeLive") != 0,
+                                                        .expired = call.number("withoutLeases") != 0,
+                                                        .retired_keys = call.number("trustKeys") != 0},
+                                           .base = call.revision("base")});
     if (plan || plan.error().code != Code::compacted) return plan;
     return Error{Code::compacted,
                  plan.error().message + ". 'kvctl revert --from FILE' takes the old values from a backup"};
 }
 
-JsonObject listing_of(std::span<const Change> changes) {
-    const auto event_json = [](const Change& change) {
-        const char* kind = !change.after ? "deleted" : change.before ? "changed" : "created";
-        return JsonObject().add_bytes("key", key_of(change), false).add("kind", std::string(kind)).text();
+JsonObject listing_of(const RevertPlan& plan, std::span<const Change> changes,
+                      std::span<const Change> more = {}) {
+    std::vector<const Change*> listed;
+    for (const std::span<const Change> part : {changes, more})
+        for (const Change& change : part.first(std::min(part.size(), listed_changes_max - listed.size())))
+            listed.push_back(&change);
+    const auto event_json = [&](const Change* change) {
+        const char* kind = !change->after ? "deleted" : change->before ? "changed" : "created";
+        const auto reason = plan.reasons.find(key_of(*change));
+        return JsonObject()
+            .add_bytes("key", key_of(*change), false)
+            .add("kind", std::string(kind))
+            .add("reason", reason != plan.reasons.end() ? reason->second : "")
+            .text();
     };
     return JsonObject()
-        .add("count", changes.size())
-        .add_raw("events",
-                 json_array(changes.first(std::min(changes.size(), listed_changes_max)), event_json));
+        .add("count", changes.size() + more.size())
+        .add_raw("events", json_array(listed, event_json));
 }
 
-// Returns the argument that includes such keys.
+// Returns the argument that includes such keys, if the page offers that.
 std::string inclusion_of(Omission reason) {
-    if (reason == Omission::conflict) return "";
-    return reason == Omission::expired ? "withoutLeases" : "includeLive";
+    if (reason == Omission::live || reason == Omission::released) return "includeLive";
+    if (reason == Omission::retired_key) return "trustKeys";
+    return reason == Omission::expired ? "withoutLeases" : "";
 }
 
 }  // namespace
@@ -55,15 +68,17 @@ std::string inclusion_of(Omission reason) {
 UiReply ui_plan(const UiCall& call) {
     const Result<RevertPlan> plan = plan_of(call);
     if (!plan) return plan.error();
-    const std::optional<Moment> time = time_of_revision(call.globals, call.client, plan->target);
-    const auto omitted_json = [](const auto& group) {
+    const std::optional<Moment> time = TimeLookup(call.globals, call.client).time_of(plan->target);
+    const auto omitted_json = [&](const auto& group) {
         const auto& [reason, changes] = group;
-        return listing_of(changes)
+        return listing_of(*plan, changes)
+            .add("isRoutine", is_routine(reason) ? 1 : 0)
             .add("text", omission_text(reason, changes.size()))
             .add("inclusion", inclusion_of(reason))
             .text();
     };
-    return listing_of(plan->changes)
+    return listing_of(*plan, plan->changes, plan->objects)
+        .add("objects", plan->objects.size())
         .add("base", plan->base.value)
         .add("target", plan->target.value)
         .add("time", time ? moment_text(*time, time_of_day()) : "")
@@ -77,7 +92,7 @@ UiReply ui_revert(const UiCall& call) {
     if (!call.revision("base")) return Error{Code::invalid_argument, "base: is missing"};
     const Result<RevertPlan> plan = plan_of(call);
     if (!plan) return plan.error();
-    if (plan->changes.size() != call.number("count"))
+    if (plan->size() != call.number("count"))
         return Error{Code::compare_failed,
                      "a key was written, or a lease has ended, since the changes were listed"};
     if (!fits_one_transaction(*plan) && call.number("inParts") == 0)
@@ -88,7 +103,8 @@ UiReply ui_revert(const UiCall& call) {
     if (revision) return JsonObject().add("revision", revision->value);
     return Error{
         revision.error().code,
-        revision.error().message + (done > 0 ? "; " + std::to_string(done) + " keys are reverted" : "")};
+        revision.error().message +
+            (done > 0 ? "; " + std::to_string(done) + " keys are reverted. Undo again to go on" : "")};
 }
 
 }  // namespace kvbus::kvctl

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <span>
 
+#include "kvctl/kubernetes/checks.h"
+#include "kvctl/kubernetes/object_rules.h"
 #include "kvctl/range_pages.h"
 #include "kvctl/text_forms.h"
 #include "wire/limits.h"
@@ -98,6 +100,49 @@ Result<Revision> write_part(Client& client, const Txn& txn) {
                                            : go_quoted(newer.front().key) + " was written");
 }
 
+// An informer that resumes after a revision would miss the other objects of that revision.
+Result<Revision> write_object(Client& client, Change change) {
+    constexpr int attempts_max = 20;
+    const std::string key = key_of(change);
+    for (int attempt = 0; attempt < attempts_max; ++attempt) {
+        const Revision expected = change.before ? change.before->mod_revision : Revision{};
+        Result<TxnResult> result = client.txn(
+            {{mod_revision_of(key, Relation::equal, expected)}, {operation_of(change)}, {{TxnGet{key}}}});
+        if (!result) return result.error();
+        if (result->succeeded) return result->revision;
+        std::vector<KeyValue>& present = std::get<GetResult>(result->results.front().body).kvs;
+        std::optional<Change> next = kubernetes::replanned(
+            change, present.empty() ? std::nullopt : std::optional(std::move(present.front())));
+        if (!next) break;
+        if (is_same_state(next->before, next->after)) return result->revision;
+        change = std::move(*next);
+    }
+    return changed_meanwhile(go_quoted(key) + " was written or deleted");
+}
+
+// Returns the revision of the last write, or else `last`.
+Result<Revision> write_objects(Client& client, const RevertPlan& plan, Revision last,
+                               const std::function<bool(std::size_t changes)>& written) {
+    std::vector<Change> adoptions;
+    for (std::size_t done = plan.changes.size(); const Change& object : plan.objects) {
+        Change change = object;
+        if (plan.written_before_owners.contains(key_of(object)))
+            change.after->value = kubernetes::without_owners(object.after->value);
+        const Result<Revision> revision = write_object(client, change);
+        if (!revision) return revision.error();
+        last = *revision;
+        if (!is_same_state(change.after, object.after))
+            adoptions.emplace_back(Change{std::move(change.after), object.after}).before->mod_revision = last;
+        if (!written(++done) && done < plan.size()) return Error{Code::closed, "interrupted"};
+    }
+    for (Change& adoption : adoptions) {
+        const Result<Revision> revision = write_object(client, std::move(adoption));
+        if (!revision) return revision.error();
+        last = *revision;
+    }
+    return last;
+}
+
 }  // namespace
 
 bool fits_one_transaction(const RevertPlan& plan) {
@@ -122,10 +167,12 @@ Result<Revision> apply_revert(Client& client, const RevertPlan& plan,
         if (!revision) return revision.error();
         last = *revision;
         if (guarded) guarded->key = guarded->range_end;
-        if (!written(plan.changes.size() - left.size()) && !left.empty())
-            return Error{Code::closed, "interrupted"};
+        const std::size_t done = plan.changes.size() - left.size();
+        if (!written(done) && done < plan.size()) return Error{Code::closed, "interrupted"};
     }
-    return last;
+    const Result<void> reserved = kubernetes::reserve_node_ports(client, plan);
+    if (!reserved && reserved.error().code != Code::permission_denied) return reserved.error();
+    return write_objects(client, plan, last, written);
 }
 
 }  // namespace kvbus::kvctl

@@ -12,8 +12,9 @@ namespace kvbus::kvctl {
 
 // Takes as many transactions as it needs, and reports the number of changes that are written after each.
 // `written` returns whether to go on. Each is applied only if its keys, and its part of the guarded range,
-// have not changed since the plan. Errors: compare_failed, which names a key if it can; closed (`written`
-// returned false); those of the client.
+// have not changed since the plan. Each object is a transaction, which tolerates writes of its other fields.
+// Errors: compare_failed, which names a key if it can; closed (`written` returned false); those of the
+// client.
 [[nodiscard]] Result<Revision> apply_revert(Client& client, const RevertPlan& plan,
                                             const std::function<bool(std::size_t changes)>& written);
 

@@ -69,7 +69,11 @@ std::string moment_text(Moment moment, Moment now) {
     std::array<char, 64> text{};
     std::strftime(text.data(), text.size(), "%Y-%m-%d %H:%M:%S %z", &local);
     const auto age = std::chrono::floor<std::chrono::seconds>(std::max(now - moment, Moment{}));
-    return text.data() + (" (" + format_duration(age) + " ago)");
+    const std::string age_text = age < std::chrono::days{2}
+                                     ? format_duration(age)
+                                     : std::to_string(age / std::chrono::days{1}) + "d" +
+                                           std::to_string(age / std::chrono::hours{1} % 24) + "h";
+    return text.data() + (" (" + age_text + " ago)");
 }
 
 }  // namespace kvbus::kvctl

@@ -2,34 +2,42 @@
 #pragma once
 
 #include <chrono>
-#include <functional>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include <kvbus/client.h>
+#include "kvctl/history/old_state.h"
 
 namespace kvbus::kvctl {
 
-struct Past {
+class Past {
+  public:
     struct Backup {
         Revision oldest, newest;
         std::chrono::milliseconds taken;  // since 1970
+        bool is_converted = false;        // A snapshot of etcd may be older than `taken`.
         ClusterId cluster;
     };
 
-    std::function<Result<GetResult>(const std::string& key, const GetOptions& options)> get;
-    // Returns the key's record at the compacted revision, if it had one, and all later changes.
-    std::function<Result<std::vector<WatchEvent>>(const std::string& key)> versions;
-    std::optional<Backup> backup{};
+    virtual ~Past() = default;
+
+    [[nodiscard]] virtual PageSource pages(const KeyRange& range, Revision at) = 0;
+    // Visits at least the matching records of revision `at` that were replaced or deleted up to `until`. A
+    // later visit of a key supersedes an earlier one, and version 0 says that the key had no record.
+    [[nodiscard]] virtual Result<void> visit(const KeyFilter& filter, Revision at, Revision until,
+                                             const VisitRecord& visit) = 0;
+    // Returns the key's record at the beginning of the history, if it had one, and all later changes.
+    [[nodiscard]] virtual Result<std::vector<WatchEvent>> versions(const std::string& key) = 0;
+
+    [[nodiscard]] virtual const Backup* backup() const { return nullptr; }
+    // Of the gaps that versions() has passed over.
+    [[nodiscard]] virtual std::vector<HistoryGap> gaps() const { return {}; }
 };
 
-// The timeout for each part of the cluster's history.
-constexpr std::chrono::seconds history_timeout{15};
-
-// The client outlives the result.
-[[nodiscard]] Past past_of_cluster(Client& client);
-// Reads the whole file into memory. An error names it.
-[[nodiscard]] Result<Past> past_of_backup(const std::string& path);
+// The source outlives the result.
+[[nodiscard]] std::unique_ptr<Past> past_of_cluster(HistorySource& source);
+// Each call reads the file again, and keeps only the wanted keys in memory. An error names the file.
+[[nodiscard]] Result<std::unique_ptr<Past>> past_of_backup(const std::string& path);
 
 }  // namespace kvbus::kvctl

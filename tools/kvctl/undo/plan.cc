@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "kvctl/kubernetes/object.h"
 #include "kvctl/text_forms.h"
-#include "kvctl/undo/kubernetes_layout.h"
 #include "machine/past_ttl.h"
 
 namespace kvbus::kvctl {
@@ -42,7 +42,7 @@ bool drops_ttl(const Change& change) {
 }
 
 bool restores_terminating(const Change& change) {
-    return change.after && is_terminating(change.after->value);
+    return change.after && !change.before && kubernetes::is_terminating(change.after->value);
 }
 
 bool may_have_expired(const Change& change) {
@@ -51,8 +51,33 @@ bool may_have_expired(const Change& change) {
 
 }  // namespace
 
-const std::string& key_of(const Change& change) {
-    return (change.before ? change.before : change.after)->key;
+bool is_blocking(Omission reason) {
+    return reason == Omission::conflict || reason == Omission::retired_key ||
+           reason == Omission::retired_version || reason == Omission::taken;
+}
+
+bool is_routine(Omission reason) {
+    return reason == Omission::bookkeeping || reason == Omission::managed;
+}
+
+bool RevertPlan::is_blocked() const {
+    return std::ranges::any_of(omitted, [](const auto& group) { return is_blocking(group.first); });
+}
+
+void RevertPlan::omit(Omission reason, Change change, std::string detail) {
+    if (!detail.empty()) reasons[key_of(change)] = std::move(detail);
+    omitted[reason].push_back(std::move(change));
+}
+
+bool RevertPlan::omit_objects_if(Omission reason, const std::function<std::string(const Change&)>& why) {
+    const std::size_t count = objects.size();
+    for (Change& change : std::exchange(objects, {})) {
+        if (std::string detail = why(change); !detail.empty())
+            omit(reason, std::move(change), std::move(detail));
+        else
+            objects.push_back(std::move(change));
+    }
+    return objects.size() < count;
 }
 
 bool has_ttl(const KeyValue& record) {
@@ -87,6 +112,25 @@ std::string omission_text(Omission reason, std::size_t count) {
             return keys_text(count) + " with a live lease or TTL, as held locks and registrations have";
         case Omission::released:
             return keys_text(count) + " deleted from a live lease, as by an unlock";
+        case Omission::unrecorded:
+            return keys_text(count) + " that the history on disk does not keep";
+        case Omission::bookkeeping:
+            return keys_text(count) + " of Leases, Events or the API server's bookkeeping";
+        case Omission::managed:
+            return keys_text(count) + " that Kubernetes' controllers manage";
+        case Omission::unsafe:
+            return keys_text(count) + " whose objects kvctl cannot revert safely";
+        case Omission::retired_key:
+            return keys_text(count) +
+                   " whose encryption key may be retired, which would break their resource in all namespaces";
+        case Omission::retired_version:
+            return keys_text(count) +
+                   " in a version that their definition has dropped, which would break their resource in all "
+                   "namespaces";
+        case Omission::ownerless:
+            return keys_text(count) + " whose owners are gone, so Kubernetes would delete them again";
+        case Omission::taken:
+            return keys_text(count) + " of Services whose address or port another Service has now";
         case Omission::expired:
             break;
     }
@@ -95,7 +139,7 @@ std::string omission_text(Omission reason, std::size_t count) {
 
 std::vector<std::string> plan_warnings(const RevertPlan& plan) {
     const std::vector<Change>& changes = plan.changes;
-    std::vector<std::string> warnings;
+    std::vector<std::string> warnings = plan.warnings;
     if (const auto first = std::ranges::find_if(changes, drops_ttl); first != changes.end())
         warnings.push_back("the TTL of " + keys_text(std::ranges::count_if(changes, drops_ttl)) +
                            " is removed, such as that of " + go_quoted(key_of(*first)));
@@ -104,11 +148,12 @@ std::vector<std::string> plan_warnings(const RevertPlan& plan) {
                            keys_text(std::ranges::count_if(changes, may_have_expired)) +
                            " had a TTL, such as " + go_quoted(key_of(*first)) +
                            "; such keys come back without one");
-    if (const auto first = std::ranges::find_if(changes, restores_terminating); first != changes.end())
-        warnings.push_back(
-            "the deletion of " + go_quoted(key_of(*first)) +
-            " had begun at that revision, so Kubernetes will delete it again; go back to before revision " +
-            std::to_string(first->after->mod_revision.value));
+    for (const std::vector<Change>* written : {&changes, &plan.objects})
+        if (const auto first = std::ranges::find_if(*written, restores_terminating); first != written->end())
+            warnings.push_back("the deletion of " + go_quoted(key_of(*first)) +
+                               " had begun at that revision, so Kubernetes will delete it again; go back to "
+                               "before revision " +
+                               std::to_string(first->after->mod_revision.value));
     return warnings;
 }
 

@@ -15,13 +15,14 @@ namespace {
 constexpr std::size_t previewed_changes_max = 50, previewed_value_bytes_max = 100, previewed_parts_max = 10;
 
 // Short values are shown as diff shows them. Long ones are cut, and the parts that differ follow.
-std::string preview_of(const Change& change, const values::Decoder& decoder, bool hex) {
+std::string preview_of(const Change& change, const values::Decoder& decoder, values::Secrets secrets,
+                       bool hex) {
     Change shown = change;
     std::vector<values::Decoded> sides;
     bool is_whole = true;
     for (const auto side : {&Change::before, &Change::after}) {
         if (!(change.*side)) continue;
-        const values::Decoded& value = sides.emplace_back(decoder.decode((change.*side)->value));
+        const values::Decoded& value = sides.emplace_back(decoder.decode((change.*side)->value, secrets));
         std::string& text = (shown.*side)->value;
         if (!value.title.empty() || value.has_hidden_data) {
             text = values::summary(value);
@@ -37,9 +38,29 @@ std::string preview_of(const Change& change, const values::Decoder& decoder, boo
     return lines;
 }
 
+Change without_secrets(Change change, const values::Decoder& decoder, values::Secrets secrets) {
+    for (const auto side : {&Change::before, &Change::after})
+        if (change.*side && decoder.decode((change.*side)->value, secrets).has_hidden_data)
+            (change.*side)->value = "(hidden)";
+    return change;
+}
+
 const char* advice_for(Omission reason) {
-    return reason == Omission::expired ? "--without-leases restores such keys for good"
-                                       : "--include-live reverts such keys too";
+    switch (reason) {
+        case Omission::expired:
+            return "; --without-leases restores such keys for good";
+        case Omission::live:
+        case Omission::released:
+        case Omission::bookkeeping:
+            return "; --include-live reverts such keys too";
+        case Omission::managed:
+        case Omission::unsafe:
+            return "; --raw writes their old bytes";
+        case Omission::retired_key:
+            return "; once all API servers can read them, --trust-keys includes them";
+        default:
+            return "";
+    }
 }
 
 std::span<const Change> listed_of(const std::vector<Change>& changes, bool lists_all) {
@@ -54,22 +75,40 @@ std::string unlisted_text(const std::vector<Change>& changes, bool lists_all) {
 
 }  // namespace
 
-bool show_plan(const PrintOptions& print, const RevertPlan& plan, PreviewDetail detail) {
+bool show_plan(const PrintOptions& print, const RevertPlan& plan, PreviewDetail detail,
+               values::Secrets secrets) {
     const values::Decoder decoder;
     const bool is_json = is_for_programs(print.format),
                lists_all = is_json || detail != PreviewDetail::first_keys;
-    for (const Change& change : listed_of(plan.changes, lists_all)) {
-        if (!write_out(is_json                                 ? change_json(change, print.text)
-                       : detail == PreviewDetail::whole_values ? change_line(change, print.hex)
-                                                               : preview_of(change, decoder, print.hex)))
-            return false;
+    const auto text_of = [&](const Change& change) {
+        if (is_json) return change_json(without_secrets(change, decoder, secrets), print.text);
+        if (detail == PreviewDetail::whole_values)
+            return change_line(without_secrets(change, decoder, secrets), print.hex);
+        return preview_of(change, decoder, secrets, print.hex);
+    };
+    for (const std::vector<Change>* changes : {&plan.changes, &plan.objects}) {
+        for (const Change& change : listed_of(*changes, lists_all))
+            if (!write_out(text_of(change))) return false;
+        if (!write_out(unlisted_text(*changes, lists_all))) return false;
     }
-    if (!write_out(unlisted_text(plan.changes, lists_all))) return false;
     for (const auto& [reason, changes] : plan.omitted) {
-        const std::string what = "left out: " + omission_text(reason, changes.size());
-        write_warning(reason == Omission::conflict ? what : what + "; " + advice_for(reason));
-        for (const Change& change : listed_of(changes, lists_all))
-            std::fputs(("! " + preview_of(change, decoder, print.hex)).c_str(), stderr);
+        const std::string what = omission_text(reason, changes.size());
+        if (is_routine(reason)) {
+            std::fputs(("Left out: " + what + advice_for(reason) + ".\n").c_str(), stderr);
+            continue;
+        }
+        const auto first_reason = plan.reasons.find(key_of(changes.front()));
+        const bool names_key = reason == Omission::retired_key && first_reason != plan.reasons.end();
+        write_warning("left out: " + what + (names_key ? " (" + first_reason->second + ")" : "") +
+                      advice_for(reason));
+        for (const Change& change : listed_of(changes, lists_all)) {
+            const auto why = plan.reasons.find(key_of(change));
+            std::fputs(("! " + (why != plan.reasons.end()
+                                    ? change_heading(change, print.hex) + ": " + why->second + "\n"
+                                    : preview_of(change, decoder, secrets, print.hex)))
+                           .c_str(),
+                       stderr);
+        }
         std::fputs(unlisted_text(changes, lists_all).c_str(), stderr);
     }
     for (const std::string& warning : plan_warnings(plan))

@@ -1,71 +1,101 @@
 #include "kvctl/undo/revert.h"
 
 #include <algorithm>
-#include <set>
+#include <map>
 #include <utility>
 
-#include "kvctl/call_for_each.h"
+#include "base/clock.h"
 #include "kvctl/change_history.h"
+#include "kvctl/kubernetes/actions.h"
+#include "kvctl/kubernetes/checks.h"
+#include "kvctl/kubernetes/layout.h"
 #include "kvctl/range_pages.h"
-#include "kvctl/text_forms.h"
-#include "kvctl/undo/kubernetes_layout.h"
+#include "kvctl/undo/moments.h"
 
 namespace kvbus::kvctl {
 namespace {
 
-// The replies of this many reads are in flight together.
-constexpr std::size_t keys_per_round = 256;
+using kubernetes::Candidate;
 
-using Records = std::vector<std::optional<KeyValue>>;
+// What some revisions have done to one key.
+struct UndoneKey {
+    std::optional<KeyValue> wanted, mistake;
+};
 
-Result<Records> records_at(Client& client, const std::vector<std::string>& keys, Revision revision) {
-    const auto ask = [&](const std::string& key, Client::OnGet done) {
-        client.get_async(key, {.revision = revision, .with_ttl = true}, std::move(done));
-    };
-    Records records;
-    for (Result<GetResult>& found : call_for_each<GetResult>(keys, ask)) {
-        if (!found) return found.error();
-        records.push_back(found->kvs.empty() ? std::nullopt : std::optional(std::move(found->kvs.front())));
-    }
-    return records;
+// The prefix of an API server is rarely changed. Otherwise it is taken to be the key's first folder.
+std::string root_of(const std::string& key) {
+    const std::size_t usual = key.find(kubernetes::usual_root);
+    return key.substr(0, usual != key.npos ? usual + kubernetes::usual_root.size() : key.find('/', 1) + 1);
 }
 
-// Each add_ function extends the plan's changes and conflicts.
+std::string reach_text(HistorySource& source) {
+    const std::optional<HistoryReach> reach = source.reach_on_disk();
+    return reach ? ". The history on disk begins at " + moment_text(time_of_day() - reach->age, time_of_day())
+                 : ". No member has a history on disk";
+}
+
+// Each add_ function extends the plan's changes and omissions, or the candidates.
 struct Planner {
-    Client& client;
-    const Past& past;
+    HistorySource& source;
+    Past& past;
     const RevertRequest& request;
     RevertPlan plan;
+    std::vector<Candidate> objects{};
 
-    Result<void> add_range(const KeyRange& range) {
-        client::Pager present = pager_of(range, plan.base, true), wanted = pager_of(range, plan.target, true);
+    void add(Candidate candidate) {
+        Change& change = candidate.change;
+        const bool is_object = kubernetes::is_object(change);
+        if (source.unrecorded_prefix_of(key_of(change)) != nullptr) {
+            const auto path = kubernetes::path_of(root_of(key_of(change)), key_of(change));
+            const bool is_expected =
+                path && kubernetes::is_bookkeeping(path->resource) && !request.included.live;
+            plan.guard.reset();
+            return plan.omit(is_expected ? Omission::bookkeeping : Omission::unrecorded, std::move(change));
+        }
+        if (is_object) return objects.push_back(std::move(candidate));
+        if (candidate.mistake && !is_same_state(change.before, *candidate.mistake))
+            return plan.omit(Omission::conflict, std::move(change));
+        plan.changes.push_back(std::move(change));
+    }
+
+    Result<void> add_range(std::uint64_t keys_in_range) {
+        plan.guard = {request.range, keys_in_range};
+        client::Pager present = pager_of(request.range, plan.base, true);
         std::uint64_t compared = 0;
         RevisionDiff diff(
             [&] {
-                auto page = present.next(client);
-                if (page && plan.guard) request.progress(compared += page->size(), plan.guard->keys);
+                auto page = present.next(source.client());
+                if (page) request.progress(compared += page->size(), keys_in_range);
                 return page;
             },
-            [&] { return wanted.next(past); }, RevisionDiff::By::value_and_expiry);
+            past.pages(request.range, plan.target), RevisionDiff::By::value_and_expiry);
         for (;;) {
             Result<std::optional<Change>> change = diff.next();
             if (!change) return change.error();
             if (!*change) return {};
-            plan.changes.push_back(std::move(**change));
+            add({std::move(**change)});
         }
     }
 
-    Result<void> add_undone_keys(const std::vector<std::string>& keys) {
-        Result<Records> wanted = records_at(client, keys, plan.target);
-        Result<Records> undone = wanted ? records_at(client, keys, request.last_undone) : wanted.error();
-        Result<Records> present = undone ? records_at(client, keys, plan.base) : undone.error();
+    // The records in memory also tell their TTLs, which the events of a watch do not.
+    Result<void> add_undone_keys(std::map<std::string, UndoneKey> undone) {
+        std::vector<std::string> keys;
+        keys.reserve(undone.size());
+        for (const auto& [key, records] : undone)
+            keys.push_back(key);
+        Result<Records> wanted = records_at(source.client(), keys, plan.target);
+        Result<Records> mistakes =
+            wanted ? records_at(source.client(), keys, request.last_undone) : wanted.error();
+        if (!mistakes && mistakes.error().code != Code::compacted) return mistakes.error();
+        Result<Records> present = records_at(source.client(), keys, plan.base);
         if (!present) return present.error();
         for (std::size_t index = 0; index < keys.size(); ++index) {
-            Change change{std::move((*present)[index]), std::move((*wanted)[index])};
-            const std::optional<KeyValue>& mistake = (*undone)[index];
-            if (is_same_state(change.after, mistake) || is_same_state(change.after, change.before)) continue;
-            const bool is_conflict = !is_same_state(change.before, mistake);
-            (is_conflict ? plan.omitted[Omission::conflict] : plan.changes).push_back(std::move(change));
+            UndoneKey key = mistakes ? UndoneKey{std::move((*wanted)[index]), std::move((*mistakes)[index])}
+                                     : std::move(undone[keys[index]]);
+            if (is_same_state(key.wanted, key.mistake) || is_same_state(key.wanted, (*present)[index]))
+                continue;
+            add({{std::move((*present)[index]), std::move(key.wanted)},
+                 std::make_optional(std::move(key.mistake))});
         }
         return {};
     }
@@ -75,94 +105,97 @@ struct Planner {
             return Error{Code::future_revision, "revision " + std::to_string(request.last_undone.value) +
                                                     " does not exist yet; the latest is " +
                                                     std::to_string(plan.base.value)};
-        std::set<std::string> keys;
-        const HistoryRange undone{request.range, Revision{plan.target.value + 1}, request.last_undone,
-                                  history_timeout, true};
-        Result<void> done = read_history(client, undone, [&](std::vector<WatchEvent>& events) {
-            for (WatchEvent& event : events)
-                keys.insert(std::move(event.kv.key));
+        std::map<std::string, UndoneKey> keys;
+        const HistoryRange undone{.keys = request.range,
+                                  .first = Revision{plan.target.value + 1},
+                                  .last = request.last_undone,
+                                  .patience = history_timeout,
+                                  .with_previous = true};
+        Result<void> done = read_history(source, undone, [&](std::vector<WatchEvent>& events) {
+            for (WatchEvent& event : events) {
+                UndoneKey& key =
+                    keys.try_emplace(event.kv.key, UndoneKey{std::move(event.previous), {}}).first->second;
+                key.mistake = event.is_put ? std::optional(std::move(event.kv)) : std::nullopt;
+            }
             return true;
         });
         for (const std::size_t total = keys.size(); done && !keys.empty();) {
-            std::vector<std::string> round;
+            std::map<std::string, UndoneKey> round;
             while (round.size() < keys_per_round && !keys.empty())
-                round.push_back(std::move(keys.extract(keys.begin()).value()));
-            done = add_undone_keys(round);
+                round.insert(keys.extract(keys.begin()));
+            done = add_undone_keys(std::move(round));
             request.progress(total - keys.size(), total);
         }
         return done;
     }
 
-    [[nodiscard]] Result<Revision> target_of(const KubernetesNamespace& space) const {
-        const Result<Records> present = records_at(client, {space.key()}, plan.base);
-        if (!present) return present.error();
-        if (present->front() && is_terminating(present->front()->value) && !request.included.live)
-            return Error{
-                Code::compare_failed,
-                "it is still terminating, so restored objects would be deleted again. Wait until it is "
-                "gone, or stop the controller managers and run 'kvctl revert' with --include-live"};
-        const Result<std::vector<WatchEvent>> versions = past.versions(space.key());
-        if (!versions) return versions.error();
-        const Revision until = request.target ? request.target : last_deletion(*versions);
-        return last_intact(*versions, until ? until : plan.target);
-    }
-
-    Result<void> add_folders_of(const KubernetesNamespace& space) {
-        client::Pager names(
-            request.range.key,
-            {.range_end = request.range.range_end, .keys_only = true, .revision = plan.target});
-        std::set<std::string> folders;
-        while (!names.is_done()) {
-            const Result<std::vector<KeyValue>> page = names.next(past);
-            if (!page) return page.error();
-            for (const KeyValue& record : *page)
-                if (auto folder = space.folder_of(record.key)) folders.insert(std::move(*folder));
+    Result<void> add_action() {
+        plan.root = request.range.key;
+        const bool is_deletion = !request.deleted_object.empty();
+        const kubernetes::Action action{source.client(), past, plan.root, plan.base,
+                                        is_deletion ? request.target : plan.target};
+        Result<kubernetes::Selection> selection =
+            is_deletion ? kubernetes::select_deletion(action, request.deleted_object)
+                        : kubernetes::select_changes(action, request.changed_namespace);
+        std::string gaps;
+        for (const HistoryGap& gap : past.gaps())
+            if (!selection || gap.last > selection->target) gaps += (gaps.empty() ? "" : "; ") + gap.text();
+        if (!selection) {
+            Error error = selection.error();
+            if (error.code == Code::key_not_found && past.backup() == nullptr)
+                error.message += reach_text(source);
+            if (!gaps.empty()) error.message += ". Note that " + gaps;
+            return error;
         }
-        for (const std::string& folder : folders)
-            if (Result<void> added = add_range({folder, prefix_end(folder)}); !added) return added;
-        return add_range({space.key(), {}});
-    }
-
-    // No object is deleted, and only one that is itself terminating is overwritten.
-    Result<void> add_namespace() {
-        const KubernetesNamespace space{request.range.key, request.kubernetes_namespace};
-        const Result<Revision> target = target_of(space);
-        if (!target)
-            return Error{target.error().code, go_quoted(space.key()) + ": " + target.error().message};
-        plan.target = *target;
-        if (Result<void> added = add_folders_of(space); !added) return added;
+        if (!gaps.empty()) plan.warnings.push_back("a later deletion may be missing, since " + gaps);
+        plan.target = selection->target;
+        for (Candidate& candidate : selection->candidates) {
+            if (is_deletion)
+                objects.push_back(std::move(candidate));
+            else if (!is_same_state(candidate.change.before, candidate.change.after))
+                add(std::move(candidate));
+        }
         std::ranges::sort(plan.changes, {}, key_of);
-        for (Change& change : std::exchange(plan.changes, {})) {
-            if (!change.after) continue;
-            change.after->ttl = {};  // Kubernetes sets no TTL, even if the history leaves that open.
-            const bool is_conflict = change.before && !is_terminating(change.before->value);
-            (is_conflict ? plan.omitted[Omission::conflict] : plan.changes).push_back(std::move(change));
-        }
         return {};
     }
 
     Result<void> add_all(std::uint64_t keys_in_range) {
-        if (!request.kubernetes_namespace.empty()) return add_namespace();
-        if (request.last_undone) return add_undone_revisions();
-        plan.guard = {request.range, keys_in_range};
-        return add_range(request.range);
+        if (!request.deleted_object.empty() || !request.changed_namespace.empty()) return add_action();
+        return request.last_undone ? add_undone_revisions() : add_range(keys_in_range);
+    }
+
+    // Kubernetes keeps writing in the range, which must not prevent the revert.
+    Result<void> plan_objects() {
+        if (objects.empty()) return {};
+        plan.guard.reset();
+        if (plan.root.empty()) plan.root = root_of(key_of(objects.front().change));
+        kubernetes::add_objects(plan, std::move(objects),
+                                {.root = plan.root,
+                                 .undoes_deletion = !request.deleted_object.empty(),
+                                 .names_one_key = request.range.range_end.empty(),
+                                 .included = request.included});
+        return kubernetes::check_objects(source.client(), request.included, plan);
     }
 };
 
 }  // namespace
 
-Result<RevertPlan> plan_revert(Client& client, const Past& past, const RevertRequest& request) {
-    const Result<RangeSize> size = size_of(client, request.range, request.base);
+Result<RevertPlan> plan_revert(HistorySource& source, Past& past, const RevertRequest& request) {
+    const Result<RangeSize> size = size_of(source.client(), request.range, request.base);
     if (!size) return size.error();
-    const Revision target = !request.target && past.backup ? past.backup->newest : request.target;
-    Planner planner{client, past, request, {size->revision, target}};
+    const Revision target =
+        !request.target && past.backup() != nullptr ? past.backup()->newest : request.target;
+    Planner planner{source, past, request, {size->revision, target}};
     if (const Result<void> added = planner.add_all(size->keys); !added) return added.error();
+    if (const Result<void> planned = planner.plan_objects(); !planned) return planned.error();
     std::vector<LeaseId> leases;
     for (const Change& change : planner.plan.changes)
         if (change.after) leases.push_back(change.after->lease);
-    const Result<LeaseTimes> live = granted_times(client, std::move(leases));
+    const Result<LeaseTimes> live = granted_times(source.client(), std::move(leases));
     if (!live) return live.error();
     spare_ephemeral_keys(planner.plan, *live, request.included);
+    if (const auto warning = source.unrecorded_warning(request.range); warning && planner.plan.root.empty())
+        planner.plan.warnings.push_back(*warning);
     return std::move(planner.plan);
 }
 

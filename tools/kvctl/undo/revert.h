@@ -11,17 +11,20 @@ namespace kvbus::kvctl {
 // By default, the whole range goes back to its state at `target`.
 struct RevertRequest {
     KeyRange range;
-    // None: the state before the namespace's last deletion, or else the backup's newest one.
+    // None: the state before the object's last deletion, or else the backup's newest one.
     Revision target{};
     // If set, only the changes after `target` up to this revision are undone. The past must be the cluster's.
     Revision last_undone{};
-    // If set, only this namespace's deleted objects come back. The range is kube-apiserver's prefix.
-    std::string kubernetes_namespace{};
+    // For the next two, the range is kube-apiserver's prefix.
+    // If set, the deletion of the Kubernetes object with this key is undone, with all that it has caused.
+    std::string deleted_object{};
+    // If set, all objects of this namespace go back to their state at `target`.
+    std::string changed_namespace{};
     Inclusions included{};
     Revision base{};  // none: now
     std::function<void(std::uint64_t keys_compared, std::uint64_t of)> progress = [](auto...) {};
 };
 
-[[nodiscard]] Result<RevertPlan> plan_revert(Client& client, const Past& past, const RevertRequest& request);
+[[nodiscard]] Result<RevertPlan> plan_revert(HistorySource& source, Past& past, const RevertRequest& request);
 
 }  // namespace kvbus::kvctl

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdio>
+#include <ranges>
 
 #include <unistd.h>
 
@@ -11,6 +12,7 @@
 #include "kvctl/exit_status.h"
 #include "kvctl/flags.h"
 #include "kvctl/interruption.h"
+#include "kvctl/kubernetes/layout.h"
 #include "kvctl/output.h"
 #include "kvctl/parse_text.h"
 #include "kvctl/progress.h"
@@ -28,60 +30,98 @@ struct RevertFlags {
     Revision revision;
     std::optional<Moment> at;
     std::optional<RevisionPair> only;
-    std::optional<std::string> backup, kubernetes_namespace;
+    std::optional<std::string> key, backup, kubernetes_namespace, definition, object;
     Inclusions included;
     bool is_confirmed = false, is_dry_run = false, is_in_parts = false, skips_conflicts = false;
+    bool has_all_changes = false, shows_secrets = false;
+
+    [[nodiscard]] bool names_action() const { return kubernetes_namespace || definition || object; }
 };
 
 void add_revert_flags(CLI::App& app, RevertFlags& flags) {
-    add_required(app, "KEY", flags.keys.key, "The key");
+    add_optional(app, "KEY", flags.key,
+                 "The key; for Kubernetes' flags the API server's prefix, if that is not /registry/");
     add_switch(app, "--prefix", flags.keys.prefix, "All keys that begin with KEY; all keys if that is \"\"");
     add_parsed(app, "--rev", flags.revision, parse_revision,
                {"N", not_a_number, "Go back to the state at this revision"});
     add_at_flag(app, flags.at,
                 "Go back to this time, instead of --rev: 10m (ago), 14:05, or a date and time");
-    add_optional(app, "--from", flags.backup,
-                 "Take the old values from this backup file, which is read into memory");
+    add_optional(app, "--from", flags.backup, "Take the old values from this backup file");
     add_parsed(app, "--only", flags.only, parse_revision_pair,
                {"N[..M]", "is no revision such as 42, or range such as 42..45",
                 "Undo only these revisions, and keep later changes"});
     add_optional(app, "--namespace", flags.kubernetes_namespace,
-                 "Restore this deleted Kubernetes namespace, with --prefix /registry/");
+                 "Restore this deleted or terminating Kubernetes namespace");
+    add_switch(app, "--all-changes", flags.has_all_changes,
+               "With --namespace: undo all changes in it since --at, --rev or --from");
+    add_optional(app, "--crd", flags.definition,
+                 "Restore this deleted CustomResourceDefinition with its resources");
+    add_optional(app, "--object", flags.object,
+                 "Restore this deleted object with its dependents, such as deployments/shop/web");
     add_switch(app, "-y,--yes", flags.is_confirmed, "Do not ask");
     add_switch(app, "--dry-run", flags.is_dry_run, "List all changes, and write nothing");
     add_switch(app, "--in-parts", flags.is_in_parts,
                "Allow several transactions, for more than one can take");
     add_switch(app, "--skip-conflicts", flags.skips_conflicts,
-               "With --only or --namespace: go on without the keys that were changed later");
+               "Go on without the keys that were changed later, or that would harm other namespaces");
     add_switch(app, "--include-live", flags.included.live,
-               "Also revert keys of live leases and TTLs; this can give a lock to two holders");
+               "Also revert keys of live leases and TTLs, and Kubernetes' Leases and Events; this can give a "
+               "lock to two holders");
+    add_switch(app, "--raw", flags.included.raw,
+               "Give Kubernetes objects their old bytes, with their old status and generation");
+    add_switch(app, "--trust-keys", flags.included.retired_keys,
+               "Also restore objects that no present object proves the API server can decrypt");
+    add_switch(app, "--show-secrets", flags.shows_secrets, "List the data of Kubernetes Secrets too");
     add_switch(app, "--without-leases", flags.included.expired,
                "Also restore keys whose lease or TTL has ended; they will not expire");
 }
 
+std::optional<std::string> misuse_of_action(const RevertFlags& flags) {
+    int actions = 0;
+    for (const auto& name : {flags.kubernetes_namespace, flags.definition, flags.object}) {
+        if (name && name->empty()) return "--namespace, --crd and --object need a name that is not empty";
+        actions += name ? 1 : 0;
+    }
+    if (actions > 1) return "choose one of --namespace, --crd and --object";
+    if (flags.has_all_changes &&
+        (!flags.kubernetes_namespace || !(flags.revision || flags.at || flags.backup)))
+        return "--all-changes needs --namespace, and the state to go back to, with --at, --rev or --from";
+    if (actions == 1 && (!flags.keys.prefix || !flags.keys.key.ends_with('/')))
+        return "--namespace, --crd and --object need no KEY, or kube-apiserver's prefix with a final slash, "
+               "as in "
+               "--prefix /registry/";
+    return std::nullopt;
+}
+
 std::optional<std::string> misuse_of(const RevertFlags& flags) {
-    const bool names_state = flags.revision || flags.at || flags.backup || flags.kubernetes_namespace;
+    const bool names_state = flags.revision || flags.at || flags.backup || flags.names_action();
     if (!names_state && !flags.only)
         return "say which state to go back to, with --rev (1 or more), --at or --from, or what to undo, with "
                "--only";
-    if (names_state && flags.only) return "--only cannot be used with --rev, --at, --from or --namespace";
+    if (names_state && flags.only)
+        return "--only cannot be used with --rev, --at, --from, --namespace, --crd or --object";
     if (flags.at && flags.backup) return "a backup has no times; use --rev with --from, or --from alone";
     if (flags.only && flags.only->before == Revision{1}) return "--only: the first change has revision 2";
     if (flags.only && flags.only->after && flags.only->after < flags.only->before)
         return "--only: the second revision is before the first";
-    if (!flags.kubernetes_namespace) return std::nullopt;
-    if (flags.kubernetes_namespace->empty()) return "--namespace: the name is empty";
-    if (!flags.keys.prefix || !flags.keys.key.ends_with('/'))
-        return "--namespace needs kube-apiserver's prefix with a final slash, usually --prefix /registry/";
-    return std::nullopt;
+    return misuse_of_action(flags);
 }
 
-Result<Past> open_past(Client& client, const RevertFlags& flags) {
-    if (!flags.backup) return past_of_cluster(client);
-    Result<Past> past = past_of_backup(*flags.backup);
+std::string deleted_object_of(const RevertFlags& flags) {
+    const std::string& root = flags.keys.key;
+    if (flags.object) return flags.object->starts_with(root) ? *flags.object : root + *flags.object;
+    if (flags.definition) return kubernetes::key_at(root, {kubernetes::definitions, "", *flags.definition});
+    if (!flags.kubernetes_namespace || flags.has_all_changes) return {};
+    return kubernetes::key_at(root, {kubernetes::namespaces, "", *flags.kubernetes_namespace});
+}
+
+Result<std::unique_ptr<Past>> open_past(HistorySource& source, const RevertFlags& flags) {
+    if (!flags.backup) return past_of_cluster(source);
+    Result<std::unique_ptr<Past>> past = past_of_backup(*flags.backup);
     if (!past) return Error{Code::invalid_argument, "--from: " + past.error().message};
-    const Past::Backup& backup = *past->backup;
-    if (const auto list = client.members(); list && list->header.cluster != backup.cluster)
+    const Past::Backup& backup = *(*past)->backup();
+    if (const auto list = source.client().members();
+        list && !backup.is_converted && list->header.cluster != backup.cluster)
         write_warning(*flags.backup +
                       " is a backup of another cluster, or of this one before it was restored");
     if (flags.revision && (flags.revision < backup.oldest || flags.revision > backup.newest))
@@ -91,20 +131,26 @@ Result<Past> open_past(Client& client, const RevertFlags& flags) {
     return past;
 }
 
-Result<RevertPlan> make_plan(Client& client, const RevertFlags& flags, const Past& past, Revision revision) {
+Result<RevertPlan> make_plan(HistorySource& source, const RevertFlags& flags, Past& past, Revision revision) {
     Progress progress("", 0);
     const auto report = [&](std::uint64_t count, std::uint64_t total) {
         progress.set_stage("keys compared", total);
         progress.at(count);
     };
+    source.progress = [&](std::uint64_t count, std::uint64_t total) {
+        progress.set_stage("revisions read from disk", total);
+        progress.at(count);
+    };
     Result<RevertPlan> plan =
-        plan_revert(client, past,
+        plan_revert(source, past,
                     {.range = *key_range(flags.keys),
                      .target = flags.only ? Revision{flags.only->before.value - 1} : revision,
                      .last_undone = flags.only ? std::max(flags.only->before, flags.only->after) : Revision{},
-                     .kubernetes_namespace = flags.kubernetes_namespace.value_or(""),
+                     .deleted_object = deleted_object_of(flags),
+                     .changed_namespace = flags.has_all_changes ? *flags.kubernetes_namespace : "",
                      .included = flags.included,
                      .progress = report});
+    source.progress = [](auto...) {};
     if (plan || plan.error().code != Code::compacted || flags.backup) return plan;
     return Error{Code::compacted, plan.error().message +
                                       ". Take the old values from a backup, with --from FILE" +
@@ -114,18 +160,22 @@ Result<RevertPlan> make_plan(Client& client, const RevertFlags& flags, const Pas
 // `at` is the time by which the user has named that revision.
 std::string target_text(const Globals& globals, const Past& past, Revision target, std::optional<Moment> at) {
     const std::string revision = "revision " + std::to_string(target.value);
-    if (past.backup) return revision + " in the backup of " + moment_text(past.backup->taken, time_of_day());
+    if (const Past::Backup* backup = past.backup())
+        return revision +
+               (backup->is_converted ? " in a snapshot of etcd, taken no later than "
+                                     : " in the backup of ") +
+               moment_text(backup->taken, time_of_day());
     if (at) return revision + ", the state at " + moment_text(*at, time_of_day());
-    const std::optional<Moment> written = time_of_revision(globals, connect(globals), target);
+    const std::optional<Moment> written = TimeLookup(globals, connect(globals)).time_of(target);
     return revision +
            (written ? ", written at " + moment_text(*written, time_of_day()) : ", whose time is unknown");
 }
 
-// Whole values may include Secrets, so only a pipe gets them, and not for a namespace.
+// Only a pipe gets whole values, and not those of Kubernetes' actions, which are mostly protobuf.
 PreviewDetail detail_of(const RevertFlags& flags) {
     if (!flags.is_dry_run) return PreviewDetail::first_keys;
-    return flags.kubernetes_namespace || isatty(STDOUT_FILENO) != 0 ? PreviewDetail::all_keys
-                                                                    : PreviewDetail::whole_values;
+    return flags.names_action() || isatty(STDOUT_FILENO) != 0 ? PreviewDetail::all_keys
+                                                              : PreviewDetail::whole_values;
 }
 
 bool confirms(const std::string& question) {
@@ -138,18 +188,18 @@ bool confirms(const std::string& question) {
 
 Finish write_plan(const Globals& globals, const RevertPlan& plan, const std::string& again) {
     const Interruption interruption;
-    Progress progress("keys reverted", plan.changes.size());
+    Progress progress("keys reverted", plan.size());
     std::size_t done = 0;
     const Result<Revision> revision = apply_revert(connect(globals), plan, [&](std::size_t written) {
         progress.at(done = written);
         return interruption.signal() == 0;
     });
-    const std::string total = std::to_string(plan.changes.size());
+    const std::string total = std::to_string(plan.size());
     if (revision)
         return {exit_ok,
                 is_for_programs(globals.print.format)
                     ? ""
-                    : "Reverted " + keys_text(plan.changes.size()) + " at revision " +
+                    : "Reverted " + keys_text(plan.size()) + " at revision " +
                           std::to_string(revision->value) + "\n",
                 {}};
     const bool may_have_written = done > 0 || revision.error().code == Code::outcome_unknown;
@@ -165,7 +215,7 @@ Finish confirm_and_write(const Globals& globals, const RevertFlags& flags, const
     if (flags.is_dry_run && needs_parts) write_warning("so many changes need --in-parts");
     if (flags.is_dry_run) return {};
 
-    const std::string count = std::to_string(plan.changes.size()), number = std::to_string(plan.target.value);
+    const std::string count = std::to_string(plan.size()), number = std::to_string(plan.target.value);
     if (needs_parts)
         return fail(exit_input,
                     "these " + count +
@@ -177,7 +227,7 @@ Finish confirm_and_write(const Globals& globals, const RevertFlags& flags, const
     if (!flags.is_confirmed) {
         const Result<MemberList> reached = connect(globals).members();
         if (!reached) return fail(reached.error());
-        if (!confirms("Revert " + keys_text(plan.changes.size()) + " in " +
+        if (!confirms("Revert " + keys_text(plan.size()) + " in " +
                       cluster_name(globals, reached->header.cluster) + " to " +
                       (flags.backup ? "the backup" : "revision " + number) + "?"))
             return fail(exit_error, "not confirmed; nothing was written");
@@ -185,26 +235,40 @@ Finish confirm_and_write(const Globals& globals, const RevertFlags& flags, const
     return write_plan(globals, plan, flags.at ? ", with --rev " + number + " instead of --at," : "");
 }
 
-Finish revert(const Globals& globals, const RevertFlags& flags) {
+Finish revert(const Globals& globals, const RevertFlags& given) {
+    if (!given.key && !given.names_action())
+        return fail(exit_arguments,
+                    "KEY is required, or --namespace, --crd or --object; see kvctl revert --help");
+    RevertFlags flags = given;
+    flags.keys.key = given.key.value_or(std::string(kubernetes::usual_root));
+    flags.keys.prefix = given.keys.prefix || !given.key;
     if (flags.keys.names_nothing())
         return fail(exit_input, "KEY is empty; with --prefix that means all keys");
     if (const auto misuse = misuse_of(flags)) return fail(exit_arguments, *misuse);
     const Result<Revision> revision = revision_meant(globals, flags.revision, flags.at);
     if (!revision) return fail(revision.error());
-    const Result<Past> past = open_past(connect(globals), flags);
+    HistorySource source(globals, connect(globals));
+    const Result<std::unique_ptr<Past>> past = open_past(source, flags);
     if (!past) return fail(past.error());
-    const Result<RevertPlan> plan = make_plan(connect(globals), flags, *past, *revision);
+    const Result<RevertPlan> plan = make_plan(source, flags, **past, *revision);
     if (!plan) return fail(plan.error());
-    if (!show_plan(globals.print, *plan, detail_of(flags))) return fail(exit_error, cannot_write);
+    if (!show_plan(globals.print, *plan, detail_of(flags),
+                   flags.shows_secrets ? values::Secrets::shown : values::Secrets::hidden))
+        return fail(exit_error, cannot_write);
     const std::string target =
-        target_text(globals, *past, plan->target, plan->target == *revision ? flags.at : std::nullopt);
+        target_text(globals, **past, plan->target, plan->target == *revision ? flags.at : std::nullopt);
     std::fputs(("The old values are those of " + target + ".\n").c_str(), stderr);
 
-    if (plan->omitted.contains(Omission::conflict) && !flags.skips_conflicts)
+    if (plan->is_blocked() && !flags.skips_conflicts)
         return fail(exit_condition,
-                    "some keys have later changes; nothing was written. --skip-conflicts "
-                    "keeps those, and reverts the others");
-    if (!plan->changes.empty()) return confirm_and_write(globals, flags, *plan);
+                    std::string(plan->omitted.contains(Omission::conflict)
+                                    ? "some keys have later changes"
+                                    : "some objects would harm other namespaces") +
+                        "; nothing was written. --skip-conflicts keeps those, and reverts the others");
+    if (plan->size() > 0) return confirm_and_write(globals, flags, *plan);
+    if (flags.names_action() && !std::ranges::all_of(plan->omitted | std::views::keys, is_routine) &&
+        !flags.skips_conflicts)
+        return fail(exit_condition, "the objects are left out; nothing was written");
     if (!flags.keys.prefix && !plan->omitted.empty())
         return fail(exit_condition, "the key is left out; nothing was written");
     if (!flags.keys.prefix) warn_if_folder(connect(globals), flags.keys.key);
@@ -219,11 +283,15 @@ void add_revert_command(CLI::App& app, Command& chosen) {
                  "It shows the changes and the time of the old values, asks, and writes them as one new "
                  "revision. If one of the keys was written meanwhile, it writes nothing, and the exit "
                  "status is 6. Going back to a state deletes the keys that were created later. Held locks, "
-                 "other keys of live leases, and keys that have expired or were unlocked are left out.\n\n"
+                 "other keys of live leases, and keys that have expired or were unlocked are left out. "
+                 "Each Kubernetes object gets a revision of its own, keeps its status, and has its "
+                 "generation raised.\n\n"
                  "Examples: kvctl revert planet/mars --rev 7\n"
                  "          kvctl revert --prefix planet/ --at 10m\n"
                  "          kvctl revert --prefix planet/ --only 42\n"
-                 "          kvctl revert --prefix /registry/ --namespace shop\n"
+                 "          kvctl revert --namespace shop\n"
+                 "          kvctl revert --namespace shop --all-changes --at 14:05\n"
+                 "          kvctl revert --object deployments/shop/web\n"
                  "          kvctl revert --prefix planet/ --from yesterday.kvb --yes"},
                 add_revert_flags, revert);
 }

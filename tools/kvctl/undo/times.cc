@@ -9,32 +9,57 @@
 #include "client/extensions.h"
 #include "kvctl/each_endpoint.h"
 #include "kvctl/flags.h"
+#include "kvctl/history/history_source.h"
 #include "kvctl/text_forms.h"
 
 namespace kvbus::kvctl {
 namespace {
 
-Result<RevisionTimes> ask_members_once(const Globals& globals, Client& client) {
-    const Result<MemberList> list = client.members();
-    if (!list) return list.error();
-    std::vector<std::string> endpoints = globals.endpoints;
-    for (const Member& member : list->members)
-        if (!member.client_url.empty() && std::ranges::count(endpoints, member.client_url) == 0)
-            endpoints.push_back(member.client_url);
+// Adds the members' timelines, and keeps only the endpoints that have answered. Errors: only if none has.
+Result<void> add_timelines(Client& client, ClusterId cluster, std::vector<std::string>& endpoints,
+                           RevisionTimes& times, const std::function<wire::TimelineRequest()>& request) {
     auto answers =
         ask_each<std::pair<Result<wire::Timeline>, Moment>>(endpoints, [&](const std::string& endpoint) {
-            Result<wire::Timeline> timeline = client::timeline(client, endpoint);
+            Result<wire::Timeline> timeline = client::timeline(client, endpoint, request());
+            if (timeline && timeline->header.cluster != cluster) timeline = another_cluster();
             return std::pair(std::move(timeline), time_of_day());
         });
-    RevisionTimes times;
-    for (auto& [timeline, received] : answers)
-        if (timeline && timeline->header.cluster == list->header.cluster)
-            times.add(std::move(*timeline), received);
-    if (times.earliest() || answers.front().first) return times;
+    std::vector<std::string> answering;
+    for (std::size_t index = 0; index < answers.size(); ++index) {
+        auto& [timeline, received] = answers[index];
+        if (!timeline) continue;
+        times.add(std::move(*timeline), received);
+        answering.push_back(endpoints[index]);
+    }
+    endpoints = std::move(answering);
+    if (!endpoints.empty() || answers.empty()) return {};
     const Error& error = answers.front().first.error();
     return error.code == Code::unsupported
                ? Error{error.code, "the nodes' release keeps no times; upgrade it"}
                : error;
+}
+
+wire::TimelineRequest recent_times() {
+    return {};
+}
+
+// A member has one second to answer, which bounds the error of its times. A slow cluster is asked again.
+Result<RevisionTimes> times_around(const Globals& globals, Client& client, Moment moment) {
+    const auto stored_times = [moment] { return wire::TimelineRequest{.age = time_of_day() - moment}; };
+    for (const Instant deadline = monotonic_now() + globals.timeout;;) {
+        const Result<MemberList> list = client.members();
+        if (!list) return list.error();
+        std::vector<std::string> endpoints = endpoints_of_all(globals, *list);
+        RevisionTimes times;
+        const Result<void> added =
+            add_timelines(client, list->header.cluster, endpoints, times, recent_times);
+        if (added) {
+            (void)add_timelines(client, list->header.cluster, endpoints, times,
+                                stored_times);  // The recent times may suffice.
+            return times;
+        }
+        if (added.error().code != Code::timeout || monotonic_now() >= deadline) return added.error();
+    }
 }
 
 }  // namespace
@@ -71,17 +96,22 @@ std::optional<Moment> RevisionTimes::earliest() const {
     return earliest;
 }
 
-// A member has one second to answer, which bounds the error of its times. A slow cluster is asked again.
-Result<RevisionTimes> ask_for_times(const Globals& globals, Client& client) {
-    for (const Instant deadline = monotonic_now() + globals.timeout;;) {
-        Result<RevisionTimes> times = ask_members_once(globals, client);
-        if (times || times.error().code != Code::timeout || monotonic_now() >= deadline) return times;
+// The times in memory get coarser with their age, and then are too late.
+std::optional<Moment> TimeLookup::time_of(Revision revision) {
+    if (!endpoints_) {
+        const Result<MemberList> list = client_.members();
+        if (!list) return std::nullopt;
+        cluster_ = list->header.cluster;
+        endpoints_ = endpoints_of_all(globals_, *list);
+        (void)add_timelines(client_, cluster_, *endpoints_, recent_, recent_times);
     }
-}
-
-std::optional<Moment> time_of_revision(const Globals& globals, Client& client, Revision revision) {
-    const Result<RevisionTimes> times = ask_members_once(globals, client);
-    return times ? times->time_of(revision) : std::nullopt;
+    if (!stored_.time_of(revision) && std::exchange(last_asked_, revision) != revision) {
+        stored_ = {};
+        (void)add_timelines(client_, cluster_, *endpoints_, stored_,
+                            [revision] { return wire::TimelineRequest{revision}; });
+    }
+    const std::optional<Moment> stored = stored_.time_of(revision), recent = recent_.time_of(revision);
+    return stored && recent ? std::min(stored, recent) : stored ? stored : recent;
 }
 
 void add_at_flag(CLI::App& app, std::optional<Moment>& target, const char* help) {
@@ -103,13 +133,15 @@ Result<Revision> revision_meant(const Globals& globals, Revision revision, std::
         return Error{Code::invalid_argument,
                      "--at: " + utc_text(*at) +
                          " is in the future. For an earlier day, give the date; for UTC, add Z"};
-    const Result<RevisionTimes> times = ask_for_times(globals, connect(globals));
+    const Result<RevisionTimes> times = times_around(globals, connect(globals), *at);
     if (!times) return times.error();
     if (const auto found = times->revision_at(*at)) return *found;
-    return Error{Code::compacted, "--at means " + utc_text(*at) +
-                                      ", but the members know times only since they were started" +
-                                      (times->earliest() ? ", at " + utc_text(*times->earliest()) : "") +
-                                      "; find the revision with 'kvctl history', and use --rev"};
+    return Error{
+        Code::compacted,
+        "--at means " + utc_text(*at) +
+            ", but the members know times only from their history on disk, and since they were started" +
+            (times->earliest() ? ", at " + utc_text(*times->earliest()) : "") +
+            "; find the revision with 'kvctl history', and use --rev"};
 }
 
 }  // namespace kvbus::kvctl

@@ -1,4 +1,5 @@
-// The approximate times of revisions, from the timelines of all members. RevisionTimes is pure.
+// The approximate times of revisions, from the timelines of all members, in memory and on disk. RevisionTimes
+// is pure.
 #pragma once
 
 #include <optional>
@@ -14,7 +15,7 @@ class RevisionTimes {
   public:
     void add(wire::Timeline timeline, Moment received);
 
-    // Returns nothing if no member has run without a restart since then.
+    // Returns nothing if no timeline covers the revision.
     [[nodiscard]] std::optional<Moment> time_of(Revision revision) const;
     // Rounds down, so that the revision has no write from after that moment.
     [[nodiscard]] std::optional<Revision> revision_at(Moment moment) const;
@@ -28,12 +29,24 @@ class RevisionTimes {
     std::vector<Member> members_;
 };
 
-// Errors: only if no member answers.
-[[nodiscard]] Result<RevisionTimes> ask_for_times(const Globals& globals, Client& client);
+// Asks the members for the times of revisions as they are needed, since those on disk are too many for one
+// reply.
+class TimeLookup {
+  public:
+    // Both outlive it.
+    TimeLookup(const Globals& globals, Client& client) : globals_(globals), client_(client) {}
 
-// Asks once, since the time is only shown. Returns nothing if no reachable member knows the time.
-[[nodiscard]] std::optional<Moment> time_of_revision(const Globals& globals, Client& client,
-                                                     Revision revision);
+    // Returns nothing if no reachable member knows the time. Rising revisions take the fewest requests.
+    [[nodiscard]] std::optional<Moment> time_of(Revision revision);
+
+  private:
+    const Globals& globals_;
+    Client& client_;
+    std::optional<std::vector<std::string>> endpoints_;  // Only those that have answered so far.
+    ClusterId cluster_;
+    RevisionTimes recent_, stored_;
+    Revision last_asked_;
+};
 
 // The flag --at, which stands for --rev.
 void add_at_flag(CLI::App& app, std::optional<Moment>& target, const char* help);

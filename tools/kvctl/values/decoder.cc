@@ -11,7 +11,6 @@
 namespace kvbus::kvctl::values {
 namespace {
 
-constexpr std::string_view encryption_magic = "k8s:enc:";
 constexpr std::size_t title_bytes_max = 400;
 
 Result<Schema> find_schema(const std::string& path) {
@@ -22,8 +21,9 @@ Result<Schema> find_schema(const std::string& path) {
     if (std::error_code ignored; std::filesystem::exists(debian + "/api", ignored))
         return read_schema(debian);
     return Error{Code::invalid_argument,
-                 "there are no schemas; install golang-k8s-api-dev, or set KVCTL_SCHEMAS to a directory with "
-                 "k8s.io/api and k8s.io/apimachinery"};
+                 "there are no schemas; install golang-k8s-api-dev (from Debian 13 on), or set KVCTL_SCHEMAS "
+                 "to a directory with k8s.io/api and k8s.io/apimachinery. kvctl's manual has a command that "
+                 "downloads them"};
 }
 
 // Every kind has its metadata in field 1, so this much is known without a schema.
@@ -146,6 +146,14 @@ std::string encryption_title(std::string_view bytes) {
     return end == std::string_view::npos ? title : title + " with " + printable(head.substr(0, end));
 }
 
+// kube-apiserver can also store YAML and CBOR, which are not decoded. JSON may be too large for a tree.
+bool is_undecoded_secret(std::string_view bytes) {
+    const auto has = [&](std::string_view text) { return bytes.find(text) != std::string_view::npos; };
+    if (bytes.starts_with(cbor_magic)) return has("DkindFSecret") || has("dkindfSecret");
+    if (bytes.starts_with('{')) return has(R"("kind":"Secret")");
+    return (bytes.starts_with("kind: Secret\n") || has("\nkind: Secret\n")) && has("apiVersion: v1\n");
+}
+
 }  // namespace
 
 std::string Decoded::text() const {
@@ -172,6 +180,8 @@ Decoded Decoder::decode(std::string_view bytes, Secrets secrets) const {
     std::optional<Node> json = tree_of_json(bytes, 0, nodes_left);
     if (json && !json->string_at("apiVersion").empty() && !json->string_at("kind").empty())
         return decoded_object(bytes, std::move(*json), secrets);
+    if (!json && secrets == Secrets::hidden && is_undecoded_secret(bytes))
+        return {.bytes = bytes, .title = "Secret", .has_hidden_data = true};
     return {bytes, std::move(json)};
 }
 

@@ -9,7 +9,8 @@
 
 namespace kvbus::kvctl::values {
 
-constexpr std::string_view protobuf_magic{"k8s\0", 4};
+constexpr std::string_view protobuf_magic{"k8s\0", 4},
+    encryption_magic = "k8s:enc:", cbor_magic = "\xd9\xd9\xf7";
 
 enum class Secrets : std::uint8_t { hidden, shown };
 

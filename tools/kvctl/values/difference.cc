@@ -219,7 +219,13 @@ class Comparison {
 }  // namespace
 
 Difference difference(const Decoded& before, const Decoded& after, std::size_t parts_max) {
-    return Comparison(parts_max).of(before, after);
+    Difference found = Comparison(parts_max).of(before, after);
+    // This annotation repeats the other changes as one long, escaped line.
+    const auto applied = std::ranges::find_if(found.parts, [](const Difference::Part& part) {
+        return part.place.find("kubectl.kubernetes.io/last-applied-configuration") != std::string::npos;
+    });
+    if (applied != found.parts.end() && found.parts.size() > 1) found.parts.erase(applied);
+    return found;
 }
 
 std::vector<std::string> difference_lines(const Decoded& before, const Decoded& after,

@@ -6,17 +6,23 @@ import { diffElement } from "./diff.js";
 import { action, counted, element } from "./dom.js";
 
 // The values are read when it is opened.
-function eventElement({ key, kind }, from, to, isOpen) {
-  const details = element("details", {}, element("summary", {}, element("span", { className: `kind ${kind}` }, kind), shown(atob(key).slice(0, 300))));
+export function differenceOf(key, summary, from, to, isOpen) {
+  const details = element("details", {}, summary);
   details.addEventListener("toggle", action(async () => {
-    const [before, after] = await Promise.all([from, to].map(revision => readRecord(atob(key), revision)));
+    const [before, after] = await Promise.all([from, to].map(revision => readRecord(key, revision)));
     details.append(diffElement(before?.value ?? null, after?.value ?? null));
-    const place = { chosen: { name: atob(key), isFolder: false } }, link = (text, fields) => element("a", { href: addressOf({ ...place, ...fields }) }, text);
+    const place = { chosen: { name: key, isFolder: false } }, link = (text, fields) => element("a", { href: addressOf({ ...place, ...fields }) }, text);
     details.append(element("p", { className: "row quiet key-links" }, link("History of this key", { pane: "history" }),
       before && link("Value before", { at: from }), after && link("Value after", { at: to })));
   }), { once: true });
   details.open = isOpen;
   return details;
+}
+
+function eventElement({ key, kind, reason }, from, to, isOpen) {
+  const summary = element("summary", {}, element("span", { className: `kind ${kind}` }, kind), shown(atob(key).slice(0, 300)),
+    reason && element("span", { className: "quiet" }, `: ${reason}.`));
+  return differenceOf(atob(key), summary, from, to, isOpen);
 }
 
 export function eventsElements({ events, count = 0 }, from, to, isOpen) {

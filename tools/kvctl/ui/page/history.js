@@ -11,7 +11,7 @@ const list = byId("changes");
 const REVISIONS_MAX = 60, MATCHES_WANTED = 30;
 let loads = 0, scans = 0, oldest = 1, next = 0, covered = 0, isPaged = false;  // the list has all changes after `next`, up to `covered`
 
-const range = () => ({ key: state.chosen.name, prefix: state.chosen.isFolder, ...state.chosen.isFolder && state.filter });
+const range = () => ({ oldestOnDisk: state.reach.first, key: state.chosen.name, prefix: state.chosen.isFolder, ...state.chosen.isFolder && state.filter });
 const isFiltered = () => Boolean(range().text || range().deletions);
 
 function revisionElement(changes, isOpen) {

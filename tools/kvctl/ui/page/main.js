@@ -3,6 +3,7 @@
 import { addressOf, placeInAddress, remember, takeToken } from "./address.js";
 import { call } from "./api.js";
 import { bytesOf, shown, textOf } from "./bytes.js";
+import { loadChanges, updateChanges } from "./changes.js";
 import { action, ask, byId, clearNotice, dismissDialog, element, press, timeText } from "./dom.js";
 import { deleteFolder, exportFolder } from "./folder.js";
 import { clearHistory, loadHistory } from "./history.js";
@@ -16,7 +17,8 @@ const slider = byId("slider");
 let shownRevision = 0;
 
 async function loadState() {
-  const { cluster, user, readOnly, oldest, revision } = await call("state");
+  const { cluster, user, readOnly, oldest: oldestInMemory, revision } = await call("state");
+  const oldest = Math.min(oldestInMemory, state.reach.first ?? Infinity);
   Object.assign(state, { oldest, revision: Math.max(revision, state.revision), readOnly: Boolean(readOnly) });
   byId("who").textContent = [cluster, user, readOnly && "read-only"].filter(Boolean).join(" · ");
   document.title = `kvbus: ${cluster}`;
@@ -32,7 +34,8 @@ function layOut() {
   press(byId("views"), "view", state.view);
   press(byId("panes"), "pane", shownPane);
   byId("keys").hidden = state.view !== "keys";
-  byId("table").hidden = state.view === "keys";
+  byId("kubernetes").hidden = state.view !== "changes";
+  byId("table").hidden = ["keys", "changes"].includes(state.view);
   byId("name").textContent = shown(name) || "All keys";
   byId("panes").firstChild.hidden = isFolder;
   byId("value").hidden = shownPane !== "value";
@@ -55,11 +58,12 @@ async function showView(next) {
   if (state.view !== next) clearTable();
   state.view = next;
   layOut();
-  await (state.view === "keys" ? page.refresh() : loadTable(state.view));
+  await (byId("table").hidden ? page.refresh() : loadTable(state.view));
 }
 
 page.refresh = async () => {
   await loadState();
+  if (state.view === "changes") return loadChanges();
   shownRevision = state.revision;
   await Promise.all([refreshTree(true), loadDetail(false)]);
 };
@@ -127,8 +131,9 @@ async function keepUpToDate() {
 
 // The members matter most while there is no leader to tell the revision.
 async function update() {
-  if (state.view !== "keys") return loadTable(state.view);
+  if (!byId("table").hidden) return loadTable(state.view);
   await loadState();
+  if (state.view === "changes") return updateChanges();
   if (state.at && state.at < state.oldest) throw new Error(`Revision ${state.at} has been compacted meanwhile.`);
   const { revision } = state;
   if (state.at > revision) throw new Error(`Revision ${state.at} does not exist in this cluster yet.`);
@@ -179,4 +184,9 @@ addEventListener("popstate", action(() => {
   return followAddress();
 }));
 takeToken();
-action(followAddress)().then(keepUpToDate);
+action(async () => {
+  state.reach = await call("reach").catch(() => ({}));  // The next call shows the error.
+  byId("views").querySelector("[data-view=changes]").hidden = !state.reach.isKubernetes;
+  if (state.reach.isKubernetes && !location.hash) remember({ ...state, view: "changes" }, { replaces: true });
+  await followAddress();
+})().then(keepUpToDate);

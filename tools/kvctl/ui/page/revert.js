@@ -10,6 +10,7 @@ const KUBERNETES_ROOT = "/registry/", NAMESPACES = `${KUBERNETES_ROOT}namespaces
 const INCLUSIONS = {
   includeLive: { label: "Include live keys", risk: "Including them can give a lock to two holders." },
   withoutLeases: { label: "Include expired keys", risk: "If included, they never expire." },
+  trustKeys: { label: "Trust the encryption keys", risk: "Include them only if all API servers can read them." },
 };
 
 const chosenRange = () => ({ key: state.chosen.name, prefix: state.chosen.isFolder });
@@ -21,29 +22,37 @@ export const revertTo = revision => revert(`Revert ${chosenName()} to revision $
 const undoOnly = revision => revert(`Undo revision ${revision} in ${chosenName()}?`, { ...chosenRange(), revision: revision - 1, lastUndone: revision },
   "Later changes are kept.");
 
-const restoreNamespace = (namespace, revision) => revert(`Restore the namespace ${shown(namespace)}?`, { key: KUBERNETES_ROOT, prefix: true, namespace, revision },
-  "Its objects come back as they were before the deletion began, but deleted volumes and load balancers do not. " +
-  "Stop the controller managers first, or the garbage collector may delete objects that have an owner again.");
+const wholeCluster = { key: KUBERNETES_ROOT, prefix: true };
+
+export const undoDeletion = (deletedObject, title, revision) => revert(`Restore ${title}?`, { ...wholeCluster, deletedObject, revision },
+  "It comes back as it was before the deletion began, with all that was deleted because of it. Deleted volumes and load balancers do not.");
+
+export const undoObjectChange = (key, title, revision) => revert(`Undo this change of ${title}?`, { key, revision: revision - 1, lastUndone: revision },
+  "Later changes of other fields are kept.");
+
+export const undoNamespaceSince = (namespace, revision) => revert(`Undo this and all later changes in ${namespace}?`,
+  { ...wholeCluster, changedNamespace: namespace, revision: revision - 1 }, "Objects that were created since are deleted.");
 
 // Undoing only the last revision of a namespace's deletion would bring it back empty and terminating.
 export function revertLinks({ revision, events, count }) {
   const key = count === 1 && events[0].kind === "deleted" ? atob(events[0].key) : "";
-  const links = key.startsWith(NAMESPACES) ? [linkTo("Restore namespace", () => restoreNamespace(key.slice(NAMESPACES.length), revision))]
+  const links = key.startsWith(NAMESPACES) ? [linkTo("Restore namespace", () => undoDeletion(key, `the namespace ${shown(key.slice(NAMESPACES.length))}`, revision))]
     : [linkTo("Undo only this", () => undoOnly(revision)), linkTo("Revert to before", () => revertTo(revision - 1))];
   for (const link of links) link.classList.add("writes");
   return links;
 }
 
 function planElements(plan, note) {
-  const { base, target, time, count, needsParts } = plan;
+  const { base, target, time, count, needsParts, objects } = plan;
   return [
     element("p", {}, `The old values are those of revision ${target}${time ? `, written at ${time}` : ", whose time is unknown"}. `, note),
     needsParts ? warning("This is too much for one transaction. Others will see the keys partly reverted until it has ended.")
-      : count && element("p", {}, "These changes are written as one new revision, unless one of the keys is changed first."),
+      : count && element("p", {}, objects ? "Each object is written in a revision of its own. Changed objects keep their status."
+        : "These changes are written as one new revision, unless one of the keys is changed first."),
     ...plan.warnings.map(text => warning(`Warning: ${text}.`)),
-    ...plan.omitted.map(group => element("details", { className: "omitted", open: group.count <= 3 },
-      element("summary", { className: "wrong" }, `Left out: ${group.text}. `, INCLUSIONS[group.inclusion]?.risk),
-      ...eventsElements(group, base, target, !group.inclusion && group.count <= 3))),
+    ...plan.omitted.map(group => element("details", { className: "omitted", open: !group.isRoutine && group.count <= 3 },
+      element("summary", { className: group.isRoutine ? "quiet" : "wrong" }, `Left out: ${group.text}. `, INCLUSIONS[group.inclusion]?.risk),
+      ...eventsElements(group, base, target, !group.inclusion && !group.isRoutine && group.count <= 3))),
     element("div", {}, ...eventsElements(plan, base, target, count <= 3))];
 }
 
@@ -51,7 +60,7 @@ async function revert(title, asked, note = "") {
   if (!await mayLeaveValue()) return;
   for (;;) {
     const plan = await call("plan", asked), { base, target, count = 0, omitted, needsParts } = plan;
-    if (!count && !omitted.length) return notify(`Nothing to revert: the values equal those at revision ${target}.`);
+    if (!count && omitted.every(group => group.isRoutine)) return notify(`Nothing to revert: the values equal those at revision ${target}.`);
     const inclusions = Object.keys(INCLUSIONS).filter(name => omitted.some(group => group.inclusion === name));
     const labels = inclusions.map(name => INCLUSIONS[name].label), confirmation = `Revert ${counted(count, "key")}${needsParts ? " in parts" : ""}`;
     const choice = await ask(title, planElements(plan, note), ...labels, ...(count ? [confirmation] : []));
@@ -61,7 +70,7 @@ async function revert(title, asked, note = "") {
       continue;
     }
     const done = await call("revert", { ...asked, base, count, inParts: Boolean(needsParts) });
-    await page.travel(0);
+    await (state.view === "keys" ? page.travel(0) : page.refresh());
     return notify(`Reverted ${counted(count, "key")} at revision ${done.revision}.`);
   }
 }

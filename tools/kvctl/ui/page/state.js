@@ -4,6 +4,7 @@ export const state = {
   oldest: 1,    // the first revision that can be read
   revision: 1,  // the latest one
   at: 0,        // the past revision that is shown; 0: now
+  reach: {},    // of the history on disk: its first revision and time; and whether the store is a Kubernetes cluster's
   readOnly: false,
   view: "keys",
   chosen: { name: "", isFolder: true },

@@ -1,0 +1,258 @@
+// What undo makes of Kubernetes' keys and objects.
+#include <map>
+
+#include <gmock/gmock.h>
+
+#include "base/random.h"
+#include "kvctl/kubernetes/layout.h"
+#include "kvctl/kubernetes/merge.h"
+#include "kvctl/kubernetes/object_rules.h"
+#include "kvctl/text_forms.h"
+#include "kvctl/values/decoder.h"
+
+namespace kvbus::kvctl::kubernetes {
+namespace {
+
+using ::testing::ElementsAre;
+
+std::string json_object(const std::string& kind, const std::string& metadata, const std::string& rest = "",
+                        const std::string& version = "example.com/v1") {
+    return R"({"apiVersion":")" + version + R"(","kind":")" + kind + R"(","metadata":{)" + metadata + "}" +
+           (rest.empty() ? "" : ",") + rest + "}";
+}
+
+std::string cart(int generation, const std::string& spec, int observed) {
+    return json_object("Cart", R"("uid":"c","generation":)" + std::to_string(generation),
+                       R"("spec":{)" + spec + R"(},"status":{"seen":)" + std::to_string(observed) + "}");
+}
+
+// The length must be below 128.
+std::string field(int number, const std::string& bytes) {
+    return std::string{static_cast<char>(number << 3 | 2), static_cast<char>(bytes.size())} + bytes;
+}
+std::string number_field(int number, int value) {
+    return {static_cast<char>(number << 3), static_cast<char>(value)};
+}
+std::string protobuf_object(const std::string& kind, int generation, const std::string& rest,
+                            const std::string& metadata = "") {
+    return std::string(values::protobuf_magic) + field(1, field(1, "apps/v1") + field(2, kind)) +
+           field(2, field(1, field(5, "u") + number_field(7, generation) + metadata) + rest) + field(3, "") +
+           field(4, "");
+}
+std::string deployment(int generation, int replicas, const std::string& image, const std::string& status) {
+    return protobuf_object("Deployment", generation,
+                           field(2, number_field(1, replicas) + field(3, image)) + field(3, status));
+}
+
+std::optional<KeyValue> record(const std::string& key, const std::string& value) {
+    if (value.empty()) return std::nullopt;
+    return KeyValue{
+        .key = "/r/" + key, .value = value, .create_revision = Revision{std::hash<std::string>{}(value)}};
+}
+Candidate candidate(const std::string& key, const std::string& present, const std::string& wanted) {
+    return {{record(key, present), record(key, wanted)}};
+}
+RevertPlan planned(std::vector<Candidate> candidates, ObjectRules rules = {.root = "/r/"}) {
+    RevertPlan plan;
+    add_objects(plan, std::move(candidates), rules);
+    return plan;
+}
+
+// Returns the new value, or why there is none.
+std::string undone(const std::string& present, const std::string& mistake, const std::string& wanted,
+                   const std::string& key = "deployments/shop/web") {
+    Candidate only = candidate(key, present, wanted);
+    only.mistake.emplace(record(key, mistake));
+    const RevertPlan plan = planned({only});
+    if (!plan.objects.empty()) return plan.objects[0].after ? plan.objects[0].after->value : "deleted";
+    return plan.omitted.empty() ? "unchanged" : omission_text(plan.omitted.begin()->first, 1);
+}
+std::string omitted(Omission reason) {
+    return omission_text(reason, 1);
+}
+
+TEST(KubernetesLayout, FindsTheNamespaceOfAKey) {
+    for (const std::string resource : {"pods", "services/specs", "example.com/carts"}) {
+        const std::string key = "/r/" + resource + "/specs/web";
+        const ObjectPath path = path_of("/r/", key).value();
+        EXPECT_THAT((std::array{path.resource, path.space, path.name}),
+                    ElementsAre(resource, "specs", "web"));
+        EXPECT_EQ(key_at("/r/", path), key);
+    }
+    for (const char* key :
+         {"/r/example.com/specs/global", "/r/clusterroles/specs", "/r/minions/node.example.com"})
+        EXPECT_EQ(path_of("/r/", key).value().space, "") << key;
+    for (const char* key : {"/x/pods/specs/a", "/r/", "/r/pods/", "/r/pods/a/b/c"})
+        EXPECT_FALSE(path_of("/r/", key)) << key;
+    EXPECT_EQ(definition_of("example.com/carts"), "carts.example.com");
+    EXPECT_EQ(definition_of("services/specs"), "");
+}
+
+TEST(KubernetesLayout, FindsTheStateBeforeADeletionBegan) {
+    const auto version = [](std::uint64_t revision, const std::string& value) {
+        return WatchEvent{.is_put = !value.empty(),
+                          .kv = {.value = value, .mod_revision = Revision{revision}}};
+    };
+    const std::string active = json_object("Cart", R"("uid":"c")"),
+                      terminating =
+                          json_object("Cart", R"("uid":"c","deletionTimestamp":"2026-03-10T12:00:00Z")");
+    const std::vector versions{version(10, active), version(20, terminating), version(30, terminating),
+                               version(40, ""), version(50, active)};
+    EXPECT_EQ(last_deletion(versions), Revision{40});
+    EXPECT_EQ(last_deletion(std::span(versions).first(1)), Revision{});
+    for (const auto& [until, intact] :
+         std::map<std::uint64_t, std::uint64_t>{{15, 15}, {20, 19}, {45, 19}, {55, 55}})
+        EXPECT_EQ(*last_intact(versions, Revision{until}), Revision{intact});
+    EXPECT_EQ(last_intact(std::span(versions).subspan(1), Revision{40}).error().code, Code::key_not_found);
+}
+
+TEST(KubernetesObject, IsStoredAgainWithoutLoss) {
+    const std::string labels =
+        field(11, field(1, "a") + field(2, "1")) + field(11, field(1, "b") + field(2, ""));
+    for (const std::string& value :
+         {protobuf_object("Deployment", 3,
+                          field(2, field(9, "x") + field(9, "y")) + field(3, "s") + number_field(8, 1),
+                          labels),
+          json_object("Cart", R"("uid":"c")",
+                      R"("spec":{"large":9007199254740993,"exact":0.10,"none":null,"list":[{}]})") +
+              "\n"})
+        EXPECT_EQ(encode(parse_object(value).value()), value);
+}
+
+TEST(KubernetesObject, AnyBytesAreRefusedOrEncodedStably) {
+    Random random{1};
+    for (int trial = 0; trial < 20'000; ++trial) {
+        std::string value = trial % 2 == 0 ? deployment(2, 3, "image", "status") : cart(2, R"("size":1)", 2);
+        value[random.below(value.size())] = static_cast<char>(random.next());
+        const std::optional<Object> object = parse_object(value);
+        if (!object) continue;
+        const std::string encoded = encode(*object);
+        EXPECT_EQ(encode(parse_object(encoded).value()), encoded);
+        (void)undone(value, deployment(2, 3, "image", "status"), deployment(1, 1, "old", "old"));
+    }
+}
+
+TEST(KubernetesObject, NamesAManagerOnlyForANewerTime) {
+    const auto managed_by = [](const std::string& name, const std::string& time) {
+        return parse_object(json_object("Cart", R"("uid":"c","managedFields":[{"manager":")" + name +
+                                                    R"(","time":"2026-03-10T)" + time + R"(Z"}])"))
+            .value();
+    };
+    const Object first = managed_by("helm", "12:00:00"), second = managed_by("kubectl-edit", "12:00:01");
+    EXPECT_EQ(manager_of_change(first, second), "kubectl-edit");
+    EXPECT_EQ(manager_of_change(second, first), "");
+    EXPECT_EQ(manager_of_change(first, first), "");
+}
+
+TEST(UndoOfAnObject, KeepsTheStatusAndRaisesTheGeneration) {
+    EXPECT_EQ(undone(deployment(2, 1, "bad", "new"), deployment(2, 1, "bad", "old"),
+                     deployment(1, 1, "good", "old")),
+              deployment(3, 1, "good", "new"));
+    const Object result =
+        parse_object(undone(cart(2, R"("size":1)", 2), cart(2, R"("size":1)", 1), cart(1, R"("size":10)", 1)))
+            .value();
+    EXPECT_THAT(
+        (std::array{number_at(result.root, {"metadata", "generation"}),
+                    number_at(result.root, {"spec", "size"}), number_at(result.root, {"status", "seen"})}),
+        ElementsAre(3, 10, 2));
+    EXPECT_EQ(
+        undone(deployment(1, 1, "a", "new"), deployment(1, 1, "a", "new"), deployment(1, 1, "a", "old")),
+        "unchanged");
+}
+
+TEST(UndoOfAnObject, ConflictsOnlyWithALaterChangeOfTheSameField) {
+    const std::string wanted = deployment(1, 1, "good", "s"), mistake = deployment(2, 1, "bad", "s");
+    EXPECT_EQ(undone(deployment(3, 5, "bad", "s"), mistake, wanted), deployment(4, 5, "good", "s"));
+    EXPECT_EQ(undone(deployment(3, 1, "third", "s"), mistake, wanted), omitted(Omission::conflict));
+    EXPECT_EQ(undone("", mistake, wanted), omitted(Omission::conflict));
+}
+
+TEST(UndoOfAnObject, GivesADaemonSetANewTemplateGeneration) {
+    const auto daemon_set = [](int generation, const std::string& image) {
+        return protobuf_object("DaemonSet", generation, field(2, field(2, image)),
+                               field(12, field(1, "deprecated.daemonset.template.generation") +
+                                             field(2, std::to_string(generation))));
+    };
+    EXPECT_EQ(undone(daemon_set(2, "bad"), daemon_set(2, "bad"), daemon_set(1, "good")),
+              daemon_set(3, "good"));
+}
+
+TEST(UndoOfAnObject, DoesNotGuess) {
+    const auto state = [](const std::string& present, const std::string& wanted,
+                          const std::string& key = "widgets/shop/a") {
+        return undone(present, present, wanted, key);
+    };
+    const std::string sealed = "k8s:enc:aescbc:v1:key:", unsafe = omitted(Omission::unsafe);
+    EXPECT_EQ(state(sealed + "new", sealed + "old"), unsafe);
+    EXPECT_EQ(state(sealed + "new", sealed + "old", "secrets/shop/a"), sealed + "old");
+    EXPECT_EQ(state(protobuf_object("Widget", 2, field(2, "b") + field(3, "y")),
+                    protobuf_object("Widget", 1, field(2, "a") + field(3, "x"))),
+              unsafe);
+    EXPECT_EQ(state(json_object("Cart", R"("uid":"new")", R"("spec":2)"),
+                    json_object("Cart", R"("uid":"old")", R"("spec":1)")),
+              unsafe);
+    EXPECT_EQ(state(json_object("Cart", R"("uid":"c","finalizers":["f"])"), ""), unsafe);
+    EXPECT_EQ(state(json_object("Cart", R"("uid":"c")"), ""), "deleted");
+    EXPECT_EQ(state(sealed + "new", sealed + "old", "leases/shop/a"), omitted(Omission::bookkeeping));
+}
+
+TEST(UndoOfADeletion, WritesOwnersFirstAndGoesOnAfterAnInterruption) {
+    const auto owned = [](const std::string& kind, const std::string& uid, const std::string& owner,
+                          const std::string& version) {
+        return json_object(
+            kind,
+            R"("uid":")" + uid + R"(","ownerReferences":[{"controller":true,"uid":")" + owner + R"("}])", "",
+            version);
+    };
+    const std::string top = json_object("Cart", R"("uid":"top")"),
+                      set = owned("ReplicaSet", "set", "top", "apps/v1"),
+                      pod = owned("Pod", "pod", "set", "v1"),
+                      space = json_object("Namespace", R"("uid":"n")", "", "v1");
+    const auto keys_with = [&](const std::string& present_top, bool undoes_deletion) {
+        std::vector<std::string> keys;
+        for (const Change& change :
+             planned({candidate("a/shop/pod", "", pod), candidate("b/shop/set", "", set),
+                      candidate("c/shop/top", present_top, top), candidate("namespaces/shop", "", space)},
+                     {.root = "/r/", .undoes_deletion = undoes_deletion})
+                 .objects)
+            keys.push_back(key_of(change));
+        return keys;
+    };
+    EXPECT_THAT(keys_with("", true),
+                ElementsAre("/r/namespaces/shop", "/r/c/shop/top", "/r/b/shop/set", "/r/a/shop/pod"));
+    EXPECT_THAT(keys_with(json_object("Cart", R"("uid":"top")", R"("status":1)"), true),
+                ElementsAre("/r/namespaces/shop", "/r/b/shop/set", "/r/a/shop/pod"));
+    EXPECT_THAT(keys_with(top, false), ElementsAre("/r/namespaces/shop"));
+    EXPECT_THAT(planned({candidate("a/shop/pod", "", pod), candidate("b/shop/set", set, set)},
+                        {.root = "/r/", .undoes_deletion = true})
+                    .objects,
+                ::testing::IsEmpty());
+}
+
+TEST(UndoOfAnObject, ToleratesAWriteOfTheStatusAfterThePlan) {
+    const Change change{record("k", deployment(2, 1, "bad", "old")),
+                        record("k", deployment(3, 1, "good", "old"))};
+    EXPECT_EQ(replanned(change, record("k", deployment(2, 1, "bad", "new"))).value().after->value,
+              deployment(3, 1, "good", "new"));
+    EXPECT_FALSE(replanned(change, record("k", deployment(3, 1, "third", "new"))));
+    EXPECT_FALSE(replanned(change, std::nullopt));
+}
+
+TEST(Secrets, AreHiddenInEachStorageFormat) {
+    const values::Decoder decoder{values::Schema{}};
+    for (const std::string& value :
+         {std::string("apiVersion: v1\ndata:\n  pw: aHVudGVyMg==\nkind: Secret\nmetadata: {}\n"),
+          std::string(values::cbor_magic) + "Ddata BpwGhunter2DkindFSecret",
+          R"({"kind":"Secret","data":"hunter2","deep":)" + std::string(99, '[') + std::string(99, ']') + "}"})
+        EXPECT_EQ(decoder.decode(value).text(), "(hidden)\n");
+}
+
+TEST(TextForms, EscapeCharactersThatReorderText) {
+    const std::string reversing = "a" + utf8(0x202e) + "b\xc3\xa4";
+    EXPECT_EQ(printable(reversing), "a\\u202eb\xc3\xa4");
+    EXPECT_EQ(go_quoted(reversing), "\"a\\u202eb\xc3\xa4\"");
+    EXPECT_EQ(json_string(reversing), go_quoted(reversing));
+}
+
+}  // namespace
+}  // namespace kvbus::kvctl::kubernetes

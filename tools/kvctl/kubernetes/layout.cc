@@ -1,0 +1,71 @@
+#include "kvctl/kubernetes/layout.h"
+
+#include <algorithm>
+
+#include "kvctl/kubernetes/object.h"
+
+namespace kvbus::kvctl::kubernetes {
+namespace {
+
+bool is_part_of_deletion(const WatchEvent& version) {
+    return !version.is_put || is_terminating(version.kv.value);
+}
+
+}  // namespace
+
+// A key is RESOURCE/NAMESPACE/NAME, or RESOURCE/NAME outside namespaces. RESOURCE has two parts for
+// services/specs, services/endpoints, and a custom resource's GROUP/PLURAL, whose group always has a dot.
+std::optional<ObjectPath> path_of(std::string_view root, std::string_view key) {
+    if (!key.starts_with(root)) return std::nullopt;
+    const std::string_view path = key.substr(root.size());
+    std::size_t end = path.find('/');
+    if (end != path.npos && (path.starts_with("services/") || path.find('.') < end))
+        end = path.find('/', end + 1);
+    if (end == path.npos) return std::nullopt;
+    const std::string_view rest = path.substr(end + 1);
+    const std::size_t slash = rest.find('/');
+    if (slash != rest.rfind('/') || rest.empty()) return std::nullopt;
+    return ObjectPath{path.substr(0, end), slash == rest.npos ? "" : rest.substr(0, slash),
+                      rest.substr(slash + 1)};
+}
+
+std::string key_at(std::string_view root, const ObjectPath& path) {
+    std::string key(root);
+    key.append(path.resource) += '/';
+    if (!path.space.empty()) key.append(path.space) += '/';
+    return key.append(path.name);
+}
+
+std::string definition_of(std::string_view resource) {
+    const std::size_t slash = resource.find('/');
+    if (slash == resource.npos || resource.find('.') > slash) return {};
+    return std::string(resource.substr(slash + 1)) + "." + std::string(resource.substr(0, slash));
+}
+
+bool is_bookkeeping(std::string_view resource) {
+    constexpr std::string_view resources[] = {"leases",       "leasecandidates",  "events",
+                                              "masterleases", "peerserverleases", "ranges",
+                                              "ipaddresses",  "storageversions"};
+    return std::ranges::count(resources, resource) > 0;
+}
+
+Revision last_deletion(std::span<const WatchEvent> versions) {
+    const auto found = std::find_if(versions.rbegin(), versions.rend(), is_part_of_deletion);
+    return found == versions.rend() ? Revision{} : found->kv.mod_revision;
+}
+
+Result<Revision> last_intact(std::span<const WatchEvent> versions, Revision until) {
+    Revision intact = until;
+    for (std::size_t index = versions.size(); index-- > 0;) {
+        const Revision revision = versions[index].kv.mod_revision;
+        if (revision > until) continue;
+        if (!is_part_of_deletion(versions[index])) return intact;
+        intact = Revision{revision.value - 1};
+    }
+    return Error{
+        Code::key_not_found,
+        "the history has no state of it from before a deletion. Check the name; if the history does not "
+        "reach back so far, give 'kvctl revert' an earlier backup with --from FILE"};
+}
+
+}  // namespace kvbus::kvctl::kubernetes
