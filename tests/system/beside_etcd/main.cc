@@ -84,7 +84,8 @@ void print(const std::string& tool, const Answer& answer) {
 void compare(const Options& options, const Script& script, const std::string& form, Tally& tally) {
     harness::TestDir dir("beside-etcd");
     Etcd etcd(dir, options.etcd);
-    harness::Cluster cluster(dir, {.nodes = 1});
+    // With a history on disk, kvctl also reads the revisions that are compacted.
+    harness::Cluster cluster(dir, {.nodes = 1, .flags = {"--disk-history=off"}});
     cluster.start_all();
     Tool etcdctl(dir, "etcdctl", {options.etcdctl, "--endpoints", etcd.endpoint()});
     Tool kvctl(dir, "kvctl", {harness::kvctl_path(), "--endpoints", cluster.client_url(0)});

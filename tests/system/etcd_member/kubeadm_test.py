@@ -20,6 +20,8 @@ PROBES = ("startupProbe", "livenessProbe", "readinessProbe")
 
 @unittest.skipUnless(os.geteuid() == 0 and can_make_namespaces(), "emulated hosts need root and network namespaces")
 class KubeadmCase(Issuer, EtcdCase):
+    service_range = "10.96.0.0/24"
+
     def setUp(self):
         super().setUp()
         self.needs_etcd()
@@ -93,7 +95,7 @@ class KubeadmCase(Issuer, EtcdCase):
                         f"--etcd-keyfile cp1/pki/apiserver-etcd-client.key --bind-address {address} --advertise-address {address} "
                         "--tls-cert-file api.crt --tls-private-key-file api.key --token-auth-file tokens --service-account-key-file api.crt "
                         "--service-account-signing-key-file api.key --service-account-issuer https://issuer.invalid "
-                        "--service-cluster-ip-range 10.96.0.0/24")
+                        f"--service-cluster-ip-range {self.service_range}")
         api = f"curl -fs --cacert ca.crt -H 'Authorization: Bearer token' -H 'Content-Type: application/json' https://{address}:6443"
         self.eventually(f"{api}/readyz && {api}/api/v1/namespaces/default")
         return api

@@ -22,7 +22,8 @@ struct Options {
     std::uint64_t keys = 100'000;
     std::uint32_t value_bytes = 256;
     std::uint64_t disk_mib_max = 512;
-    std::vector<std::string> flags;
+    std::vector<std::string> flags{
+        "--disk-history=16MiB"};  // The run is too short to reach the default bound.
 };
 
 constexpr std::uint64_t parts = 20;

@@ -97,7 +97,7 @@ bool is_within(const char* what, double value, double limit, const char* unit) {
 }
 
 bool run(const Options& options, const harness::TestDir& dir) {
-    harness::Cluster cluster(dir);
+    harness::Cluster cluster(dir, {.flags = {"--disk-history=16MiB"}});
     cluster.start_all();
     const Duration loading =
         longevity::Writes(cluster.endpoints(), options.keys, options.value_bytes).write(options.keys);

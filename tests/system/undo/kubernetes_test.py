@@ -1,6 +1,6 @@
 """Undo under a real control plane, judged where its consumers see it, as deploy/UNDO.md says.
 
-KVBUS_TEST_RESTORES sets how often the large namespace is deleted and restored. With that setting, the test waits for the API server's
+KVBUS_TEST_RESTORES sets how many large namespaces are deleted, and then restored one by one. With that setting, the test waits for the API server's
 own compaction, which takes up to ten minutes.
 """
 import json
@@ -39,35 +39,51 @@ def declared(objects):
             for name, each in objects.items()}
 
 
+def services(count):
+    return [manifest("v1", "Service", f"s{number}", spec={"ports": [{"port": 80}]}) for number in range(count)]
+
+
 class LargeNamespace(ControlPlaneCase):
-    def test_every_informer_gets_every_object(self):
-        self.start_dns()
-        self.sh("kubectl create namespace shop; kubectl create namespace other")
-        self.kubectl("-n shop create", [*(manifest("v1", "Service", f"s{number}", spec={"ports": [{"port": 80}]}) for number in range(SERVICES)),
-                                        *(manifest("v1", "ConfigMap", f"c{number}") for number in range(CONFIG_MAPS))])
-        addresses = {each["metadata"]["name"]: each["spec"]["clusterIP"] for each in self.get("-n shop services")["items"]}
-        informer = self.enterContext(Informer("https://10.0.0.1:6443/api/v1/namespaces/shop/configmaps", self.dir / "ca.crt"))
-        names = {f"c{number}" for number in range(CONFIG_MAPS)} | {"kube-root-ca.crt"}
-        self.open_page()
-        for _ in range(RESTORES or 1):
-            self.sh("kubectl delete namespace shop --timeout 100s")
-            wait_for(lambda: not informer.names and not self.resolve("s0.shop"), self.logs)
-            self.compact(by_apiserver=RESTORES > 0)
+    service_range = "10.96.0.0/20" if RESTORES > 1 else ControlPlaneCase.service_range
+
+    def fill(self, namespace):
+        """Returns the addresses of its Services."""
+        self.sh(f"kubectl create namespace {namespace}")
+        self.kubectl(f"-n {namespace} create", [*services(SERVICES), *(manifest("v1", "ConfigMap", f"c{number}") for number in range(CONFIG_MAPS))])
+        return {each["metadata"]["name"]: each["spec"]["clusterIP"] for each in self.get(f"-n {namespace} services")["items"]}
+
+    def restore(self, namespace, addresses):
+        with Informer(f"https://10.0.0.1:6443/api/v1/namespaces/{namespace}/configmaps", self.dir / "ca.crt") as informer:
+            self.assertEqual((informer.names, self.resolve(f"s0.{namespace}")), (set(), None))
             self.restart_members()
             self.page.open(self.start_console())
-            self.shows("#changes-list", "deletedNamespace shop")
+            row = f"deletedNamespace {namespace}"
+            self.shows("#changes-list", row)
             self.assertNotIn("ConfigMap", self.text("#changes-list"))
-            self.click("Restore")
-            self.shows("#dialog", "/registry/namespaces/shop")
+            self.click(row, "#changes-list summary")
+            self.click("Restore", "#changes-list li:has(details[open]) button")
+            self.shows("#dialog", f"/registry/namespaces/{namespace}")
             self.confirm("Revert")
             self.shows("#notice", "Reverted")
-            self.kubectl("-n other create", [manifest("v1", "Service", f"s{number}", spec={"ports": [{"port": 80}]}) for number in range(40)])
+            self.sh("kubectl create namespace other")
+            self.kubectl("-n other create", services(40))
+            names = {f"c{number}" for number in range(CONFIG_MAPS)} | {"kube-root-ca.crt"}
             wait_for(lambda: informer.names == names, lambda: f"{len(informer.names)} objects in the informer")
-            wait_for(lambda: {name: self.resolve(f"{name}.shop") for name in addresses} == addresses, self.logs)
-            given = [each["spec"]["clusterIP"] for each in self.get("-A services")["items"]]
-            self.assertEqual(len(given), len(set(given)))
-            self.sh("kubectl -n other delete services --all")
-            print(f"{len(informer.names)} objects in the informer, {len(addresses)} names resolved, {len(set(given))} distinct addresses", flush=True)
+        wait_for(lambda: {name: self.resolve(f"{name}.{namespace}") for name in addresses} == addresses, self.logs)
+        given = [each["spec"]["clusterIP"] for each in self.get("-A services")["items"]]
+        self.assertEqual(len(given), len(set(given)))
+        self.sh("kubectl delete namespace other")
+        print(f"{namespace}: {len(informer.names)} objects in the informer, {len(addresses)} names resolved, load {os.getloadavg()[0]:.1f}", flush=True)
+
+    def test_every_informer_gets_every_object(self):
+        self.start_dns()
+        addresses = {namespace: self.fill(namespace) for namespace in (f"shop{number}" for number in range(RESTORES or 1))}
+        for namespace in addresses:
+            self.sh(f"kubectl delete namespace {namespace}")
+        self.compact(by_apiserver=RESTORES > 0)
+        self.open_page()
+        for namespace in addresses:
+            self.restore(namespace, addresses[namespace])
 
 
 class Actions(ControlPlaneCase):
