@@ -84,13 +84,19 @@ TEST_F(HttpTest, ListensOnIpv6) {
     const auto address = "[::1]:" + std::to_string(http_.number());
     harness::Cluster cluster(dir_, {.nodes = 1, .flags = {"--listen-http", address}});
     cluster.start_all();
-    EXPECT_THAT(ask(http_.number(), "GET /health HTTP/1.0", "", admin::test::Loopback::ipv6),
-                HasSubstr("{\"health\":\"true\"}"));
+    const auto health = [&] {
+        return ask(http_.number(), "GET /health HTTP/1.0", "", admin::test::Loopback::ipv6);
+    };
+    harness::wait_for("the node to catch up", harness::patience, [&] {
+        return health().find("not caught up") == std::string::npos ? "" : "it has not";
+    });
+    EXPECT_THAT(health(), HasSubstr("{\"health\":\"true\"}"));
 }
 
 TEST_F(HttpTest, IdleConnectionsHoldUpNeitherHealthNorAStop) {
     harness::Cluster cluster(dir_, {.nodes = 1, .flags = {"--listen-http", loopback_at(http_)}});
     cluster.start_all();
+    wait_for_health(http_, "true");
     std::vector<HttpConnection> others;
     for (int i = 0; i < 200; ++i) {
         others.emplace_back(http_.number());
