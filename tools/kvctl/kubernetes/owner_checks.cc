@@ -23,6 +23,8 @@ struct Relative {
 Result<std::vector<Relative>> present_relatives(
     Client& client, const RevertPlan& plan,
     const std::function<bool(const KeyValue&, const ObjectPath&)>& is_chosen) {
+    if (plan.root.empty())
+        return std::vector<Relative>{};  // No API server has stored a key outside all folders.
     std::vector<std::string> keys;
     const auto choose = [&](std::vector<KeyValue>& page) {
         for (const KeyValue& record : page)
