@@ -110,9 +110,9 @@ Result<Revision> write_object(Client& client, Change change) {
             {{mod_revision_of(key, Relation::equal, expected)}, {operation_of(change)}, {{TxnGet{key}}}});
         if (!result) return result.error();
         if (result->succeeded) return result->revision;
-        std::vector<KeyValue>& present = std::get<GetResult>(result->results.front().body).kvs;
-        std::optional<Change> next = kubernetes::replanned(
-            change, present.empty() ? std::nullopt : std::optional(std::move(present.front())));
+        const std::vector<KeyValue>& present = std::get<GetResult>(result->results.front().body).kvs;
+        std::optional<Change> next =
+            kubernetes::replanned(change, present.empty() ? std::nullopt : std::optional(present.front()));
         if (!next) break;
         if (is_same_state(next->before, next->after)) return result->revision;
         change = std::move(*next);
