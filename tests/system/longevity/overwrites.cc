@@ -22,8 +22,7 @@ struct Options {
     std::uint64_t keys = 100'000;
     std::uint32_t value_bytes = 256;
     std::uint64_t disk_mib_max = 512;
-    std::vector<std::string> flags{
-        "--disk-history=16MiB"};  // The run is too short to reach the default bound.
+    std::vector<std::string> flags;
 };
 
 constexpr std::uint64_t parts = 20;
@@ -74,7 +73,9 @@ bool is_bounded(const char* what, const std::vector<Figures>& all, std::uint64_t
 }
 
 bool run(const Options& options, const harness::TestDir& dir) {
-    harness::Cluster cluster(dir, {.flags = options.flags});
+    std::vector<std::string> flags = options.flags;
+    flags.emplace_back("--disk-history=16MiB");  // The run is too short to reach the default bound.
+    harness::Cluster cluster(dir, {.flags = flags});
     cluster.start_all();
     longevity::Writes writes(cluster.endpoints(), options.keys, options.value_bytes);
     std::printf("the most of any node:\n%12s %12s %14s %12s %12s\n", "puts", "puts/s", "log entries", "disk",
