@@ -11,6 +11,7 @@
 
 #include "etcd/http/byte_queue.h"
 #include "etcd/http/http.h"
+#include "etcd/http/response_queue.h"
 #include "etcd/http/websocket.h"
 
 namespace kvbus::etcd {
@@ -45,11 +46,9 @@ class Http1 final : public Protocol, Responder {
 
     void produce(std::string& out, std::size_t bytes) override {
         advance();
-        const std::string_view piece = output_.view().substr(0, bytes);
-        out.append(piece);
-        output_.drop(piece.size());
+        output_.move_to(out, bytes);
         if (!output_.empty()) return;
-        if (std::exchange(is_drain_awaited_, false) && request_.receiver) request_.receiver->drained();
+        if (output_.take_drained() && request_.receiver) request_.receiver->drained();
         advance();
     }
 
@@ -277,21 +276,17 @@ class Http1 final : public Protocol, Responder {
         host_.wake();
     }
 
-    bool is_congested() override {
-        if (output_.size() < (host_.is_output_scarce() ? 1 : stream_unsent_max)) return false;
-        return is_drain_awaited_ = true;
-    }
+    bool is_congested() override { return output_.is_congested(host_.is_output_scarce()); }
     [[nodiscard]] std::size_t unsent_on_connection() const override { return output_.size(); }
     void resume_reading() override { host_.wake(); }
 
     Host host_;
     ByteQueue input_;
-    ByteQueue output_;
+    ResponseQueue output_;
     Stage stage_ = Stage::request_line;
     Request request_;
     std::optional<beast::request_parser<beast::buffer_body>> parser_;
     std::unique_ptr<WebSocketRequest> upgrade_;  // It is set in Stage::upgrade.
-    bool is_drain_awaited_ = false;
     bool is_stopping_ = false;
 };
 

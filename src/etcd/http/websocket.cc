@@ -9,6 +9,7 @@
 #include <openssl/sha.h>
 
 #include "etcd/http/byte_queue.h"
+#include "etcd/http/response_queue.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -115,11 +116,9 @@ class WebSocket final : public Protocol, Responder {
 
     void produce(std::string& out, std::size_t bytes) override {
         advance();
-        const std::string_view piece = output_.view().substr(0, bytes);
-        out.append(piece);
-        output_.drop(piece.size());
+        output_.move_to(out, bytes);
         send_pong();
-        if (output_.empty() && std::exchange(is_drain_awaited_, false) && receiver_) receiver_->drained();
+        if (output_.take_drained() && receiver_) receiver_->drained();
         advance();
     }
 
@@ -229,10 +228,7 @@ class WebSocket final : public Protocol, Responder {
         host_.wake();
     }
 
-    bool is_congested() override {
-        if (output_.size() < (host_.is_output_scarce() ? 1 : stream_unsent_max)) return false;
-        return is_drain_awaited_ = true;
-    }
+    bool is_congested() override { return output_.is_congested(host_.is_output_scarce()); }
     [[nodiscard]] std::size_t unsent_on_connection() const override { return output_.size(); }
     void resume_reading() override { host_.wake(); }
 
@@ -241,11 +237,10 @@ class WebSocket final : public Protocol, Responder {
     std::shared_ptr<Receiver> receiver_;
     ByteQueue input_;
     std::optional<IncomingFrame> frame_;
-    ByteQueue output_;
+    ResponseQueue output_;
     std::size_t frame_bytes_left_ = 0;  // The last frame in the output lacks so many.
     bool is_fragmented_ = false;
     std::string pong_;  // It waits for the end of that frame.
-    bool is_drain_awaited_ = false;
     bool is_closed_ = false;
 };
 
