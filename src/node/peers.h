@@ -43,6 +43,7 @@ class Peers {
         std::erase_if(counters_.links, [&](const wire::LinkStatus& link) {
             return std::ranges::count(members, link.peer, &Member::id) == 0;
         });
+        std::erase_if(levels_, [&](const auto& each) { return link_to(each.first) == nullptr; });
         for (const Member& member : members)
             if (member.id != config_.self && link_to(member.id) == nullptr)
                 counters_.links.push_back({member.id});
