@@ -52,6 +52,7 @@ long_proofs=(
     'env -C ../tests/system KVBUS_TEST_KEYS=100000 /usr/bin/python3 -B -m unittest etcd_api.moving_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_member.kubeadm_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest kubelet.kubelet_test'
+    'env -C ../tests/system KVBUS_TEST_ETCD_TOOLS=reference /usr/bin/python3 -B -m unittest runbooks.large_member'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_member.debian_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_member.mixin_test'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest etcd_member.large_cluster_test'
@@ -100,13 +101,14 @@ long_tests() {
     [[ ${chosen[*]} != *kubelet* ]] || install_packages qemu-system-x86 e2fsprogs python3-yaml "${packages_to_bundle[@]}"
     [[ ! ${chosen[*]} =~ kubernetes_storage|end_to_end ]] || install_packages xz-utils debian-archive-keyring
     [[ ${chosen[*]} != *manual.clients* ]] || command -v npm >/dev/null || install_packages npm
-    if [[ ${chosen[*]} =~ etcd|migration|clients|undo ]]; then
+    if [[ ${chosen[*]} =~ etcd|migration|clients|undo|kubelet|runbooks ]]; then
         install_packages "${packages_of_etcds_tests[@]}" python3-etcd3 python3-etcd3gw patroni postgresql
         tools/comparison/prepare etcdctl
     fi
     step 'release build'
     configure release -DKVBUS_TESTS=ON
     build release all
+    [[ ${chosen[*]} != *large_member* ]] || run_command tools/comparison/prepare etcd
     if [[ ${chosen[*]} =~ releases|renewal|systemd ]]; then
         install_packages "${packages_of_older_release[@]}"
         run_command tests/system/releases/build_older.sh "$root" "$root/build"
