@@ -9,11 +9,9 @@
 
 #include "base/clock.h"
 #include "base/log.h"
-#include "base/network/link_timeouts.h"
 #include "base/random.h"
-#include "bus/bridge/join_relay.h"
 #include "bus/local/tunnel_request.h"
-#include "client/extensions.h"
+#include "kvd/peers/peer_port_client.h"
 #include "net/sockets.h"
 #include "wire/addresses/peer_address.h"
 #include "wire/announced_member.h"
@@ -62,15 +60,8 @@ std::unique_ptr<Client> client_of(const Config& config, Duration wait) {
     if (!config.sockets)
         return std::make_unique<Client>(
             ClientOptions{.endpoints = config.join, .timeout = timeout, .keys = config.key_file});
+    if (config.network != nullptr) return peer_port_client(config, config.join, timeout);
     ClientOptions options{.endpoints = {}, .timeout = timeout, .stay_on_endpoints = true};
-    if (config.network != nullptr) {
-        options.endpoints = config.join;
-        const Duration handshake = LinkTimeouts::for_election_timeout(config.election_timeout).handshake;
-        const auto dial = [network = config.network, handshake](const std::string& url) {
-            return bus::dial_as_joiner(*network, *wire::tcp_url_of(url), handshake);
-        };
-        return client::make_hosted(options, {.dial = dial});
-    }
     for (const std::string& peer_url : config.join) {
         const wire::TunnelRoute route{wire::joiner_socket, *wire::tcp_url_of(peer_url)};
         bus::request_route(*config.sockets, route);

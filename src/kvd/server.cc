@@ -1,5 +1,6 @@
 #include "kvd/server.h"
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -15,6 +16,7 @@
 #include "kvd/join.h"
 #include "kvd/keys.h"
 #include "kvd/memory/process_heap.h"
+#include "kvd/peers/leader_probe.h"
 #include "kvd/process_id.h"
 #include "kvd/running/running_node.h"
 #include "kvd/supervision.h"
@@ -48,11 +50,13 @@ void warn_of_open_port(const Config& config) {
 }
 
 Result<storage::LogStore::Opened> recover(const Config& config, storage::ArchiveWriter* archive,
-                                          HostedHistory& history, ProcessHeap& heap, const Signals& stop) {
+                                          HostedHistory& history, ProcessHeap& heap, LeaderProbe& probe,
+                                          const Signals& stop) {
     storage::StoreOptions options{.dir = config.data_dir,
                                   .identity = {config.cluster, config.self, config.name},
                                   .provisional = !config.is_founder,
-                                  .disk_free_min = config.disk_free_bytes_min};
+                                  .disk_free_min = config.disk_free_bytes_min,
+                                  .is_obsolete = std::bind_front(&LeaderProbe::is_obsolete, &probe)};
     if (config.join.empty()) {
         options.membership = wire::founding_membership(config.members);
     } else {
@@ -72,8 +76,10 @@ Result<storage::LogStore::Opened> recover(const Config& config, storage::Archive
     if (archive != nullptr) archive->start(opened->identity.cluster, opened->is_new || is_restored);
     const storage::Recovered& recovered = opened->recovered;
     log_info("node " + config.name + " of cluster " + fmt::format("{:016x}", opened->identity.cluster.value) +
-             " has " + std::to_string(recovered.machine.key_count()) + " keys at log index " +
-             std::to_string(recovered.base.index.value));
+             (recovered.is_obsolete
+                  ? " is so far behind that it waits for the leader's snapshot, and skips its state"
+                  : " has " + std::to_string(recovered.machine.key_count()) + " keys") +
+             " at log index " + std::to_string(recovered.base.index.value));
     return opened;
 }
 
@@ -167,8 +173,10 @@ Result<void> serve(const Config& config, const CommandLine& line) {
     const auto archive = open_archive(config);
     ProcessHeap heap(config.memory);
     HostedHistory history(config);
+    LeaderProbe probe(config);
     const bool is_restored = storage::is_restored(config.data_dir);
-    auto recovered = recover(config, archive.ok() ? archive->get() : nullptr, history, heap, stop_signal);
+    auto recovered =
+        recover(config, archive.ok() ? archive->get() : nullptr, history, heap, probe, stop_signal);
     if (!recovered.ok()) return recovered.error();
     if (!archive.ok()) return given_up(*recovered, archive.error());
     if (!http.ok()) return given_up(*recovered, http.error());

@@ -18,6 +18,14 @@ bool is_about_the_node(const wire::Request& request) {
            std::holds_alternative<wire::MembersRequest>(request.body);
 }
 
+// A member that starts needs only this, to learn whether the leader's log still continues its own.
+wire::NodeStatus status_for_peer_port(const wire::NodeStatus& whole) {
+    wire::NodeStatus status;
+    status.role = whole.role;
+    status.log_start = whole.log_start;
+    return status;
+}
+
 // Keeps a message from advancing the commit index. Returns false if it must be dropped, which Raft tolerates.
 bool strip_commit(raft::Message& message) {
     if (auto* heartbeat = std::get_if<raft::Heartbeat>(&message.body)) heartbeat->commit = {};
@@ -120,7 +128,9 @@ void Node::State::take(Instant now, Asker&& asker, wire::Request& request, std::
 void Node::State::serve(Instant now, Asker&& asker, Instant deadline, wire::Request& request) {
     if (const Result<void> allowed = check_at_intake(asker, request); !allowed)
         return answers.error(asker, allowed.error());
-    if (!alarms.is_trusted() && !is_about_the_node(request))
+    // A node that has not loaded its state does not know its users either.
+    const bool knows_caller = !snapshots.awaits_replacement() || asker.route.key() == wire::root_socket;
+    if (!alarms.is_trusted() && !(knows_caller && is_about_the_node(request)))
         return answers.error(asker, Code::unavailable, alarms.why_untrusted());
     if (const auto refusal = health.refusal_alone(now); refusal && asker.type != wire::RequestType::status)
         return answers.error(asker, *refusal);
@@ -169,6 +179,7 @@ void Node::State::serve(Instant now, Asker&& asker, Instant deadline, wire::Requ
         [&](wire::StatusRequest&) {
             wire::NodeStatus own = status(now);
             if (!may_see_hash(asker)) own.state_hash = own.records_hash = 0;
+            if (asker.route.key() == wire::joiner_socket) own = status_for_peer_port(own);
             answers.reply(asker, wire::append_status_reply, own);
         },
         [&](wire::ConnectionsRequest& connections) { clients.serve(now, asker, connections); },
@@ -263,7 +274,10 @@ void Node::State::deliver(Instant now, NodeId from, wire::PeerBody& body) {
     if (membership.dismiss(now, from, body)) return;
     const Overloaded dispatch{
         [&](raft::Message& message) {
-            if (snapshots.has_dropped_state() && !strip_commit(message)) return;
+            // Until a snapshot loads, the leader must be able to find the end of the log, and to make its
+            // offer.
+            if (snapshots.has_dropped_state() && !strip_commit(message) && !snapshots.awaits_replacement())
+                return;
             if (!newcomer.passes_over(now, from, message, replica.core.membership()) &&
                 !lost_entries.must_ignore(message))
                 replica.core.step(now, from, message);
@@ -283,7 +297,9 @@ void Node::State::deliver(Instant now, NodeId from, wire::PeerBody& body) {
         [&](wire::LeaseTimeReply& reply) { reads.on_lease_time(reply); },
         [&](wire::ChunkRequest& chunk) { snapshots.on_chunk_request(now, from, chunk, alarms.is_trusted()); },
         [&](wire::ChunkReply& reply) { snapshots.on_chunk_reply(now, reply); },
-        [&](wire::StateCheck& check) { health.verifier().checked(from, check); },
+        [&](wire::StateCheck& check) {
+            if (!snapshots.has_dropped_state()) health.verifier().checked(from, check);
+        },
         [&](wire::StateReport& report) { health.verifier().reported(now, from, report); }};
     std::visit(dispatch, body);
 }

@@ -58,6 +58,10 @@ Node::State::State(Config settings, Boot boot, Ports outside, Instant now)
     answers.on_denial(
         [this](const Asker& asker, Code code, std::string_view why) { audit.refused(asker, code, why); });
     update_reply_header();
+    if (!boot.lacks_state) return;
+    alarms.set_state_dropped(true);
+    replica.core.abstain(now, true);
+    snapshots.await_replacement(now);
 }
 
 void Node::State::turn(Instant now) {
@@ -173,6 +177,8 @@ void Node::State::carry_out(Instant now, raft::Ready ready) {
     }
     for (auto& fetch : ready.fetch)
         ports.disk.fetch(fetch);
+    if (!ready.apply.empty()) snapshots.will_apply_entries();
+    if (snapshots.has_lost_state()) ready.apply.clear();
     for (const auto& entry : ready.apply)
         apply(now, entry);
     for (const auto& grant : ready.reads)

@@ -59,7 +59,9 @@ Result<Beginning> beginning_of(const StoreOptions& options) {
     if (!*restored) return beginning;
     wire::SnapshotManifest& manifest = (*restored)->manifest;
     SnapshotStore files(options.dir);
-    auto machine = open_machine(files, manifest, options.machine);
+    if (auto opened = open_chunks(files, manifest); !opened.ok())
+        return not_restored(options.dir, opened.error());
+    auto machine = load_machine(files, manifest, options.machine);
     if (!machine.ok()) return not_restored(options.dir, machine.error());
     log_info(fmt::format("{} begins with a backup: {} keys at revision {}", options.dir.native(),
                          manifest.header.key_count, manifest.header.revision.value));
@@ -67,6 +69,7 @@ Result<Beginning> beginning_of(const StoreOptions& options) {
     manifest.meta.holder = options.identity.node;
     beginning.origin = (*restored)->origin;
     beginning.snapshot = std::move(manifest);
+    beginning.machine = std::move(*machine);
     return beginning;
 }
 
@@ -145,7 +148,9 @@ Result<LogStore::Opened> LogStore::open(const StoreOptions& options, const Apply
     const auto identity = settle_identity(**rocks, *beginning, create);
     if (!identity.ok()) return identity.error();
     SnapshotStore snapshots(**rocks);
-    auto loaded = load(**rocks, snapshots, {options.membership, options.machine}, apply);
+    auto loaded = load(
+        **rocks, snapshots,
+        {options.membership, options.machine, options.is_obsolete, std::move(beginning->machine)}, apply);
     if (!loaded.ok()) return loaded.error();
     // What was found counts from now on, so it must not get lost either. And from the first start on the mark
     // is not zero, which means that there is a database.

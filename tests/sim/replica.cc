@@ -184,6 +184,10 @@ node::Boot Replica::boot() {
         boot.log_bytes += stored.at(index).data.size();
         KV_CHECK(node::apply_entry(boot.machine, stored.at(index)).ok(), "what was committed can be applied");
     }
+    // That other node need not lead, so the snapshot may never come.
+    boot.lacks_state = !std::exchange(must_load_state_, false) && environment_.plan.skips_states != 0 &&
+                       environment_.plan.users == 0 && environment_.checker.is_behind_a_log(stored.last());
+    if (boot.lacks_state) boot.machine = boot.machine.without_data();
     return boot;
 }
 
@@ -331,7 +335,8 @@ void Replica::turn() {
     if (node_->machine().level() > reads_)
         throw Violation(std::to_string(id_.value) +
                         " runs a release that cannot read what the cluster writes");
-    if (node_->has_lost_state()) return environment_.process_died(id_, Duration{});
+    must_load_state_ = node_->has_lost_state();
+    if (must_load_state_) return environment_.process_died(id_, Duration{});
     if (node_->is_damaged()) return environment_.process_died(id_, Duration{});
     check_flip_is_found();
     if (node_->is_removed()) {

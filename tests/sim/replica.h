@@ -96,6 +96,7 @@ class Replica final : private node::Transport, private node::Replies {
     std::uint64_t snapshots_loaded_ = 0;
     machine::Level reads_{};  // of its release
     bool damaged_ = false;
+    bool must_load_state_ = false;  // at the next start
     struct Flip {
         std::string key, value;  // as it is after the flip
         Instant found_by;

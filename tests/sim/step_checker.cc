@@ -32,12 +32,26 @@ StepChecker::StepChecker(std::span<const scenario::MemoryDisk> disks, const Plan
     if (plan.precautions == 0) checker_.wait_for_damage();
 }
 
+namespace {
+
+// For a snapshot, perhaps in the turn of its last entries. The loaded state is compared in its place.
+bool has_dropped_state(const node::Node& node) {
+    return node.core().state().election.abstains && node.machine().key_count() == 0;
+}
+
+}  // namespace
+
 void StepChecker::booted(NodeId id, const node::Node& node, Index base) {
     roles_[id.value - 1] = {};
     has_flipped_bit_[id.value - 1] = false;
     checker_.restored(id, base);
-    compare(id, base, node);
-    is_new_[id.value - 1] = node.core().status().snapshot > Index{};
+    if (!has_dropped_state(node)) compare(id, base, node);
+    is_new_[id.value - 1] = !has_dropped_state(node) && node.core().status().snapshot > Index{};
+}
+
+bool StepChecker::is_behind_a_log(Index last) const {
+    return std::ranges::any_of(
+        disks_, [&](const scenario::MemoryDisk& disk) { return last < disk.durable().log_start.index; });
 }
 
 void StepChecker::will_publish(NodeId id, const node::Node& node, const wire::SnapshotManifest& manifest) {
@@ -51,11 +65,6 @@ namespace {
 // That one node differs the nodes are to find out by themselves: then nobody else looks.
 bool nodes_are_left_to_themselves() {
     return mutated(Mutant::state_differs_on_one_node);
-}
-
-// For a snapshot, perhaps in the turn of its last entries. The loaded state is compared in its place.
-bool has_dropped_state(const node::Node& node) {
-    return node.core().state().election.abstains && node.machine().key_count() == 0;
 }
 
 }  // namespace

@@ -9,6 +9,7 @@
 #include "kvd/api/hosted_api.h"
 #include "kvd/exit_status.h"
 #include "kvd/freed_memory.h"
+#include "kvd/peers/leader_probe.h"
 #include "kvd/reload.h"
 #include "kvd/running/rebuild.h"
 #include "kvd/supervision.h"
@@ -40,7 +41,8 @@ node::Boot boot_of(storage::Recovered recovered, std::optional<std::string> corr
     node::Boot boot{.machine = std::move(recovered.machine),
                     .snapshot = std::move(recovered.snapshot),
                     .log_bytes = recovered.log_bytes,
-                    .corrupt = std::move(corrupt)};
+                    .corrupt = std::move(corrupt),
+                    .lacks_state = recovered.is_obsolete};
     boot.raft = {.hard_state = recovered.hard_state,
                  .membership = std::move(recovered.membership),
                  .base = recovered.base,
@@ -128,6 +130,7 @@ class RunningNode final : public bus::Handler {
         bus_.flush();
         if (node_.is_removed()) return end_as_removed();
         if (config_.network != nullptr && node_.has_lost_log()) return end_without_log();
+        if (node_.has_lost_state() && has_skipped_state_) return load_state_after_all();
         if (node_.has_lost_state())
             stop_at_once({Code::io, "node " + config_.name +
                                         " could not load the snapshot for which it dropped its state; the "
@@ -231,6 +234,11 @@ class RunningNode final : public bus::Handler {
         return node;
     }
 
+    void load_state_after_all() {
+        if (!is_stopping_) start_again_with_state(config_.argv);
+        bus_.stop();
+    }
+
     // A restart opens new connections, which hold no stale messages.
     void end_after_standstill(Instant now) const {
         if (!node_.stood_still(now)) return;
@@ -305,6 +313,7 @@ class RunningNode final : public bus::Handler {
     bus::Loop& bus_ = opened_.bus;
     storage::ArchiveWriter* archive_ = opened_.archive;
     Reloader reloader_;
+    const bool has_skipped_state_ = opened_.store.recovered.is_obsolete;
     std::string filesystem_warning_ = storage::filesystem_warning(config_.data_dir);
     storage::DiskThread disk_{std::move(opened_.store.store), std::move(opened_.store.snapshots),
                               machine::Limits{}, stop_at_once, config_.before_log_grows};

@@ -40,6 +40,7 @@ class SnapshotReceiver {
     void reached(Index commit, Disk& disk);
 
     [[nodiscard]] bool is_fetching() const { return target_.has_value(); }
+    [[nodiscard]] bool is_loading() const { return target_ && target_->is_loading; }
     [[nodiscard]] Instant deadline() const;
 
   private:

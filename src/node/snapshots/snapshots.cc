@@ -40,6 +40,7 @@ Snapshots::Snapshots(const Config& config, Replica& replica, Disk& disk, Peers& 
       receiver_({.chunk = 2 * config.raft.election_timeout_max, .holder = fetch_timeout(config)}) {}
 
 void Snapshots::turn(Instant now, bool is_trusted) {
+    if (now >= replacement_deadline()) replacement_ = Replacement::failed;
     if (is_trusted && !databases_.has_image()) take(now);
     if (taker_.is_walking() && databases_.awaits_image() && !std::exchange(has_yielded_to_database_, true))
         taker_.abandon(replica_.machine, disk_);
@@ -51,7 +52,8 @@ void Snapshots::turn(Instant now, bool is_trusted) {
 }
 
 Instant Snapshots::deadline() const {
-    Instant deadline = std::min({taker_.deadline(), receiver_.deadline(), databases_.deadline()});
+    Instant deadline =
+        std::min({taker_.deadline(), receiver_.deadline(), databases_.deadline(), replacement_deadline()});
     for (const Backup& backup : backups_)
         deadline = std::min(deadline, backup.is_new ? Instant{} : backup.deadline);
     return deadline;
@@ -160,8 +162,9 @@ bool Snapshots::throttles_log() {
 
 void Snapshots::on_chunk_reply(Instant now, const wire::ChunkReply& reply) {
     const wire::SnapshotManifest* complete = receiver_.replied(now, reply, disk_);
+    awaited_since_ = now;
     if (complete == nullptr) return;
-    if (fits_beside_state(*complete)) return disk_.load(*complete);
+    if (awaits_replacement() || fits_beside_state(*complete)) return disk_.load(*complete);
     replacement_ = Replacement::verifying;
     disk_.verify(*complete);
 }
@@ -176,6 +179,21 @@ bool Snapshots::fits_beside_state(const wire::SnapshotManifest& manifest) const 
         config_.memory_limit_bytes != 0 ? config_.memory_limit_bytes : default_quota(config_.memory.total);
     const std::uint64_t held = replica_.machine.memory_bytes();
     return limit == 0 || held == 0 || held + needed <= limit;
+}
+
+void Snapshots::await_replacement(Instant now) {
+    replacement_ = Replacement::awaited;
+    awaited_since_ = now;
+}
+
+Instant Snapshots::replacement_deadline() const {
+    // The receiver takes one timeout to turn from a silent holder to the next leader.
+    return awaits_replacement() && !receiver_.is_loading() ? awaited_since_ + 2 * fetch_timeout(config_)
+                                                           : never;
+}
+
+void Snapshots::will_apply_entries() {
+    if (awaits_replacement()) replacement_ = Replacement::failed;
 }
 
 bool Snapshots::needs_state_dropped() {
@@ -215,6 +233,7 @@ bool Snapshots::install(Instant now, const wire::SnapshotManifest& manifest,
         disk_.discard(manifest.meta.id);
         return false;
     }
+    if (awaits_replacement()) sometimes(Sometimes::snapshot_installed_without_state);
     replacement_ = Replacement::none;
     taker_.superseded(manifest, replica_.machine, disk_);
     databases_.close_all();

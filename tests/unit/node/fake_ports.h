@@ -121,10 +121,11 @@ class Cluster {
     void settle();
     void advance(Duration time);                // in steps of a millisecond, settling after each
     void skip(Duration time) { now_ += time; }  // in which no node runs
-    void step();             // a millisecond, in which frames go one hop and each node has one turn
-    void elect(int node);    // by silence: only this node's clock runs
-    int join();              // starts one more node, that nobody knows yet; its number
-    void restart(int node);  // as after a crash; what it had sent and was not delivered is lost
+    void step();           // a millisecond, in which frames go one hop and each node has one turn
+    void elect(int node);  // by silence: only this node's clock runs
+    int join();            // starts one more node, that nobody knows yet; its number
+    // As after a crash; what it had sent and was not delivered is lost.
+    void restart(int node, bool lacks_state = false);
 
     void request(int node, const std::string& address, const wire::Request& request, bool single = false);
     // The reply to the request of this id, once; aborts the test's expectations when there is none.
@@ -161,7 +162,7 @@ class Cluster {
         std::uint64_t lives = 0;
         std::unique_ptr<Node> node;
     };
-    void start(int node);
+    void start(int node, bool lacks_state = false);
     bool move_once();
 
     Config config_;  // what is the same for all

@@ -24,7 +24,7 @@ from workloads import meters
 
 POD_BYTES = 10_000
 PODS = {"key": b"/registry/pods/", "range_end": b"/registry/pods0"}
-MISSED_SHARE = 0.3  # of the state, which a follower misses in writes
+MISSED_SHARE = 0.6  # of the state, which a follower misses in writes; both leaders then send a snapshot
 WAIT_SECONDS = 900
 POLL_SECONDS = 0.01
 

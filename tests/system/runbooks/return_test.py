@@ -1,0 +1,41 @@
+"""A member that returns does not build a state that the leader's snapshot is about to replace."""
+import json
+
+from etcd_api.fixture import urls_at
+from guarantees.fixture import ThreeMembers
+
+KEYS = 150
+SKIPS = "skips its state"
+TAKEN = "has taken a snapshot"
+
+
+class Return(ThreeMembers):
+    def overwrite(self):
+        for number in range(KEYS):
+            self.put(f"key{number}", "v" * 10**6, node="m1")
+
+    def count_keys(self):
+        return json.loads(self.ctl("m3", "get key --prefix --limit=1 --keys-only --consistency=s -w json"))["count"]
+
+    def test_only_a_member_that_gets_a_snapshot_goes_without_its_state(self):
+        self.begin()
+        self.overwrite()
+        self.stop("m3")
+        self.run_member("m3")
+        self.assertNotIn(SKIPS, self.log("m3"))
+        self.kill("m3")
+        known = self.log_length("m1")
+        while self.log("m1")[known:].count(TAKEN) < 2:
+            self.overwrite()
+            self.ctl("m1", f"compact {self.put('last', '', node='m1')}")
+
+        # The leader answers, but cannot reach the member.
+        elsewhere = urls_at(self.reserve_member_ports("elsewhere", 1))
+        self.run_member("m3", f"--listen-peer-urls={elsewhere}", "--heartbeat-interval=25", "--election-timeout=250", wait=False)
+        for line in (SKIPS, "loads its own state", f"has {KEYS} keys"):
+            self.wait_for_log("m3", line, self.log_starts["m3"])
+        self.kill("m3")
+
+        self.run_member("m3")
+        self.assertRegex(self.log("m3")[self.log_starts["m3"]:], f"(?s){SKIPS}.*has installed a snapshot of {KEYS + 1} keys")
+        self.assertEqual(self.count_keys(), KEYS)
