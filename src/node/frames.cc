@@ -1,4 +1,5 @@
 // Decodes and validates the frames of clients and peers, and dispatches their requests and messages.
+#include <numeric>
 #include <string>
 #include <utility>
 #include <variant>
@@ -18,11 +19,19 @@ bool is_about_the_node(const wire::Request& request) {
            std::holds_alternative<wire::MembersRequest>(request.body);
 }
 
-// A member that starts needs only this, to learn whether the leader's log still continues its own.
-wire::NodeStatus status_for_peer_port(const wire::NodeStatus& whole) {
+// A member that starts needs only this, to learn whether the leader's log still continues its own. Memory may
+// have entries that the disk has dropped.
+wire::NodeStatus status_for_peer_port(const wire::NodeStatus& whole, const raft::Core& core) {
     wire::NodeStatus status;
     status.role = whole.role;
-    status.log_start = whole.log_start;
+    for (std::uint64_t end = whole.log_start; status.log_start < end;) {
+        const std::uint64_t middle = std::midpoint(status.log_start, end);
+        if (core.term_of(Index{middle})) {
+            end = middle;
+        } else {
+            status.log_start = middle + 1;
+        }
+    }
     return status;
 }
 
@@ -128,8 +137,10 @@ void Node::State::take(Instant now, Asker&& asker, wire::Request& request, std::
 void Node::State::serve(Instant now, Asker&& asker, Instant deadline, wire::Request& request) {
     if (const Result<void> allowed = check_at_intake(asker, request); !allowed)
         return answers.error(asker, allowed.error());
-    // A node that has not loaded its state does not know its users either.
-    const bool knows_caller = !snapshots.awaits_replacement() || asker.route.key() == wire::root_socket;
+    // A node that has not loaded its state does not know its users either. etcd's API asks in its own name
+    // for the health checks and the metrics.
+    const bool knows_caller = !snapshots.awaits_replacement() || asker.route.key() == wire::root_socket ||
+                              (asker.route.is_of_api && asker.gateways_client.empty());
     if (!alarms.is_trusted() && !(knows_caller && is_about_the_node(request)))
         return answers.error(asker, Code::unavailable, alarms.why_untrusted());
     if (const auto refusal = health.refusal_alone(now); refusal && asker.type != wire::RequestType::status)
@@ -179,7 +190,7 @@ void Node::State::serve(Instant now, Asker&& asker, Instant deadline, wire::Requ
         [&](wire::StatusRequest&) {
             wire::NodeStatus own = status(now);
             if (!may_see_hash(asker)) own.state_hash = own.records_hash = 0;
-            if (asker.route.key() == wire::joiner_socket) own = status_for_peer_port(own);
+            if (asker.route.key() == wire::joiner_socket) own = status_for_peer_port(own, replica.core);
             answers.reply(asker, wire::append_status_reply, own);
         },
         [&](wire::ConnectionsRequest& connections) { clients.serve(now, asker, connections); },
@@ -265,7 +276,10 @@ void Node::peer_frame(Instant now, std::string_view bytes, std::string_view key)
 std::string_view Node::State::check_founding(Instant now, const wire::PeerFrame& frame) {
     const FoundingGuard::Verdict verdict = founding.judge(frame);
     if (verdict == FoundingGuard::Verdict::accept) return {};
-    if (verdict == FoundingGuard::Verdict::foreign) health.on_other_founding(now, frame);
+    if (verdict == FoundingGuard::Verdict::foreign) {
+        snapshots.need_own_state();  // The alarm describes the state.
+        if (!snapshots.has_lost_state()) health.on_other_founding(now, frame);
+    }
     return "its sender's log lacks an epoch of this node's log";
 }
 

@@ -177,7 +177,7 @@ void Node::State::carry_out(Instant now, raft::Ready ready) {
     }
     for (auto& fetch : ready.fetch)
         ports.disk.fetch(fetch);
-    if (!ready.apply.empty()) snapshots.will_apply_entries();
+    if (!ready.apply.empty()) snapshots.need_own_state();
     if (snapshots.has_lost_state()) ready.apply.clear();
     for (const auto& entry : ready.apply)
         apply(now, entry);

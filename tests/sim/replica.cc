@@ -336,7 +336,10 @@ void Replica::turn() {
         throw Violation(std::to_string(id_.value) +
                         " runs a release that cannot read what the cluster writes");
     must_load_state_ = node_->has_lost_state();
-    if (must_load_state_) return environment_.process_died(id_, Duration{});
+    if (must_load_state_) {
+        environment_.process_died(id_, Duration{});
+        return environment_.agenda.after(Duration{}, [this] { start(); });  // also once the faults are over
+    }
     if (node_->is_damaged()) return environment_.process_died(id_, Duration{});
     check_flip_is_found();
     if (node_->is_removed()) {

@@ -71,8 +71,8 @@ TEST_F(SnapshotTest, ALongLoadStopsBuildingAStateThatIsObsolete) {
     for (const bool is_obsolete : {true, false}) {
         store_.reset();
         StoreOptions options = options_for(dir_.data());
-        options.is_obsolete = [&](const raft::Membership&, Index last) {
-            return is_obsolete && last == Index{9};
+        options.is_obsolete = [&](ClusterId cluster, const raft::Membership&, Index last) {
+            return is_obsolete && cluster == test_identity().cluster && last == Index{9};
         };
         std::size_t applied = 0;
         const auto opened = LogStore::open(options, [&](machine::Machine&, const raft::Entry&) {

@@ -17,19 +17,16 @@ class LeaderProbe {
   public:
     explicit LeaderProbe(const Config& config) : config_(config) {}
 
-    // A storage::IsObsolete. The first call sends the questions, and no call waits for an answer.
-    [[nodiscard]] bool is_obsolete(const raft::Membership& membership, Index last);
+    // For StoreOptions::is_obsolete. The first call sends the questions, and no call waits for an answer.
+    [[nodiscard]] bool is_obsolete(ClusterId cluster, const raft::Membership& membership, Index last);
 
   private:
-    void ask(const raft::Membership& membership);
+    void ask(ClusterId cluster, const raft::Membership& membership);
 
     const Config& config_;
     bool has_asked_ = false;
     std::atomic<std::uint64_t> leader_log_start_ = 0;
     std::vector<std::jthread> askers_;
 };
-
-// Executes the program again, and that process asks nobody. `argv` is that of main().
-[[noreturn]] void start_again_with_state(char* const* argv);
 
 }  // namespace kvbus::kvd

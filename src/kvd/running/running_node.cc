@@ -9,7 +9,6 @@
 #include "kvd/api/hosted_api.h"
 #include "kvd/exit_status.h"
 #include "kvd/freed_memory.h"
-#include "kvd/peers/leader_probe.h"
 #include "kvd/reload.h"
 #include "kvd/running/rebuild.h"
 #include "kvd/supervision.h"
@@ -79,9 +78,8 @@ class RunningNode final : public bus::Handler {
                 config_.network->forward_clients(
                     [&server = api_->server()](int fd) { server.adopt_from_peer_port(fd); });
         }
-        if (config_.on_loaded)
-            if (const Result<void> done = config_.on_loaded(node_.log_position()); !done)
-                stop_at_once(done.error());
+        unreported_load_ = node_.log_position();
+        if (!has_skipped_state_) report_load();
         bus_.add_source(disk_.completions_fd(), [this] { complete(disk_, node_); });
         if (storage::HistoryThread* history = opened_.history.thread())
             bus_.add_source(history->answered().fd(), [history] { history->answered().clear(); });
@@ -234,6 +232,19 @@ class RunningNode final : public bus::Handler {
         return node;
     }
 
+    // The host then deletes its export, which may be the only intact copy of a state that was skipped. So
+    // that call waits until the log grows, and is made on the disk thread.
+    void report_load() {
+        const std::optional<node::LogPosition> position = std::exchange(unreported_load_, std::nullopt);
+        if (!position || !config_.on_loaded) return;
+        if (const Result<void> done = config_.on_loaded(*position); !done) stop_at_once(done.error());
+    }
+
+    void before_log_grows() {
+        report_load();
+        if (config_.before_log_grows) config_.before_log_grows();
+    }
+
     void load_state_after_all() {
         if (!is_stopping_) start_again_with_state(config_.argv);
         bus_.stop();
@@ -314,9 +325,10 @@ class RunningNode final : public bus::Handler {
     storage::ArchiveWriter* archive_ = opened_.archive;
     Reloader reloader_;
     const bool has_skipped_state_ = opened_.store.recovered.is_obsolete;
+    std::optional<node::LogPosition> unreported_load_;
     std::string filesystem_warning_ = storage::filesystem_warning(config_.data_dir);
     storage::DiskThread disk_{std::move(opened_.store.store), std::move(opened_.store.snapshots),
-                              machine::Limits{}, stop_at_once, config_.before_log_grows};
+                              machine::Limits{}, stop_at_once, [this] { before_log_grows(); }};
     node::Node node_{for_node(config_),
                      boot_of(std::move(opened_.store.recovered), opened_.corrupt),
                      {bus_.transport(), disk_, bus_.replies()},

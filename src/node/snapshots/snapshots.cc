@@ -162,7 +162,6 @@ bool Snapshots::throttles_log() {
 
 void Snapshots::on_chunk_reply(Instant now, const wire::ChunkReply& reply) {
     const wire::SnapshotManifest* complete = receiver_.replied(now, reply, disk_);
-    awaited_since_ = now;
     if (complete == nullptr) return;
     if (awaits_replacement() || fits_beside_state(*complete)) return disk_.load(*complete);
     replacement_ = Replacement::verifying;
@@ -187,12 +186,12 @@ void Snapshots::await_replacement(Instant now) {
 }
 
 Instant Snapshots::replacement_deadline() const {
+    if (!awaits_replacement() || receiver_.is_loading()) return never;
     // The receiver takes one timeout to turn from a silent holder to the next leader.
-    return awaits_replacement() && !receiver_.is_loading() ? awaited_since_ + 2 * fetch_timeout(config_)
-                                                           : never;
+    return std::max(awaited_since_, receiver_.last_stored()) + 2 * fetch_timeout(config_);
 }
 
-void Snapshots::will_apply_entries() {
+void Snapshots::need_own_state() {
     if (awaits_replacement()) replacement_ = Replacement::failed;
 }
 

@@ -48,10 +48,10 @@ class Snapshots {
     // first call needs all committed entries applied.
     [[nodiscard]] bool needs_state_dropped();
     void drop_state_and_load();
-    // A node that has started without its state gives up if no snapshot comes, or if entries commit instead.
+    // A node that has started without its state gives up if no chunk comes, or at need_own_state().
     void await_replacement(Instant now);
     [[nodiscard]] bool awaits_replacement() const { return replacement_ == Replacement::awaited; }
-    void will_apply_entries();
+    void need_own_state();
 
     [[nodiscard]] bool has_dropped_state() const { return replacement_ >= Replacement::awaited; }
     [[nodiscard]] bool has_lost_state() const { return replacement_ == Replacement::failed; }
@@ -99,7 +99,7 @@ class Snapshots {
     std::vector<Backup> backups_;
     Replacement replacement_ = Replacement::none;
     wire::SnapshotManifest verified_;
-    Instant awaited_since_;  // This is the start, or the arrival of the last chunk.
+    Instant awaited_since_;
 };
 
 }  // namespace kvbus::node

@@ -2,14 +2,16 @@
 import json
 
 from etcd_api.fixture import urls_at
-from guarantees.fixture import ThreeMembers
+from harness.conditions import HOST
+from runbooks.fixture import RunbookCase
 
+DATABASE = "m3.etcd/member/snap/db"
 KEYS = 150
 SKIPS = "skips its state"
 TAKEN = "has taken a snapshot"
 
 
-class Return(ThreeMembers):
+class Return(RunbookCase):
     def overwrite(self):
         for number in range(KEYS):
             self.put(f"key{number}", "v" * 10**6, node="m1")
@@ -23,19 +25,32 @@ class Return(ThreeMembers):
         self.stop("m3")
         self.run_member("m3")
         self.assertNotIn(SKIPS, self.log("m3"))
-        self.kill("m3")
+        self.stop("m3")
+        exported = self.revision_in(DATABASE)
         known = self.log_length("m1")
         while self.log("m1")[known:].count(TAKEN) < 2:
             self.overwrite()
             self.ctl("m1", f"compact {self.put('last', '', node='m1')}")
 
         # The leader answers, but cannot reach the member.
-        elsewhere = urls_at(self.reserve_member_ports("elsewhere", 1))
-        self.run_member("m3", f"--listen-peer-urls={elsewhere}", "--heartbeat-interval=25", "--election-timeout=250", wait=False)
+        unreachable = f"--listen-peer-urls={urls_at(self.reserve_member_ports('elsewhere', 1))}"
+        self.run_member("m3", unreachable, "--election-timeout=30000", wait=False)
+        for line in (SKIPS, "serves etcd's clients"):
+            self.wait_for_log("m3", line, self.log_starts["m3"])
+        self.assertEqual([self.page("m3", path)[0] for path in ("/livez", "/metrics", "/readyz")], [200, 200, 503])
+        for command in ("get key0 --consistency=s", "put key0 new"):
+            refused = self.attempt(f"ETCDCTL_COMMAND_TIMEOUT=2s etcdctl --endpoints {HOST}:{self.ports['m3']} {command}")
+            self.assertNotEqual(refused.returncode, 0, refused)
+        self.stop("m3")
+        self.assertEqual(self.revision_in(DATABASE), exported)
+
+        self.run_member("m3", unreachable, "--heartbeat-interval=25", "--election-timeout=250", wait=False)
         for line in (SKIPS, "loads its own state", f"has {KEYS} keys"):
             self.wait_for_log("m3", line, self.log_starts["m3"])
-        self.kill("m3")
+        self.stop("m3")
+        self.assertEqual(self.revision_in(DATABASE), exported)
 
         self.run_member("m3")
         self.assertRegex(self.log("m3")[self.log_starts["m3"]:], f"(?s){SKIPS}.*has installed a snapshot of {KEYS + 1} keys")
         self.assertEqual(self.count_keys(), KEYS)
+        self.assertIn(b"is a placeholder", self.attempt(f"etcdctl snapshot status {DATABASE}").stderr)

@@ -77,6 +77,14 @@ TEST_F(SkippedState, IsNeededIfNoSnapshotComes) {
     EXPECT_GT(status(3).keys, 0U) << "as far as the stored commit index";
 }
 
+TEST_F(SkippedState, IsNeededIfTheDiskHasNoRoomForTheSnapshot) {
+    fall_behind();
+    cluster.restart(3, true);
+    cluster.disk(3).free_bytes = bytes_left_to_log;
+    cluster.heal();
+    EXPECT_TRUE(gives_up_within(15s));
+}
+
 TEST_F(SkippedState, IsNeededIfTheLogContinues) {
     cluster.request(1, "w", put(1, "k1", "new"));
     cluster.advance(60ms);
