@@ -2,6 +2,7 @@
 import json
 
 from etcd_api.fixture import urls_at
+from harness.certificates import Issuer
 from harness.conditions import HOST
 from runbooks.fixture import RunbookCase
 
@@ -11,7 +12,15 @@ SKIPS = "skips its state"
 TAKEN = "has taken a snapshot"
 
 
-class Return(RunbookCase):
+class Return(Issuer, RunbookCase):
+    peer_scheme = "https"
+
+    def setUp(self):
+        super().setUp()
+        self.issue_authority("ca")
+        self.issue_host("peer")
+        self.env |= {"ETCD_PEER_CERT_FILE": "peer.crt", "ETCD_PEER_KEY_FILE": "peer.key", "ETCD_PEER_TRUSTED_CA_FILE": "ca.crt"}
+
     def overwrite(self):
         for number in range(KEYS):
             self.put(f"key{number}", "v" * 10**6, node="m1")
@@ -33,7 +42,7 @@ class Return(RunbookCase):
             self.ctl("m1", f"compact {self.put('last', '', node='m1')}")
 
         # The leader answers, but cannot reach the member.
-        unreachable = f"--listen-peer-urls={urls_at(self.reserve_member_ports('elsewhere', 1))}"
+        unreachable = f"--listen-peer-urls={urls_at(self.reserve_member_ports('elsewhere', 1), 'https')}"
         self.run_member("m3", unreachable, "--election-timeout=30000", wait=False)
         for line in (SKIPS, "serves etcd's clients"):
             self.wait_for_log("m3", line, self.log_starts["m3"])
