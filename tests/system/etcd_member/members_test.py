@@ -106,11 +106,17 @@ class Members(MemberCase):
         self.assertNotEqual(stranger.wait(PATIENCE), 0)
         self.assertIn("run 'etcdctl member add'", self.log("m2"))
         joiner = f"kvctl --endpoints {self.joiner_endpoint('m1')}"
-        for command in ("get key", "put key value", "snapshot save all.kvb", "endpoint status", "user add mallory",
+        for command in ("get key", "put key value", "snapshot save all.kvb", "user add mallory",
                         "member add m2 --peer-urls tcp://127.0.0.1:1", "member update m1 --peer-urls tcp://127.0.0.1:1", "member remove m1"):
             done = self.attempt(f"{joiner} {command}")
             self.assertIn(b"only admits a node that was announced", done.stderr, command)
         self.assertEqual(list(self.members("m1")), ["m1"])
+
+        # A member that starts asks who leads, and where that log begins. The status has nothing else.
+        self.put("key", "value", node="m1")
+        status = json.loads(self.sh(f"{joiner} endpoint status -w json"))[0]["Status"]
+        self.assertEqual([status.pop(name) for name in ("level", "readsLevel")], [1, 1])  # These are the defaults.
+        self.assertEqual({name for name, value in status.items() if value and value != "0"}, {"header", "leader", "raftTerm", "role"})
 
     def test_force_new_cluster_keeps_the_data_and_takes_new_members(self):
         names = ["m1", "m2", "m3"]
