@@ -17,11 +17,18 @@ groups:
           summary: "{{ $labels.instance }} has no leader"
           description: "More than half of the members must run and hear each other; 'kvctl doctor' tells who does not."
       - alert: KvbusAlarm
-        expr: kvbus_alarm == 1
+        expr: kvbus_alarm{type!="WITNESS"} == 1
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} refuses work: {{ $labels.type }}"
           description: "'kvctl alarm list' tells the way out."
+      - alert: KvbusWitnessStandsIn
+        expr: kvbus_witness_stands_in == 1
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reports that new writes may be on one disk only"
+          description: "A member is down or slow; 'kvctl doctor' tells which. Stop no other member until it is back."
       - alert: KvbusUnhealthy
         expr: kvbus_healthy == 0
         for: 2m

@@ -12,11 +12,12 @@ namespace kvbus {
 enum class MemberChangeKind : std::uint8_t {
     add = 1,  // `member`, an id that was never used, as a learner with name and peer_url; takes the place of
               // a learner that has both
-    remove = 2,   // `member`, for good: it can come back under a new id only
-    promote = 3,  // `member`, a learner that has caught up, gets a vote
-    update = 4,   // `member` is at another peer_url from now on
-    replace = 5,  // `successor`, which has caught up, votes in the place of `member`, which is removed
-    lead = 6,     // `member`, which votes, takes over from the leader
+    remove = 2,       // `member`, for good: it can come back under a new id only
+    promote = 3,      // `member`, a learner that has caught up, gets a vote
+    update = 4,       // `member` is at another peer_url from now on
+    replace = 5,      // `successor`, which has caught up, votes in the place of `member`, which is removed
+    lead = 6,         // `member`, which votes, takes over from the leader
+    add_witness = 7,  // As `add`, but the member is a witness: it gets no data, and no MemberList has it.
 };
 
 struct MemberChange {

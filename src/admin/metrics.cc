@@ -53,6 +53,7 @@ void add_role(Exposition& out, const wire::NodeStatus& status) {
     out.single(wire::gauge("raft_has_leader", "1 when the node knows a leader."),
                status.header.leader ? 1 : 0);
     out.single(wire::gauge("raft_is_leader", "1 when the node leads."), leads ? 1 : 0);
+    out.single(wire::gauge("is_witness", "1 when the node is a witness."), status.role == "witness" ? 1 : 0);
     out.each_peer(wire::gauge("peer_silence_seconds", "Time since the last message of a member."),
                   status.peers,
                   [](const PeerStatus& peer) { return std::chrono::milliseconds(peer.silence_ms); });
@@ -84,7 +85,7 @@ std::string metrics_of(const wire::NodeStatus& status, bool is_healthy) {
     out.single(wire::gauge("healthy", "1 while /health succeeds."), is_healthy ? 1 : 0);
     out.single(wire::gauge("revision", "The last revision that the node has."), status.header.revision.value);
     out.describe(wire::gauge("alarm", "1 while this alarm is active."));
-    for (const char* type : {"NOSPACE", "MEMORY", "CORRUPT", "SPLIT"})
+    for (const char* type : {"NOSPACE", "MEMORY", "CORRUPT", "SPLIT", "WITNESS"})
         out.sample("alarm", fmt::format("type=\"{}\"", type),
                    std::ranges::count(status.alarms, type, &Alarm::type));
     add_role(out, status);

@@ -68,9 +68,10 @@ std::string member_row(const wire::NodeStatus& status, const PeerStatus& member)
         R"(<tr><th scope="row">{}<br><small>{}</small></th><td class="{}">{}</td><td>{}</td><td class="{}">{}</td></tr>)",
         escaped(member.name), listed == status.members.end() ? "" : escaped(listed->client_url),
         leads ? "leader" : "",
-        leads               ? "leader"
-        : member.is_learner ? "learner"
-                            : "follower",
+        leads                          ? "leader"
+        : status.is_witness(member.id) ? "witness"
+        : member.is_learner            ? "learner"
+                                       : "follower",
         knows_lag              ? grouped(member.lag)
         : leads                ? "0"
         : status.header.leader ? "<small>see the leader</small>"

@@ -11,7 +11,9 @@ std::string role_in_words(const EndpointStatus& status) {
     const std::string term = " in term " + std::to_string(status.header.term);
     if (status.header.leader == status.header.node) return "leader" + term;
     const auto leader = std::ranges::find(status.peers, status.header.leader, &PeerStatus::id);
-    return (status.is_learner ? "learner" : "follower") +
+    return (status.role == "witness" ? "witness"
+            : status.is_learner      ? "learner"
+                                     : "follower") +
            (leader == status.peers.end() ? "" : " of " + leader->name) + term;
 }
 

@@ -129,6 +129,23 @@ enum class Mutant : std::uint8_t {
     // One replica is not as the others.
     state_differs_on_one_node,
     damaged_record_in_snapshot,
+
+    // Witnesses, in the order of the rules in raft/witness.h.
+    witness_votes_twice,
+    witness_ignores_floor,
+    witness_ignores_holders,
+    witness_forgets_holders,
+    witness_takes_record_of_earlier_term,
+    witness_takes_earlier_record,
+    witness_ack_before_sync,
+    witness_counted_before_ack,
+    witness_counted_for_former_holders,
+    witness_counted_with_one_holder,
+    witness_floor_below_commit,
+    witness_floor_below_election,
+    blank_witness_votes,
+    witness_restored_without_confirmation,
+    blank_witness_takes_delayed_record,
 };
 
 #ifdef KVBUS_SIMULATED

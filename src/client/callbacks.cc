@@ -96,6 +96,14 @@ Candidacy result_for(const Client::OnCampaign&, wire::Reply& reply) {
 MemberList result_for(const Client::OnMembers&, wire::Reply& reply) {
     return {reply.head.header, std::move(std::get<wire::MembersReply>(reply.body).members)};
 }
+Roster result_for(const OnRoster&, wire::Reply& reply) {
+    Roster roster{result_for(Client::OnMembers{}, reply)};
+    for (Member& witness : std::get<wire::MembersReply>(reply.body).witnesses) {
+        roster.witnesses.push_back(witness.id);
+        roster.members.push_back(std::move(witness));
+    }
+    return roster;
+}
 SnapshotTaken result_for(const Client::OnSnapshot&, wire::Reply& reply) {
     auto& taken = std::get<wire::SnapshotReply>(reply.body);
     return {reply.head.header, taken.at_least.value, std::move(taken.manifest)};

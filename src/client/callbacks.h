@@ -7,6 +7,7 @@
 
 #include <kvbus/client.h>
 
+#include "client/roster.h"
 #include "client/session.h"
 
 namespace kvbus::client {
@@ -19,6 +20,7 @@ using OnWatchAnswer = std::function<void(Result<WatchAnswer>)>;
 using OnLogin = std::function<void(Result<wire::LoginReply>)>;
 using OnConnections = std::function<void(Result<ConnectionList>)>;
 using OnSettings = std::function<void(Result<SettingList>)>;
+using OnRoster = std::function<void(Result<Roster>)>;
 using OnNodeStatus = std::function<void(Result<wire::NodeStatus>)>;
 using OnUsage = std::function<void(Result<UsagePart>)>;
 using OnTimeline = std::function<void(Result<wire::Timeline>)>;
@@ -29,7 +31,7 @@ using Callback =
                  Client::OnTxn, Client::OnLease, Client::OnDone, Client::OnLeaseStatus, Client::OnLeases,
                  Client::OnStatus, Client::OnMembers, Client::OnCampaign, Client::OnSnapshot,
                  Client::OnSnapshotChunk, OnWatchAnswer, Client::OnAuth, OnLogin, OnConnections, OnSettings,
-                 OnUsage, OnNodeStatus, OnTimeline, OnDiskHistory, OnDatabasePiece>;
+                 OnUsage, OnNodeStatus, OnTimeline, OnDiskHistory, OnDatabasePiece, OnRoster>;
 
 // Calls it with the error, or with the reply in the form that the interface promises.
 void deliver(Callback callback, Error error);

@@ -38,6 +38,18 @@ Driven* loop_of(Client& client) {
     return Client::Impl::of(client).loop();
 }
 
+Result<Roster> roster(Client& client) {
+    return Client::Impl::of(client).ask<Roster>(wire::MembersRequest{});
+}
+
+void roster_async(Client& client, OnRoster done) {
+    Client::Impl::of(client).submit(wire::MembersRequest{}, std::move(done));
+}
+
+Result<Roster> change_roster(Client& client, const MemberChange& change) {
+    return Client::Impl::of(client).ask<Roster>(change);
+}
+
 Result<wire::NodeStatus> full_status(Client& client, const std::string& endpoint) {
     if (const Result<void> valid = Client::Impl::of(client).check_endpoint(endpoint); !valid)
         return valid.error();

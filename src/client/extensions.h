@@ -16,6 +16,7 @@
 #include "client/links/hosting.h"
 #include "client/locks/claim.h"
 #include "client/password_proof.h"
+#include "client/roster.h"
 #include "client/watch_place.h"
 #include "wire/client_frames.h"
 
@@ -44,6 +45,11 @@ enum class Staleness : std::uint8_t { never, as_last_resort };
 [[nodiscard]] std::optional<EndpointStatus> newest_without_leader(Client& client,
                                                                   const std::vector<std::string>& endpoints,
                                                                   const std::function<bool()>& is_cancelled);
+
+// Client::members() and change_members(), with the witnesses.
+[[nodiscard]] Result<Roster> roster(Client& client);
+void roster_async(Client& client, std::function<void(Result<Roster>)> done);
+[[nodiscard]] Result<Roster> change_roster(Client& client, const MemberChange& change);
 
 // Client::status(), with the figures that the public struct lacks.
 [[nodiscard]] Result<wire::NodeStatus> full_status(Client& client, const std::string& endpoint);

@@ -137,6 +137,7 @@ bool Gateway::has_quota_for(std::size_t bytes) {
 }
 
 std::vector<Alarm> Gateway::alarms_with(std::vector<Alarm> of_node) const {
+    of_node = wire::without_warnings(std::move(of_node));
     if (shared.refused_bytes > 0 && of_node.empty()) of_node.push_back({.type = "NOSPACE"});
     return of_node;
 }

@@ -18,8 +18,10 @@ HealthState health_state_of(const Gateway& gateway) {
                       .has_leader = cluster.has_leader(),
                       .is_migrating = gateway.is_migrating(),
                       .is_ready_as_learner = !gateway.options.is_kvbus_etcd};
-    if (const EndpointStatus* own = cluster.own_status()) {
+    if (const wire::NodeStatus* own = cluster.own_status()) {
         state.is_learner = own->is_learner;
+        state.is_witness = own->role == "witness";
+        state.is_blank_witness = own->is_blank_witness != 0;
         for (const Alarm& alarm : gateway.alarms_with(own->alarms))
             state.alarms.push_back(etcd_name_of(alarm));
     }

@@ -14,6 +14,7 @@
 #include "config/etcd_urls.h"
 #include "kvd/api/api_settings.h"
 #include "kvd/keys.h"
+#include "kvd/witness/witness_settings.h"
 #include "process/machine_memory.h"
 #include "wire/limits.h"
 #include "wire/members.h"
@@ -23,6 +24,7 @@ namespace kvbus::kvd {
 namespace {
 
 constexpr std::uint64_t memory_budget_min = 64 << 20;
+constexpr std::uint64_t priority_max = 1000;
 constexpr std::uint64_t history_bytes_min = 1 << 20;
 constexpr std::uint64_t snapshot_log_bytes_min = 1 << 20;
 
@@ -338,9 +340,13 @@ Result<void> derive_identity(const Flags& flags, Config& config) {
     std::string canonical = flags.initial_cluster_token;
     for (const auto& member : config.members)
         canonical += "\n" + member.name + "=" + member.peer_url;
+    const Result<std::string> witness = founding_witness_in(flags, config);
+    if (!witness) return witness.error();
+    if (!witness->empty()) canonical += "\nwitness " + *witness;
     config.cluster = ClusterId{id_from(canonical)};
     for (auto& member : config.members) {
         member.id = NodeId{id_from(canonical + "\n" + member.name)};
+        if (member.name == *witness) config.founding_witness = member.id;
         if (member.name != config.name) continue;
         config.self = member.id;
         member.client_url = config.advertise_client;
@@ -475,6 +481,9 @@ Result<Config> check(const Flags& flags) {
         number_of<std::uint64_t>("hold-level", flags.hold_level, 0, machine::level_newest.value);
     if (!held.ok()) return held.error();
     config.held_level = machine::Level{*held};
+    const auto priority = number_of<std::uint64_t>("leader-priority", flags.leader_priority, 0, priority_max);
+    if (!priority.ok()) return priority.error();
+    config.leader_priority = *priority;
     const auto threads = flags.io_threads.empty() ? 1 : number_of<int>("io-threads", flags.io_threads, 1, 8);
     if (!threads.ok()) return threads.error();
     config.io_threads = *threads;
@@ -484,6 +493,7 @@ Result<Config> check(const Flags& flags) {
     config.disk_history = std::move(*disk_history);
     if (auto log = check_log(flags, config); !log.ok()) return log.error();
     if (auto api = check_api(flags, config); !api.ok()) return api.error();
+    if (auto witness = check_witness(flags, config); !witness.ok()) return witness.error();
     return config;
 }
 

@@ -60,6 +60,9 @@ struct Config {
     bool is_founder = false;        // --initial-cluster was given, and must be what the data directory says
     std::vector<std::string> join;  // client URLs of the cluster to join; empty: none
     bool stays_learner = false;
+    bool is_witness = false;
+    NodeId founding_witness;  // of --initial-witness
+    std::uint64_t leader_priority = 0;
     Duration heartbeat_interval{};
     Duration election_timeout{};  // the shortest; the longest is twice that
     Duration leader_timeout{};    // zero: none
@@ -129,6 +132,9 @@ struct Flags {
     std::string join;             // URL[,URL…]; default: none
     std::string new_addresses;    // NAME=URL[,…]; default: none
     std::string no_auto_promote = "false";
+    std::string witness = "false";
+    std::string initial_witness;  // default: none
+    std::string leader_priority = "0";
     std::string hold_level = "0";
     std::string initial_cluster_token = "kvbus";
     std::string heartbeat_interval = duration_text(raft::Config{}.heartbeat_interval);

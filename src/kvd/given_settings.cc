@@ -55,6 +55,12 @@ constexpr FlagText all_flags[] = {
      true},
     {"initial-cluster-token", &Flags::initial_cluster_token,
      "Distinguishes clusters with the same initial members"},
+    {"witness", &Flags::witness, "This member is a witness: it votes, but holds no data and serves no keys",
+     true},
+    {"initial-witness", &Flags::initial_witness,
+     "The name of the witness in --initial-cluster, the same on each member (default: none)"},
+    {"leader-priority", &Flags::leader_priority,
+     "Leadership moves to the member with the highest priority that has been healthy for 15 s; 0 to 1000"},
     {"hold-level", &Flags::hold_level,
      "Do not raise the cluster level above this one, so that an upgrade can be taken back; 0: no hold"},
     {"heartbeat-interval", &Flags::heartbeat_interval, "Time between a leader's heartbeats"},
@@ -104,7 +110,8 @@ constexpr FlagText all_flags[] = {
 constexpr std::string_view changing_flags[] = {
     "http-public",       "request-timeout", "disk-free-min",      "memory-limit",         "history-bytes",
     "history-revisions", "history-age",     "snapshot-log-bytes", "snapshot-log-percent", "snapshot-log-kept",
-    "history-min-age",   "max-txn-ops",     "log-level",          "log-format",           "hold-level"};
+    "history-min-age",   "max-txn-ops",     "log-level",          "log-format",           "hold-level",
+    "leader-priority"};
 
 Result<void> add_setting(GivenSettings& given, const FlagText& flag, const FileSetting& setting) {
     if (!given.origins.emplace(flag.name, setting.place).second) return {};

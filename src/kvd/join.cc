@@ -11,6 +11,7 @@
 #include "base/log.h"
 #include "base/random.h"
 #include "bus/local/tunnel_request.h"
+#include "client/extensions.h"
 #include "kvd/peers/peer_port_client.h"
 #include "net/sockets.h"
 #include "wire/addresses/peer_address.h"
@@ -126,11 +127,26 @@ NodeId announced_id(const Config& config, const MemberList& list) {
     return {};
 }
 
+// Returns the id that this witness had before it lost its disk, if any. Under kvd a learner can take a new
+// one.
+NodeId former_id(const Config& config, const client::Roster& list) {
+    for (const Member& member : list.members)
+        if (config.is_witness && list.is_witness(member.id) && member.name == config.name &&
+            is_own_address(config, member.peer_url) && (!member.learner || config.sockets))
+            return member.id;
+    return {};
+}
+
+bool is_new_id(const MemberList& list, NodeId id) {
+    const auto member = std::ranges::find(list.members, id, &Member::id);
+    return member == list.members.end() || wire::is_announced(*member);
+}
+
 // Through a tunnel a node cannot add itself. The member that answers may learn of the announcement late.
-Result<MemberList> await_announcement(const Config& config, Client& client) {
+Result<client::Roster> await_announcement(const Config& config, Client& client) {
     for (Instant end = never; monotonic_now() < end;) {
-        auto members = client.members();
-        if (!members.ok() || announced_id(config, *members)) return members;
+        auto members = client::roster(client);
+        if (!members.ok() || announced_id(config, *members) || former_id(config, *members)) return members;
         end = std::min(end, monotonic_now() + std::max<Duration>(3s, config.election_timeout));
         std::this_thread::sleep_for(pause_between_tries);
     }
@@ -146,42 +162,52 @@ Result<wire::Identity> newcomer(const Config& config) {
     log_info("node " + config.name + " asks " + urls_of(config) + " to join");
     const std::unique_ptr<Client> owned = client_of(config, first_answer(config));
     Client& client = *owned;
-    auto members = config.sockets ? await_announcement(config, client) : client.members();
+    auto members = config.sockets ? await_announcement(config, client) : client::roster(client);
     // A node that is behind may know neither of an announcement nor that its id was taken. So it catches up
     // for a read, and the answer to a change is the leader's.
     if (!config.sockets && members.ok() && members->header.leader &&
         client.get(config.name, {.count_only = true}).ok())
-        members = client.members();
+        members = client::roster(client);
     if (const NodeId id = members.ok() ? announced_id(config, *members) : NodeId{})
-        members = client.change_members(
+        members = client::change_roster(
+            client,
             {.kind = MemberChangeKind::update, .member = id, .peer_url = address_in(config, *members, id)});
     if (!members.ok()) return cannot_join(config, members.error());
-    const NodeId id = announced_id(config, *members);
+    const NodeId id = std::max(announced_id(config, *members), former_id(config, *members));
     return wire::Identity{members->header.cluster, id ? id : NodeId{random_seed() | 1}, config.name};
 }
 
-Result<void> join(const Config& config, const wire::Identity& identity) {
+Result<Joined> join(const Config& config, const wire::Identity& identity) {
     const std::unique_ptr<Client> owned = client_of(config, one_try(config));
     Client& client = *owned;
-    MemberChange add{.kind = MemberChangeKind::add,
+    MemberChange add{.kind = config.is_witness ? MemberChangeKind::add_witness : MemberChangeKind::add,
                      .member = identity.node,
                      .name = config.name,
                      .stays_learner = config.stays_learner,
                      .reads_level = machine::level_newest.value};
     const Instant begun = monotonic_now();
-    for (;;) {
-        auto members = client.members();
+    for (bool is_new = false;;) {
+        auto members = client::roster(client);
         if (members.ok() && members->header.cluster != identity.cluster) return other_cluster(config);
+        // After a restore, the cluster needs its witness before it reaches the level that admits a new one.
+        if (members.ok() && config.is_witness && members->is_witness(identity.node) &&
+            votes(*members, identity.node) && !is_new)
+            return Joined::again;
         if (members.ok()) {
+            is_new = is_new || is_new_id(*members, identity.node);
             add.peer_url = address_in(config, *members, identity.node);
-            members = client.change_members(add);
+            members = client::change_roster(client, add);
         }
-        if (members.ok() && votes(*members, identity.node)) return id_is_taken(config);
+        if (members.ok() && votes(*members, identity.node) && !config.is_witness) return id_is_taken(config);
         if (members.ok()) {
             log_info("node " + config.name + " joins " + described(config, *members));
-            return {};
+            return is_new && !votes(*members, identity.node) ? Joined::with_new_id : Joined::again;
         }
-        const Error& why = members.error();
+        Error why = members.error();
+        if (config.is_witness && why.code == Code::unsupported)
+            why = {
+                Code::unavailable,
+                "a member runs a release that knows no witness; upgrade all members to kvbus 0.28 or later"};
         const bool may_pass =
             category_of(why.code) == Category::unavailable || why.code == Code::outcome_unknown;
         if (!may_pass || monotonic_now() - begun > patience) return cannot_join(config, why);

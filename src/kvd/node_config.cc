@@ -101,6 +101,8 @@ node::Config node_config(const Config& config, const wire::Identity& identity, c
     node.request_bytes_max = config.request_bytes_max;
     node.txn_operations_max = config.txn_operations_max;
     node.held_level = config.held_level;
+    node.leader_priority = config.leader_priority;
+    node.preference_wait = std::max(node.preference_wait, 10 * config.election_timeout);
     node.keys = config.keys;
     if (config.api)
         node.member_rules = {
@@ -131,6 +133,7 @@ node::Config node_config(const Config& config, const wire::Identity& identity, c
     node.raft.pacing_interval = std::min(pacing_interval_max, config.heartbeat_interval / 10);
     node.raft.leader_timeout = config.leader_timeout;
     node.raft.campaigns_after_restart = true;
+    node.raft.is_witness = config.is_witness;
     node.raft.seed = random_seed();
     return node;
 }

@@ -15,6 +15,7 @@
 
 #include "base/log.h"
 #include "kvd/exit_status.h"
+#include "kvd/witness/witness_settings.h"
 #include "node/apply.h"
 #include "raft/membership.h"
 #include "storage/data_dir.h"
@@ -59,6 +60,9 @@ Result<Survivor> open(const fs::path& dir) {
     };
     auto opened = storage::LogStore::open({.dir = dir, .identity = {}, .provisional = true}, apply);
     if (!opened.ok()) return opened.error();
+    if (belongs_to_witness(*opened))
+        return Error{Code::invalid_argument,
+                     dir.native() + " is that of a witness, and has no data; take that of another member"};
     storage::Recovered& recovered = opened->recovered;
     Survivor survivor{.identity = opened->identity,
                       .machine = std::move(recovered.machine),
@@ -101,7 +105,7 @@ std::string others_than(const Survivor& survivor) {
     const auto directory = wire::decode_directory(survivor.membership.directory.view());
     std::string names;
     for (const NodeId node : raft::voters_of(survivor.membership)) {
-        if (node == survivor.identity.node) continue;
+        if (node == survivor.identity.node || raft::is_witness(survivor.membership, node)) continue;
         const auto known = directory.ok() ? std::ranges::find(*directory, node, &wire::MemberRecord::id)
                                           : std::vector<wire::MemberRecord>::const_iterator{};
         const bool has_name = directory.ok() && known != directory->end();

@@ -20,6 +20,7 @@
 #include "kvd/process_id.h"
 #include "kvd/running/running_node.h"
 #include "kvd/supervision.h"
+#include "kvd/witness/witness_settings.h"
 #include "node/apply.h"
 #include "node/node.h"
 #include "process/exit_on_stop.h"
@@ -34,7 +35,7 @@ namespace kvbus::kvd {
 namespace {
 
 void tell_memory_limit(const Config& config) {
-    if (config.memory_limit_bytes == 0) return;
+    if (config.memory_limit_bytes == 0 || config.is_witness) return;
     log_info("node " + config.name + " takes up to " + std::to_string(config.memory_limit_bytes >> 20) +
              " MiB of state (--memory-limit), within " + std::to_string(config.memory.total >> 20) +
              " MiB for the process (--memory-budget)");
@@ -58,7 +59,7 @@ Result<storage::LogStore::Opened> recover(const Config& config, storage::Archive
                                   .disk_free_min = config.disk_free_bytes_min,
                                   .is_obsolete = std::bind_front(&LeaderProbe::is_obsolete, &probe)};
     if (config.join.empty()) {
-        options.membership = wire::founding_membership(config.members);
+        options.membership = wire::founding_membership(config.members, config.founding_witness);
     } else {
         options.newcomer = [&] { return newcomer(config); };
     }
@@ -84,11 +85,18 @@ Result<storage::LogStore::Opened> recover(const Config& config, storage::Archive
 }
 
 // The log of who has joined begins at once with what the leader sends.
-Result<void> join_if_told(const Config& config, const storage::LogStore::Opened& opened) {
+Result<void> join_if_told(const Config& config, storage::LogStore::Opened& opened) {
     if (config.join.empty()) return {};
-    const bool has_joined = opened.recovered.last || opened.recovered.snapshot;
+    storage::Recovered& stored = opened.recovered;
+    std::optional<raft::WitnessRecord>& record = stored.hard_state.record;
     const ExitOnSignal while_waiting;
-    return has_joined ? check_cluster(config, opened.identity) : join(config, opened.identity);
+    if (stored.last || stored.snapshot || (record && record->serial != 0))
+        return check_cluster(config, opened.identity);
+    const Result<Joined> joined = join(config, opened.identity);
+    if (!joined) return joined.error();
+    // A witness with a new id has no votes that it could have lost, and so need not start blank.
+    if (config.is_witness && *joined == Joined::with_new_id && !record) record.emplace();
+    return {};
 }
 
 // When nobody can have heard of a node that is new, its next start is free to give it another name.
@@ -107,7 +115,8 @@ Error nothing_moved(const Config& config) {
 }
 
 bus::PeerSockets first_peer_sockets(const Config& config, const storage::LogStore::Opened& opened) {
-    if (config.keys || config.sockets) return bus::PeerSockets::dealer_router;
+    if (config.keys || config.sockets || config.is_witness || !opened.recovered.membership.witnesses.empty())
+        return bus::PeerSockets::dealer_router;
     if (opened.is_new && config.join.empty()) return bus::PeerSockets::tentative;
     const machine::Level level = opened.is_new ? level_to_join(config) : opened.recovered.machine.level();
     return level < machine::level_dealer_router ? bus::PeerSockets::push_pull
@@ -170,6 +179,7 @@ Result<void> serve(const Config& config, const CommandLine& line) {
     const auto gone = storage::read_mark(config.data_dir, storage::Mark::removed);
     if (!gone.ok()) return gone.error();
     if (*gone) return removal_of(config);
+    if (auto checked = check_no_backup_at_witness(config); !checked.ok()) return checked;
     const auto archive = open_archive(config);
     ProcessHeap heap(config.memory);
     HostedHistory history(config);
@@ -178,6 +188,8 @@ Result<void> serve(const Config& config, const CommandLine& line) {
     auto recovered =
         recover(config, archive.ok() ? archive->get() : nullptr, history, heap, probe, stop_signal);
     if (!recovered.ok()) return recovered.error();
+    if (auto fits = check_role_of_directory(config, *recovered); !fits.ok())
+        return given_up(*recovered, fits.error());
     if (!archive.ok()) return given_up(*recovered, archive.error());
     if (!http.ok()) return given_up(*recovered, http.error());
     if (recovered->is_new && !config.moved.empty()) return given_up(*recovered, nothing_moved(config));

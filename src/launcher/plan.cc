@@ -49,6 +49,7 @@ class Planner {
         set("serve-etcd", "true");
         // Kubernetes kills a container 30 s after SIGTERM.
         plan_.export_timeout = *parse_go_duration(settings_.text("export-db-timeout", "20s"));
+        if (settings_.is_on("witness")) plan_.export_timeout = {};
         plan_.forces_new_cluster = settings_.is_on("force-new-cluster");
         const std::int64_t bump = number("force-new-cluster-bump-amount");
         if (bump < 0) return settings_.error("force-new-cluster-bump-amount", "must not be negative");

@@ -18,7 +18,15 @@ Admission Node::admission(Port port, std::string_view key) const {
     const bool is_known =
         port == Port::nodes ? !gate.node_with(key).empty() : gate.client_with(key).value != 0;
     if (is_known) return Admission::admitted;
-    return state_->knows_all_keys() ? Admission::refused : Admission::not_yet;
+    // A witness knows the members' keys while it follows a leader.
+    const bool knows_all_keys = state_->config.raft.is_witness
+                                    ? port == Port::nodes && serving() && !gate.cluster_keys().empty()
+                                    : state_->knows_all_keys();
+    return knows_all_keys ? Admission::refused : Admission::not_yet;
+}
+
+const std::vector<std::string>& Node::cluster_keys() const {
+    return state_->gate.cluster_keys();
 }
 
 std::string_view Node::foreign_keys() const {
@@ -112,7 +120,7 @@ Result<void> Node::State::check_joiner(const wire::Request& request) const {
     const auto* change = std::get_if<MemberChange>(&request.body);
     const Member* place = change == nullptr ? nullptr : membership.members().find(change->member);
     if (place != nullptr && place->peer_url == change->peer_url &&
-        (change->kind == MemberChangeKind::add || change->kind == MemberChangeKind::update) &&
+        (wire::adds_member(*change) || change->kind == MemberChangeKind::update) &&
         (wire::is_announced(*place) || change->name.empty() || change->name == place->name))
         return {};
     return Error{

@@ -255,6 +255,9 @@ void Node::peer_frame(Instant now, std::string_view bytes, std::string_view key)
     std::string_view problem =
         frame.ok() ? validate_header(frame->header, node.config) : frame.error().message;
     if (problem.empty() && node.config.keys) problem = node.flaw_of_key(frame->header.from, key);
+    if (problem.empty() && node.membership.members().is_witness(frame->header.from) &&
+        !may_come_from_witness(frame->body))
+        problem = "a witness may not send it";
     if (problem.empty()) problem = node.check_founding(now, *frame);
     const auto* greeting = frame.ok() ? std::get_if<wire::Greeting>(&frame->body) : nullptr;
     if (frame.ok() && problem.empty()) {
@@ -299,7 +302,8 @@ void Node::State::deliver(Instant now, NodeId from, wire::PeerBody& body) {
         [&](wire::Greeting& greeting) {
             membership.on_greeting(now, from, greeting);
             writes.on_greeting(now, from, greeting);
-            if (!greeting.reply_wanted) replica.core.set_round_trip(membership.members().round_trip());
+            if (!greeting.reply_wanted)
+                replica.core.set_round_trip(membership.members().round_trip_of_election());
         },
         [&](wire::Dismissal&) { membership.on_dismissal(); },
         [&](wire::ForwardedChange& change) { member_changes.on_forwarded_change(now, from, change); },

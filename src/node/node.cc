@@ -57,6 +57,8 @@ Node::State::State(Config settings, Boot boot, Ports outside, Instant now)
       started(now) {
     answers.on_denial(
         [this](const Asker& asker, Code code, std::string_view why) { audit.refused(asker, code, why); });
+    if (config.raft.is_witness) replica.machine.raise_level(machine::level_witness);
+    alarms.set_witness(config.raft.is_witness);
     update_reply_header();
     if (!boot.lacks_state) return;
     alarms.set_state_dropped(true);
@@ -79,6 +81,7 @@ void Node::State::turn(Instant now) {
     membership.turn(now);
     full_disk.turn(now);
     resignation.turn(now);
+    preferred_leader.turn(now);
     if (health.check_other_foundings(now)) on_standing_changed(now);
     health.check_foreign_peers(now);
     if (!bootstrap.is_complete())
@@ -93,7 +96,8 @@ void Node::State::turn(Instant now) {
         writes.record(now, token);
     writes.drop_unwanted(now);
     if (may_submit_writes()) writes.submit(now);
-    reads.submit(now);
+    if (!config.raft.is_witness) reads.submit(now);
+    witnesses.update_brief();
     carry_out(now, replica.core.take());
     // A write that stores nothing and waits for nothing is durable already, and the core may then have more.
     while (const auto durable = promises.durable_already()) {
@@ -104,7 +108,10 @@ void Node::State::turn(Instant now) {
     writes.answer_forwarded(now);
     writes.extend_clock(now);
     member_changes.answer(now);
-    health.log_outage(now, newcomer.has_nothing(), lost_entries.is_old_copy(), snapshots.is_fetching());
+    witnesses.update_alarm(now);
+    const bool is_blank_witness = config.raft.is_witness && !replica.core.witness_record();
+    health.log_outage(now, newcomer.has_nothing() || is_blank_witness, lost_entries.is_old_copy(),
+                      snapshots.is_fetching());
     if (health.scrub(now)) on_standing_changed(now);
     if (health.verify(now)) on_standing_changed(now);
     if (snapshots.needs_state_dropped()) drop_state(now);
@@ -237,6 +244,7 @@ void Node::State::on_role(Instant now, const raft::Role& role) {
     if (before.term == role.term && before.leader == role.leader) return;
     log_info("node " + config.name + " " + describe(role, membership.members()));
     if (role.leader) ++counters.leader_changes;
+    preferred_leader.on_leader(now, role.leader);
     if (before.kind == raft::RoleKind::leader) writes.stopped_leading();
     writes.leader_changed();
     reads.leader_changed();
@@ -325,6 +333,7 @@ void Node::change_settings(Instant now, const Config& config) {
     own.snapshots = config.snapshots;
     own.txn_operations_max = config.txn_operations_max;
     own.held_level = config.held_level;
+    own.leader_priority = config.leader_priority;
     own.settings = config.settings;
     state_->membership.on_new_settings();
     state_->alarms.change_limits({own.disk_free_bytes_min, own.memory_limit_bytes});

@@ -93,6 +93,8 @@ struct Config {
     Duration request_timeout_max = std::chrono::seconds{60};
     machine::Level reads = machine::level_newest;  // what this node says that it reads
     machine::Level held_level{};                   // the cluster's level is not raised above it; none: it is
+    std::uint64_t leader_priority = 0;             // leadership/preferred_leader.h
+    Duration preference_wait = std::chrono::seconds{15};  // for which a preferred member must be healthy
     std::uint64_t vote_lag_bytes_max = 1 << 20;  // of the log, that a learner may lack when it gets its vote
     // A node that begins a cluster alone serves nobody for so long: it may have been meant for another one,
     // whose members greet it by then.
@@ -192,7 +194,7 @@ class Node {
     void set_api_clients(ApiClients* clients);
 
     // Takes request_timeout, disk_free_bytes_min, memory_limit_bytes, memory, history_age_min,
-    // machine.history, snapshots, txn_operations_max, held_level and settings from there.
+    // machine.history, snapshots, txn_operations_max, held_level, leader_priority and settings from there.
     void change_settings(Instant now, const Config& config);
 
     // A leader first hands over, for an election timeout at most. A second call ends that wait.
@@ -222,6 +224,7 @@ class Node {
     [[nodiscard]] bool is_damaged() const;
 
     [[nodiscard]] Admission admission(Port port, std::string_view key) const;
+    [[nodiscard]] const std::vector<std::string>& cluster_keys() const;  // There are two during a rotation.
     // The fingerprint of other keys that this node found in the state as a leader; it serves nobody then.
     [[nodiscard]] std::string_view foreign_keys() const;
     void refused_connection(Instant now, Port port, std::string_view key, std::string_view host);

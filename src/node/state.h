@@ -11,6 +11,7 @@
 #include "node/health/resignation.h"
 #include "node/history/disk_history.h"
 #include "node/history/revision_times.h"
+#include "node/leadership/preferred_leader.h"
 #include "node/membership/bootstrap.h"
 #include "node/membership/lost_entries.h"
 #include "node/membership/member_changes.h"
@@ -20,6 +21,7 @@
 #include "node/promises.h"
 #include "node/refusal_log.h"
 #include "node/scheduling/long_work.h"
+#include "node/witness/witnesses.h"
 #include "node/writes/writes.h"
 #include "wire/access/rules.h"
 
@@ -98,7 +100,8 @@ struct Node::State {
     Logins logins{config, replica, gate, answers, audit};
     Alarms alarms{config.name, {config.disk_free_bytes_min, config.memory_limit_bytes}};
     Membership membership{config, replica, gate, logins, alarms, peers, ports.transport, answers};
-    MemberChanges member_changes{config, replica, membership, peers, answers, audit};
+    PreferredLeader preferred_leader{config, replica, membership.members()};
+    MemberChanges member_changes{config, replica, membership, preferred_leader, peers, answers, audit};
     Newcomer newcomer;
     LostEntries lost_entries{replica.core, newcomer};
     Bootstrap bootstrap;
@@ -106,6 +109,7 @@ struct Node::State {
     FullDisk full_disk{config, replica, ports.disk, membership.members(), alarms};
     Resignation resignation{config, replica, membership.members()};
     HealthMonitor health;
+    Witnesses witnesses{config, replica, membership.members(), health, gate, alarms};
 
     ClusterClock clock;
     DelegatedLeases delegated_leases{replica.machine, clock};

@@ -38,6 +38,11 @@ wire::NodeStatus Node::State::status(Instant now) const {
     const raft::Status raft = replica.core.status();
     const bool follows = replica.role.kind == raft::RoleKind::follower;
     status.role = replica.leads() ? "leader" : follows ? "follower" : "candidate";
+    if (config.raft.is_witness) status.role = "witness";
+    status.witnesses = replica.core.membership().witnesses;
+    status.witness_stands_in = replica.core.holders().empty() ? 0 : 1;
+    status.is_blank_witness = config.raft.is_witness && !replica.core.witness_record() ? 1 : 0;
+    status.leader_priority = config.leader_priority;
     status.is_learner = std::ranges::binary_search(replica.core.membership().learners, config.self);
     status.commit = raft.commit.value;
     status.applied = replica.applied.index.value;
@@ -84,7 +89,9 @@ std::vector<PeerStatus> Node::State::peers_status(Instant now, const raft::Statu
                        .name = member.name,
                        .is_learner = member.learner,
                        .silence_ms = static_cast<std::uint64_t>(to_milliseconds(silence)),
-                       .lag = follower == raft.followers.end() ? 0 : raft.last - follower->match,
+                       .lag = follower == raft.followers.end() || membership.members().is_witness(member.id)
+                                  ? 0
+                                  : raft.last - follower->match,
                        .runs_twice = membership.runs_twice(now, member.id)});
     }
     return all;
@@ -107,6 +114,7 @@ bool Node::State::is_serving() const {
 }
 
 bool Node::serving() const {
+    if (state_->config.raft.is_witness) return core().role().leader && core().witness_record();
     if (!state_->bootstrap.is_complete()) return false;
     return state_->config.has_users() ? state_->knows_all_keys() : state_->is_serving();
 }

@@ -17,6 +17,8 @@ kvbus_library(raft SIMULATED
     replication.cc
     silence.cc
     snapshot.cc
+    stand_in.cc
     trace.cc
     validate.cc
+    witness.cc
   DEPENDS kvbus_base)

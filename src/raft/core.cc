@@ -16,8 +16,10 @@
 #include "raft/replication.h"
 #include "raft/silence.h"
 #include "raft/snapshot.h"
+#include "raft/stand_in.h"
 #include "raft/state.h"
 #include "raft/validate.h"
+#include "raft/witness.h"
 
 namespace kvbus::raft {
 namespace {
@@ -27,6 +29,8 @@ void check(const Config& config, const Boot& boot) {
     KV_CHECK(config.election_timeout_min <= config.election_timeout_max);
     KV_CHECK(config.heartbeat_interval < config.election_timeout_min);
     KV_CHECK(boot.base.index <= boot.hard_state.commit);
+    KV_CHECK(config.is_witness ? !boot.base.index && boot.entries.empty() : !boot.hard_state.record,
+             "a node has either a log or the record of a witness");
     const Index covered = boot.snapshot ? boot.snapshot->last.index : Index{};
     KV_CHECK(boot.log_start.index <= covered && covered <= boot.base.index,
              "a snapshot covers what is gone from the log, and was applied");
@@ -48,7 +52,10 @@ void receive(State& state, NodeId from, Term term, const VoteRequest& request) {
     handle_vote_request(state, from, term, request);
 }
 void receive(State& state, NodeId from, Term term, const VoteReply& reply) {
-    handle_vote_reply(state, from, term, reply);
+    handle_vote_reply(state, from, term, {reply});
+}
+void receive(State& state, NodeId from, Term term, const WitnessVote& vote) {
+    handle_vote_reply(state, from, term, vote);
 }
 
 // "Reply false if term < currentTerm" (Figure 2). The newer term in the answer is all that the sender needs.
@@ -72,6 +79,10 @@ void answer_stale(State& state, NodeId from, const Heartbeat&) {
 }
 void answer_stale(State& state, NodeId from, const InstallSnapshot&) {
     state.send_to(from, AppendReply{});
+}
+void answer_stale(State& state, NodeId from, const WitnessRequest& request) {
+    if (mutated(Mutant::witness_takes_record_of_earlier_term) && state.record) state.record = request.record;
+    state.send_to(from, HeartbeatReply{});
 }
 
 void handle(State& state, NodeId from, const Append& append) {
@@ -100,13 +111,28 @@ void handle(State& state, NodeId from, const ReadReply& reply) {
 void handle(State& state, NodeId from, const TimeoutNow&) {
     handle_timeout_now(state, from);
 }
+void handle(State& state, NodeId from, const WitnessRequest& request) {
+    handle_witness_request(state, from, request);
+}
+void handle(State& state, NodeId from, const WitnessReply& reply) {
+    if (state.leadership) handle_witness_reply(state, from, reply);
+}
+
+// A blank witness is of no use for a quorum.
+bool is_sign_of_life(const auto&) {
+    return true;
+}
+bool is_sign_of_life(const WitnessReply& reply) {
+    return reply.serial != 0;
+}
 
 void receive(State& state, NodeId from, Term term, const auto& body) {
     if (term < state.term) return answer_stale(state, from, body);
     // "If RPC request or response contains term T > currentTerm: set currentTerm = T, convert to follower"
     // (Figure 2).
     if (term > state.term) become_follower(state, term);
-    if (Progress* progress = follower(state, from)) progress->hear(state.now);
+    if (Progress* progress = follower(state, from); progress && is_sign_of_life(body))
+        progress->hear(state.now);
     handle(state, from, body);
 }
 
@@ -116,16 +142,25 @@ bool may_come_from_a_stranger(const Message& message) {
     return std::holds_alternative<VoteRequest>(message.body) ||
            std::holds_alternative<Append>(message.body) || std::holds_alternative<Heartbeat>(message.body) ||
            std::holds_alternative<InstallSnapshot>(message.body) ||
-           std::holds_alternative<TimeoutNow>(message.body);
+           std::holds_alternative<TimeoutNow>(message.body) ||
+           std::holds_alternative<WitnessRequest>(message.body);
+}
+
+bool fits_this_node(const State& state, const Message& message) {
+    const bool is_record = std::holds_alternative<WitnessRequest>(message.body);
+    if (!state.config.is_witness) return !is_record;
+    return is_record || std::holds_alternative<VoteRequest>(message.body) ||
+           std::holds_alternative<Heartbeat>(message.body);
 }
 
 bool is_expected(const State& state, NodeId from, const Message& message) {
-    if (!from || from == state.config.self) return false;
+    if (!from || from == state.config.self || !fits_this_node(state, message)) return false;
     return from == state.leader || is_member(state.membership(), from) || may_come_from_a_stranger(message);
 }
 
 // What a leader has to say, all inputs of the turn considered.
 void lead(State& state) {
+    direct_witnesses(state);
     go_on_with_change(state);
     if (state.leadership) go_on_with_handover(state);
     if (!state.leadership) return;
@@ -159,11 +194,14 @@ Core::State::State(const Config& config, Boot boot, Instant now)
       commit(boot.hard_state.commit),
       applied(boot.base.index),
       last_read(first_read_of(config, now)),
-      snapshot(std::move(boot.snapshot)) {
+      snapshot(std::move(boot.snapshot)),
+      record(boot.hard_state.record) {
     KV_CHECK(commit <= log.last().index && log.last().term <= term);
     if (commit < log.last().index) sometimes(Sometimes::started_with_uncommitted_entries);
     for (Index index = log.base().index + 1; index <= log.last().index; index = index + 1)
         memberships.appended(log.at(index));
+    if (config.is_witness) incarnation = random.next() | 1;
+    if (record) adopt_members_of_record(*this);
     persistence.submitted = boot.hard_state;
     reported_role = role();
 }
@@ -265,6 +303,23 @@ void Core::set_room(Room room) {
     state_->room = room;
 }
 
+void Core::brief_witnesses(WitnessBrief brief) {
+    state_->brief = std::move(brief);
+}
+
+const std::optional<WitnessRecord>& Core::witness_record() const {
+    return state_->record;
+}
+
+std::vector<NodeId> Core::holders() const {
+    if (state_->leadership) return holders_in_effect(*state_);
+    return state_->record ? state_->record->holders : std::vector<NodeId>{};
+}
+
+const std::vector<NodeId>& Core::needed_holders() const {
+    return state_->election.needed_holders;
+}
+
 void Core::store_commit() {
     state_->persistence.is_commit_wanted = true;
 }
@@ -326,14 +381,25 @@ Status Core::status() const {
                   .log_start = state.log_start.index};
     if (!state.leadership) return status;
     for (const Progress& progress : state.leadership->followers) {
+        const auto witness =
+            std::ranges::find(state.leadership->witnesses, progress.id(), &WitnessProgress::id);
+        const bool is_witness = witness != state.leadership->witnesses.end();
+        // The only holder goes on counting a blank witness, and restores it once the dead members are
+        // removed.
+        const bool counts_while_blank =
+            is_witness && witness->blank_incarnation != witness->latest.incarnation &&
+            std::ranges::equal(counted_holders(state, progress.id()), std::span(&state.config.self, 1));
         const bool heard_lately =
-            !progress.is_lost() && state.now - progress.heard() < state.config.election_timeout_min;
-        status.followers.push_back({.id = progress.id(),
-                                    .match = progress.match(),
-                                    .next = progress.next(),
-                                    .heard_lately = heard_lately,
-                                    .needs_snapshot = progress.mode() == Mode::snapshot,
-                                    .room = progress.room()});
+            counts_while_blank ||
+            (!progress.is_lost() && state.now - progress.heard() < state.config.election_timeout_min);
+        status.followers.push_back(
+            {.id = progress.id(),
+             .match = progress.match(),
+             .next = progress.next(),
+             .heard_lately = heard_lately,
+             .needs_snapshot = progress.mode() == Mode::snapshot,
+             .room = progress.room(),
+             .has_latest_record = counts_while_blank || (is_witness && witness->is_acknowledged)});
     }
     return status;
 }

@@ -61,9 +61,10 @@ struct FollowerStatus {
     NodeId id;
     Index match;
     Index next;
-    bool heard_lately = false;    // within the last election timeout
-    bool needs_snapshot = false;  // what it needs next is gone from the leader's log
-    Room room = Room::unknown;    // as it last said
+    bool heard_lately = false;       // within the last election timeout
+    bool needs_snapshot = false;     // what it needs next is gone from the leader's log
+    Room room = Room::unknown;       // as it last said
+    bool has_latest_record = false;  // It is a witness, and has acknowledged that record.
 };
 
 struct Status {
@@ -153,6 +154,14 @@ class Core {
 
     // For a heartbeat interval, a leader sends all news to this follower at once (raft/pacing.h).
     void suspend_pacing(Instant now, NodeId follower);
+
+    void brief_witnesses(WitnessBrief brief);  // A leader passes it on in its records.
+    [[nodiscard]] const std::optional<WitnessRecord>& witness_record() const;  // of this witness
+    // While a witness stands in, only these members may have the newest entries. The leader and the witness
+    // know them.
+    [[nodiscard]] std::vector<NodeId> holders() const;
+    // A witness has told this candidate that it needs the vote of one of these members.
+    [[nodiscard]] const std::vector<NodeId>& needed_holders() const;
 
     [[nodiscard]] Ready take();
 

@@ -8,6 +8,7 @@
 #include "raft/leadership.h"
 #include "raft/persistence.h"
 #include "raft/silence.h"
+#include "raft/witness.h"
 
 namespace kvbus::raft {
 namespace {
@@ -37,7 +38,7 @@ bool in_a_hurry(const State& state) {
 }
 
 // Election timeouts are chosen anew for each wait (5.2).
-void wait(State& state, Duration quick_min) {
+void wait(State& state, Duration quick) {
     // Alone it waits for nobody, and once it campaigns, only for its disk. But a leader that is leaving still
     // leads.
     if (state.is_alone() && !state.leader) {
@@ -46,13 +47,14 @@ void wait(State& state, Duration quick_min) {
     }
     Duration timeout = draw(state, state.config.election_timeout_min, state.config.election_timeout_max);
     if (mutated(Mutant::election_timeouts_alike)) timeout = state.config.election_timeout_min;
-    const Duration quick = allowing_for_distance(state, quick_min);
     if (in_a_hurry(state)) timeout = std::min(timeout, draw(state, quick, 2 * quick));
     state.election.deadline = state.now + timeout;
 }
 
+// A distant witness notices a leader's death late. The reply to an earlier PreVote still counts.
 void wait_for_pre_vote(State& state) {
-    wait(state, quick_pre_vote_min);
+    const bool has_witness = !state.membership().witnesses.empty();
+    wait(state, has_witness ? quick_pre_vote_min : allowing_for_distance(state, quick_pre_vote_min));
 }
 
 // Thesis 4.2.3 and 9.6: while a leader is heard, nobody else is helped to depose it. A node that asks for
@@ -66,7 +68,8 @@ bool has_live_leader(const State& state, NodeId candidate) {
 // Who has no vote in any membership that may count leaves elections to others. Who is no voter only by one
 // that is not committed may still be needed to commit that (4.2.2).
 bool may_campaign(const State& state) {
-    return !state.election.abstains && state.memberships.may_vote(state.config.self);
+    return !state.election.abstains && !state.config.is_witness &&
+           state.memberships.may_vote(state.config.self);
 }
 
 enum class Campaign : std::uint8_t { pre_vote, vote, vote_by_handover };
@@ -94,6 +97,7 @@ void start_campaign(State& state, Campaign campaign) {
     state.election.lost_leader = lost_leader;
     state.kind = RoleKind::candidate;
     state.vote = state.config.self;
+    state.election.campaign_began = state.now;
     state.election.tally = VoteTally{};  // the own vote joins it once it is durable
     wait_for_leader(state);
     request_votes(state, state.term, campaign);
@@ -127,7 +131,7 @@ void await_turn(State& state) {
     Election& election = state.election;
     const auto rank = std::ranges::count_if(voters_of(state.membership()), [&](NodeId voter) {
         return voter < state.config.self && voter != election.lost_leader &&
-               !election.denied_candidates.contains(voter);
+               !is_witness(state.membership(), voter) && !election.denied_candidates.contains(voter);
     });
     if (rank == 0 && may_campaign(state)) return start_pre_vote(state);
     const Duration others_turns = rank * allowing_for_distance(state, turn);
@@ -143,15 +147,28 @@ void note_denied_candidate(State& state, NodeId candidate) {
     if (is_new && state.election.lost_leader && state.kind == RoleKind::follower) await_turn(state);
 }
 
+bool is_up_to_date(const State& state, EntryId candidate_last) {
+    return state.config.is_witness ? reaches_floor(state, candidate_last)
+                                   : state.log.is_not_ahead_of(candidate_last);
+}
+
+using Body = decltype(Message::body);
+
+Body vote_for(const State& state, const VoteRequest& request, bool granted) {
+    const VoteReply vote{request.pre, granted};
+    if (!state.config.is_witness) return vote;
+    return WitnessVote{vote, holders_needed_by(state, request.last)};
+}
+
 void handle_pre_vote_request(State& state, NodeId from, Term term, const VoteRequest& request) {
-    const bool up_to_date = state.log.is_not_ahead_of(request.last);
+    const bool up_to_date = is_up_to_date(state, request.last);
     const bool leader_alive = has_live_leader(state, from);
     if (!up_to_date) sometimes(Sometimes::pre_vote_denied_stale_log);
     if (leader_alive) sometimes(Sometimes::pre_vote_denied_leader_alive);
     const bool granted = term > state.term && up_to_date && !leader_alive;
     if (granted) postpone_early_pre_vote(state);
     // No promise: neither term nor vote change, and nothing depends on the answer.
-    state.send.push_back({from, {granted ? term : state.term, VoteReply{true, granted}}});
+    state.send.push_back({from, {granted ? term : state.term, vote_for(state, request, granted)}});
     if (!up_to_date || leader_alive) note_denied_candidate(state, from);
 }
 
@@ -160,6 +177,7 @@ void handle_pre_vote_request(State& state, NodeId from, Term term, const VoteReq
 bool grant_vote(State& state, NodeId candidate, EntryId candidate_last) {
     bool voted_for_another = state.vote && state.vote != candidate;
     if (mutated(Mutant::double_vote)) voted_for_another = false;
+    if (mutated(Mutant::witness_votes_twice) && state.config.is_witness) voted_for_another = false;
     if (voted_for_another) {
         sometimes(Sometimes::vote_denied_already_voted);
         return false;
@@ -168,7 +186,7 @@ bool grant_vote(State& state, NodeId candidate, EntryId candidate_last) {
         sometimes(Sometimes::vote_denied_leader_known);
         return false;
     }
-    if (!state.log.is_not_ahead_of(candidate_last)) {
+    if (!is_up_to_date(state, candidate_last)) {
         sometimes(Sometimes::vote_denied_stale_log);
         return false;
     }
@@ -190,7 +208,7 @@ void lose_campaign(State& state) {
 }  // namespace
 
 void wait_for_leader(State& state) {
-    wait(state, quick_campaign_min);
+    wait(state, allowing_for_distance(state, quick_campaign_min));
 }
 
 void wait_for_first_leader(State& state) {
@@ -211,6 +229,7 @@ void become_follower(State& state, Term term) {
         state.vote = NodeId{};
         state.promises.clear();  // they speak for a term that nobody listens to any more
         state.answered_round = 0;
+        if (mutated(Mutant::witness_forgets_holders) && state.record) state.record->holders.clear();
         state.election.lost_leader = NodeId{};
     }
     if (state.leadership && has_reads(*state.leadership)) sometimes(Sometimes::reads_lost_with_leadership);
@@ -234,12 +253,14 @@ void hear_leader(State& state, NodeId leader) {
     election.lost_leader = NodeId{};
     election.hurry_until = Instant{};
     election.denied_candidates.clear();
+    election.needed_holders.clear();
     wait_for_leader(state);
 }
 
 void campaign_if_due(State& state) {
     if (take_early_pre_vote(state)) start_early_pre_vote(state);
     if (state.now < state.election.deadline) return;
+    if (state.config.is_witness) state.leader = NodeId{};
     // A node alone has nobody to leave it to.
     if (!may_campaign(state) && !state.is_alone()) return wait_for_leader(state);
     start_pre_vote(state);
@@ -261,6 +282,7 @@ void leader_lost(State& state) {
 }
 
 void handle_vote_request(State& state, NodeId from, Term term, const VoteRequest& request) {
+    if (is_blank_witness(state)) return report_blank_to_candidate(state, from, term);
     if (request.pre) return handle_pre_vote_request(state, from, term, request);
     // "reply false if term < currentTerm" (Figure 2). Thesis 4.2.3: "if a server receives a RequestVote
     // request within the minimum election timeout of hearing from a current leader, it does not update its
@@ -269,16 +291,18 @@ void handle_vote_request(State& state, NodeId from, Term term, const VoteRequest
     if (term < state.term || is_disturbance) {
         sometimes(term < state.term ? Sometimes::vote_denied_older_term
                                     : Sometimes::vote_denied_leader_alive);
-        return send_when_durable(state, from, Index{}, VoteReply{false, false});
+        return send_when_durable(state, from, Index{}, vote_for(state, request, false));
     }
     if (term > state.term) become_follower(state, term);
     const bool granted = grant_vote(state, from, request.last);
     if (granted) wait_for_leader(state);
-    if (mutated(Mutant::vote_reply_before_sync)) return state.send_to(from, VoteReply{false, granted});
-    send_when_durable(state, from, Index{}, VoteReply{false, granted});
+    if (mutated(Mutant::vote_reply_before_sync))
+        return state.send_to(from, vote_for(state, request, granted));
+    send_when_durable(state, from, Index{}, vote_for(state, request, granted));
 }
 
-void handle_vote_reply(State& state, NodeId from, Term term, const VoteReply& reply) {
+void handle_vote_reply(State& state, NodeId from, Term term, const WitnessVote& vote) {
+    const VoteReply& reply = vote.vote;
     const bool answers_pre_vote =
         reply.pre && reply.granted;  // then it carries the term that was asked about
     if (answers_pre_vote && term > state.term + 1) {
@@ -294,7 +318,11 @@ void handle_vote_reply(State& state, NodeId from, Term term, const VoteReply& re
     if (mutated(Mutant::stale_term_votes)) of_this_campaign = true;
     if (!campaigns || !of_this_campaign) return sometimes(Sometimes::vote_reply_too_late);
 
-    state.election.tally.record(from, reply.granted);
+    state.election.tally.record(from, vote);
+    if (is_witness(state.membership(), from)) {
+        const bool is_holder = std::ranges::binary_search(vote.holders, state.config.self);
+        state.election.needed_holders = is_holder ? std::vector<NodeId>{} : vote.holders;
+    }
     switch (state.election.tally.outcome(state.membership(), state.election.lost_leader)) {
         case VoteTally::Outcome::open:
             return;

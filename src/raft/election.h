@@ -20,7 +20,8 @@ void campaign_at_once(State& state);  // the leader hands over to this node
 void leader_lost(State& state);       // the known leader's process died
 
 void handle_vote_request(State& state, NodeId from, Term term, const VoteRequest& request);
-void handle_vote_reply(State& state, NodeId from, Term term, const VoteReply& reply);
+// The vote of a member with a log is a WitnessVote without holders.
+void handle_vote_reply(State& state, NodeId from, Term term, const WitnessVote& vote);
 void count_own_vote(State& state);  // of a candidate, as soon as it is durable
 
 }  // namespace kvbus::raft

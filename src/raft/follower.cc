@@ -8,6 +8,7 @@
 #include "raft/election.h"
 #include "raft/persistence.h"
 #include "raft/reconfiguration.h"
+#include "raft/witness.h"
 
 namespace kvbus::raft {
 namespace {
@@ -122,6 +123,7 @@ void handle_heartbeat(State& state, NodeId from, const Heartbeat& heartbeat) {
         return;
     }
     hear_leader(state, from);
+    if (is_blank_witness(state)) return state.send_to(from, WitnessReply{0, state.incarnation});
     state.commit = std::max(state.commit, heartbeat.commit);
     // One answer a round: the leader repeats the last one to tell of a new commit index, and needs no answer
     // to that.

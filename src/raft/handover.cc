@@ -21,7 +21,7 @@ bool is_there(const State& state, const Progress& follower) {
 const Progress* best_successor(const State& state) {
     const Progress* best = nullptr;
     for (const Progress& follower : state.leadership->followers) {
-        if (!is_there(state, follower) || !is_voter(state.membership(), follower.id())) continue;
+        if (!is_there(state, follower) || !may_lead(state.membership(), follower.id())) continue;
         if (best == nullptr || follower.match() > best->match()) best = &follower;
     }
     return best;
@@ -36,6 +36,8 @@ Result<void> begin_handover(State& state, NodeId to) {
     if (to == state.config.self || !is_voter(state.membership(), to)) {
         return Error{Code::invalid_argument, "only another voting member can take over"};
     }
+    if (is_witness(state.membership(), to))
+        return Error{Code::invalid_argument, "a witness has no data, and cannot lead"};
     if (!is_there(state, *follower(state, to)))
         return Error{Code::unavailable, "that member cannot be heard now, and so cannot take over"};
     const std::optional<Handover>& handover = state.leadership->handover;

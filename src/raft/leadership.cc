@@ -5,32 +5,43 @@
 #include "raft/election.h"
 #include "raft/quorum.h"
 #include "raft/snapshot.h"
+#include "raft/stand_in.h"
+#include "raft/witness.h"
 
 namespace kvbus::raft {
 namespace {
 
+Instant last_heard(const State& state, NodeId voter) {
+    if (voter == state.config.self) return state.now;
+    return std::ranges::find(state.leadership->followers, voter, &Progress::id)->heard();
+}
+
+// Nobody can replace the holders of a witness, so they need not hear it.
 Instant quorum_deadline(const State& state) {
-    return std::max(quorum_heard(state), state.leadership->excused) + state.config.election_timeout_min;
+    const Instant heard =
+        reached_with_witnesses(state, [&](NodeId voter) { return last_heard(state, voter); });
+    return std::max(heard, state.leadership->excused) + state.config.election_timeout_min;
 }
 
 }  // namespace
 
 Instant quorum_heard(const State& state) {
-    return reached_by_quorum(state.membership(), [&](NodeId voter) {
-        if (voter == state.config.self) return state.now;
-        return std::ranges::find(state.leadership->followers, voter, &Progress::id)->heard();
-    });
+    return reached_by_quorum(state.membership(), [&](NodeId voter) { return last_heard(state, voter); });
 }
 
 void become_leader(State& state) {
     state.kind = RoleKind::leader;
     state.leader = state.config.self;
-    state.election.lost_leader = NodeId{};
+    const NodeId lost_leader = std::exchange(state.election.lost_leader, NodeId{});
+    state.election.needed_holders.clear();
     state.election.hurry_until = Instant{};
 
     LeaderState& leadership = state.leadership.emplace();
     leadership.heartbeat_due = state.now + state.config.heartbeat_interval;
+    leadership.elected_with = state.log.last();
+    leadership.stand_in.since = state.now;
     track_members(state);
+    note_absent_voters(state, lost_leader);
     // "it can have each leader commit a blank no-op entry into the log at the start of its term" (8).
     // Replication sends it in the next take(), and with it the news of this election.
     if (mutated(Mutant::no_no_op_on_election)) return;
@@ -48,6 +59,7 @@ void track_members(State& state) {
                                                    : Progress{member, state.log.last().index + 1, state.now});
     }
     followers = std::move(tracked);
+    track_witnesses(state);
 }
 
 void lead_by_clock(State& state) {
@@ -66,6 +78,7 @@ void lead_by_clock(State& state) {
         send_heartbeat(state, progress);
         if (progress.mode() == Mode::snapshot) offer_snapshot(state, progress);
     }
+    repeat_records(state);
 }
 
 void restart_quorum_check(State& state, Instant from) {

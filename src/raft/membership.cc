@@ -12,14 +12,15 @@ namespace kvbus::raft {
 namespace {
 
 constexpr std::size_t number_bytes = 8;
+constexpr std::uint64_t witness_flag = std::uint64_t{1} << 63;  // Older releases refuse such a count.
 
 void put_number(std::string& bytes, std::uint64_t number) {
     for (int shift = 56; shift >= 0; shift -= 8)
         bytes.push_back(static_cast<char>(number >> shift));
 }
 
-void put_nodes(std::string& bytes, const std::vector<NodeId>& nodes) {
-    put_number(bytes, nodes.size());
+void put_nodes(std::string& bytes, const std::vector<NodeId>& nodes, std::uint64_t flag = 0) {
+    put_number(bytes, nodes.size() | flag);
     for (const NodeId node : nodes)
         put_number(bytes, node.value);
 }
@@ -33,8 +34,9 @@ std::optional<std::uint64_t> take_number(std::string_view& bytes) {
     return number;
 }
 
-bool take_nodes(std::string_view& bytes, std::vector<NodeId>& nodes) {
-    const auto count = take_number(bytes);
+bool take_nodes(std::string_view& bytes, std::vector<NodeId>& nodes, std::uint64_t flag = 0) {
+    auto count = take_number(bytes);
+    if (count) *count &= ~flag;
     if (!count || *count > voters_max) return false;
     for (std::uint64_t i = 0; i < *count; ++i) {
         const auto node = take_number(bytes);
@@ -64,7 +66,8 @@ std::vector<NodeId> united(const std::vector<NodeId>& some, const std::vector<No
 std::size_t encoded_size(const Membership& membership) {
     const std::size_t nodes =
         membership.voters.size() + membership.outgoing.size() + membership.learners.size();
-    return (3 + nodes) * number_bytes + membership.directory.size();
+    const std::size_t of_witnesses = membership.witnesses.empty() ? 0 : 1 + membership.witnesses.size();
+    return (3 + nodes + of_witnesses) * number_bytes + membership.directory.size();
 }
 
 Blob encode(const Membership& membership) {
@@ -74,16 +77,21 @@ Blob encode(const Membership& membership) {
 }
 
 void encode_to(std::string& bytes, const Membership& membership) {
-    put_nodes(bytes, membership.voters);
+    put_nodes(bytes, membership.voters, membership.witnesses.empty() ? 0 : witness_flag);
     put_nodes(bytes, membership.outgoing);
     put_nodes(bytes, membership.learners);
+    if (!membership.witnesses.empty()) put_nodes(bytes, membership.witnesses);
     bytes += membership.directory.view();
 }
 
 std::optional<Membership> decode_membership(std::string_view bytes) {
     Membership membership;
-    const bool is_whole = take_nodes(bytes, membership.voters) && take_nodes(bytes, membership.outgoing) &&
-                          take_nodes(bytes, membership.learners);
+    std::string_view first_count = bytes;
+    const bool has_witnesses = (take_number(first_count).value_or(0) & witness_flag) != 0;
+    const bool is_whole =
+        take_nodes(bytes, membership.voters, witness_flag) && take_nodes(bytes, membership.outgoing) &&
+        take_nodes(bytes, membership.learners) &&
+        (!has_witnesses || (take_nodes(bytes, membership.witnesses) && !membership.witnesses.empty()));
     if (!is_whole || !is_possible(membership)) return std::nullopt;
     if (!bytes.empty()) membership.directory = Blob::copy_of(bytes);
     return membership;
@@ -91,7 +99,9 @@ std::optional<Membership> decode_membership(std::string_view bytes) {
 
 bool is_possible(const Membership& membership) {
     const auto votes = [&](NodeId node) { return is_voter(membership, node); };
-    return is_list(membership.voters) && is_list(membership.outgoing) && is_list(membership.learners) &&
+    const auto belongs = [&](NodeId node) { return is_member(membership, node); };
+    return is_list(membership.witnesses) && std::ranges::all_of(membership.witnesses, belongs) &&
+           is_list(membership.voters) && is_list(membership.outgoing) && is_list(membership.learners) &&
            std::ranges::none_of(membership.learners, votes) &&
            (membership.outgoing.empty() || !membership.voters.empty());
 }
@@ -102,6 +112,14 @@ bool is_voter(const Membership& membership, NodeId node) {
 
 bool is_member(const Membership& membership, NodeId node) {
     return is_voter(membership, node) || has(membership.learners, node);
+}
+
+bool is_witness(const Membership& membership, NodeId node) {
+    return has(membership.witnesses, node);
+}
+
+bool may_lead(const Membership& membership, NodeId node) {
+    return is_voter(membership, node) && !is_witness(membership, node);
 }
 
 std::vector<NodeId> voters_of(const Membership& membership) {

@@ -18,18 +18,22 @@ namespace kvbus::raft {
 constexpr std::size_t voters_max = 64;  // in one list
 
 // The data of an entry: for each of voters, outgoing and learners the count and the ids, as big-endian
-// numbers of eight bytes; then the directory.
+// numbers of eight bytes; then the directory. If there are witnesses, the first count has its highest bit
+// set, and their list precedes the directory.
 [[nodiscard]] Blob encode(const Membership& membership);
 void encode_to(std::string& bytes, const Membership& membership);  // appends
 [[nodiscard]] std::size_t encoded_size(const Membership& membership);
 // Nothing when the bytes are no membership.
 [[nodiscard]] std::optional<Membership> decode_membership(std::string_view bytes);
 
-// Whether it can be: lists sorted and bounded, learners no voters, no outgoing voters without new ones.
+// Whether it can be: lists sorted and bounded, learners no voters, no outgoing voters without new ones, and
+// witnesses members.
 [[nodiscard]] bool is_possible(const Membership& membership);
 
 [[nodiscard]] bool is_voter(const Membership& membership, NodeId node);  // a new or an outgoing one
 [[nodiscard]] bool is_member(const Membership& membership, NodeId node);
+[[nodiscard]] bool is_witness(const Membership& membership, NodeId node);
+[[nodiscard]] bool may_lead(const Membership& membership, NodeId node);  // It is a voter with a log.
 
 // All voters, or everybody, once each and sorted.
 [[nodiscard]] std::vector<NodeId> voters_of(const Membership& membership);

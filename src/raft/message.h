@@ -83,10 +83,32 @@ struct TimeoutNow {
     friend bool operator==(const TimeoutNow&, const TimeoutNow&) = default;
 };
 
+// From a leader to a witness, with each heartbeat until the record is acknowledged.
+struct WitnessRequest {
+    WitnessRecord record;
+    std::uint64_t incarnation = 0;  // The blank witness with this number may store the record.
+    friend bool operator==(const WitnessRequest&, const WitnessRequest&) = default;
+};
+
+// The record with this serial number is durable. A blank witness instead answers each heartbeat with the
+// random number of its process.
+struct WitnessReply {
+    std::uint64_t serial = 0;
+    std::uint64_t incarnation = 0;
+    friend bool operator==(const WitnessReply&, const WitnessReply&) = default;
+};
+
+// The vote of a witness. If it names holders, it counts only together with the vote of one of them.
+struct WitnessVote {
+    VoteReply vote;
+    std::vector<NodeId> holders{};
+    friend bool operator==(const WitnessVote&, const WitnessVote&) = default;
+};
+
 struct Message {
     Term term;  // the sender's, but for PreVote (above)
     std::variant<VoteRequest, VoteReply, Append, AppendReply, Heartbeat, HeartbeatReply, ReadRequest,
-                 ReadReply, InstallSnapshot, TimeoutNow>
+                 ReadReply, InstallSnapshot, TimeoutNow, WitnessRequest, WitnessReply, WitnessVote>
         body;
     friend bool operator==(const Message&, const Message&) = default;
 };

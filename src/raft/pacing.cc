@@ -62,6 +62,10 @@ bool send_now(State& state, Progress& follower) {
 void send_news(State& state) {
     bool has_sent = false;
     for (Progress& follower : state.leadership->followers) {
+        if (!state.leadership->witnesses.empty() && is_witness(state.membership(), follower.id())) {
+            follower.pace.has_waiting_news = false;  // It gets only the regular heartbeats.
+            continue;
+        }
         follower.pace.has_waiting_news = has_updates(state, follower);
         if (is_urgent(state, follower) || state.now >= due_alone(state, follower))
             has_sent |= send_now(state, follower);

@@ -7,7 +7,8 @@ namespace kvbus::raft {
 namespace {
 
 bool hard_state_is_submitted(const State& state) {
-    return state.persistence.submitted.term == state.term && state.persistence.submitted.vote == state.vote;
+    const HardState& submitted = state.persistence.submitted;
+    return submitted.term == state.term && submitted.vote == state.vote && submitted.record == state.record;
 }
 
 }  // namespace
@@ -34,7 +35,7 @@ std::optional<Write> take_write(State& state) {
     write.truncate_from = change.truncate_from;
     write.append = std::move(change.append);
     // The commit index is stored to shorten a restart, and causes a write of its own only on request.
-    const HardState hard_state{state.term, state.vote, state.commit};
+    const HardState hard_state{state.term, state.vote, state.commit, state.record};
     if (must_store && hard_state != disk.submitted) write.hard_state = disk.submitted = hard_state;
     write.then_send = std::exchange(state.promises, {});
     return write;

@@ -14,6 +14,18 @@ void VoteTally::record(NodeId voter, bool granted) {
     if (!has_answered(voter)) votes.push_back(voter);
 }
 
+void VoteTally::record(NodeId witness, const WitnessVote& vote) {
+    if (!has_answered(witness) && !vote.holders.empty()) holders_[witness] = vote.holders;
+    record(witness, vote.vote.granted);
+}
+
+// Rule 3 of raft/witness.h.
+bool VoteTally::counts(NodeId voter) const {
+    const auto holders = holders_.find(voter);
+    return holders == holders_.end() ||
+           std::ranges::find_first_of(granted_, holders->second) != granted_.end();
+}
+
 VoteTally::Outcome VoteTally::outcome(const Membership& membership, NodeId presumed_dead) const {
     const Outcome outcome = outcome_among(membership.voters, presumed_dead);
     if (!is_joint(membership) || outcome == Outcome::lost) return outcome;
@@ -24,7 +36,8 @@ VoteTally::Outcome VoteTally::outcome(const Membership& membership, NodeId presu
 
 VoteTally::Outcome VoteTally::outcome_among(const std::vector<NodeId>& voters, NodeId presumed_dead) const {
     const auto is_voter = [&](NodeId node) { return std::ranges::binary_search(voters, node); };
-    const auto granted = static_cast<std::size_t>(std::ranges::count_if(granted_, is_voter));
+    const auto granted = static_cast<std::size_t>(
+        std::ranges::count_if(granted_, [&](NodeId node) { return is_voter(node) && counts(node); }));
     auto denied = static_cast<std::size_t>(std::ranges::count_if(denied_, is_voter));
     if (is_voter(presumed_dead) && !has_answered(presumed_dead)) ++denied;
 

@@ -8,10 +8,12 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <vector>
 
 #include "base/mutant.h"
 #include "raft/membership.h"
+#include "raft/message.h"
 #include "raft/types.h"
 
 namespace kvbus::raft {
@@ -51,15 +53,18 @@ class VoteTally {
     enum class Outcome : std::uint8_t { open, won, lost };
 
     void record(NodeId voter, bool granted);
+    void record(NodeId witness, const WitnessVote& vote);
+    [[nodiscard]] bool has_answered(NodeId voter) const;
     // A voter that is presumed dead counts as a denial until it answers.
     [[nodiscard]] Outcome outcome(const Membership& membership, NodeId presumed_dead = {}) const;
 
   private:
-    [[nodiscard]] bool has_answered(NodeId voter) const;
+    [[nodiscard]] bool counts(NodeId voter) const;
     [[nodiscard]] Outcome outcome_among(const std::vector<NodeId>& voters, NodeId presumed_dead) const;
 
     std::vector<NodeId> granted_;
     std::vector<NodeId> denied_;
+    std::map<NodeId, std::vector<NodeId>> holders_;  // Each of these witnesses needs the vote of a holder.
 };
 
 }  // namespace kvbus::raft

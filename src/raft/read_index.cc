@@ -2,6 +2,7 @@
 
 #include "base/mutant.h"
 #include "base/sometimes.h"
+#include "raft/witness.h"
 
 namespace kvbus::raft {
 namespace {
@@ -70,7 +71,7 @@ void start_read_round(State& state) {
 void confirm_reads(State& state) {
     LeaderState& leadership = *state.leadership;
     if (!leadership.read_round) return;
-    const std::uint64_t acknowledged = reached_by_quorum(state.membership(), [&](NodeId voter) {
+    const std::uint64_t acknowledged = reached_with_witnesses(state, [&](NodeId voter) {
         if (voter == state.config.self) return leadership.round;
         const auto& all = leadership.followers;
         if (mutated(Mutant::duplicate_read_acks))

@@ -11,6 +11,14 @@
 namespace kvbus::raft {
 namespace {
 
+// A witness stays one for as long as it is a member.
+void keep_witnesses(Membership& next, const Membership& present) {
+    std::vector<NodeId> witnesses = members_of(next);
+    std::erase_if(witnesses,
+                  [&](NodeId node) { return !is_witness(next, node) && !is_witness(present, node); });
+    next.witnesses = std::move(witnesses);
+}
+
 EntryId append_membership(State& state, const Membership& membership) {
     const Entry entry{{state.term, state.log.last().index + 1}, EntryType::membership, encode(membership)};
     state.log.append(entry);
@@ -74,6 +82,7 @@ Result<EntryId> begin_change(State& state, Membership target) {
     if (auto possible = may_change(state); !possible.ok()) return possible.error();
     const bool names_voters = !target.voters.empty() && target.outgoing.empty();
     if (target.voters != state.membership().voters) target.outgoing = state.membership().voters;
+    keep_witnesses(target, state.membership());
     if (!names_voters || !is_possible(target))
         return Error{Code::invalid_argument, "this can be no membership of a cluster"};
     return append_membership(state, target);
@@ -86,6 +95,7 @@ void go_on_with_change(State& state) {
             sometimes(Sometimes::membership_change_finished_by_another_leader);
         Membership next = state.membership();
         next.outgoing.clear();
+        keep_witnesses(next, state.membership());
         append_membership(state, next);
         return;
     }

@@ -9,6 +9,7 @@
 #include "raft/leadership.h"
 #include "raft/read_index.h"
 #include "raft/snapshot.h"
+#include "raft/witness.h"
 
 namespace kvbus::raft {
 namespace {
@@ -125,7 +126,7 @@ void send_appends(State& state, Progress& follower) {
 // currentTerm: set commitIndex = N" (Figure 2; why the term matters: 5.4.2). The leader's own match is what
 // its own disk has.
 void advance_commit(State& state) {
-    const Index reached = reached_by_quorum(state.membership(), [&](NodeId voter) {
+    const Index reached = reached_with_witnesses(state, [&](NodeId voter) {
         if (voter != state.config.self) return follower(state, voter)->match();
         if (mutated(Mutant::leader_counts_itself_before_sync)) return state.log.last().index;
         return state.log.durable();

@@ -39,13 +39,15 @@ void excuse_own_stall(State& state, Instant time) {
 void end_silence(State& state) {
     Silence& silence = state.silence;
     const Config& config = state.config;
-    if (silence.term == state.term && is_stall(config, state.now - state.election.leader_heard))
+    // The link to a witness may be poor, so the candidate's judgement decides.
+    if (silence.term == state.term && !config.is_witness &&
+        is_stall(config, state.now - state.election.leader_heard))
         silence.steady_from = state.now + timeouts_until_steady * config.election_timeout_max;
     silence.term = state.term;
 
     // Voters are staggered, so that two do not split the vote.
     const auto rank = std::ranges::count_if(state.membership().voters, [&](NodeId voter) {
-        return voter < config.self && voter != state.leader;
+        return voter < config.self && voter != state.leader && !is_witness(state.membership(), voter);
     });
     silence.early_pre_vote = state.now + config.leader_timeout + rank * config.heartbeat_interval / 3;
 }

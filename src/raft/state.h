@@ -33,6 +33,9 @@ struct Election {
     Instant hurry_until;       // campaigns are repeated quickly until then
 
     std::set<NodeId> denied_candidates;  // see note_denied_candidate(); cleared when a leader is heard
+
+    Instant campaign_began;
+    std::vector<NodeId> needed_holders;  // Core::needed_holders()
 };
 
 // silence.cc
@@ -61,6 +64,28 @@ struct Handover {
     bool is_sent = false;  // the request to take over
 };
 
+// witness.cc: what a leader has asked of one witness.
+struct WitnessProgress {
+    NodeId id;
+    WitnessRequest latest{};  // Its serial number is 0 before the first record.
+    Instant asked{};
+    bool is_acknowledged = false;
+    bool has_stored_holders = false;  // The witness has a record with the holders of `latest`.
+    std::vector<NodeId>
+        former_holders{};  // These may be on the witness's disk until `latest` is acknowledged.
+
+    std::uint64_t blank_incarnation = 0;  // The witness has last reported this number.
+    std::uint64_t confirming_round = 0;   // The first heartbeat round after that report.
+};
+
+// stand_in.cc
+struct StandIn {
+    bool is_needed = false;
+    Index awaited;  // The help of a witness could have committed this entry at `since`.
+    Instant since;
+    Index overdue;  // The last awaited entry that a majority of the members did not store in time.
+};
+
 // leadership.cc, replication.cc
 struct LeaderState {
     std::vector<Progress> followers;  // all members but this node, in the order of their ids
@@ -70,6 +95,9 @@ struct LeaderState {
     std::vector<WaitingRead> waiting_reads;
     std::optional<ReadRound> read_round;  // under way
     std::optional<Handover> handover;
+    EntryId elected_with;  // The log ended here at the election.
+    std::vector<WitnessProgress> witnesses;
+    StandIn stand_in;
 };
 
 // persistence.cc
@@ -111,6 +139,11 @@ struct Core::State {
     std::deque<ReadId> forwarded_reads;         // to the leader, unanswered
     std::vector<LogFetch> fetches_outstanding;  // across changes of leader; replication.cc
     std::optional<SnapshotMeta> snapshot;       // the current one; snapshot.cc
+
+    // witness.cc
+    std::optional<WitnessRecord> record;  // of this witness
+    std::uint64_t incarnation = 0;        // of this witness's process; random
+    WitnessBrief brief;                   // for the witnesses of this leader
 
     // For the next Ready.
     std::vector<Envelope> send;

@@ -96,7 +96,32 @@ std::string fields(const TimeoutNow&) {
     return {};
 }
 
+std::string holders_text(const std::vector<NodeId>& holders) {
+    std::string text;
+    for (const NodeId holder : holders)
+        text += (text.empty() ? " holders=" : ",") + number(holder);
+    return text;
+}
+
+std::string fields(const WitnessRecord& record) {
+    return " serial=" + std::to_string(record.serial) + " floor=" + describe(record.floor) +
+           holders_text(record.holders);
+}
+
+std::string fields(const WitnessRequest& body) {
+    return fields(body.record) + (body.incarnation != 0 ? " restoring" : "");
+}
+
+std::string fields(const WitnessReply& body) {
+    return body.serial == 0 ? " blank" : " serial=" + std::to_string(body.serial);
+}
+
+std::string fields(const WitnessVote& body) {
+    return fields(body.vote) + holders_text(body.holders);
+}
+
 bool is_pre(const Message& message) {
+    if (const auto* witness = std::get_if<WitnessVote>(&message.body)) return witness->vote.pre;
     if (const auto* request = std::get_if<VoteRequest>(&message.body)) return request->pre;
     if (const auto* reply = std::get_if<VoteReply>(&message.body)) return reply->pre;
     return false;
@@ -108,8 +133,9 @@ std::string_view kind_of(const Message& message) {
     if (is_pre(message))
         return std::holds_alternative<VoteRequest>(message.body) ? "pre-vote" : "pre-vote-reply";
     constexpr std::array<std::string_view, std::variant_size_v<decltype(message.body)>> kinds{
-        "vote", "vote-reply", "append",           "append-reply", "heartbeat", "heartbeat-reply",
-        "read", "read-reply", "install-snapshot", "timeout-now"};
+        "vote",      "vote-reply", "append",           "append-reply", "heartbeat", "heartbeat-reply",
+        "read",      "read-reply", "install-snapshot", "timeout-now",  "record",    "record-reply",
+        "vote-reply"};
     return kinds[message.body.index()];
 }
 
@@ -128,6 +154,7 @@ std::string describe(const Membership& membership) {
     add(text, "voters ", membership.voters);
     add(text, ", before ", membership.outgoing);
     add(text, ", learners ", membership.learners);
+    add(text, ", witnesses ", membership.witnesses);
     return text;
 }
 
@@ -180,6 +207,7 @@ std::string describe(const Write& write) {
     if (write.hard_state) {
         text += " term=" + number(write.hard_state->term) + " vote=" + number(write.hard_state->vote) +
                 " commit=" + number(write.hard_state->commit);
+        if (write.hard_state->record) text += fields(*write.hard_state->record);
     }
     if (write.install) {
         text += " install=" + describe(write.install->snapshot.last);

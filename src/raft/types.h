@@ -31,21 +31,40 @@ struct Entry {
     friend bool operator==(const Entry&, const Entry&) = default;
 };
 
+// What a witness needs in place of a log and a state, in order to find and admit the members.
+struct WitnessBrief {
+    Blob members{};  // An encoded Membership that is committed, or empty.
+    Blob keys{};     // For the node; the core does not read it.
+    friend bool operator==(const WitnessBrief&, const WitnessBrief&) = default;
+};
+
+// What a leader has a witness store. raft/witness.h has the rules.
+struct WitnessRecord {
+    Term term{};
+    std::uint64_t serial = 0;  // Orders the records of one term, from 1.
+    EntryId floor{};
+    std::vector<NodeId> holders{};  // Sorted; empty unless the witness stands in.
+    WitnessBrief brief{};
+    friend bool operator==(const WitnessRecord&, const WitnessRecord&) = default;
+};
+
 // What must survive a crash before anything that depends on it is said (Figure 2, "persistent state").
 struct HardState {
     Term term;
     NodeId vote;   // in `term`; none before the vote
     Index commit;  // a lower bound: it may trail, it never exceeds what is durable with it
-    friend constexpr bool operator==(const HardState&, const HardState&) = default;
+    std::optional<WitnessRecord> record{};  // Only a witness has one; a witness without one is blank.
+    friend bool operator==(const HardState&, const HardState&) = default;
 };
 
 // Who belongs to the cluster. Lists are sorted and unique. Without voters it is not known yet: a node that
 // joins learns it from the log.
 struct Membership {
     std::vector<NodeId> voters;
-    std::vector<NodeId> outgoing{};  // while voters change: those before; both lists must agree (4.3)
-    std::vector<NodeId> learners{};  // get all entries and count for nothing; none of them votes
-    Blob directory{};                // names and addresses, for the node; the core does not read it
+    std::vector<NodeId> outgoing{};   // while voters change: those before; both lists must agree (4.3)
+    std::vector<NodeId> learners{};   // get all entries and count for nothing; none of them votes
+    Blob directory{};                 // names and addresses, for the node; the core does not read it
+    std::vector<NodeId> witnesses{};  // These voters and learners get no entries (raft/witness.h).
     friend bool operator==(const Membership&, const Membership&) = default;
 };
 
@@ -116,6 +135,8 @@ struct Config {
     // A node that starts with a log does not wait for an election timeout, since all nodes may have
     // restarted. Voters that hear a leader deny its PreVotes.
     bool campaigns_after_restart = false;
+
+    bool is_witness = false;  // raft/witness.h
 };
 
 // Where a node continues after a restart. Entries up to `base` are on disk only; `entries` follow it without

@@ -41,6 +41,10 @@ struct Validator {
     }
     bool operator()(const ReadRequest& request) const { return static_cast<bool>(request.id); }
     bool operator()(const ReadReply& reply) const { return static_cast<bool>(reply.id); }
+    bool operator()(const WitnessRequest& request) const {
+        const WitnessRecord& record = request.record;
+        return record.term == term && record.serial != 0 && is_possible(record.floor, term);
+    }
     bool operator()(const auto&) const { return true; }
 };
 

@@ -311,7 +311,8 @@ void append_status_reply(std::string& out, const ReplyHead& head, const NodeStat
 // Also to a change of members.
 void append_members_reply(std::string& out, const ReplyHead& head, const std::vector<Member>& members,
                           Index as_of = {}, const std::vector<std::string>& cluster_keys = {},
-                          std::size_t request_bytes_max = limits::usual_request_bytes);
+                          std::size_t request_bytes_max = limits::usual_request_bytes,
+                          const std::vector<Member>& witnesses = {});
 void append_auth_reply(std::string& out, const ReplyHead& head, const AuthResult& result);
 struct LoginReply;
 void append_login_reply(std::string& out, const ReplyHead& head, const LoginReply& reply);
@@ -360,6 +361,7 @@ struct MembersReply {
     Index as_of;  // the members are at least those of this log index; none: of an older release
     std::vector<std::string> cluster_keys{};                        // public, for a client with a key
     std::uint64_t request_bytes_max = limits::usual_request_bytes;  // the answering node's max-request-bytes
+    std::vector<Member> witnesses{};  // They serve no client, so `members` lacks them.
 };
 
 struct LoginReply {

@@ -156,8 +156,8 @@ void append_snapshot_chunk_reply(std::string& out, const ReplyHead& head, const 
 
 void append_members_reply(std::string& out, const ReplyHead& head, const std::vector<Member>& members,
                           Index as_of, const std::vector<std::string>& cluster_keys,
-                          std::size_t request_bytes_max) {
-    append_reply(out, head, MembersReply{members, as_of, cluster_keys, request_bytes_max});
+                          std::size_t request_bytes_max, const std::vector<Member>& witnesses) {
+    append_reply(out, head, MembersReply{members, as_of, cluster_keys, request_bytes_max, witnesses});
 }
 
 void append_auth_reply(std::string& out, const ReplyHead& head, const AuthResult& result) {

@@ -35,8 +35,9 @@ std::optional<raft::Membership> checked_membership(std::string_view bytes) {
     return membership;
 }
 
-raft::Membership founding_membership(std::span<const Member> members) {
+raft::Membership founding_membership(std::span<const Member> members, NodeId witness) {
     raft::Membership membership;
+    if (witness) membership.witnesses = {witness};
     std::vector<MemberRecord> directory;
     for (const Member& member : members) {
         membership.voters.push_back(member.id);
@@ -50,19 +51,19 @@ raft::Membership founding_membership(std::span<const Member> members) {
 std::optional<Error> check_member_change(const MemberChange& change) {
     const auto kind = static_cast<unsigned>(change.kind);
     if (kind < static_cast<unsigned>(MemberChangeKind::add) ||
-        kind > static_cast<unsigned>(MemberChangeKind::lead)) {
+        kind > static_cast<unsigned>(MemberChangeKind::add_witness)) {
         return Error{Code::unsupported, "kind: " + std::to_string(kind) +
                                             ", this node knows 1 add, 2 remove, 3 promote, 4 update, 5 "
-                                            "replace and 6 lead"};
+                                            "replace, 6 lead and 7 add_witness"};
     }
     if (!change.member) return wrong("member: 0, must name a member");
     if (change.kind == MemberChangeKind::replace && (!change.successor || change.successor == change.member))
         return wrong("successor: must name another member");
     const auto address = PeerAddress::parse(change.peer_url);
     const auto is_valid_name = address && !address->urls.empty() ? is_etcd_member_name : is_member_name;
-    if (change.kind == MemberChangeKind::add && !is_valid_name(change.name))
+    if (adds_member(change) && !is_valid_name(change.name))
         return wrong("name: must be 1 to 64 letters, digits, '-', '_' and '.'");
-    const bool has_address = change.kind == MemberChangeKind::add || change.kind == MemberChangeKind::update;
+    const bool has_address = adds_member(change) || change.kind == MemberChangeKind::update;
     if (has_address && (!address || !is_reachable(address->primary)))
         return wrong(
             "peer_url: must be of the form tcp://HOST:PORT, with an address that others can connect to");

@@ -46,7 +46,11 @@ struct MemberRecord {
 [[nodiscard]] std::optional<raft::Membership> checked_membership(std::string_view bytes);
 
 // What a cluster begins with: all of them vote.
-[[nodiscard]] raft::Membership founding_membership(std::span<const Member> members);
+[[nodiscard]] raft::Membership founding_membership(std::span<const Member> members, NodeId witness = {});
+
+[[nodiscard]] inline bool adds_member(const MemberChange& change) {
+    return change.kind == MemberChangeKind::add || change.kind == MemberChangeKind::add_witness;
+}
 
 [[nodiscard]] std::optional<Error> check_member_change(const MemberChange& change);
 

@@ -2,8 +2,10 @@
 // binary interface. Plain data.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include <kvbus/status.h>
@@ -23,6 +25,14 @@ struct LinkStatus {
     Latencies round_trips{};          // Greetings measure these.
     std::vector<Alarm> alarms{};      // The peer's last greeting has listed these.
 };
+
+// Unlike the other alarms, this one only warns: the member that has it refuses no work.
+constexpr std::string_view witness_alarm = "WITNESS";
+
+[[nodiscard]] inline std::vector<Alarm> without_warnings(std::vector<Alarm> alarms) {
+    std::erase_if(alarms, [](const Alarm& alarm) { return alarm.type == witness_alarm; });
+    return alarms;
+}
 
 struct NodeStatus : EndpointStatus {
     std::uint64_t peer_frames_dropped = 0;  // Counts only frames for connected peers.
@@ -59,8 +69,13 @@ struct NodeStatus : EndpointStatus {
     std::uint64_t late_heartbeats = 0;
     std::uint64_t slow_read_indexes = 0;
     std::uint64_t failed_read_indexes = 0;
+    std::vector<NodeId> witnesses{};
+    std::uint64_t witness_stands_in = 0;
+    std::uint64_t is_blank_witness = 0;
+    std::uint64_t leader_priority = 0;
     std::vector<Member> members{};  // Only the status page uses it. It is not sent.
 
+    [[nodiscard]] bool is_witness(NodeId member) const { return std::ranges::count(witnesses, member) > 0; }
     [[nodiscard]] machine::MigrationPhase migration() const {
         return static_cast<machine::MigrationPhase>(migration_phase);
     }

@@ -3,6 +3,7 @@
 #include "base/check.h"
 #include "wire/reader.h"
 #include "wire/schema/peers.h"
+#include "wire/stored_record.h"
 #include "wire/writer.h"
 
 namespace kvbus::wire {
@@ -48,6 +49,17 @@ struct AllFields : Visitor {
     [[nodiscard]] static bool rare(bool /*is_needed*/) { return true; }
 };
 
+bool has_role(const Greeting& greeting) {
+    return greeting.leader_priority != 0 || greeting.is_witness;
+}
+
+void fields_after_log(auto& io, auto& greeting) {
+    if (io.rare(greeting.held_level || has_role(greeting))) io("held_level", greeting.held_level);
+    if (!io.rare(has_role(greeting))) return;
+    io("leader_priority", greeting.leader_priority);
+    io("is_witness", greeting.is_witness);
+}
+
 template <class Source>
 Result<PeerFrame> read_peer_frame(Source source) {
     Reader<Source> reader("frame", std::move(source));
@@ -66,7 +78,7 @@ Result<PeerFrame> read_peer_frame(Source source) {
             chosen_fields(io, frame.body);
             auto* greeting = std::get_if<Greeting>(&frame.body);
             if (greeting != nullptr ? io.is_at_array() : io.rare(true)) io("log", frame.header.log.emplace());
-            if (greeting != nullptr && io.rare(true)) io("held_level", greeting->held_level);
+            if (greeting != nullptr) fields_after_log(io, *greeting);
         } else {
             refusal = {Code::unsupported, "peer frame: unknown kind " + std::to_string(kind)};
         }
@@ -85,15 +97,15 @@ std::string encode_peer_frame(const PeerHeader& header, const PeerBody& body) {
     if (message != nullptr) check_indexes(*message);
     const std::uint64_t kind = message != nullptr ? kind_number(message->body) : kind_number(body);
     const auto* greeting = std::get_if<Greeting>(&body);
-    const bool holds_level = greeting != nullptr && greeting->held_level;
+    const bool has_tail = greeting != nullptr && (greeting->held_level || has_role(*greeting));
     std::string frame;
     append_large_array(frame, [&](auto& io) {
         head_fields(io, header, peer_version, kind);
-        if (!header.log && !holds_level) return chosen_fields(io, body);
+        if (!header.log && !has_tail) return chosen_fields(io, body);
         AllFields<std::remove_reference_t<decltype(io)>> all{{}, io};
         chosen_fields(all, body);
         if (header.log) io("log", *header.log);
-        if (holds_level) io("held_level", greeting->held_level);
+        if (has_tail) fields_after_log(io, *greeting);
     });
     return frame;
 }
@@ -113,7 +125,18 @@ std::string encode_peer_frame_for(machine::Level reads, const PeerHeader& header
     Greeting shorter = *greeting;
     shorter.advertised_peer.clear();
     shorter.held_level = {};
+    shorter.leader_priority = 0;
     return encode_peer_frame(without_log, shorter);
+}
+
+Blob encode_witness_keys(const WitnessKeys& keys) {
+    std::string bytes;
+    write_stored(bytes, [&](auto& io) { fields(io, keys); });
+    return Blob::copy_of(bytes);
+}
+
+Result<WitnessKeys> decode_witness_keys(std::string_view bytes) {
+    return decode_stored<WitnessKeys>("keys of the members", bytes);
 }
 
 Result<PeerFrame> decode_peer_frame(std::string_view bytes) {

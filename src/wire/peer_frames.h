@@ -53,7 +53,18 @@ struct Greeting {
     std::string token_key{};        // behind a tunnel: what the sending process seals tokens with
     std::string advertised_peer{};  // the PeerAddress of the sender's settings, until the log has it
     machine::Level held_level{};    // the cluster's level must not be raised above it; none: it may
+    std::uint64_t leader_priority = 0;
+    bool is_witness = false;
 };
+
+// The public keys of the members and the cluster, for raft::WitnessBrief::keys.
+struct WitnessKeys {
+    std::uint64_t auth_revision = 0;
+    std::vector<NamedKey> nodes{};
+    std::vector<std::string> cluster_keys{};
+};
+[[nodiscard]] Blob encode_witness_keys(const WitnessKeys& keys);
+[[nodiscard]] Result<WitnessKeys> decode_witness_keys(std::string_view bytes);  // Errors: damaged.
 
 // Writes that arrived at a node that does not lead.
 struct ForwardedCommand {

@@ -46,7 +46,10 @@ raft::Membership everybody(std::size_t count) {
 Checker::Checker(std::span<const MemoryDisk> disks, std::optional<raft::Membership> founders)
     : disks_(disks),
       members_{{Index{}, founders ? std::move(*founders) : everybody(disks.size())}},
-      applied_(disks.size()) {}
+      applied_(disks.size()) {
+    for (const NodeId witness : members_.begin()->second.witnesses)
+        witnesses_.starts_blank(witness);
+}
 
 const raft::Membership& Checker::members_at(Index index) const {
     return std::prev(members_.upper_bound(index))->second;
@@ -62,6 +65,11 @@ raft::Membership Checker::members_in_log(const MemoryDisk::Stored& stored) const
 
 raft::EntryId Checker::committed_at(Index index) const {
     return !index || index.value > committed_.size() ? raft::EntryId{} : committed_[index.value - 1].id;
+}
+
+Index Checker::committed_before(Term term) const {
+    return Index{
+        static_cast<std::uint64_t>(std::ranges::lower_bound(committed_by_, term) - committed_by_.begin())};
 }
 
 raft::EntryId Checker::id_at(const MemoryDisk::Stored& stored, Index index) const {
@@ -105,12 +113,14 @@ void Checker::check_new_leader(NodeId node, Term term) const {
     }
     // A node alone may lead at once, since nothing that it does counts before its disk has all of it.
     const raft::Membership members = members_in_log(disk(node).written());
+    const raft::EntryId end_of_log = id_at(disk(node).written(), disk(node).written().last());
+    for (const NodeId witness : members.witnesses)
+        if (witnesses_.vote_counts(witness, term, node, end_of_log, votes)) votes.push_back(witness);
     if (takes_precautions_ && members.voters != std::vector{node} && !is_quorum(members, votes)) {
         violated(number(node), " leads term ", number(term), " with ", std::to_string(votes.size()),
                  " durable votes");
     }
-    const auto higher = std::ranges::lower_bound(committed_by_, term);
-    const Index last{static_cast<std::uint64_t>(higher - committed_by_.begin())};
+    const Index last = committed_before(term);
     if (last && id_at(disk(node).written(), last) != committed_at(last)) {
         violated(number(node), " leads term ", number(term), " without the committed entry ",
                  raft::describe(committed_at(last)));
@@ -196,6 +206,10 @@ void Checker::check_snapshot(NodeId node, const raft::SnapshotMeta& snapshot) co
 }
 
 void Checker::completed(NodeId node, const raft::Write& write) {
+    if (write.hard_state && write.hard_state->record) {
+        if (takes_precautions_) witnesses_.stored(node, *write.hard_state->record);
+        return;
+    }
     if (!write.hard_state || !write.hard_state->vote) return;
     const auto [vote, is_new] =
         votes_.emplace(std::pair{write.hard_state->term, node}, write.hard_state->vote);
@@ -205,8 +219,10 @@ void Checker::completed(NodeId node, const raft::Write& write) {
 }
 
 // Nothing leaves a node before what it rests on is durable.
-void Checker::will_send(NodeId from, const raft::Envelope& envelope) const {
+void Checker::will_send(NodeId from, const raft::Envelope& envelope) {
+    witnesses_.will_send(from, envelope, [&] { return members_in_log(disk(from).written()); });
     if (!takes_precautions_) return;
+    witnesses_.check_promise(from, envelope);
     const Term term = envelope.message.term;
     const auto text = [&] { return raft::describe(from, envelope); };
     if (envelope.to == from || !envelope.to || envelope.to.value > disks_.size())
@@ -221,6 +237,9 @@ void Checker::will_send(NodeId from, const raft::Envelope& envelope) const {
     if (const auto* reply = std::get_if<raft::AppendReply>(&body); reply && reply->accepted) {
         check_acknowledgement(from, term, *reply);
     }
+    if (const auto* request = std::get_if<raft::WitnessRequest>(&body);
+        request && request->record.floor.index < committed_before(term))
+        violated("the floor is below what earlier leaders committed: ", text());
     if (const auto* offer = std::get_if<raft::InstallSnapshot>(&body)) check_snapshot(from, offer->snapshot);
     if (std::holds_alternative<raft::Append>(body) || std::holds_alternative<raft::Heartbeat>(body) ||
         std::holds_alternative<raft::InstallSnapshot>(body)) {
@@ -247,21 +266,44 @@ void Checker::check_acknowledgement(NodeId from, Term term, const raft::AppendRe
 // State Machine Safety: "if a server has applied a log entry at a given index …, no other server will ever
 // apply a different log entry for the same index". And nothing is committed before a quorum has it durable:
 // one of the members as of the entry, or of the next, whose own entry may already have been there.
-void Checker::check_commit(NodeId node, const raft::Entry& entry) const {
-    const std::vector<NodeId> holders = holders_of(entry);
+void Checker::check_commit(NodeId node, const raft::Entry& entry) {
     const bool names_members = entry.type == raft::EntryType::membership;
     const raft::Membership members =
         names_members ? *raft::decode_membership(entry.data.view()) : members_at(entry.id.index);
-    if (is_quorum(members, holders)) return;
+    std::optional<std::vector<NodeId>> helpers = helpers_of(members, entry);
+    if (helpers && helpers->empty()) return;
     const auto& log = disk(node).written().log;
     const auto next = std::ranges::find_if(log, [&](const raft::Entry& later) {
         return later.id.index > entry.id.index && later.type == raft::EntryType::membership;
     });
-    if (!names_members && next != log.end() &&
-        is_quorum(*raft::decode_membership(next->data.view()), holders))
-        return;
-    violated(number(node), " applies ", raft::describe(entry), ", which is durable on ",
-             std::to_string(holders.size()), " nodes only");
+    const auto later_helpers = names_members || next == log.end()
+                                   ? std::nullopt
+                                   : helpers_of(*raft::decode_membership(next->data.view()), entry);
+    if (!helpers) helpers = later_helpers;
+    if (!helpers) {
+        violated(number(node), " applies ", raft::describe(entry), ", which is durable on ",
+                 std::to_string(holders_of(entry).size()), " nodes only");
+    }
+    for (const NodeId witness : *helpers)
+        if (!later_helpers || std::ranges::count(*later_helpers, witness) > 0)
+            witnesses_.note_help(witness, entry.id);
+}
+
+// Returns the witnesses without which these members have no quorum for the entry, or nothing if they have
+// none at all.
+std::optional<std::vector<NodeId>> Checker::helpers_of(const raft::Membership& members,
+                                                       const raft::Entry& entry) const {
+    std::vector<NodeId> holders = holders_of(entry);
+    for (const NodeId witness : members.witnesses)
+        if (witnesses_.vouches_for(witness, entry.id)) holders.push_back(witness);
+    if (!is_quorum(members, holders)) return std::nullopt;
+    std::vector<NodeId> helpers;
+    for (const NodeId witness : members.witnesses) {
+        std::vector<NodeId> others = holders;
+        std::erase(others, witness);
+        if (!is_quorum(members, others)) helpers.push_back(witness);
+    }
+    return helpers;
 }
 
 std::vector<NodeId> Checker::holders_of(const raft::Entry& entry) const {

@@ -15,6 +15,7 @@
 
 #include "raft/core.h"
 #include "scenario/memory_disk.h"
+#include "scenario/witness_checker.h"
 
 namespace kvbus::scenario {
 
@@ -23,6 +24,9 @@ class Checker {
     // Disks by node: node 1 first. They outlive the checker. `founders`: before the first entry of the log;
     // by default all nodes vote.
     explicit Checker(std::span<const MemoryDisk> disks, std::optional<raft::Membership> founders = {});
+
+    Checker(const Checker&) = delete;
+    Checker& operator=(const Checker&) = delete;
 
     // From now on a promise or a commit that rests on too little passes, and so do the core's own invariants.
     // The damage that follows is still found: two leaders of a term, a committed entry that is lost.
@@ -34,7 +38,8 @@ class Checker {
     void will_submit(NodeId node, const raft::Role& role, const raft::Write& write);
     void completed(NodeId node, const raft::Write& write);                  // before its promises leave
     void published(NodeId node, const raft::SnapshotMeta& snapshot) const;  // of its own
-    void will_send(NodeId from, const raft::Envelope& envelope) const;
+    void will_send(NodeId from, const raft::Envelope& envelope);
+    void lost_disk(NodeId witness) { witnesses_.starts_blank(witness); }
     void applied(NodeId node, Term current,
                  const raft::Entry& entry);  // `current`: the term that the node is in
     void restored(NodeId node, Index base);  // a process starts that has applied everything up to `base`
@@ -54,6 +59,7 @@ class Checker {
     // All that any node ever applied, in the order of the log.
     [[nodiscard]] const std::vector<raft::Entry>& committed() const { return committed_; }
     [[nodiscard]] Index applied_by(NodeId node) const { return applied_[node.value - 1]; }
+    [[nodiscard]] const WitnessChecker& witnesses() const { return witnesses_; }
     // As of this entry, which is committed.
     [[nodiscard]] const raft::Membership& members_at(Index index) const;
 
@@ -66,6 +72,7 @@ class Checker {
     // What a log has at `index`, or would have if a snapshot did not cover it.
     [[nodiscard]] raft::EntryId id_at(const MemoryDisk::Stored& stored, Index index) const;
     [[nodiscard]] raft::EntryId committed_at(Index index) const;
+    [[nodiscard]] Index committed_before(Term term) const;  // by the leaders of earlier terms
     [[nodiscard]] raft::Membership members_in_log(const MemoryDisk::Stored& stored) const;
     [[nodiscard]] std::vector<NodeId> holders_of(const raft::Entry& entry) const;
     [[nodiscard]] bool voted(NodeId voter, Term term, NodeId candidate) const;
@@ -75,10 +82,15 @@ class Checker {
     void install(NodeId node, const raft::Write::Install& install);
     void check_snapshot(NodeId node, const raft::SnapshotMeta& snapshot) const;
     void check_acknowledgement(NodeId from, Term term, const raft::AppendReply& reply) const;
-    void check_commit(NodeId node, const raft::Entry& entry) const;
+    [[nodiscard]] std::optional<std::vector<NodeId>> helpers_of(const raft::Membership& members,
+                                                                const raft::Entry& entry) const;
+    void check_commit(NodeId node, const raft::Entry& entry);
     void check_succession(const raft::Entry& entry) const;
 
     std::span<const MemoryDisk> disks_;
+    WitnessChecker witnesses_{disks_, [this](NodeId node, raft::EntryId entry) {
+                                  return id_at(disk(node).durable(), entry.index) == entry;
+                              }};
     bool takes_precautions_ = true;
     std::map<Term, NodeId> leaders_;
     std::map<std::pair<Term, NodeId>, NodeId> votes_;   // (term, voter) -> candidate; once durable

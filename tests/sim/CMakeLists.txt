@@ -9,7 +9,8 @@ add_library(sim STATIC
   replica.cc report.cc run.cc shared_state.cc shrink.cc shrink_by_running.cc snapshot_store.cc step_checker.cc traps.cc users.cc watch_check.cc watcher.cc workers.cc workload.cc
   world.cc founding/old_copies.cc founding/second_founding.cc locks/claimant.cc ${oracle}/describe.cc ${oracle}/difference.cc ${oracle}/random_auth.cc ${oracle}/random_commands.cc
   ${oracle}/reference_auth.cc ${oracle}/reference_machine.cc ${oracle}/reference_time.cc
-  ${oracle}/reference_condition.cc ${oracle}/reference_permissions.cc ${oracle}/reference_range.cc ${scenario}/checker.cc ${scenario}/memory_disk.cc)
+  ${oracle}/reference_condition.cc ${oracle}/reference_permissions.cc ${oracle}/reference_range.cc ${scenario}/checker.cc ${scenario}/memory_disk.cc
+  ${scenario}/witness_checker.cc witnesses/witness_faults.cc)
 target_link_libraries(sim PUBLIC kvbus_node_simulated kvbus_client_core_simulated linearizability
                           PRIVATE CLI11::CLI11 fmt::fmt)
 target_include_directories(sim PUBLIC ${PROJECT_SOURCE_DIR}/tests)
@@ -45,7 +46,16 @@ add_dependencies(tests_sim-self kvsim)
 if(NOT KVBUS_SANITIZE)  # there tools/test runs them, and compares their traces
   add_test(NAME sim_seeds COMMAND kvsim --seeds 1..100)
   add_test(NAME sim_users COMMAND kvsim --seeds 1..20 --set users=4)
-  set_tests_properties(sim_seeds sim_users PROPERTIES LABELS sim TIMEOUT 600)
+  add_test(NAME sim_witness COMMAND kvsim --seeds 1..20 --set witness=1 --set nodes=3)
+  add_test(NAME sim_two_sites COMMAND kvsim --seeds 21..30 --set witness=1 --set nodes=5)
+  set_tests_properties(sim_seeds sim_users sim_witness sim_two_sites PROPERTIES LABELS sim TIMEOUT 600)
+  file(STRINGS ${PROJECT_SOURCE_DIR}/src/base/mutant.h witness_mutants REGEX "^ +[a-z_]*witness[a-z_]*,$")
+  foreach(line ${witness_mutants})
+    string(REGEX MATCH "[a-z_]+" name ${line})
+    string(REPLACE _ - mutant ${name})
+    add_test(NAME sim_${name}_bites COMMAND kvsim --seeds 1..1000 --set witness=1 --mutant ${mutant} --no-shrink)
+    set_tests_properties(sim_${name}_bites PROPERTIES LABELS sim-self TIMEOUT 600)
+  endforeach()
 endif()
 file(GLOB plans CONFIGURE_DEPENDS plans/*.plan)
 foreach(plan ${plans})

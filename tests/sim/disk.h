@@ -64,7 +64,8 @@ class SimulatedDisk final : public node::Disk {
     };
     [[nodiscard]] Result<Found> recover();
 
-    void crash();  // of the process
+    void crash();                 // of the process
+    void wipe() { image_ = {}; }  // after a crash, and without snapshots
     void slow_until(Instant until) { slow_until_ = until; }
     void stall() { is_stalled_ = true; }  // no sync ends until repair(), or a crash
     [[nodiscard]] bool is_slow() const { return agenda_.now() < slow_until_; }

@@ -57,6 +57,7 @@ constexpr FaultRange fault_ranges[] = {
     {FaultKind::old_copies, 5'000, 120'000, 1'000, 8'000},
     {FaultKind::flip_memory, 5'000, 60'000, 0, 0},
     {FaultKind::cut_all, 3'000, 60'000, 20, 2'000},
+    {FaultKind::wipe_witness, 500, 30'000, 5, 2'000},
 };
 static_assert(std::size(fault_ranges) == fault_kinds);
 
@@ -289,6 +290,8 @@ Plan draw_plan(std::uint64_t seed) {
     // Few clients fill a small window, and only a large one lets their writes fill a batch.
     plan.write_window_bytes_min = pick(dice, {2 << 10, 256 << 10, 64 << 20, 64 << 20});
     plan.skips_states = dice.chance(0.5) ? 1 : 0;
+    if (dice.chance(0.2)) plan.witness = pick(dice, {1, 1, 1, 2});
+    if (dice.chance(0.2)) plan.priorities = 1;
     return plan;
 }
 

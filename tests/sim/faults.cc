@@ -13,6 +13,7 @@
 #include "sim/key_range.h"
 #include "sim/lost_member.h"
 #include "sim/members.h"
+#include "sim/witnesses/witness_faults.h"
 #include "wire/log_record.h"
 
 namespace kvbus::sim {
@@ -92,6 +93,8 @@ void Faults::inflict(const Fault& fault) {
             return flip_memory(dice);
         case FaultKind::cut_all:
             return cluster_.cut_all(until);
+        case FaultKind::wipe_witness:
+            return wipe_witness(cluster_, dice, fault.lasts);
     }
 }
 
@@ -291,6 +294,7 @@ void Faults::change_members(Random& dice) {
                 std::ranges::find_if(replicas, [](const auto& each) { return !each->has_joined(); });
             if (spare != replicas.end()) change.member = (*spare)->id();
             cluster_.replica(change.member).join();
+            change.kind = addition_of(cluster_.plan(), change.member);
             break;
         }
         case MemberChangeKind::replace:

@@ -11,6 +11,8 @@
 #include "raft/trace.h"
 #include "scenario/violation.h"
 #include "sim/lost_member.h"
+#include "sim/members.h"
+#include "sim/witnesses/witness_faults.h"
 
 namespace kvbus::sim {
 namespace {
@@ -141,7 +143,7 @@ void wait_for_reads(Cluster& cluster) {
                  patience_of(cluster.plan()), [&] {
                      if (!asker.is_idle()) return false;
                      if (asker.acknowledged() > before || !replica->is_up() ||
-                         !raft::is_voter(cluster.checker().members(), replica->id()))
+                         !raft::may_lead(cluster.checker().members(), replica->id()))
                          return true;
                      asker.call_once(wire::RangeRequest{{.key = "probe"}},
                                      microseconds{2 * cluster.plan().election_us}, replica->id());
@@ -205,6 +207,7 @@ void serve_with_full_disks(Cluster& cluster) {
 
 void prove_liveness(Cluster& cluster) {
     cluster.mend();
+    bring_back_needed_members(cluster);
     cluster.clients().back()->connections().open();
     serve_with_a_quorum(cluster, changes_members(cluster.plan()));
     if (fills_disks(cluster.plan()) && !changes_members(cluster.plan())) serve_with_full_disks(cluster);
@@ -241,17 +244,21 @@ void prove_watches(Cluster& cluster) {
 
 void prove_agreement(Cluster& cluster) {
     const StepChecker& checker = cluster.checker();
+    const auto has_log = [&](NodeId node) {
+        return raft::is_member(checker.members(), node) && !is_witness(cluster.plan(), node);
+    };
+    wait_for(cluster, "witness at rest", patience_of(cluster.plan()),
+             [&] { return are_witnesses_at_rest(cluster); });
     wait_for(cluster, "agreement of all nodes", patience_of(cluster.plan()), [&] {
         const Index last{checker.committed_count()};
         return std::ranges::all_of(cluster.replicas(), [&](const auto& replica) {
-            if (replica->is_damaged() || !raft::is_member(checker.members(), replica->id())) return true;
+            if (replica->is_damaged() || !has_log(replica->id())) return true;
             return replica->is_up() && checker.applied_by(replica->id()) == last &&
                    replica->node()->core().status().last == last;
         });
     });
     for (const auto& replica : cluster.replicas()) {
-        if (replica->is_up() && raft::is_member(checker.members(), replica->id()))
-            checker.compare_all(*replica->node());
+        if (replica->is_up() && has_log(replica->id())) checker.compare_all(*replica->node());
     }
 }
 

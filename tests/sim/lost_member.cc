@@ -10,6 +10,7 @@
 
 #include "raft/membership.h"
 #include "sim/members.h"
+#include "sim/witnesses/witness_faults.h"
 
 namespace kvbus::sim {
 namespace {
@@ -52,7 +53,7 @@ void replace(Cluster& cluster, NodeId lost, std::optional<NodeId> successor) {
     };
     if (successor) {
         const Member named = members_of(cluster.plan())[successor->value - 1];
-        ask({.kind = MemberChangeKind::add,
+        ask({.kind = addition_of(cluster.plan(), *successor),
              .member = *successor,
              .name = named.name,
              .peer_url = named.peer_url});
@@ -66,9 +67,16 @@ void replace(Cluster& cluster, NodeId lost, std::optional<NodeId> successor) {
 }  // namespace
 
 bool can_do_without(const Cluster& cluster, std::span<const NodeId> nodes) {
+    const auto is_away = [&](NodeId node) {
+        return cluster.replicas()[node.value - 1]->is_damaged() ||
+               std::ranges::find(nodes, node) != nodes.end();
+    };
+    const auto lacks_data = [&](NodeId node) {
+        return is_away(node) || has_nothing(cluster.replicas()[node.value - 1]);
+    };
     const auto is_gone = [&](NodeId node) {
-        const auto& replica = cluster.replicas()[node.value - 1];
-        return replica->is_damaged() || has_nothing(replica) || std::ranges::find(nodes, node) != nodes.end();
+        return is_witness(cluster.plan(), node) ? is_away(node) || !can_vote(cluster, node, lacks_data)
+                                                : lacks_data(node);
     };
     return has_quorum(cluster.checker().members(), is_gone) &&
            std::ranges::all_of(cluster.replicas(), [&](const auto& replica) {

@@ -16,6 +16,19 @@ namespace kvbus::sim {
     return plan.nodes + plan.spares;
 }
 
+[[nodiscard]] inline NodeId founding_witness_of(const Plan& plan) {
+    return NodeId{plan.witness == 1 && plan.nodes >= 3 ? plan.nodes : 0};
+}
+
+[[nodiscard]] inline bool is_witness(const Plan& plan, NodeId node) {
+    if (node.value <= plan.nodes) return node == founding_witness_of(plan);
+    return plan.witness != 0 && (node.value - plan.nodes) % 2 == plan.witness - 1;
+}
+
+[[nodiscard]] inline MemberChangeKind addition_of(const Plan& plan, NodeId node) {
+    return is_witness(plan, node) ? MemberChangeKind::add_witness : MemberChangeKind::add;
+}
+
 // Founders first, then those who may join.
 [[nodiscard]] inline std::vector<Member> members_of(const Plan& plan) {
     std::vector<Member> members;
@@ -29,7 +42,7 @@ namespace kvbus::sim {
 [[nodiscard]] inline raft::Membership founders_of(const Plan& plan) {
     std::vector<Member> founders = members_of(plan);
     founders.resize(plan.nodes);
-    return wire::founding_membership(founders);
+    return wire::founding_membership(founders, founding_witness_of(plan));
 }
 
 }  // namespace kvbus::sim

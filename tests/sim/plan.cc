@@ -20,7 +20,7 @@ constexpr std::array<std::string_view, fault_kinds> fault_names{
     "bridge",         "clog",        "slow_disk",    "sync_error",   "full_disk",    "rot",
     "drop_client",    "strand",      "comeback",     "leave_behind", "crash_holder", "crash_receiver",
     "change_members", "lose_member", "stall_client", "fill_up",      "pause_all",    "second_founding",
-    "old_copies",     "flip_memory", "cut_all"};
+    "old_copies",     "flip_memory", "cut_all",      "wipe_witness"};
 
 // The fields of a plan by their names in its text, for both directions.
 template <class P, class Visitor>
@@ -28,6 +28,8 @@ void visit_fields(P& plan, Visitor&& visit) {
     visit("seed", plan.seed);
     visit("nodes", plan.nodes);
     visit("spares", plan.spares);
+    visit("witness", plan.witness);
+    visit("priorities", plan.priorities);
     visit("duration_us", plan.duration_us);
     visit("upgrade_us", plan.upgrade_us);
     visit("heartbeat_us", plan.heartbeat_us);
@@ -215,6 +217,7 @@ std::string contradiction_in(const Plan& plan, const Act& act) {
 std::string contradiction_in(const Plan& plan) {
     if (plan.nodes < 1 || plan.nodes > 7) return "nodes: 1 to 7";
     if (plan.spares > 8) return "spares: 0 to 8";
+    if (plan.witness > 2) return "witness: 0 to 2";
     if (std::max({plan.clients, plan.raw_clients, plan.calls, plan.watchers, plan.candidates, plan.users}) >
         1000)
         return "clients, raw_clients, calls, watchers, candidates, users: at most 1000 each";

@@ -44,11 +44,12 @@ enum class FaultKind : std::uint8_t {
     fill_up,          // disks of some nodes have little room, or none, and get it back
     pause_all,        // every process is stopped, as when the host of all virtual machines stalls
     second_founding,  // a majority of the founders runs with empty disks for a while
-    old_copies,   // nodes start from old copies of their disks, and are a majority with one that has lagged
-    flip_memory,  // a bit flips in a value in one node's memory
-    cut_all,      // no node hears another
+    old_copies,    // nodes start from old copies of their disks, and are a majority with one that has lagged
+    flip_memory,   // a bit flips in a value in one node's memory
+    cut_all,       // no node hears another
+    wipe_witness,  // a witness starts again with an empty disk
 };
-inline constexpr std::size_t fault_kinds = 27;
+inline constexpr std::size_t fault_kinds = 28;
 [[nodiscard]] std::string_view name_of(FaultKind kind);
 
 struct Fault {
@@ -61,9 +62,11 @@ struct Fault {
 
 // Numbers are plain so that a plan can be written down; durations are in microseconds, chances in millionths.
 struct Plan {
-    std::uint64_t seed = 1;                  // of everything that is decided on the way
-    std::uint64_t nodes = 3;                 // the founders
-    std::uint64_t spares = 0;                // that may join later, each once
+    std::uint64_t seed = 1;        // of everything that is decided on the way
+    std::uint64_t nodes = 3;       // the founders
+    std::uint64_t spares = 0;      // that may join later, each once
+    std::uint64_t witness = 0;     // 1: the last of three or more founders, and even spares; 2: odd spares
+    std::uint64_t priorities = 0;  // whether the nodes have different leader priorities
     std::uint64_t duration_us = 30'000'000;  // of faults and load; then comes the proof of liveness
     std::uint64_t upgrade_us = 0;  // founders that start before then run the release before, until they die
 

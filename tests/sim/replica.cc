@@ -115,6 +115,9 @@ node::Config Replica::config() const {
     }
     config.vote_lag_bytes_max = vote_lag_bytes_max(plan);
     config.raft.self = id_;
+    config.raft.is_witness = is_witness(plan, id_);
+    if (plan.priorities != 0) config.leader_priority = (id_.value + plan.seed) % 3;
+    config.preference_wait = microseconds{4 * plan.election_us};
     config.raft.heartbeat_interval = microseconds{plan.heartbeat_us};
     config.raft.election_timeout_min = microseconds{plan.election_us};
     config.raft.election_timeout_max = microseconds{2 * plan.election_us};
@@ -149,8 +152,10 @@ void Replica::start() {
     const bool is_founder = id_.value <= environment_.plan.nodes;
     const bool is_upgraded =
         environment_.agenda.now() - Instant{} >= microseconds{environment_.plan.upgrade_us};
-    reads_ = is_founder && !is_upgraded && environment_.plan.users == 0 ? machine::level_first
-                                                                        : machine::level_newest;
+    reads_ =
+        is_founder && !is_upgraded && environment_.plan.users == 0 && !founding_witness_of(environment_.plan)
+            ? machine::level_first
+            : machine::level_newest;
     connected_.clear();
     node::Boot boot = this->boot();
     const Index base = boot.raft.base.index;
@@ -163,6 +168,12 @@ void Replica::start() {
 void Replica::join() {
     has_joined_ = true;
     start();
+}
+
+void Replica::wipe_disk() {
+    was_wiped_ = true;
+    disk_.wipe();
+    environment_.checker.lost_disk(id_);
 }
 
 // Everything that is known to be committed counts as applied.
@@ -183,6 +194,11 @@ node::Boot Replica::boot() {
     for (Index index = covered + 1; index <= boot.raft.base.index; index = index + 1) {
         boot.log_bytes += stored.at(index).data.size();
         KV_CHECK(node::apply_entry(boot.machine, stored.at(index)).ok(), "what was committed can be applied");
+    }
+    if (is_witness(environment_.plan, id_)) {
+        // A witness that joins has a new id, and knows that.
+        if (!is_founder && !was_wiped_ && !boot.raft.hard_state.record) boot.raft.hard_state.record.emplace();
+        return boot;
     }
     // That other node need not lead, so the snapshot may never come.
     boot.lacks_state = !std::exchange(must_load_state_, false) && environment_.plan.skips_states != 0 &&

@@ -53,6 +53,8 @@ class Replica final : private node::Transport, private node::Replies {
     [[nodiscard]] bool is_damaged() const { return damaged_; }
     [[nodiscard]] bool has_joined() const { return has_joined_; }
     void damage() { damaged_ = true; }  // shows at the next start
+    void undo_damage() { damaged_ = false; }
+    void wipe_disk();  // of a witness that is down
     // Returns false if the node lacks the key. The node must find the damage soon, and then starts again.
     bool flip_bit_in_value(std::string_view key, std::uint64_t bit);
     [[nodiscard]] const node::Node* node() const { return node_.get(); }
@@ -96,6 +98,7 @@ class Replica final : private node::Transport, private node::Replies {
     std::uint64_t snapshots_loaded_ = 0;
     machine::Level reads_{};  // of its release
     bool damaged_ = false;
+    bool was_wiped_ = false;
     bool must_load_state_ = false;  // at the next start
     struct Flip {
         std::string key, value;  // as it is after the flip

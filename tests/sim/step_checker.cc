@@ -16,6 +16,7 @@ using scenario::Violation;
 
 StepChecker::StepChecker(std::span<const scenario::MemoryDisk> disks, const Plan& plan, const Agenda& agenda)
     : disks_(disks),
+      plan_(plan),
       agenda_(agenda),
       checker_(disks, founders_of(plan)),
       committed_(machine_limits(plan)),
@@ -39,12 +40,23 @@ bool has_dropped_state(const node::Node& node) {
     return node.core().state().election.abstains && node.machine().key_count() == 0;
 }
 
+// These frames name no key and no value.
+bool is_fit_for_witness(const wire::PeerBody& body) {
+    const auto* message = std::get_if<raft::Message>(&body);
+    if (message == nullptr)
+        return std::holds_alternative<wire::Greeting>(body) || std::holds_alternative<wire::Dismissal>(body);
+    return std::holds_alternative<raft::VoteRequest>(message->body) ||
+           std::holds_alternative<raft::Heartbeat>(message->body) ||
+           std::holds_alternative<raft::WitnessRequest>(message->body);
+}
+
 }  // namespace
 
 void StepChecker::booted(NodeId id, const node::Node& node, Index base) {
     roles_[id.value - 1] = {};
     has_flipped_bit_[id.value - 1] = false;
     checker_.restored(id, base);
+    if (is_witness(plan_, id)) return;
     if (!has_dropped_state(node)) compare(id, base, node);
     is_new_[id.value - 1] = !has_dropped_state(node) && node.core().status().snapshot > Index{};
 }
@@ -99,6 +111,8 @@ void StepChecker::will_send(NodeId from, const node::Node& node, NodeId to, std:
     see_role(from, node);
     auto decoded = wire::decode_peer_frame(frame);
     if (!decoded.ok()) throw Violation("a node sends what no node can read: " + decoded.error().message);
+    if (is_witness(plan_, to) && !is_fit_for_witness(decoded->body))
+        throw Violation(std::to_string(from.value) + " sends a witness what is for members with data");
     if (auto* message = std::get_if<raft::Message>(&decoded->body))
         checker_.will_send(from, {to, std::move(*message)});
 }
@@ -122,7 +136,7 @@ void StepChecker::check_new_votes(NodeId leader, const raft::Entry& entry) const
     const auto& log = disks_[leader.value - 1].written();
     for (const NodeId voter : membership->voters) {
         const bool is_new = std::ranges::binary_search(members().learners, voter);
-        if (!is_new || roles_[voter.value - 1].term != entry.id.term) continue;
+        if (!is_new || is_witness(plan_, voter) || roles_[voter.value - 1].term != entry.id.term) continue;
         // What is committed, the leader may have dropped from its disk by now.
         const auto& committed = checker_.committed();
         std::uint64_t lacks = 0;

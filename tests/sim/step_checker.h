@@ -28,7 +28,8 @@ class StepChecker {
     void will_submit(NodeId id, const node::Node& node, const raft::Write& write);
     void will_publish(NodeId id, const node::Node& node, const wire::SnapshotManifest& manifest);
     void completed(NodeId id, const raft::Write& write) { checker_.completed(id, write); }
-    void loaded(NodeId id, const node::Node& node);                           // and maybe installed
+    void loaded(NodeId id, const node::Node& node);  // and maybe installed
+    void lost_disk(NodeId witness) { checker_.lost_disk(witness); }
     void expect_damage(NodeId id) { has_flipped_bit_[id.value - 1] = true; }  // until the node boots again
     void turned(NodeId id, const node::Node& node);
     void compare_all(const node::Node& node) const;  // with the log, which goes no further
@@ -38,6 +39,7 @@ class StepChecker {
     [[nodiscard]] const raft::Membership& members() const {  // by all that is committed
         return checker_.members_at(Index{committed_count()});
     }
+    [[nodiscard]] const scenario::WitnessChecker& witnesses() const { return checker_.witnesses(); }
     [[nodiscard]] bool is_behind_a_log(Index last) const;  // whether one begins after that entry
     [[nodiscard]] Index applied_by(NodeId node) const { return checker_.applied_by(node); }
     [[nodiscard]] std::uint64_t snapshots_taken() const { return snapshots_taken_; }
@@ -52,6 +54,7 @@ class StepChecker {
     void compare_what_was_built(NodeId id, const node::Node& node);
 
     std::span<const scenario::MemoryDisk> disks_;
+    const Plan& plan_;
     const Agenda& agenda_;
     scenario::Checker checker_;
     Committed committed_;

@@ -287,13 +287,58 @@ constexpr std::array mutants_in_order = std::to_array<MutantInfo>({
      "The state of a node follows from the log alone. §2"},
     {Mutant::damaged_record_in_snapshot, "damaged-record-in-snapshot",
      "A value with a flipped bit enters a snapshot unchecked.", "A node can start from its own snapshot."},
+    {Mutant::witness_votes_twice, "witness-votes-twice",
+     "A witness gives its vote to two candidates of one term.",
+     "A witness votes once in a term. Rule 1 of raft/witness.h"},
+    {Mutant::witness_ignores_floor, "witness-ignores-floor",
+     "A witness votes for a log that ends below its floor.",
+     "A witness votes for no log that ends below its floor. Rule 2 of raft/witness.h"},
+    {Mutant::witness_ignores_holders, "witness-ignores-holders",
+     "A witness that stands in votes for a member that may lack the newest entries.",
+     "A witness that stands in counts only together with a holder. Rule 3 of raft/witness.h"},
+    {Mutant::witness_forgets_holders, "witness-forgets-holders",
+     "A witness stops standing in when it hears of a later term.",
+     "A witness keeps its record through later terms and votes. Rule 4 of raft/witness.h"},
+    {Mutant::witness_takes_record_of_earlier_term, "witness-takes-record-of-earlier-term",
+     "A witness stores the delayed record of a deposed leader.",
+     "A witness stores no record of an earlier term. Rule 5 of raft/witness.h"},
+    {Mutant::witness_takes_earlier_record, "witness-takes-earlier-record",
+     "A delayed record replaces a later one of the same leader.",
+     "A witness stores no record that precedes the stored one. Rule 6 of raft/witness.h"},
+    {Mutant::witness_ack_before_sync, "witness-ack-before-sync",
+     "A witness acknowledges a record that is not on its disk yet.",
+     "A witness acknowledges a record once it is durable. Rule 7 of raft/witness.h"},
+    {Mutant::witness_counted_before_ack, "witness-counted-before-ack",
+     "A leader counts a witness as soon as it has asked it to stand in.",
+     "A witness counts once its latest record is acknowledged. Rule 8 of raft/witness.h"},
+    {Mutant::witness_counted_for_former_holders, "witness-counted-for-former-holders",
+     "A leader counts a witness for its former holders until the next record is acknowledged.",
+     "A leader stops counting a witness when it sends other holders. Rule 9 of raft/witness.h"},
+    {Mutant::witness_counted_with_one_holder, "witness-counted-with-one-holder",
+     "A leader counts a witness for what any one holder has.",
+     "A witness counts only for what all holders have. Rule 10 of raft/witness.h"},
+    {Mutant::witness_floor_below_commit, "witness-floor-below-commit",
+     "The floor of a record omits what its leader has committed.",
+     "The floor is at or above the commit index. Rule 11 of raft/witness.h"},
+    {Mutant::witness_floor_below_election, "witness-floor-below-election",
+     "A new leader takes its commit index for the floor, although earlier leaders committed more.",
+     "The floor covers the log at the election. Rule 12 of raft/witness.h"},
+    {Mutant::blank_witness_votes, "blank-witness-votes",
+     "A witness that has lost its disk votes as if it had never stood in.",
+     "A blank witness neither votes nor confirms a leader. Rule 13 of raft/witness.h"},
+    {Mutant::witness_restored_without_confirmation, "witness-restored-without-confirmation",
+     "A leader that may be deposed restores a witness that has lost its disk.",
+     "All voters with a log confirm the leader that restores a witness. Rule 14 of raft/witness.h"},
+    {Mutant::blank_witness_takes_delayed_record, "blank-witness-takes-delayed-record",
+     "A blank witness stores a record that was meant for its lost disk.",
+     "A blank witness stores only a record that names its incarnation. Rule 15 of raft/witness.h"},
 });
 
 constexpr bool lists_all_mutants() {
     for (std::size_t i = 0; i < mutants_in_order.size(); ++i) {
         if (mutants_in_order[i].mutant != static_cast<Mutant>(i + 1)) return false;
     }
-    return mutants_in_order.back().mutant == Mutant::damaged_record_in_snapshot;
+    return mutants_in_order.back().mutant == Mutant::blank_witness_takes_delayed_record;
 }
 static_assert(lists_all_mutants());
 

@@ -93,6 +93,7 @@ LIBDIR/pkgconfig/kvbus.pc
 /usr/share/doc/kvbus/TROUBLESHOOTING.md
 /usr/share/doc/kvbus/UNDO.md
 /usr/share/doc/kvbus/UPGRADE.md
+/usr/share/doc/kvbus/WITNESS.md
 /usr/share/doc/kvbus/LIBRARY.md
 /usr/share/doc/kvbus/examples/backup.cc
 /usr/share/doc/kvbus/examples/cache.cc

@@ -19,12 +19,12 @@ Finish list_alarms(const Globals& globals) {
 
 void add_alarm_commands(CLI::App& app, Command& chosen) {
     CLI::App& group = add_group(app, "alarm", "Shows active alarms", "Example: kvctl alarm list -w table");
-    add_command(
-        group, chosen,
-        {"list",
-         "Lists the alarms of all members: NOSPACE, MEMORY, CORRUPT, SPLIT; alarms clear automatically",
-         "Example: kvctl alarm list -w table"},
-        list_alarms);
+    add_command(group, chosen,
+                {"list",
+                 "Lists the alarms of all members: NOSPACE, MEMORY, CORRUPT, SPLIT, WITNESS; alarms clear "
+                 "automatically",
+                 "Example: kvctl alarm list -w table"},
+                list_alarms);
 }
 
 }  // namespace kvbus::kvctl

@@ -66,7 +66,15 @@ Health check_health(const Globals& globals, const std::string& endpoint) {
     const auto status = await_status(globals, client, endpoint);
     if (!status.ok()) return {endpoint, {}, status.error().message};
     const ClusterId cluster = status->header.cluster;
-    if (!status->alarms.empty()) return {endpoint, {}, described(status->alarms), cluster};
+    if (const auto alarms = wire::without_warnings(status->alarms); !alarms.empty())
+        return {endpoint, {}, described(alarms), cluster};
+    if (status->role == "witness")
+        return {endpoint,
+                {},
+                !status->header.leader          ? "no leader"
+                : status->is_blank_witness != 0 ? "this witness cannot vote yet; see its log"
+                                                : "",
+                cluster};
     if (status->is_open_to_network)
         write_warning(status->name +
                       " has a port that is open to the network without keys; see 'kvctl keys --help'");

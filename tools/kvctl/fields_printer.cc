@@ -220,7 +220,7 @@ class FieldsPrinter final : public Printer {
         return fields.text();
     }
 
-    [[nodiscard]] std::string members(const MemberList& list) const override {
+    [[nodiscard]] std::string members(const client::Roster& list) const override {
         Fields fields(list.header);
         for (const Member& member : list.members) {
             fields.add("ID", member.id.value);
@@ -228,6 +228,7 @@ class FieldsPrinter final : public Printer {
             fields.add("PeerURL", member.peer_url);
             if (!member.client_url.empty()) fields.add("ClientURL", member.client_url);
             fields.add_flag("IsLearner", member.learner);
+            if (list.is_witness(member.id)) fields.add_flag("IsWitness", true);
             fields.end_group();
         }
         return fields.text();

@@ -184,7 +184,7 @@ std::string health_text(const Health& endpoint) {
     return object.text();
 }
 
-std::string member_text(const Member& member) {
+std::string member_text(const Member& member, bool is_witness) {
     const auto urls = [](const std::string& list) {
         return json_array(list_items(list), [](std::string_view url) { return json_string(url); });
     };
@@ -194,6 +194,7 @@ std::string member_text(const Member& member) {
     object.add_raw("peerURLs", urls(member.peer_url));
     if (!member.client_url.empty()) object.add_raw("clientURLs", urls(member.client_url));
     if (member.learner) object.add_raw("isLearner", "true");
+    if (is_witness) object.add_raw("isWitness", "true");
     return object.text();
 }
 
@@ -310,9 +311,11 @@ class JsonPrinter : public Printer {
         return json_array(endpoints, health_text) + "\n";
     }
 
-    [[nodiscard]] std::string members(const MemberList& list) const override {
+    [[nodiscard]] std::string members(const client::Roster& list) const override {
         JsonObject object = with_header(list.header);
-        object.add_raw("members", json_array(list.members, member_text));
+        object.add_raw("members", json_array(list.members, [&](const Member& member) {
+                           return member_text(member, list.is_witness(member.id));
+                       }));
         return object.text() + "\n";
     }
 

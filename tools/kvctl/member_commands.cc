@@ -21,7 +21,7 @@ namespace {
 constexpr const char* member_help = "The member's name or hex id, as \"member list\" shows them";
 
 // A member of etcd's API is shown with all URLs that it advertises.
-std::string printed(const Globals& globals, MemberList list) {
+std::string printed(const Globals& globals, client::Roster list) {
     for (Member& member : list.members) {
         if (globals.etcd_port && !member.etcd_urls.empty()) member.client_url = member.etcd_urls;
         if (const auto peer = wire::PeerAddress::parse(member.peer_url); peer && !peer->urls.empty())
@@ -43,7 +43,7 @@ std::string peer_address_of(const Globals& globals, const std::string& list) {
 
 Finish list_members(const Globals& globals) {
     Client& client = connect(globals);
-    const auto members = client.members();
+    const auto members = client::roster(client);
     if (!members.ok()) return fail(members.error());
     return {exit_ok, printed(globals, *members), {}};
 }
@@ -59,7 +59,7 @@ const Member* named(const MemberList& list, const std::string& name) {
 
 // Whoever was removed is in no list any more, but may be named by id once more: that is done already.
 Result<NodeId> id_of(Client& client, const std::string& name) {
-    const auto members = client.members();
+    const auto members = client::roster(client);
     if (!members.ok()) return members.error();
     if (const Member* member = named(*members, name)) return member->id;
     const auto id = parse_hex(name);
@@ -69,13 +69,13 @@ Result<NodeId> id_of(Client& client, const std::string& name) {
 }
 
 // For people a sentence, for programs the members there are now.
-Finish done(const Globals& globals, const std::string& sentence, const MemberList& members) {
+Finish done(const Globals& globals, const std::string& sentence, const client::Roster& members) {
     if (globals.print.format == Format::simple) return {exit_ok, sentence + "\n", {}};
     return {exit_ok, printed(globals, members), {}};
 }
 
 Finish change(const Globals& globals, const MemberChange& wanted, const char* what) {
-    const auto members = connect(globals).change_members(wanted);
+    const auto members = client::change_roster(connect(globals), wanted);
     if (!members.ok()) return fail(members.error());
     return done(globals,
                 "Member " + hex_number(wanted.member.value) + " " + what + " cluster " +
@@ -89,6 +89,7 @@ struct AddFlags {
     std::string name;
     std::string peer_url;
     bool learner = false;
+    bool witness = false;
     bool force = false;
 };
 
@@ -97,6 +98,7 @@ void add_add_flags(CLI::App& app, AddFlags& flags) {
     add_required(app, "--peer-urls", flags.peer_url,
                  "The node's --advertise-peer, tcp://HOST:PORT, or the peer URLs of kvbus-etcd");
     add_switch(app, "--learner", flags.learner, "Keep the node a learner until \"member promote\"");
+    add_switch(app, "--witness", flags.witness, "The node is a witness: it votes, but gets no data");
     add_switch(app, "--force", flags.force, "Proceed even if the reachable voters have no spare vote");
 }
 
@@ -110,7 +112,7 @@ std::string join_url(const Globals& globals, const MemberList& members) {
 
 // Who asks again, since no answer came, means the same node.
 Finish add(const Globals& globals, const AddFlags& flags) {
-    const auto members = connect(globals).members();
+    const auto members = client::roster(connect(globals));
     if (!members.ok()) return fail(members.error());
     const std::string address = peer_address_of(globals, flags.peer_url);
     const bool is_of_etcd = address != flags.peer_url;  // Such a member brings its name when it joins.
@@ -119,7 +121,7 @@ Finish add(const Globals& globals, const AddFlags& flags) {
         return member.name == flags.name && member.peer_url == address;
     });
     const NodeId id = announced != members->members.end() ? announced->id : NodeId{random_seed() | 1};
-    const MemberChange wanted{.kind = MemberChangeKind::add,
+    const MemberChange wanted{.kind = flags.witness ? MemberChangeKind::add_witness : MemberChangeKind::add,
                               .member = id,
                               .name = is_of_etcd ? wire::announced_name(id) : flags.name,
                               .peer_url = address,
@@ -127,14 +129,14 @@ Finish add(const Globals& globals, const AddFlags& flags) {
                               .is_forced = flags.force};
     Finish finish = change(globals, wanted, "added to");
     if (finish.status != exit_ok || globals.print.format != Format::simple) return finish;
+    const std::string name = flags.name + (flags.witness ? " --witness" : "");
     if (is_of_etcd)
-        finish.out += "Start it: kvbus-etcd --name " + flags.name + " --initial-advertise-peer-urls " +
+        finish.out += "Start it: kvbus-etcd --name " + name + " --initial-advertise-peer-urls " +
                       flags.peer_url +
                       " --initial-cluster-state existing, with all members in --initial-cluster\n";
     else
-        finish.out += "Start it: kvd --name " + flags.name +
-                      " --listen-client tcp://HOST:PORT --listen-peer " + flags.peer_url + " --join " +
-                      join_url(globals, *members) + "\n";
+        finish.out += "Start it: kvd --name " + name + " --listen-client tcp://HOST:PORT --listen-peer " +
+                      flags.peer_url + " --join " + join_url(globals, *members) + "\n";
     return finish;
 }
 
@@ -182,7 +184,7 @@ Finish remove(const Globals& globals, const MemberFlags& flags) {
 // Asking twice does no harm, so the cluster does not refuse it; but who asks wants to know that nothing
 // changed.
 Finish promote(const Globals& globals, const MemberFlags& flags) {
-    const auto members = connect(globals).members();
+    const auto members = client::roster(connect(globals));
     if (!members.ok()) return fail(members.error());
     const Member* member = named(*members, flags.member);
     if (member != nullptr && !member->learner)
@@ -214,11 +216,13 @@ void add_replace_flags(CLI::App& app, ReplaceFlags& flags) {
 }
 
 // How far the new one is, in words.
-std::string state_of_replacement(Client& client, const MemberList& members, const ReplaceFlags& flags) {
+std::string state_of_replacement(Client& client, const client::Roster& members, const ReplaceFlags& flags) {
     const Member* successor = named(members, flags.new_member);
     if (successor == nullptr)
         return "waiting for " + flags.new_member + " to join: start it with kvd --name " + flags.new_member +
                " --join URL, or after 'kvctl member add'";
+    if (members.is_witness(successor->id))
+        return "waiting for the witness " + flags.new_member + " to answer the leader";
     const auto status = successor->client_url.empty() ? Result<EndpointStatus>(Error{})
                                                       : client.status(successor->client_url);
     if (!status.ok()) return "waiting for " + flags.new_member + ", which cannot be reached";
@@ -234,15 +238,15 @@ Finish replace(const Globals& globals, const ReplaceFlags& flags) {
     const Instant until = monotonic_now() + flags.wait;
     bool may_complete = false;
     for (std::string told;;) {
-        const auto members = client.members();
+        const auto members = client::roster(client);
         const Member* successor = members.ok() ? named(*members, flags.new_member) : nullptr;
         Error obstacle =
             members.ok() ? Error{Code::not_caught_up, flags.new_member + " has not joined"} : members.error();
         if (successor != nullptr) {
-            const auto replaced = client.change_members({.kind = MemberChangeKind::replace,
-                                                         .member = *old_member,
-                                                         .successor = successor->id,
-                                                         .is_forced = flags.force});
+            const auto replaced = client::change_roster(client, {.kind = MemberChangeKind::replace,
+                                                                 .member = *old_member,
+                                                                 .successor = successor->id,
+                                                                 .is_forced = flags.force});
             if (replaced.ok())
                 return done(globals,
                             "Member " + flags.old_member + " replaced by " + flags.new_member +
@@ -273,11 +277,11 @@ Finish replace(const Globals& globals, const ReplaceFlags& flags) {
 
 Finish move_leader(const Globals& globals, const MemberFlags& flags) {
     Client& client = connect(globals);
-    const auto before = client.members();
+    const auto before = client::roster(client);
     if (!before.ok()) return fail(before.error());
     const auto member = id_of(client, flags.member);
     if (!member.ok()) return fail(member.error());
-    const auto after = client.change_members({.kind = MemberChangeKind::lead, .member = *member});
+    const auto after = client::change_roster(client, {.kind = MemberChangeKind::lead, .member = *member});
     if (!after.ok()) return fail(after.error());
     return done(globals,
                 "Leadership transferred from " + hex_number(before->header.leader.value) + " to " +

@@ -77,7 +77,8 @@ std::string alarm_types(const wire::NodeStatus& node) {
 }
 
 // A member tells its client URL when it starts.
-std::string_view state_of(const Member& member) {
+std::string_view state_of(const Member& member, const client::Roster& list) {
+    if (list.is_witness(member.id)) return "witness";
     return member.client_url.empty() ? "unstarted" : "started";
 }
 

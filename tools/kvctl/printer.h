@@ -13,6 +13,7 @@
 #include <kvbus/client.h>
 
 #include "base/time.h"
+#include "client/extensions.h"
 #include "wire/node_status.h"
 
 namespace kvbus::kvctl {
@@ -65,7 +66,7 @@ class Printer {
     [[nodiscard]] virtual std::string hashes(const std::vector<wire::NodeStatus>& nodes) const = 0;
     [[nodiscard]] virtual std::string alarms(const std::vector<wire::NodeStatus>& nodes) const = 0;
     [[nodiscard]] virtual std::string health(const std::vector<Health>& endpoints) const = 0;
-    [[nodiscard]] virtual std::string members(const MemberList& list) const = 0;
+    [[nodiscard]] virtual std::string members(const client::Roster& list) const = 0;
     [[nodiscard]] virtual std::string backup(const BackupInfo& backup) const = 0;
 };
 
@@ -93,7 +94,8 @@ struct PrintOptions {
 [[nodiscard]] std::vector<std::string> printed_results(const Printer& printer, const Txn& asked,
                                                        const TxnResult& result);
 [[nodiscard]] std::string alarm_types(const wire::NodeStatus& node);  // "NOSPACE, MEMORY"
-[[nodiscard]] std::string_view state_of(const Member& member);        // "started", or "unstarted"
+[[nodiscard]] std::string_view state_of(const Member& member,
+                                        const client::Roster& list);  // "started", or "unstarted"
 [[nodiscard]] std::string_view type_of(const WatchEvent& event);      // "PUT" or "DELETE"
 // What there is after a revision's changes: the last revision that a batch is about.
 [[nodiscard]] Revision progress_of(const WatchBatch& batch);

@@ -54,7 +54,7 @@ class Repl {
     }
 
     [[nodiscard]] std::vector<std::string> find_members() const {
-        const auto list = hurried_client().members();
+        const auto list = client::roster(hurried_client());
         std::vector<std::string> names;
         if (!list.ok()) return names;
         for (const Member& member : list->members)

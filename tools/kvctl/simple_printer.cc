@@ -154,11 +154,11 @@ class SimplePrinter final : public Printer {
         return out;
     }
 
-    [[nodiscard]] std::string members(const MemberList& list) const override {
+    [[nodiscard]] std::string members(const client::Roster& list) const override {
         std::string out;
         for (const Member& member : list.members) {
-            out += hex_number(member.id.value) + ", " + std::string(state_of(member)) + ", " + member.name +
-                   ", " + member.peer_url + ", " + member.client_url +
+            out += hex_number(member.id.value) + ", " + std::string(state_of(member, list)) + ", " +
+                   member.name + ", " + member.peer_url + ", " + member.client_url +
                    (member.learner ? ", true\n" : ", false\n");
         }
         return out;

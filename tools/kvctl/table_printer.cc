@@ -153,10 +153,10 @@ class TablePrinter final : public Printer {
         return table.text(columns_);
     }
 
-    [[nodiscard]] std::string members(const MemberList& list) const override {
+    [[nodiscard]] std::string members(const client::Roster& list) const override {
         TextTable table({"ID", "STATUS", "NAME", "PEER ADDRS", "CLIENT ADDRS", "IS LEARNER"});
         for (const Member& member : list.members) {
-            table.add_row({hex_number(member.id.value), std::string(state_of(member)), member.name,
+            table.add_row({hex_number(member.id.value), std::string(state_of(member, list)), member.name,
                            member.peer_url, member.client_url, member.learner ? "true" : "false"});
         }
         return table.text(columns_);

@@ -42,6 +42,8 @@ void RequestHead::add_field(std::string_view lower_case_name, std::string_view v
             token = value.substr(value.starts_with(bearer) ? bearer.size() : 0);
     } else if (name == "hasleader" || name == "grpc-metadata-hasleader") {
         needs_leader = value == "true";
+    } else if (name == "client-api-version") {
+        is_from_client_3_5 = value == "3.5";
     } else if (name == "grpc-timeout") {
         timeout = parse_grpc_timeout(value);
         has_bad_timeout = !timeout;

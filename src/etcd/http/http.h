@@ -33,6 +33,7 @@ struct RequestHead {
     bool has_bad_timeout = false;
     bool is_grpc = false;
     bool needs_leader = false;
+    bool is_from_client_3_5 = false;  // Go's client announces its release.
     bool is_from_web_page = false;
     bool is_from_json_proxy = false;  // The proxy calls on behalf of a client of its own.
 

@@ -38,6 +38,7 @@ Check serializable_read(const HealthState& state) {
 
 Check linearizable_read(const HealthState& state) {
     if (!state.has_leader) return {"linearizable_read", no_leader};
+    if (state.is_blank_witness) return {"linearizable_read", "this witness cannot vote yet; see its log"};
     return {"linearizable_read", state.failed_read == HealthRead::linearizable ? read_failed : ""};
 }
 
@@ -100,7 +101,7 @@ HealthRead read_needed_by(std::string_view path, std::string_view query, HealthS
         const std::optional<Page> page = health_page(path, query, state);
         return page && page->status == 200;
     };
-    if (!passes_without(HealthRead::none)) return HealthRead::none;
+    if (state.is_witness || !passes_without(HealthRead::none)) return HealthRead::none;
     for (const HealthRead read : {HealthRead::linearizable, HealthRead::serializable})
         if (!passes_without(read)) return read;
     return HealthRead::none;

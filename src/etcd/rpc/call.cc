@@ -10,6 +10,17 @@
 namespace kvbus::etcd {
 namespace {
 
+bool is_at_witness(const Gateway& gateway) {
+    const wire::NodeStatus* own = gateway.cluster.own_status();
+    return gateway.options.is_in_process && own != nullptr && own->role == "witness";
+}
+
+bool needs_data(const Method& method) {
+    const std::string_view name = method.name();
+    return name != "Maintenance/Status" && name != "Maintenance/Alarm" && name != "Cluster/MemberList" &&
+           !name.starts_with("Health/");
+}
+
 constexpr std::size_t unread_bytes_max = 128 << 20;  // The limit applies to each connection.
 constexpr std::size_t small_reply_bytes_max = 1 << 20;
 constexpr std::size_t scarce_piece_bytes = 32 << 10;
@@ -69,6 +80,10 @@ void Call::start() {
         scope_.deadline = started_ + *head_.timeout;
         earliest_deadline_ = gateway_.stalls.note_running(started_) + *head_.timeout;
         timed_calls_entry_ = gateway_.timed_calls.insert(gateway_.timed_calls.end(), this);
+    }
+    if (is_at_witness(gateway_) && needs_data(method_)) {
+        if (method_.has_reply_stream) return finish(errors::stream_at_witness);
+        return finish(head_.is_from_client_3_5 ? errors::call_at_witness_3_5 : errors::call_at_witness);
     }
     if (lacks_leader()) return finish(errors::no_leader);
     if (method_.open != nullptr) {

@@ -47,6 +47,10 @@ constexpr KnownError ttl_too_large{out_of_range, "etcdserver: too large lease TT
 constexpr KnownError member_not_found{not_found, "etcdserver: member not found"};
 constexpr KnownError bad_member_urls{invalid_argument, "etcdserver: given member URLs are invalid"};
 constexpr KnownError peer_url_exists{failed_precondition, "etcdserver: Peer URLs already exists"};
+// Go's client repeats a call at another endpoint after these errors. It compares the code too.
+constexpr KnownError call_at_witness{failed_precondition, "etcdserver: rpc not supported for learner"};
+constexpr KnownError call_at_witness_3_5{unavailable, "etcdserver: rpc not supported for learner"};
+constexpr KnownError stream_at_witness{unavailable, "etcdserver: this member is a witness, and has no data"};
 constexpr KnownError not_a_learner{failed_precondition, "etcdserver: can only promote a learner member"};
 constexpr KnownError learner_not_ready{
     failed_precondition, "etcdserver: can only promote a learner member which is in sync with leader"};

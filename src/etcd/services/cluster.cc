@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "base/random.h"
+#include "client/extensions.h"
 #include "config/etcd_urls.h"
 #include "config/setting_values.h"
 #include "etcd/services/services.h"
@@ -32,11 +33,13 @@ pb::MembersReply members_reply(const MemberList& list, const Options& options) {
 }
 
 void answer_with_members(Call& call) {
-    call.gateway().client.members_async(call.answer_with([&gateway = call.gateway()](const MemberList& list) {
+    client::roster_async(call.gateway().client, call.answer_with([&gateway = call.gateway()](
+                                                                     const client::Roster& list) {
         pb::MembersReply reply = members_reply(list, gateway.options);
         if (gateway.options.advertised.empty()) return reply;
         for (pb::Member& member : *reply.mutable_members()) {
-            if (member.id() != gateway.cluster.header().node.value) continue;
+            if (member.id() != gateway.cluster.header().node.value || list.is_witness(NodeId{member.id()}))
+                continue;
             member.clear_clienturls();
             for (const EtcdUrl& url : gateway.options.advertised)
                 member.add_clienturls(text_of(url));
@@ -62,13 +65,13 @@ std::optional<std::string> peer_url_of(const auto& request, const Options& optio
 OrStatus<pb::MembersReply> change_member(const Caller& caller, MemberChange change) {
     if (!change.member) return errors::member_not_found;
     change.is_forced = !caller.gateway.options.is_reconfiguration_strict;
-    const Result<MemberList> list = caller.client.change_members(change);
+    const Result<client::Roster> list = client::change_roster(caller.client, change);
     if (!list) return status_of(list.error());
     return members_reply(*list, caller.gateway.options);
 }
 
 OrStatus<Member> find_member(const Caller& caller, NodeId id) {
-    const Result<MemberList> list = caller.client.members();
+    const Result<client::Roster> list = client::roster(caller.client);
     if (!list) return status_of(list.error());
     const auto member = std::ranges::find(list->members, id, &Member::id);
     if (member == list->members.end()) return errors::member_not_found;
@@ -145,7 +148,8 @@ OrStatus<pb::Done> move_leader(const Caller& caller, const pb::MoveLeader& reque
     if (std::get<Member>(target).learner) return errors::bad_transferee;
     const auto moved =
         change_member(caller, {.kind = MemberChangeKind::lead, .member = NodeId{request.targetid()}});
-    if (const auto* failure = std::get_if<Status>(&moved)) return *failure;
+    if (const auto* failure = std::get_if<Status>(&moved))
+        return failure->code == GrpcCode::invalid_argument ? errors::bad_transferee : *failure;
     return pb::Done{};
 }
 

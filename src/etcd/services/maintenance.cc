@@ -87,7 +87,7 @@ struct AlarmList {
     void answer() {
         pb::AlarmsReply reply;
         for (const auto& [node, alarms] : by_node) {
-            for (const Alarm& raised : alarms) {
+            for (const Alarm& raised : wire::without_warnings(alarms)) {
                 if (etcd_name_of(raised) == "SPLIT") continue;  // Status lists it among its errors.
                 if (wanted != pb::Alarm::NONE && wanted != type_of(raised)) continue;
                 pb::Alarm& entry = *reply.add_alarms();

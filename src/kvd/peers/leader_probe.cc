@@ -35,7 +35,7 @@ void LeaderProbe::ask(ClusterId cluster, const raft::Membership& membership) {
         std::chrono::ceil<std::chrono::milliseconds>(std::max(config_.election_timeout, answer_time_min));
     for (const wire::MemberRecord& member : *members) {
         const std::string url = wire::primary_url_in(member.peer_url);
-        if (!raft::is_voter(membership, member.id) || member.name == config_.name || !wire::tcp_url_of(url))
+        if (!raft::may_lead(membership, member.id) || member.name == config_.name || !wire::tcp_url_of(url))
             continue;
         askers_.emplace_back([this, cluster, url, timeout] {
             const auto status = peer_port_client(config_, {url}, timeout)->status(url);

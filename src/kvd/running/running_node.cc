@@ -115,9 +115,7 @@ class RunningNode final : public bus::Handler {
                             std::string_view host) override {
         node_.refused_connection(now, port, key, host);
     }
-    [[nodiscard]] std::span<const std::string> cluster_keys() const override {
-        return node_.machine().auth().state().cluster_keys;
-    }
+    [[nodiscard]] std::span<const std::string> cluster_keys() const override { return node_.cluster_keys(); }
     void bad_client_frame() override { node_.count_bad_client_frame(); }
     void bad_peer_frame() override { node_.count_bad_peer_frame(); }
     void peer_lost(Instant now, NodeId peer) override { node_.peer_lost(now, peer); }
@@ -137,7 +135,8 @@ class RunningNode final : public bus::Handler {
         if (!config_.key_file.empty()) end_when_refused(now);
         if (!node_.foreign_keys().empty()) end_with_foreign_keys();
         if (node_.machine().level() >= machine::level_dealer_router) bus_.change_over();
-        if (node_.machine().level() >= machine::level_wal_only) disk_.upgrade();
+        // From that format on only a snapshot frees the write-ahead log, and a witness takes none.
+        if (node_.machine().level() >= machine::level_wal_only && !config_.is_witness) disk_.upgrade();
         if (config_.on_level_peer_urls && node_.machine().level() >= machine::level_peer_urls)
             std::exchange(config_.on_level_peer_urls, {})();
         const Instant end = monotonic_now();

@@ -41,6 +41,7 @@ class PeerPlanner {
                                 &PeerPlanner::choose_members, &PeerPlanner::add_tls})
             if (Result<void> done = (this->*step)(); !done) return done;
         add_members();
+        if (Result<void> checked = check_witness(); !checked) return checked;
         return add_own_address();
     }
 
@@ -229,6 +230,16 @@ class PeerPlanner {
         set("initial-cluster-token", token_);
         set(joins_ ? "join" : "initial-cluster", joins_ ? others : founders);
         if (state_ == "migration") set("await-migration", "true");
+    }
+
+    // This must precede the conversion of the data directory.
+    [[nodiscard]] Result<void> check_witness() const {
+        if (settings_.is_on("witness") && (directory_.is_restored || is_forced()))
+            return settings_.error("witness",
+                                   "a witness holds no data, and takes neither a backup, etcd's directory "
+                                   "nor force-new-cluster; "
+                                   "start it with an empty data directory");
+        return {};
     }
 
     [[nodiscard]] bool listens_only_with_tls() const {

@@ -128,8 +128,9 @@ void Audit::answered(const Asker& asker, const machine::Command& command, const 
 }
 
 void Audit::answered(const Asker& asker, const MemberChange& change, Code result) {
-    constexpr std::array<std::string_view, 6> actions{"member add",    "member remove",  "member promote",
-                                                      "member update", "member replace", "move-leader"};
+    constexpr std::array<std::string_view, 7> actions{
+        "member add",     "member remove", "member promote",      "member update",
+        "member replace", "move-leader",   "member add --witness"};
     std::string target = "member " + in_hex(change.member.value);
     if (change.successor) add_item(target, "by " + in_hex(change.successor.value));
     for (const std::string& detail : {change.name, change.peer_url})

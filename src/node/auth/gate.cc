@@ -38,8 +38,11 @@ bool Gate::is_gateway(std::string_view key) const {
 std::string_view Gate::known_node_with(std::string_view key) const {
     if (!config_.keys) return {};
     const wire::KeyFile& file = *config_.keys;
-    const bool file_is_newer =
-        file.cluster == config_.cluster && auth().state().revision < file.auth_revision;
+    const bool file_is_newer = file.cluster == config_.cluster && auth_revision() < file.auth_revision;
+    if (witness_keys_) {
+        const std::string_view name = name_with(witness_keys_->nodes, key);
+        return name.empty() && file_is_newer ? name_with(file.nodes, key) : name;
+    }
     // A node may get its file before it has applied that renewal. The others still have their old keys then.
     const bool lacks_only_the_renewal = file_is_newer && auth().state().revision + 1 == file.auth_revision;
     const machine::Principal* known =
@@ -52,7 +55,7 @@ std::string_view Gate::known_node_with(std::string_view key) const {
 std::string_view Gate::node_with(std::string_view key) const {
     if (const std::string_view name = known_node_with(key); !name.empty()) return name;
     for (const auto& [voucher, vouched] : vouched_) {
-        if (vouched.auth_revision <= auth().state().revision || known_node_with(voucher).empty()) continue;
+        if (vouched.auth_revision <= auth_revision() || known_node_with(voucher).empty()) continue;
         if (const std::string_view name = name_with(vouched.nodes, key); !name.empty()) return name;
     }
     return {};
@@ -71,14 +74,29 @@ ClientId Gate::session_of(CredentialId by, ClientId chosen) {
     return latest_session_.own;
 }
 
-void Gate::add_to(wire::Greeting& greeting) const {
-    greeting.plain_url = config_.plain_url;
-    if (!has_adopted_keys()) return;
-    greeting.auth_revision = auth().state().revision;
+wire::WitnessKeys Gate::node_keys() const {
+    if (!has_adopted_keys()) return {};
+    wire::WitnessKeys keys{.auth_revision = auth().state().revision,
+                           .cluster_keys = auth().state().cluster_keys};
     for (const NodeKeys& node : auth().state().nodes) {
         for (const PublicKey& key : node.keys)
-            greeting.node_keys.push_back({node.name, key.key});
+            keys.nodes.push_back({node.name, key.key});
     }
+    return keys;
+}
+
+// After all credentials were replaced, only the key file is valid.
+void Gate::adopt(wire::WitnessKeys keys) {
+    witness_keys_.reset();
+    if (config_.keys && std::ranges::count(keys.cluster_keys, config_.keys->server_key) > 0)
+        witness_keys_ = std::move(keys);
+}
+
+void Gate::add_to(wire::Greeting& greeting) const {
+    wire::WitnessKeys keys = node_keys();
+    greeting.plain_url = config_.plain_url;
+    greeting.auth_revision = keys.auth_revision;
+    greeting.node_keys = std::move(keys.nodes);
 }
 
 void Gate::on_greeting(std::string_view key, const wire::Greeting& greeting) {

@@ -36,6 +36,12 @@ class Gate {
     // Derives a session id for each user, so that a saved reply reaches no other user.
     [[nodiscard]] ClientId session_of(CredentialId by, ClientId chosen);
 
+    [[nodiscard]] wire::WitnessKeys node_keys() const;  // Empty until the state has adopted keys.
+    void adopt(wire::WitnessKeys keys);                 // A witness has no state.
+    [[nodiscard]] const std::vector<std::string>& cluster_keys() const {
+        return witness_keys_ ? witness_keys_->cluster_keys : auth().state().cluster_keys;
+    }
+
     void add_to(wire::Greeting& greeting) const;
     void on_greeting(std::string_view key, const wire::Greeting& greeting);
 
@@ -51,6 +57,9 @@ class Gate {
     };
 
     [[nodiscard]] const machine::Auth& auth() const { return replica_.machine.auth(); }
+    [[nodiscard]] std::uint64_t auth_revision() const {
+        return witness_keys_ ? witness_keys_->auth_revision : auth().state().revision;
+    }
     [[nodiscard]] std::string_view known_node_with(std::string_view key) const;  // Ignores vouched_.
     [[nodiscard]] std::optional<AuthChange> change_due(const Members& members) const;
     [[nodiscard]] std::optional<AuthChange> match_due(const Members& members) const;
@@ -59,6 +68,7 @@ class Gate {
     const Replica& replica_;
     std::map<std::string, Vouched, std::less<>> vouched_;  // Indexed by the key of the vouching member.
     std::set<std::string, std::less<>> used_;              // Members have sent greetings with these keys.
+    std::optional<wire::WitnessKeys> witness_keys_;
     Instant next_change_{};
     std::string foreign_keys_;
     struct {

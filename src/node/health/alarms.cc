@@ -7,6 +7,7 @@
 #include "base/log.h"
 #include "base/sometimes.h"
 #include "machine/machine.h"
+#include "wire/node_status.h"
 
 namespace kvbus::node {
 namespace {
@@ -17,7 +18,7 @@ constexpr std::uint64_t no_writes_divisor =
     4;  // Deletes need log space too. They stop at 1/4 of the minimum.
 constexpr std::uint64_t no_entries_divisor = 8;  // Entries stop at 1/8 of the minimum, and resume at 1/4.
 
-constexpr std::array<std::string_view, 4> names{"NOSPACE", "MEMORY", "CORRUPT", "SPLIT"};
+constexpr std::array<std::string_view, 5> names{"NOSPACE", "MEMORY", "CORRUPT", "SPLIT", wire::witness_alarm};
 
 std::string mebibytes(std::uint64_t bytes) {
     return std::to_string(bytes >> 20) + " MiB";
@@ -88,6 +89,7 @@ std::string Alarms::lack_of_space() const {
 }
 
 std::string Alarms::why_untrusted() const {
+    if (is_witness_) return "member " + name_ + " is a witness, and has no data; ask another member";
     if (is_founded_twice_) return message(AlarmType::split);
     if (is_raised(AlarmType::corrupt)) return message(AlarmType::corrupt);
     return "node " + name_ + " is loading a snapshot; ask another node, or try again shortly";

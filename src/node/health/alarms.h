@@ -2,6 +2,8 @@
 // from the cluster's (CORRUPT), or another cluster counts it as a member (SPLIT). An alarm is logged, and is
 // listed in the status while it lasts. Owned by the loop thread.
 //
+// WITNESS (witness/witnesses.h) only warns.
+//
 // NOSPACE and MEMORY still admit deletes, compactions and operations on existing leases. full_disk.h has the
 // further stages of a full disk. A lack of inodes counts as a lack of space.
 #pragma once
@@ -23,7 +25,7 @@
 
 namespace kvbus::node {
 
-enum class AlarmType : std::uint8_t { no_space, memory, corrupt, split };
+enum class AlarmType : std::uint8_t { no_space, memory, corrupt, split, witness };
 
 class Alarms {
   public:
@@ -49,6 +51,7 @@ class Alarms {
     };
     void set_exhausted(std::optional<Exhaustion> exhaustion) { exhaustion_ = exhaustion; }
     void set_state_dropped(bool is_dropped) { is_state_dropped_ = is_dropped; }
+    void set_witness(bool is_witness) { is_witness_ = is_witness; }  // A witness has no state to serve.
     // SPLIT is raised because a node of another founding runs.
     void set_founded_twice(bool is_founded_twice) { is_founded_twice_ = is_founded_twice; }
     [[nodiscard]] bool is_founded_twice() const { return is_founded_twice_; }
@@ -63,7 +66,7 @@ class Alarms {
     [[nodiscard]] bool is_raised(AlarmType type) const { return at(type).has_value(); }
     // Whether the node's state may be served.
     [[nodiscard]] bool is_trusted() const {
-        return !is_raised(AlarmType::corrupt) && !is_state_dropped_ && !is_founded_twice_;
+        return !is_raised(AlarmType::corrupt) && !is_state_dropped_ && !is_founded_twice_ && !is_witness_;
     }
     [[nodiscard]] std::string why_untrusted() const;
     [[nodiscard]] const std::string& message(AlarmType type) const { return at(type)->message; }
@@ -95,8 +98,9 @@ class Alarms {
     std::optional<Exhaustion> exhaustion_;
     bool is_state_dropped_ = false;
     bool is_founded_twice_ = false;
+    bool is_witness_ = false;
     bool takes_entries_ = true;
-    std::array<std::optional<Raised>, 4> raised_;
+    std::array<std::optional<Raised>, 5> raised_;
 };
 
 }  // namespace kvbus::node

@@ -18,6 +18,14 @@ constexpr std::string_view corruption_advice =
     "empty data directory, as the runbook says under 'A state that differs'. Keep the old directory: if "
     "other nodes were started from old copies, it has writes that they lack";
 
+constexpr std::string_view advice_for_blank_witness =
+    "This witness has an empty data directory, and does not vote until a leader has reached all other "
+    "members";
+
+constexpr std::string_view advice_beside_witness =
+    "A witness with an empty data directory, as at the first start, votes only after all other members have "
+    "run together. ";
+
 std::string_view advice_in_outage(bool disk_is_empty, bool is_under_kvbus_etcd) {
     if (disk_is_empty && is_under_kvbus_etcd)
         return "Its data directory is new. If it was a member before, run 'etcdctl member remove' and "
@@ -111,12 +119,11 @@ bool HealthMonitor::scrub(Instant now) {
 
 // A corrupt member still votes and acknowledges, as its log is intact, but never serves or saves its state.
 bool HealthMonitor::verify(Instant now) {
-    const raft::Membership& membership = replica_.core.membership();
     Verifier::Leadership leadership;
     if (replica_.leads()) {
         verifier_.set_round_trip(members_.round_trip());
-        leadership = {.voters = membership.voters,
-                      .learners = membership.learners,
+        leadership = {.voters = members_.voters_with_data(),
+                      .learners = members_.learners_with_data(),
                       .has_applied_own_term = replica_.applied.term == replica_.role.term,
                       .verified_as_of = scrubber_.verified_as_of()};
     }
@@ -204,15 +211,21 @@ void HealthMonitor::log_outage(Instant now, bool disk_is_empty, bool is_old_copy
     if (!outage_.is_report_due(now, replica_.role.leader && !gets_nothing)) return;
     if (gets_nothing && fetches_snapshot) return;
     if (alarms_.is_founded_twice()) return log_warn(alarms_.message(AlarmType::split));
-    const std::string advice = is_old_copy
-                                   ? advice_for_old_copy(config_.is_behind_tunnel)
-                                   : std::string(advice_in_outage(disk_is_empty, config_.is_behind_tunnel));
+    std::string advice = is_old_copy ? advice_for_old_copy(config_.is_behind_tunnel)
+                                     : std::string(advice_in_outage(disk_is_empty, config_.is_behind_tunnel));
+    if (config_.raft.is_witness && disk_is_empty) {
+        advice = advice_for_blank_witness;
+    } else if (!replica_.core.membership().witnesses.empty()) {
+        advice = std::string(advice_beside_witness) + advice;
+    }
+    if (alarms_.is_raised(AlarmType::witness)) advice = "WITNESS: " + alarms_.message(AlarmType::witness);
     const std::string others = foreign_peers_.names();
-    const std::string calls = others.empty()
-                                  ? ""
-                                  : "; it is greeted by " + others +
-                                        " of another cluster: initial-cluster must be the same "
-                                        "text on all nodes, and all or none must have restored one backup";
+    const std::string calls =
+        others.empty() ? ""
+                       : "; it is greeted by " + others +
+                             " of another cluster: initial-cluster must be the same "
+                             "text on all nodes, as must initial-witness, and all or none must have "
+                             "restored one backup";
     log_warn("node " + config_.name +
              (replica_.role.leader ? " gets nothing from its leader " : " has no leader ") +
              outage_.describe(now, config_.self, members_.list()) + calls + ". " + advice);

@@ -8,20 +8,20 @@ namespace {
 constexpr int attempts_paused = 3;     // After a failed transfer, writes pass for this many attempts' time.
 constexpr std::uint64_t lag_max = 64;  // A successor may lack this many entries.
 
-bool can_lead(const raft::FollowerStatus& follower, const raft::Status& status,
-              const raft::Membership& membership) {
-    return follower.room == raft::Room::enough && follower.heard_lately && !follower.needs_snapshot &&
-           follower.match + lag_max >= status.last && raft::is_voter(membership, follower.id);
-}
-
 }  // namespace
+
+bool can_take_over(const raft::FollowerStatus& follower, const raft::Status& status,
+                   const raft::Membership& membership) {
+    return follower.room == raft::Room::enough && follower.heard_lately && !follower.needs_snapshot &&
+           follower.match + lag_max >= status.last && raft::may_lead(membership, follower.id);
+}
 
 std::optional<NodeId> Succession::next(Instant now, const raft::Status& status,
                                        const raft::Membership& membership) {
     if (now < next_try_) return std::nullopt;
     const raft::FollowerStatus* best = nullptr;
     for (const raft::FollowerStatus& follower : status.followers) {
-        if (can_lead(follower, status, membership) && (best == nullptr || follower.match > best->match))
+        if (can_take_over(follower, status, membership) && (best == nullptr || follower.match > best->match))
             best = &follower;
     }
     if (best == nullptr) return std::nullopt;

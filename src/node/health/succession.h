@@ -10,6 +10,9 @@
 
 namespace kvbus::node {
 
+[[nodiscard]] bool can_take_over(const raft::FollowerStatus& follower, const raft::Status& status,
+                                 const raft::Membership& membership);
+
 class Succession {
   public:
     // `attempt` is the time that one transfer may take.

@@ -7,6 +7,7 @@
 #include "base/sometimes.h"
 #include "node/peers.h"
 #include "node/replica.h"
+#include "raft/membership.h"
 
 namespace kvbus::node {
 
@@ -22,7 +23,8 @@ class ClockNotices {
         due_ = now + heartbeats_per_notice * config_.raft.heartbeat_interval;
         if (machine.next_expiry() == machine::ClusterTime::max()) return;
         for (const NodeId voter : replica_.core.membership().voters)
-            if (voter != config_.self) peers_.send(voter, wire::ClockNotice{replica_.role.term, time});
+            if (voter != config_.self && !raft::is_witness(replica_.core.membership(), voter))
+                peers_.send(voter, wire::ClockNotice{replica_.role.term, time});
     }
 
     void heard(const wire::ClockNotice& notice) {

@@ -28,7 +28,8 @@ Bootstrap::Bootstrap(const Config& config, const raft::Boot& boot, const Replica
       replica_(replica),
       members_(members),
       answers_(answers),
-      is_complete_(config.bootstrap_wait == Duration::zero() || !is_founder_without_log(boot)) {}
+      is_complete_(config.bootstrap_wait == Duration::zero() || !is_founder_without_log(boot) ||
+                   config.raft.is_witness) {}
 
 // The other requests are answered by this node alone, even without a leader.
 bool Bootstrap::needs_cluster(const wire::Request& request) {

@@ -97,7 +97,7 @@ bool FoundingGuard::allows_proposals() const {
 }
 
 std::optional<wire::LogIdentity> FoundingGuard::identity_for(NodeId receiver) const {
-    if (config_.founding_id == 0) return std::nullopt;
+    if (config_.founding_id == 0 || config_.raft.is_witness) return std::nullopt;
     const Index commit = replica_.core.commit();
     if (epochs().empty()) return wire::LogIdentity{.commit = commit};
     const auto proof = contradicted_at_.find(receiver);
@@ -121,7 +121,9 @@ bool FoundingGuard::ends_beside_epoch(const wire::LogIdentity& other) const {
 
 FoundingGuard::Verdict FoundingGuard::judge(const wire::PeerFrame& frame) {
     const std::optional<wire::LogIdentity>& other = frame.header.log;
-    if (config_.founding_id == 0 || !other || mutated(Mutant::foundings_not_compared)) return Verdict::accept;
+    if (config_.founding_id == 0 || config_.raft.is_witness || !other ||
+        mutated(Mutant::foundings_not_compared))
+        return Verdict::accept;
     const Index commit = replica_.core.commit();
     const std::optional<Index> known_difference = first_difference(epochs(), *other);
     bool is_proven = known_difference && std::min(commit, other->commit) >= *known_difference;

@@ -3,7 +3,8 @@
 //
 // Invariant: a leader proposes no write before it has committed an epoch of its own. Histories part only at
 // an election, so two that both have new writes differ in their epochs. An epoch that may still be replaced
-// has no write behind it, so nodes of one history never judge each other foreign.
+// has no write behind it, so nodes of one history never judge each other foreign. A witness has no log, and
+// takes no part.
 #pragma once
 
 #include <map>

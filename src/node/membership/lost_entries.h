@@ -35,7 +35,8 @@ class LostEntries {
         if (core_.last() >= committed) return false;
         if (const auto* request = std::get_if<raft::VoteRequest>(&message.body))
             return request->last.index < committed;
-        return std::holds_alternative<raft::VoteReply>(message.body);
+        return std::holds_alternative<raft::VoteReply>(message.body) ||
+               std::holds_alternative<raft::WitnessVote>(message.body);
     }
 
   private:

@@ -16,11 +16,15 @@ constexpr std::size_t pending_max = 64;
 constexpr Duration try_again_after = std::chrono::milliseconds{100};
 constexpr Duration ask_leader_again_after = std::chrono::seconds{1};  // The frame may be lost.
 
-StandingOf standing_by(const raft::Status& status, const CatchUp& catch_up, NodeId self) {
-    return [&status, &catch_up, self](NodeId node) -> Standing {
+StandingOf standing_by(const raft::Status& status, const CatchUp& catch_up, const Members& members,
+                       NodeId self) {
+    return [&status, &catch_up, &members, self](NodeId node) -> Standing {
         if (node == self) return {true, true, !status.durable};
         const auto follower = std::ranges::find(status.followers, node, &raft::FollowerStatus::id);
         if (follower == status.followers.end()) return {};
+        if (members.is_witness(node))
+            return {follower->heard_lately, follower->heard_lately && follower->has_latest_record,
+                    !follower->has_latest_record};
         bool keeps_up = catch_up.keeps_up(node);
         if (mutated(Mutant::vote_without_the_data)) keeps_up = true;
         return {follower->heard_lately, follower->heard_lately && keeps_up, !follower->match};
@@ -83,7 +87,24 @@ void MemberChanges::submit(Instant now) {
     }
 }
 
+// The member that was asked checks this, since a leader of an older release cannot read the change.
+Result<void> MemberChanges::check_level(Instant now, const MemberChange& change) const {
+    if (change.kind != MemberChangeKind::add_witness || replica_.machine.level() >= machine::level_witness)
+        return {};
+    const std::string names = membership_.members().names_below(now, machine::level_witness);
+    return Error{Code::unavailable,
+                 "a witness needs cluster level " + std::to_string(machine::level_witness.value) +
+                     (names.empty() ? ", which is being raised; try again in a moment"
+                                    : ", and waits for " + names +
+                                          ": run kvbus 0.28 or later there, without hold-level")};
+}
+
 void MemberChanges::try_change(Instant now, Pending& pending) {
+    if (const Result<void> possible = check_level(now, pending.change); !possible) {
+        pending.obstacle = possible.error();
+        pending.next_try = never;
+        return;
+    }
     if (replica_.leads()) {
         Result<void> tried =
             machine::check_root(replica_.machine.auth(), pending.asker.by, "change the members");
@@ -119,7 +140,7 @@ Result<void> MemberChanges::reconfigure(Instant now, Pending& pending) {
     if (auto possible = replica_.core.may_reconfigure(); !possible.ok()) return possible;
     const MemberChange& change = pending.change;
     const bool is_older = change.reads_level != 0 && change.reads_level < replica_.machine.level().value;
-    if (change.kind == MemberChangeKind::add && is_older) {
+    if (wire::adds_member(change) && is_older) {
         return Error{Code::unsupported,
                      "the cluster is at level " + std::to_string(replica_.machine.level().value) +
                          ", and the release of " + change.name + " reads up to level " +
@@ -127,7 +148,7 @@ Result<void> MemberChanges::reconfigure(Instant now, Pending& pending) {
     }
     const raft::Status status = replica_.core.status();
     auto wanted = plan(replica_.core.membership(), pending.change,
-                       standing_by(status, catch_up_, config_.self), pending.rules);
+                       standing_by(status, catch_up_, membership_.members(), config_.self), pending.rules);
     if (!wanted.ok()) return wanted.error();
     pending.index = status.commit;
     if (*wanted) {
@@ -147,8 +168,8 @@ void MemberChanges::promote_learners(Instant now) {
     const raft::Status status = replica_.core.status();
     catch_up_.update(now, replica_.core, status);
     if (!membership_.members().has_automatic_learner() || !replica_.core.may_reconfigure().ok()) return;
-    auto wanted =
-        with_ready_learners(replica_.core.membership(), standing_by(status, catch_up_, config_.self));
+    auto wanted = with_ready_learners(replica_.core.membership(),
+                                      standing_by(status, catch_up_, membership_.members(), config_.self));
     if (!wanted) return;
     sometimes(Sometimes::learner_promoted_by_itself);
     (void)replica_.core.reconfigure(now, std::move(*wanted));
@@ -169,6 +190,8 @@ void MemberChanges::answer(Instant now) {
     std::erase_if(pending_, [&](const Pending& pending) {
         const auto result = result_of(now, pending);
         if (!result) return false;
+        if (pending.change.kind == MemberChangeKind::lead && result->code == Code::ok && replica_.leads())
+            preferred_leader_.keep_this_term();
         const Asker& asker = pending.asker;
         if (config_.has_users() && !asker.forwarded_by) audit_.answered(asker, pending.change, result->code);
         if (asker.forwarded_by) {
@@ -187,12 +210,17 @@ void MemberChanges::answer(Instant now) {
 std::optional<Error> MemberChanges::result_of(Instant now, const Pending& pending) const {
     const bool leads_now =
         pending.change.kind == MemberChangeKind::lead && replica_.role.leader == pending.change.member;
+    // The new leader must get the request too, so that it keeps its leadership
+    // (leadership/preferred_leader.h).
+    if (leads_now && !replica_.leads() && pending.asker.forwarded_by && now < pending.deadline)
+        return Error{Code::unavailable, "the member leads now, and has not confirmed that yet"};
     const bool is_done = pending.stage == Stage::in_log && replica_.applied.index >= pending.index &&
                          replica_.core.applied_membership().outgoing.empty();
     // A removed node gets no further entry, and so may never apply its own removal.
     const bool has_removed_itself = pending.change.kind == MemberChangeKind::remove &&
                                     pending.change.member == config_.self && membership_.is_removed();
-    if (is_done || leads_now || has_removed_itself) return Error{Code::ok, {}};
+    if (is_done || (leads_now && (replica_.leads() || now >= pending.deadline)) || has_removed_itself)
+        return Error{Code::ok, {}};
     const bool is_final = pending.next_try == never && pending.stage == Stage::here;
     if (is_final || now >= pending.deadline) return pending.obstacle;
     return std::nullopt;

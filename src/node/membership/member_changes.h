@@ -7,6 +7,7 @@
 
 #include "node/answers.h"
 #include "node/auth/audit.h"
+#include "node/leadership/preferred_leader.h"
 #include "node/membership/catch_up.h"
 #include "node/membership/membership.h"
 
@@ -14,11 +15,12 @@ namespace kvbus::node {
 
 class MemberChanges {
   public:
-    MemberChanges(const Config& config, Replica& replica, const Membership& membership, Peers& peers,
-                  Answers& answers, Audit& audit)
+    MemberChanges(const Config& config, Replica& replica, const Membership& membership,
+                  PreferredLeader& preferred_leader, Peers& peers, Answers& answers, Audit& audit)
         : config_(config),
           replica_(replica),
           membership_(membership),
+          preferred_leader_(preferred_leader),
           peers_(peers),
           answers_(answers),
           audit_(audit) {}
@@ -51,6 +53,7 @@ class MemberChanges {
         Error obstacle{Code::unavailable, "there is no leader to change the members"};
     };
     [[nodiscard]] std::optional<Error> result_of(Instant now, const Pending& pending) const;
+    [[nodiscard]] Result<void> check_level(Instant now, const MemberChange& change) const;
     void try_change(Instant now, Pending& pending);
     [[nodiscard]] Result<void> hand_over(Instant now, Pending& pending);
     [[nodiscard]] Result<void> reconfigure(Instant now, Pending& pending);
@@ -60,6 +63,7 @@ class MemberChanges {
     const Config& config_;
     Replica& replica_;
     const Membership& membership_;
+    PreferredLeader& preferred_leader_;
     Peers& peers_;
     Answers& answers_;
     Audit& audit_;

@@ -50,6 +50,7 @@ class Draft {
     Result<void> make(const MemberChange& change) {
         switch (change.kind) {
             case MemberChangeKind::add:
+            case MemberChangeKind::add_witness:
                 return add(change);
             case MemberChangeKind::remove:
                 return was_removed(membership_, change.member) ? Result<void>{} : remove(change.member);
@@ -69,6 +70,13 @@ class Draft {
     [[nodiscard]] Result<void> check_quorum() const {
         const auto& voters = membership_.voters;
         if (voters.empty()) return Error{Code::invalid_argument, "the last voting member cannot be removed"};
+        if (voting_witnesses() > 1)
+            return Error{
+                Code::invalid_argument,
+                "the cluster has a witness already; 'kvctl member replace' exchanges it for another"};
+        if (voting_witnesses() == voters.size())
+            return Error{Code::invalid_argument,
+                         "a witness has no data, and cannot be the only voting member"};
         std::size_t heard = 0, new_ones = 0;
         for (const NodeId voter : voters) {
             const Standing standing = standing_of_(voter);
@@ -97,6 +105,7 @@ class Draft {
     [[nodiscard]] bool promote_ready() {
         const std::size_t voters = membership_.voters.size();
         for (const MemberRecord& record : directory_) {
+            if (is_witness(record.id) && voting_witnesses() > 0) continue;
             if (is_learner(record.id) && !record.stays_learner && standing_of_(record.id).has_caught_up)
                 give_vote(record.id);
         }
@@ -130,6 +139,11 @@ class Draft {
         return std::ranges::binary_search(membership_.learners, node);
     }
     [[nodiscard]] bool is_voter(NodeId node) const { return raft::is_voter(membership_, node); }
+    [[nodiscard]] bool is_witness(NodeId node) const { return raft::is_witness(membership_, node); }
+    [[nodiscard]] std::size_t voting_witnesses() const {
+        return static_cast<std::size_t>(
+            std::ranges::count_if(membership_.voters, [&](NodeId voter) { return is_witness(voter); }));
+    }
 
     // Returns "member n4 (1f3a)", as kvctl lists it.
     [[nodiscard]] std::string describe(NodeId node) const {
@@ -166,10 +180,34 @@ class Draft {
                     describe(by.id) + "; choose another, or remove that one first"};
     }
 
+    // Only a member that was announced, and has not started yet, may turn out to be a witness.
     Result<void> add(const MemberChange& change) {
+        const bool wants_witness = change.kind == MemberChangeKind::add_witness;
+        const MemberRecord* predecessor = predecessor_of(change);
+        const NodeId place = predecessor != nullptr ? predecessor->id : change.member;
+        if (is_witness(place) && !wants_witness)
+            return Error{
+                Code::member_exists,
+                describe(place) + " is a witness; start it with the setting witness, or remove it first"};
+        const auto record = std::ranges::find(directory_, change.member, &MemberRecord::id);
+        const bool is_announced =
+            record != directory_.end() && record->name == wire::announced_name(change.member);
+        if (wants_witness && raft::is_member(membership_, change.member) && !is_witness(change.member) &&
+            !is_announced)
+            return Error{
+                Code::member_exists,
+                describe(change.member) + " holds data, and cannot become a witness; remove it first"};
+        Result<void> added = add_learner(change);
+        if (added && wants_witness && !is_witness(change.member))
+            insert(membership_.witnesses, change.member);
+        return added;
+    }
+
+    Result<void> add_learner(const MemberChange& change) {
         if (was_removed(membership_, change.member)) return not_found(change.member);
         if (MemberRecord* predecessor = predecessor_of(change)) {
             std::erase(membership_.learners, predecessor->id);
+            std::erase(membership_.witnesses, predecessor->id);
             insert(membership_.learners, change.member);
             predecessor->stays_learner = predecessor->stays_learner || change.stays_learner;
             predecessor->id = change.member;
@@ -201,6 +239,7 @@ class Draft {
         if (!raft::is_member(membership_, node)) return not_found(node);
         std::erase(membership_.voters, node);
         std::erase(membership_.learners, node);
+        std::erase(membership_.witnesses, node);
         return {};
     }
 
@@ -294,6 +333,14 @@ raft::Membership with_epoch(const raft::Membership& membership, const wire::Epoc
     Draft draft(membership, not_needed);
     draft.add(epoch, epochs_max);
     return draft.take();
+}
+
+raft::Membership without_epochs(raft::Membership membership) {
+    auto directory = wire::decode_directory(membership.directory.view());
+    KV_CHECK(directory.ok(), "the directory was checked before it came into the log");
+    std::erase_if(*directory, wire::is_epoch);
+    membership.directory = wire::encode_directory(*directory);
+    return membership;
 }
 
 bool was_removed(const raft::Membership& membership, NodeId node) {

@@ -7,6 +7,7 @@
 #include "base/mutant.h"
 #include "raft/membership.h"
 #include "wire/addresses/peer_address.h"
+#include "wire/announced_member.h"
 #include "wire/limits.h"
 #include "wire/tcp_url.h"
 
@@ -66,6 +67,11 @@ Members::Members(const Member& self, machine::Level self_reads, const raft::Memb
 void Members::changed(Instant now, const raft::Membership& membership) {
     std::vector<Member> before = std::exchange(members_, members_in(membership));
     has_automatic_learner_ = has_automatic_learner_in(membership);
+    witnesses_ = membership.witnesses;
+    voters_with_data_ = membership.voters;
+    learners_with_data_ = membership.learners;
+    for (std::vector<NodeId>* nodes : {&voters_with_data_, &learners_with_data_})
+        std::erase_if(*nodes, [&](NodeId node) { return raft::is_witness(membership, node); });
     const std::vector<Member> recorded = std::exchange(recorded_, members_);
     for (Member& member : members_) {
         const Member* known = find_in(before, member.id);
@@ -98,8 +104,13 @@ void Members::greeted(Instant now, NodeId from, const wire::Greeting& greeting) 
     if (member != members_.end()) {
         member->client_url = greeting.client_url;
         member->etcd_urls = greeting.etcd_urls;
-        capabilities_[from] = {greeting.reads, now, greeting.state_bytes_max, greeting.memory_limit_bytes,
-                               greeting.held_level};
+        capabilities_[from] = {greeting.reads,
+                               now,
+                               greeting.state_bytes_max,
+                               greeting.memory_limit_bytes,
+                               greeting.held_level,
+                               greeting.is_witness,
+                               {greeting.leader_priority, greeting.process, !greeting.alarms.empty()}};
         if (member->peer_url == greeting.peer_url || !is_reachable(greeting.peer_url)) return;
         member->peer_url = greeting.peer_url;
         links_changed_ = true;
@@ -138,8 +149,31 @@ void Members::measured(NodeId node, Duration round_trip) {
 Duration Members::round_trip() const {
     Duration longest{};
     for (const auto& [node, samples] : round_trips_)
+        if (!is_witness(node)) longest = std::max(longest, std::min(samples.first, samples.second));
+    return longest;
+}
+
+Duration Members::round_trip_of_election() const {
+    Duration longest{};
+    for (const auto& [node, samples] : round_trips_)
         longest = std::max(longest, std::min(samples.first, samples.second));
     return longest;
+}
+
+bool Members::is_witness(NodeId node) const {
+    return std::ranges::binary_search(witnesses_, node);
+}
+
+bool Members::is_known_to_hold_data(NodeId node) const {
+    const Member* member = find(node);
+    if (member == nullptr || is_witness(node)) return false;
+    const auto peer = capabilities_.find(node);
+    return peer != capabilities_.end() ? !peer->second.is_witness : !member->learner;
+}
+
+Members::Candidacy Members::candidacy_of(NodeId node) const {
+    const auto peer = capabilities_.find(node);
+    return peer == capabilities_.end() ? Candidacy{} : peer->second.candidacy;
 }
 
 std::vector<std::string> Members::expect_at(const std::vector<Member>& moved) {
@@ -156,6 +190,8 @@ std::vector<std::string> Members::expect_at(const std::vector<Member>& moved) {
 
 machine::Level Members::level_of_member(Instant now, const Member& member) const {
     if (member.id == self_.id) return own_level();
+    // A member that was only announced is refused when it joins, if its release is too old.
+    if (wire::is_announced(member) && !capabilities_.contains(member.id)) return machine::level_newest;
     const auto peer = capabilities_.find(member.id);
     const bool is_known = peer != capabilities_.end() && now - peer->second.greeted < greeting_age_max;
     return is_known ? lower_of(peer->second.reads, peer->second.held_level) : machine::Level{};
@@ -202,7 +238,7 @@ std::string Members::names_below(Instant now, machine::Level level) const {
 bool Members::may_read(NodeId node, machine::Level level) const {
     if (level <= machine::level_first) return true;
     const auto peer = capabilities_.find(node);
-    if (peer != capabilities_.end()) return peer->second.reads >= level;
+    if (peer != capabilities_.end()) return peer->second.reads >= level && !peer->second.is_witness;
     const Member* member = find(node);
     return member == nullptr || !member->learner;
 }

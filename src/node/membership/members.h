@@ -33,9 +33,25 @@ class Members {
     void greeted(Instant now, NodeId from, const wire::Greeting& greeting);
     // Applies --new-addresses, until a greeting or the log has a newer address. Returns the unknown names.
     std::vector<std::string> expect_at(const std::vector<Member>& moved);
-    // round_trip() is the time to the farthest member, as greetings measure it. One late reply is ignored.
+    // round_trip() is the time to the farthest member with data, as greetings measure it. One late reply is
+    // ignored.
     void measured(NodeId node, Duration round_trip);
     [[nodiscard]] Duration round_trip() const;
+    [[nodiscard]] Duration round_trip_of_election() const;  // It includes the witnesses.
+
+    [[nodiscard]] bool is_witness(NodeId node) const;
+    // A learner's greeting must show that, since the local log may not know yet that it is a witness.
+    [[nodiscard]] bool is_known_to_hold_data(NodeId node) const;
+    [[nodiscard]] const std::vector<NodeId>& voters_with_data() const { return voters_with_data_; }
+    [[nodiscard]] const std::vector<NodeId>& learners_with_data() const { return learners_with_data_; }
+
+    // What a member's last greeting says about it as a leader.
+    struct Candidacy {
+        std::uint64_t priority = 0;
+        std::uint64_t process = 0;
+        bool has_alarm = false;
+    };
+    [[nodiscard]] Candidacy candidacy_of(NodeId node) const;
 
     void lost(NodeId node) { capabilities_.erase(node); }  // The peer may return with another release.
 
@@ -102,6 +118,8 @@ class Members {
         std::uint64_t state_bytes_max = 0;
         std::uint64_t memory_limit_bytes = 0;
         machine::Level held_level;
+        bool is_witness = false;
+        Candidacy candidacy;
     };
 
     Member self_;
@@ -112,6 +130,7 @@ class Members {
     std::map<NodeId, Capabilities> capabilities_;  // Has the other members that have greeted.
     Duration greeting_interval_;
     std::vector<Member> members_;
+    std::vector<NodeId> witnesses_, voters_with_data_, learners_with_data_;
     bool has_automatic_learner_ = false;
     std::vector<Member> recorded_;  // Parallels members_, with the addresses from the log.
     std::vector<Guest> guests_;

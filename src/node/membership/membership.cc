@@ -55,8 +55,14 @@ void Membership::serve(const Asker& asker) const {
             if (member.id == config_.self) member.client_url = config_.plain_url;
         }
     }
+    std::vector<Member> witnesses;
+    std::erase_if(members, [&](const Member& member) {
+        if (members_.is_witness(member.id))
+            witnesses.push_back({member.id, member.name, member.peer_url, "", member.learner});
+        return members_.is_witness(member.id);
+    });
     answers_.reply(asker, wire::append_members_reply, members, as_of_, cluster_keys,
-                   config_.request_bytes_max);
+                   config_.request_bytes_max, witnesses);
 }
 
 void Membership::turn(Instant now) {
@@ -83,14 +89,22 @@ void Membership::greet(Instant now, NodeId to, const wire::Greeting* in_reply_to
     // The leader looks at an advertisement in each iteration, so a stale setting stays here.
     if (wire::refines(members_.own_advertisement(), greeting.peer_url))
         greeting.advertised_peer = members_.own_advertisement();
-    greeting.state_bytes_max = members_.own_state_bytes_max();
-    greeting.memory_limit_bytes = config_.memory_limit_bytes;
+    greeting.is_witness = config_.raft.is_witness;
+    if (!greeting.is_witness) {
+        greeting.state_bytes_max = members_.own_state_bytes_max();
+        greeting.memory_limit_bytes = config_.memory_limit_bytes;
+        greeting.leader_priority = config_.leader_priority;
+    }
     greeting.held_level = config_.held_level;
     greeting.stamp_us = reply_wanted ? stamp_of(now) : in_reply_to->stamp_us;
     for (const Alarm& alarm : alarms_.list(now))
         greeting.alarms.push_back({.type = alarm.type});
+    if (greeting.is_witness && !replica_.core.witness_record())
+        greeting.alarms.push_back({.type = std::string(wire::witness_alarm),
+                                   .message = "has an empty data directory, and cannot vote"});
     gate_.add_to(greeting);
-    if (config_.is_behind_tunnel && members_.find(to) != nullptr) greeting.token_key = logins_.sealing_key();
+    if (config_.is_behind_tunnel && !greeting.is_witness && members_.is_known_to_hold_data(to))
+        greeting.token_key = logins_.sealing_key();
     peers_.send(to, std::move(greeting));
 }
 
@@ -110,7 +124,7 @@ void Membership::on_greeting(Instant now, NodeId from, const wire::Greeting& gre
     clones_.greeted(now, from, greeting);
     warn_of(now, from, greeting);
     note_health(now, from, greeting);
-    if (config_.is_behind_tunnel && members_.find(from) != nullptr)
+    if (config_.is_behind_tunnel && members_.find(from) != nullptr && !members_.is_witness(from))
         logins_.accept_seals_of(from, greeting.token_key);
     if (config_.keys && members_.find(from) != nullptr) plain_urls_[from] = greeting.plain_url;
     // Under kvbus-etcd only the log moves a member, as in etcd. The leader's log is the newest.
@@ -145,7 +159,8 @@ void Membership::on_new_members(Instant now) {
     std::erase_if(unanswered_, [&](NodeId node) { return members_.find(node) == nullptr; });
     std::string names;
     for (const Member& member : members_.list())
-        names += (names.empty() ? "" : ", ") + member.name + (member.learner ? " (learner)" : "");
+        names += (names.empty() ? "" : ", ") + member.name +
+                 (members_.is_witness(member.id) ? " (witness)" : "") + (member.learner ? " (learner)" : "");
     log_info("node " + config_.name + ": the members are " + names);
     connect();
 }

@@ -1,7 +1,8 @@
 // A node that starts with an empty disk. It may be new, or may have lost its disk, with votes and entries
 // that other nodes count on: its vote could then elect a leader that lacks acknowledged writes. So until a
 // leader has sent it entries, it votes only for a candidate with an empty log or, having heard all other
-// voters, for the one with the latest log. Owned by the loop thread.
+// voters, for the one with the latest log. A witness has its own rules (raft/witness.h). Owned by the loop
+// thread.
 #pragma once
 
 #include <map>

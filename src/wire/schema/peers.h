@@ -143,6 +143,33 @@ template <>
 inline constexpr Kind kind_of<raft::TimeoutNow>{18, "timeout_now"};
 void fields(auto& /*io*/, Of<raft::TimeoutNow> auto& /*message*/) {}
 
+template <>
+inline constexpr Kind kind_of<raft::WitnessRequest>{25, "witness_request"};
+void fields(auto& io, Of<raft::WitnessRequest> auto& request) {
+    io("record", request.record);
+    io("incarnation", request.incarnation);
+}
+
+template <>
+inline constexpr Kind kind_of<raft::WitnessReply>{26, "witness_reply"};
+void fields(auto& io, Of<raft::WitnessReply> auto& reply) {
+    io("serial", reply.serial);
+    io("incarnation", reply.incarnation);
+}
+
+template <>
+inline constexpr Kind kind_of<raft::WitnessVote>{27, "witness_vote"};
+void fields(auto& io, Of<raft::WitnessVote> auto& vote) {
+    fields(io, vote.vote);
+    holders_field(io, vote.holders);
+}
+
+void fields(auto& io, Of<WitnessKeys> auto& keys) {
+    io("auth_revision", keys.auth_revision);
+    io("node_keys", list(keys.nodes, 2 * machine::node_keys_max));
+    cluster_keys_field(io, keys.cluster_keys);
+}
+
 // --- forwarded writes --------------------------------------------------------------------------------------
 
 void fields(auto& io, Of<ForwardedCommand> auto& forwarded) {

@@ -60,10 +60,29 @@ void archived_fields(auto& io, Of<raft::Entry> auto& entry, auto& written, auto&
     io("data", entry.data);
 }
 
+void holders_field(auto& io, auto& holders) {
+    io("holders", list(holders, limits::members_max));
+    io.require(std::ranges::adjacent_find(holders, std::greater_equal{}) == holders.end(),
+               "holders: must ascend");
+}
+
+void fields(auto& io, Of<raft::WitnessRecord> auto& record) {
+    const raft::WitnessBrief& brief = record.brief;
+    io("record_term", record.term);
+    io("serial", record.serial);
+    io("floor_term", record.floor.term);
+    io("floor_index", record.floor.index);
+    holders_field(io, record.holders);
+    io("members", record.brief.members);
+    io.require(brief.members.empty() || checked_membership(brief.members.view()), "members: no membership");
+    io("keys", record.brief.keys);
+}
+
 void fields(auto& io, Of<raft::HardState> auto& state) {
     io("term", state.term);
     io("vote", state.vote);
     io("commit", state.commit);
+    if (io.rare(state.record.has_value())) io("record", content(state.record));
 }
 
 void fields(auto& io, Of<LogStart> auto& start) {

@@ -178,9 +178,11 @@ void fields(auto& io, Of<MembersReply> auto& reply) {
     io("members", list(reply.members, limits::members_max, Excess::skipped));
     io.optional();
     io("as_of", reply.as_of);
-    const bool has_setting = reply.request_bytes_max != limits::usual_request_bytes;
+    const bool has_setting =
+        reply.request_bytes_max != limits::usual_request_bytes || !reply.witnesses.empty();
     if (io.rare(!reply.cluster_keys.empty() || has_setting)) cluster_keys_field(io, reply.cluster_keys);
     if (io.rare(has_setting)) io("max_request_bytes", reply.request_bytes_max);
+    if (io.rare(!reply.witnesses.empty())) io("witnesses", list(reply.witnesses, limits::members_max));
 }
 
 void fields(auto& io, Of<AuthResult> auto& result) {

@@ -216,6 +216,13 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
     io("late_heartbeats", status.late_heartbeats);
     io("slow_read_indexes", status.slow_read_indexes);
     io("failed_read_indexes", status.failed_read_indexes);
+    io("witnesses", list(status.witnesses, limits::members_max));
+    io("witness_stands_in", status.witness_stands_in,
+       gauge("witness_stands_in",
+             "1 at the leader and the witness while the witness stands in for a member."));
+    io("is_blank_witness", status.is_blank_witness,
+       gauge("is_blank_witness", "1 at a witness that cannot vote, since its data directory is new."));
+    io("leader_priority", status.leader_priority, gauge("leader_priority", "The setting leader-priority."));
 }
 
 }  // namespace kvbus::wire

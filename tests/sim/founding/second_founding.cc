@@ -10,6 +10,7 @@ Plan plan_of_second_founding(const Plan& first, std::uint64_t seed) {
     return {.seed = seed,
             .nodes = first.nodes,
             .spares = first.spares,
+            .witness = first.witness,
             .heartbeat_us = first.heartbeat_us,
             .election_us = first.election_us,
             .foundings = 1,

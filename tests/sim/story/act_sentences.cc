@@ -67,6 +67,7 @@ std::string sentence_of(const MemberChange& change) {
     const std::uint64_t member = change.member.value;
     switch (change.kind) {
         case MemberChangeKind::add:
+        case MemberChangeKind::add_witness:
             return fmt::format("Node {} is to join{}", member,
                                change.stays_learner ? ", without a vote" : "");
         case MemberChangeKind::remove:

@@ -38,8 +38,9 @@ std::vector<Health> two_endpoints() {
     return {{"tcp://h:1", 1'500us, ""}, {"tcp://h:2", 300ms, "no \"leader\""}};
 }
 
-MemberList two_members() {
-    return {header, {{NodeId{0xab}, "n1", "tcp://p:1", "tcp://h:1"}, {NodeId{0xcd}, "n2", "tcp://p:2", ""}}};
+client::Roster two_members() {
+    return {
+        {header, {{NodeId{0xab}, "n1", "tcp://p:1", "tcp://h:1"}, {NodeId{0xcd}, "n2", "tcp://p:2", ""}}}};
 }
 
 TEST(SimplePrinter, Keys) {

@@ -243,5 +243,27 @@ TEST_F(MemberPlan, TheRulesOfEtcdApplyOnlyToANewMember) {
     EXPECT_EQ(refusal(second), Code::ok);
 }
 
+TEST_F(MemberPlan, AWitnessStaysOneAndIsNeverAloneOrTwice) {
+    for (const NodeId node : {four, five}) {
+        MemberChange change = adding(node);
+        change.kind = MemberChangeKind::add_witness;
+        make(change);
+    }
+    EXPECT_EQ(refusal(adding(four)), Code::member_exists);
+    MemberChange conversion = adding(three);
+    conversion.kind = MemberChangeKind::add_witness;
+    EXPECT_EQ(refusal(conversion), Code::member_exists);
+
+    now = *with_ready_learners(now, standing());
+    EXPECT_THAT(now.learners, ElementsAre(five));
+    EXPECT_EQ(refusal({.kind = MemberChangeKind::promote, .member = five}), Code::invalid_argument);
+    make({.kind = MemberChangeKind::replace, .member = four, .successor = five});
+    EXPECT_THAT(now.witnesses, ElementsAre(five));
+
+    make({.kind = MemberChangeKind::remove, .member = three});
+    make({.kind = MemberChangeKind::remove, .member = two});
+    EXPECT_EQ(refusal({.kind = MemberChangeKind::remove, .member = one}), Code::invalid_argument);
+}
+
 }  // namespace
 }  // namespace kvbus::node

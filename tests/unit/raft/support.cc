@@ -29,8 +29,9 @@ Config with_self(Config config, std::uint64_t self) {
     return config;
 }
 
-Membership nodes_up_to(std::uint64_t count) {
+Membership nodes_up_to(std::uint64_t count, NodeId witness = {}) {
     Membership membership;
+    if (witness) membership.witnesses = {witness};
     for (std::uint64_t id = 1; id <= count; ++id)
         membership.voters.push_back(NodeId{id});
     return membership;
@@ -79,7 +80,7 @@ SnapshotMeta snapshot_of(NodeId holder, EntryId last) {
 
 Subject::Subject(const Setup& setup)
     : config_(with_self(setup.config, setup.self)),
-      membership_(nodes_up_to(setup.nodes)),
+      membership_(nodes_up_to(setup.nodes, setup.witness)),
       base_(setup.base),
       disk_(disk_of(setup)),
       now_(Instant{} + std::chrono::hours{1}),

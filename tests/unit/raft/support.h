@@ -56,6 +56,7 @@ struct Setup {
     std::uint64_t commit = 0;
     std::uint64_t base = 0;
     Config config = {};
+    NodeId witness = {};
 };
 
 template <class Body>
@@ -116,6 +117,7 @@ class Subject {
     [[nodiscard]] RoleKind kind() const { return core_.role().kind; }
     [[nodiscard]] std::uint64_t term() const { return core_.role().term.value; }
     [[nodiscard]] NodeId leader() const { return core_.role().leader; }
+    [[nodiscard]] const Core& core() const { return core_; }
     [[nodiscard]] Status status() const { return core_.status(); }
     [[nodiscard]] std::uint64_t commit() const { return core_.status().commit.value; }
     [[nodiscard]] Instant now() const { return now_; }

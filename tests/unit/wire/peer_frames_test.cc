@@ -96,6 +96,11 @@ std::vector<FrameExample> frame_examples() {
         {message(raft::InstallSnapshot{some_snapshot()}),
          "12 21 71 72 [73 74] 75 76 '" + std::string(raft::encode(some_snapshot().membership).view()) + "'"},
         {message(raft::TimeoutNow{}), "18 21"},
+        {message(raft::WitnessRequest{
+             {Term{21}, 22, {Term{20}, Index{23}}, {NodeId{24}}, {{}, Blob::copy_of("keys")}}, 25}),
+         "25 21 [21 22 20 23 [24] '' 'keys'] 25"},
+        {message(raft::WitnessReply{22, 23}), "26 21 22 23"},
+        {message(raft::WitnessVote{{false, true}, {NodeId{22}, NodeId{23}}}), "27 21 false true [22 23]"},
         {Dismissal{}, "21"},
         {ChunkRequest{{76, SnapshotSection::changes, 77}}, "13 76 1 77"},
         {ChunkReply{{76, SnapshotSection::state, 77}, true, "manifest", "bytes", 78},
@@ -139,9 +144,9 @@ PeerHeader header_with_log() {
 // Released readers look for the identity of the log at these positions.
 TEST(PeerFrames, NoKindGrowsBeforeTheIdentityOfTheLog) {
     const std::map<std::uint64_t, std::size_t> positions{
-        {1, 11}, {2, 9},   {3, 11},  {4, 11},  {5, 9},  {6, 10},  {7, 8},   {8, 9},
-        {9, 24}, {10, 10}, {11, 8},  {12, 13}, {13, 9}, {14, 13}, {16, 10}, {17, 10},
-        {18, 7}, {19, 18}, {20, 10}, {21, 6},  {22, 8}, {23, 8},  {24, 8}};
+        {1, 11},  {2, 9},  {3, 11},  {4, 11}, {5, 9},   {6, 10},  {7, 8},   {8, 9},  {9, 24},
+        {10, 10}, {11, 8}, {12, 13}, {13, 9}, {14, 13}, {16, 10}, {17, 10}, {18, 7}, {19, 18},
+        {20, 10}, {21, 6}, {22, 8},  {23, 8}, {24, 8},  {25, 9},  {26, 9},  {27, 10}};
     std::vector<PeerBody> bodies{ForwardedChange{}, ChangeReply{}, ClockNotice{}, LeaseTimeRequest{},
                                  LeaseTimeReply{}};
     for (const FrameExample& example : frame_examples())
@@ -220,7 +225,8 @@ TEST(PeerFrames, FieldsOfALaterVersionAreSkipped) {
     PeerHeader complete = header;
     complete.log.emplace();
     for (FrameExample& example : frame_examples()) {
-        if (auto* greeting = std::get_if<Greeting>(&example.body)) greeting->held_level = machine::Level{16};
+        if (auto* greeting = std::get_if<Greeting>(&example.body))
+            greeting->is_witness = true;  // the last field
         std::string bytes = encode_peer_frame(complete, example.body);
         // The longest array with a head of one byte needs a longer head.
         if (bytes[0] == '\x9f') bytes.replace(0, 1, std::string{'\xdc', 0, 15});

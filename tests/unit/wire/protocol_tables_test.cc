@@ -171,7 +171,8 @@ TEST(ProtocolTables, FramesBetweenNodes) {
     expect_table("kind", rows);
     expect_table("item",
                  {"entry | " + cell_of<raft::Entry>(), "forwarded command | " + cell_of<ForwardedCommand>(),
-                  "outcome | " + cell_of<ForwardedOutcome>()});
+                  "outcome | " + cell_of<ForwardedOutcome>(),
+                  "record of a witness | " + cell_of<raft::WitnessRecord>()});
 }
 
 TEST(ProtocolTables, StoredRecords) {

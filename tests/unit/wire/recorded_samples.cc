@@ -185,6 +185,13 @@ void add_peer_frames(RecordedSamples& all) {
     raft("read_reply", raft::ReadReply{raft::ReadId{22}, Index{23}});
     raft("install_snapshot", raft::InstallSnapshot{snapshot()});
     raft("timeout_now", raft::TimeoutNow{});
+    const Blob with_witness = raft::encode({.voters = {NodeId{1}, NodeId{2}}, .witnesses = {NodeId{2}}});
+    const Blob keys = encode_witness_keys({26, {{"n", std::string(32, 'k')}}, {std::string(32, 'c')}});
+    raft("witness_request",
+         raft::WitnessRequest{{Term{21}, 22, {Term{20}, Index{23}}, {NodeId{1}}, {with_witness, keys}}, 25});
+    raft("witness_reply", raft::WitnessReply{22, 23});
+    raft("witness_vote", raft::WitnessVote{{true, true}, {NodeId{22}}});
+    frame("greeting.witness", Greeting{.name = "n", .leader_priority = 22, .is_witness = true});
     frame("greeting", Greeting{"n", "c", "v", true, "p", Level{3}, 24, "m"});
     frame("chunk_request", ChunkRequest{chunk});
     frame("chunk_reply", ChunkReply{chunk, true, "manifest", "bytes", 9});

@@ -125,7 +125,7 @@ TEST(Replies, OnTheWire) {
         "21 22 23 24 25 26 27 28 29 30 31 32 33 34 35 36 37 38 39 40 41 "
         "[[\"MEMORY\" 42 \"too much\"] [\"CORRUPT\" 43 \"differs\"]] 44 45 true false false 0 0 0 0 \"\" "
         "0 0 0 0 0 0 [0 []] [] 0 0 0 0 0 0 [] 0 0 \"\" 0 0 0 0 0 0 0 0 [0 []] [] 0 0 0 0 0 0 0 "
-        "\"\" 0 0 \"\" 0 0 0 0 0 0 0 0 0 0 0]]");
+        "\"\" 0 0 \"\" 0 0 0 0 0 0 0 0 0 0 0 [] 0 0 0]]");
     EXPECT_EQ(oracle::read(
                   members_reply({{NodeId{1}, "n1", "tcp://p", "tcp://c"}, {NodeId{2}, "n2", "tcp://q", ""}})),
               "[1 5 7 0 11 12 13 14 15 [[1 \"n1\" \"tcp://p\" \"tcp://c\" false] [2 \"n2\" \"tcp://q\" \"\" "
@@ -163,10 +163,11 @@ TEST(Replies, BodiesReadBack) {
     EXPECT_EQ(range.kvs[0].lease, LeaseId{24});
     EXPECT_EQ(range.kvs[1].lease, LeaseId{});
 
-    const auto [members, as_of, cluster_keys, request_bytes_max] =
+    const auto [members, as_of, cluster_keys, request_bytes_max, witnesses] =
         std::get<MembersReply>(read(members_reply({{NodeId{1}, "n", "p", "c"}})).body);
     EXPECT_EQ(as_of, Index{16});
     EXPECT_TRUE(cluster_keys.empty());
+    EXPECT_TRUE(witnesses.empty());
     EXPECT_EQ(request_bytes_max, limits::usual_request_bytes);
     ASSERT_EQ(members.size(), 1U);
     EXPECT_EQ(members[0].id, NodeId{1});

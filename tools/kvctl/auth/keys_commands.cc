@@ -17,11 +17,15 @@
 namespace kvbus::kvctl {
 namespace {
 
+constexpr const char* witness_line = "witness = true\n";
+
 struct KeysFlags {
     std::vector<std::string> nodes;
     std::string node;
     std::string dir;
+    std::string witness;
     bool from_cluster = false;
+    bool is_witness = false;
 };
 
 void add_keys_dir(CLI::App& app, KeysFlags& flags) {
@@ -38,6 +42,7 @@ void add_keys_create_flags(CLI::App& app, KeysFlags& flags) {
     add_optional(app, "NODE", flags.nodes, "NAME=HOST, or NAME=HOST:PORT; the node also takes the next port");
     add_switch(app, "--from-cluster", flags.from_cluster,
                "Take the members from a running cluster without authentication");
+    add_optional(app, "--witness", flags.witness, "The name of the node that is a witness");
     add_keys_dir(app, flags);
 }
 
@@ -47,7 +52,7 @@ Finish write_cluster(const KeysFlags& flags, const std::vector<NodePlace>& nodes
     std::vector<std::string> names, endpoints, dirs;
     for (const NodePlace& node : nodes) {
         names.push_back(node.name);
-        endpoints.push_back(text_of(node.client));
+        if (node.name != flags.witness) endpoints.push_back(text_of(node.client));
         dirs.push_back(path_in(flags.dir, node.name));
     }
     const client::ClusterKeys keys = client::make_cluster_keys(names, endpoints);
@@ -67,7 +72,7 @@ Finish write_cluster(const KeysFlags& flags, const std::vector<NodePlace>& nodes
 }
 
 // Clients without a key keep their port, and those with one get another.
-Finish create_for_cluster(const Globals& globals, const KeysFlags& flags) {
+Finish create_for_cluster(const Globals& globals, KeysFlags flags) {
     if (const Result<void> possible = check_uses_key_files(globals); !possible) return fail(possible.error());
     constexpr std::uint16_t port_distance = 3;  // The peer and HTTP ports lie in between.
     const Result<MemberList> members = members_with_endpoints(globals);
@@ -87,6 +92,14 @@ Finish create_for_cluster(const Globals& globals, const KeysFlags& flags) {
         advice += "\n# " + member.name + "\n" + listening_lines("client", keyed) +
                   setting_line("listen-plain", text_of(listened_on(*plain))) + "require-keys = true\n";
     }
+    const Result<client::Roster> roster = client::roster(connect(globals));
+    if (!roster) return fail(roster.error());
+    for (const Member& member : roster->members) {
+        if (!roster->is_witness(member.id)) continue;
+        flags.witness = member.name;
+        nodes.push_back({member.name, {}, {}});
+        advice += "\n# " + member.name + "\nrequire-keys = true\n";
+    }
     return write_cluster(flags, nodes, {}, advice + "\nThen restart the nodes, one right after the other.\n");
 }
 
@@ -100,11 +113,17 @@ Finish create_keys(const Globals& globals, const KeysFlags& flags) {
     std::vector<std::string> founders;
     for (const NodePlace& node : *nodes)
         founders.push_back(node.name + "=" + text_of(node.peer));
+    std::string settings = setting_line("initial-cluster", joined_by(founders, ","));
+    if (!flags.witness.empty()) {
+        if (std::ranges::count(*nodes, flags.witness, &NodePlace::name) == 0 || nodes->size() < 3)
+            return fail(exit_arguments, "--witness: name one of three or more nodes");
+        settings += setting_line("initial-witness", flags.witness);
+    }
     std::vector<NewFile> files;
     for (const NodePlace& node : *nodes)
-        files.push_back({path_in(flags.dir, node.name, "kvd.toml"),
-                         node_configuration(node, setting_line("initial-cluster", joined_by(founders, ","))),
-                         false});
+        files.push_back(
+            {path_in(flags.dir, node.name, "kvd.toml"),
+             node_configuration(node, settings + (node.name == flags.witness ? witness_line : "")), false});
     return write_cluster(flags, *nodes, std::move(files), "");
 }
 
@@ -135,6 +154,7 @@ wire::KeyFile node_key_file(const std::string& name, const wire::KeyFile& shared
 
 void add_keys_add_flags(CLI::App& app, KeysFlags& flags) {
     add_required(app, "NODE", flags.node, "NAME=HOST, or NAME=HOST:PORT");
+    add_switch(app, "--witness", flags.is_witness, "The node is a witness: it votes, but gets no data");
     add_keys_dir(app, flags);
 }
 
@@ -148,9 +168,10 @@ Finish add_node_key(const Globals& globals, const KeysFlags& flags) {
     const Result<wire::KeyFile> shared = shared_by_nodes(globals, *auth);
     if (!shared) return fail(shared.error());
     wire::KeyFile file = node_key_file(node.name, *shared);
-    file.endpoints.push_back(text_of(node.client));
+    if (!flags.is_witness) file.endpoints.push_back(text_of(node.client));
     const std::string configuration =
-        node_configuration(node, setting_line("join", joined_by(shared->endpoints, ",")));
+        node_configuration(node, setting_line("join", joined_by(shared->endpoints, ",")) +
+                                     (flags.is_witness ? witness_line : ""));
     return change_auth(
         globals, {.kind = AuthChangeKind::add_node, .name = node.name, .public_key = file.public_key},
         "Wrote " + path_in(flags.dir, node.name) + " (for /etc/kvbus of that node); it joins when it starts",

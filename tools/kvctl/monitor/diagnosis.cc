@@ -35,6 +35,7 @@ class Diagnosis {
 
     std::vector<Finding> run(const AuthState& auth) {
         check_members();
+        check_witnesses();
         check_quorum();
         check_duplicates();
         for (const MemberReport* node : nodes_) {
@@ -68,7 +69,7 @@ class Diagnosis {
     }
 
     // Returns the leader or, if the leader is unreachable from here, a member that is in contact with it.
-    [[nodiscard]] const wire::NodeStatus* witness() const {
+    [[nodiscard]] const wire::NodeStatus* informant() const {
         if (const wire::NodeStatus* leader = leader_in(survey_)) return leader;
         for (const MemberReport* node : nodes_) {
             const NodeId leader = node->status.header.leader;
@@ -79,9 +80,14 @@ class Diagnosis {
     }
 
     [[nodiscard]] bool is_up(const Member& member) const {
-        const wire::NodeStatus* leader = witness();
+        const wire::NodeStatus* leader = informant();
         return (leader != nullptr ? hears(*leader, member.id) : std::nullopt)
             .value_or(status_of(member.id) != nullptr);
+    }
+
+    [[nodiscard]] bool is_heard(NodeId member) const {
+        return std::ranges::any_of(
+            nodes_, [&](const MemberReport* node) { return hears(node->status, member).value_or(false); });
     }
 
     void check_members() {
@@ -105,6 +111,30 @@ class Diagnosis {
         }
     }
 
+    void check_witnesses() {
+        for (const PeerStatus& witness : witnesses_in(survey_)) {
+            if (witness.is_silent()) {
+                add("no-answer", "no member hears the witness " + witness.name,
+                    "Look at its service, and at the firewall. If it is gone for good: kvctl member replace");
+            } else if (const std::string complaint = complaint_of(witness.id); !complaint.empty()) {
+                add("blank-witness", "the witness " + witness.name + " " + complaint,
+                    "A leader restores it once all other voters run. Start them, or remove those that are "
+                    "gone; without a leader, see RECOVERY.md");
+            }
+        }
+    }
+
+    // Returns what a witness has told the members about itself, or nothing.
+    [[nodiscard]] std::string complaint_of(NodeId witness) const {
+        for (const MemberReport* node : nodes_) {
+            const auto link = std::ranges::find(node->status.links, witness, &wire::LinkStatus::peer);
+            if (link == node->status.links.end() || node->status.uptime_ms < startup_grace_ms) continue;
+            for (const Alarm& alarm : link->alarms)
+                if (!alarm.message.empty()) return alarm.message;
+        }
+        return {};
+    }
+
     void check_quorum() {
         std::size_t voters = 0;
         std::size_t up = 0;
@@ -112,8 +142,12 @@ class Diagnosis {
             voters += member.learner ? 0 : 1;
             up += !member.learner && is_up(member) ? 1 : 0;
         }
+        for (const PeerStatus& witness : witnesses_in(survey_)) {
+            voters += witness.is_learner ? 0 : 1;
+            up += !witness.is_learner && !witness.is_silent() ? 1 : 0;
+        }
         const std::string count = std::to_string(up) + " of " + std::to_string(voters) + " voters run";
-        if (witness() == nullptr) {
+        if (informant() == nullptr) {
             add("no-leader", "no member says that it leads; " + count,
                 "More than half of them must run and hear each other. If they cannot, see RECOVERY.md");
         } else if (up <= voters / 2 + 1) {
@@ -141,6 +175,12 @@ class Diagnosis {
 
     void check_links(const wire::NodeStatus& node) {
         for (const PeerStatus& peer : node.peers) {
+            if (node.is_witness(peer.id) && peer.is_silent() && node.uptime_ms >= startup_grace_ms &&
+                is_heard(peer.id))
+                add("no-link",
+                    node.name + " does not hear the witness " + peer.name + ", and could not use its vote",
+                    "Check that " + peer.name + " can connect to the advertise-peer of " + node.name +
+                        ", and the other way round");
             const wire::NodeStatus* other = status_of(peer.id);
             if (!peer.is_silent() || other == nullptr || other->uptime_ms < startup_grace_ms) continue;
             const std::string remedy =

@@ -37,7 +37,8 @@ Finish doctor(const Globals& globals) {
     }
     if (findings.empty())
         text = "Nothing found: all " + std::to_string(members->members.size()) +
-               " members answer, and quorum, links, disks, memory, clocks and releases are in order.\n";
+               (witnesses_in(nodes).empty() ? " members" : " members and the witness") +
+               " answer, and quorum, links, disks, memory, clocks and releases are in order.\n";
     text += reach_text(nodes);
     return {findings.empty() ? exit_ok : exit_unhealthy,
             is_for_programs(globals.print.format) ? rows.printed(globals.print) : text,

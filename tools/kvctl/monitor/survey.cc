@@ -16,6 +16,23 @@ Survey survey(Client& client, const std::vector<Member>& members) {
     });
 }
 
+std::vector<PeerStatus> witnesses_in(const Survey& survey) {
+    std::vector<PeerStatus> witnesses;
+    for (const auto& [member, report] : survey) {
+        if (!report) continue;
+        for (const PeerStatus& peer : report->status.peers) {
+            if (!report->status.is_witness(peer.id)) continue;
+            const auto known = std::ranges::find(witnesses, peer.id, &PeerStatus::id);
+            if (known == witnesses.end()) {
+                witnesses.push_back(peer);
+            } else if (peer.silence_ms < known->silence_ms) {
+                *known = peer;
+            }
+        }
+    }
+    return witnesses;
+}
+
 const wire::NodeStatus* leader_in(const Survey& survey) {
     const wire::NodeStatus* leader = nullptr;
     for (const auto& [member, seen] : survey) {

@@ -20,6 +20,9 @@ using Survey = std::vector<MemberAnswer<MemberReport>>;
 
 [[nodiscard]] Survey survey(Client& client, const std::vector<Member>& members);
 
+// A witness may be out of a client's reach, so each is described by the member that has heard it last.
+[[nodiscard]] std::vector<PeerStatus> witnesses_in(const Survey& survey);
+
 // Returns the member that claims leadership in the highest term, or null.
 [[nodiscard]] const wire::NodeStatus* leader_in(const Survey& survey);
 

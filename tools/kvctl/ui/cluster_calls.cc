@@ -157,8 +157,17 @@ UiReply ui_members(const UiCall& call) {
             .add("wayOut", finding.remedy)
             .text();
     };
+    std::vector<std::string> rows;
+    std::ranges::transform(seen.nodes, std::back_inserter(rows), member_json);
+    for (const PeerStatus& witness : witnesses_in(seen.nodes)) {
+        JsonObject row;
+        row.add("name", witness.name).add("endpoint", "");
+        rows.push_back((witness.is_silent() ? row.add("error", "no member hears this witness")
+                                            : row.add("role", "witness"))
+                           .text());
+    }
     return JsonObject()
-        .add_raw("members", json_array(seen.nodes, member_json))
+        .add_raw("members", json_array(rows, std::identity{}))
         .add_raw("findings", json_array(seen.findings, finding_json));
 }
 

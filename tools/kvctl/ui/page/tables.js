@@ -42,8 +42,8 @@ const views = {
     table(["Name", "Role", "Lag", "Revision", "State size", "Release", "Endpoint"], members.map(member => [
       element("b", {}, member.name),
       element("span", { className: member.error || member.alarms ? "wrong" : "", title: member.error ?? "" }, [member.role ?? "unreachable", member.alarms].filter(Boolean).join(", ")),
-      member.lag === undefined ? "unknown" : `${grouped(member.lag)} ${member.lag === 1 ? "entry" : "entries"}`,
-      member.revision && String(member.revision), member.role && sizeText(member.memory ?? 0), member.version, member.endpoint])),
+      member.role === "witness" ? "" : member.lag === undefined ? "unknown" : `${grouped(member.lag)} ${member.lag === 1 ? "entry" : "entries"}`,
+      member.revision && String(member.revision), member.version && sizeText(member.memory ?? 0), member.version, member.endpoint])),
     element("h2", {}, "Findings of kvctl doctor"),
     findings.length === 0 ? element("p", {}, "Nothing found.") : element("ul", { className: "findings" }, ...findings.map(({ kind, what, wayOut }) =>
       element("li", {}, element("b", { className: "wrong" }, kind), ` ${what}`, element("p", { className: "quiet" }, wayOut))))],

@@ -1,0 +1,76 @@
+#include "kvd/witness/witness_settings.h"
+
+#include <algorithm>
+
+#include "raft/membership.h"
+#include "storage/restore.h"
+
+namespace kvbus::kvd {
+namespace {
+
+constexpr std::size_t founders_with_witness_min = 3;
+
+Error invalid(std::string message) {
+    return {Code::invalid_argument, std::move(message)};
+}
+
+}  // namespace
+
+Result<std::string> founding_witness_in(const Flags& flags, const Config& config) {
+    const std::string& name = flags.initial_witness;
+    if (name.empty() || flags.initial_cluster.empty() || !flags.join.empty()) return std::string();
+    // kvbus-etcd names this member alone after a forced recovery, or if the settings of the first start are
+    // gone.
+    if (flags.is_kvbus_etcd && config.members.size() == 1) return std::string();
+    if (std::ranges::count(config.members, name, &Member::name) == 0)
+        return invalid("--initial-witness: '" + name + "' is not a name in --initial-cluster");
+    if (config.members.size() < founders_with_witness_min)
+        return invalid("--initial-witness: a witness needs two other members in --initial-cluster");
+    return name;
+}
+
+Result<void> check_witness(const Flags& flags, Config& config) {
+    if (flags.witness != "true" && flags.witness != "false")
+        return invalid("--witness: '" + flags.witness + "' is not true or false");
+    config.is_witness = flags.witness == "true";
+    if ((config.is_witness || config.founding_witness) && config.held_level &&
+        config.held_level < machine::level_witness)
+        return invalid("--hold-level: a witness needs level " + std::to_string(machine::level_witness.value) +
+                       "; remove this setting");
+    if (!config.is_witness) return {};
+    config.archive_dir.clear();
+    config.disk_history.mode = DiskHistorySettings::Mode::off;
+    return {};
+}
+
+Result<void> check_no_backup_at_witness(const Config& config) {
+    if (!config.is_witness || !storage::is_restored(config.data_dir)) return {};
+    return invalid("a witness holds no data, but " + config.directory_to_delete() +
+                   " has a restored backup. Start the witness with an empty data directory, and let it join "
+                   "the restored members, with " +
+                   (config.sockets ? "--initial-cluster-state existing" : "--join"));
+}
+
+bool belongs_to_witness(const storage::LogStore::Opened& opened) {
+    const storage::Recovered& stored = opened.recovered;
+    return stored.hard_state.record || raft::is_witness(stored.membership, opened.identity.node);
+}
+
+Result<void> check_role_of_directory(const Config& config, const storage::LogStore::Opened& opened) {
+    const storage::Recovered& stored = opened.recovered;
+    if (belongs_to_witness(opened))
+        return config.is_witness
+                   ? Result<void>{}
+                   : invalid("member " + config.name + " is a witness; start it with --witness");
+    if (!config.is_witness) return {};
+    if (stored.last || stored.snapshot)
+        return invalid("--witness: " + config.directory_to_delete() +
+                       " is the directory of a member with data. Remove this setting; or remove the member "
+                       "from its cluster, and add "
+                       "it again with an empty directory");
+    if (!config.join.empty()) return {};
+    return invalid("--witness: a new witness joins a running cluster, or founds one with --initial-witness " +
+                   config.name + " on all members");
+}
+
+}  // namespace kvbus::kvd

@@ -1,0 +1,43 @@
+// A node's part in raft/witness.h: it tells witnesses of the members and their keys, and raises the alarm
+// WITNESS. Owned by the loop thread.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "node/auth/gate.h"
+#include "node/health/monitor.h"
+#include "wire/peer_frames.h"
+
+namespace kvbus::node {
+
+// A witness has no use for any other frame, so it cannot ask for data or change any.
+[[nodiscard]] bool may_come_from_witness(const wire::PeerBody& body);
+
+class Witnesses {
+  public:
+    Witnesses(const Config& config, Replica& replica, const Members& members, const HealthMonitor& health,
+              Gate& gate, Alarms& alarms);
+
+    // A member prepares the brief for the case that it leads, and a witness adopts the one that it has got.
+    void update_brief();
+    void update_alarm(Instant now);
+
+  private:
+    [[nodiscard]] std::string names_of(const std::vector<NodeId>& nodes, const char* conjunction) const;
+
+    const Config& config_;
+    Replica& replica_;
+    const Members& members_;
+    const HealthMonitor& health_;
+    Gate& gate_;
+    Alarms& alarms_;
+
+    raft::Membership briefed_members_;
+    std::optional<std::uint64_t> briefed_auth_revision_;
+    Blob adopted_keys_;
+    std::vector<NodeId> holders_, needed_holders_;  // The alarm describes these.
+};
+
+}  // namespace kvbus::node

@@ -1,0 +1,127 @@
+#include "raft/witness.h"
+
+#include <utility>
+
+#include "raft/election.h"
+#include "raft/persistence.h"
+
+namespace kvbus::raft {
+namespace {
+
+bool precedes(EntryId one, EntryId other) {
+    return std::pair(one.term, one.index) < std::pair(other.term, other.index);
+}
+
+}  // namespace
+
+bool is_blank_witness(const State& state) {
+    return state.config.is_witness && !state.record && !mutated(Mutant::blank_witness_votes);
+}
+
+// A member with an empty log waits to hear from all voters (node/membership/newcomer.h). The reply needs a
+// term, which must not interrupt the very first campaign.
+void report_blank_to_candidate(State& state, NodeId candidate, Term term) {
+    constexpr Term first{1};
+    if (term > first)
+        state.send.push_back({candidate, {std::max(state.term, first), WitnessReply{0, state.incarnation}}});
+}
+
+void adopt_members_of_record(State& state) {
+    std::optional<Membership> members = decode_membership(state.record->brief.members.view());
+    if (!members || *members == state.membership()) return;
+    state.memberships = Memberships(std::move(*members), Index{});
+    state.has_new_members = true;
+}
+
+void handle_witness_request(State& state, NodeId from, const WitnessRequest& request) {
+    const WitnessRecord& record = request.record;
+    hear_leader(state, from);
+    bool names_this_process = request.incarnation == state.incarnation;
+    if (mutated(Mutant::blank_witness_takes_delayed_record)) names_this_process = request.incarnation != 0;
+    if (!state.record && !names_this_process) return;
+    if (state.record && state.record->term == record.term) {
+        // The first copy is acknowledged by its write.
+        if (record.serial == state.record->serial && hard_state_is_durable(state))
+            state.send_to(from, WitnessReply{record.serial});
+        if (record.serial == state.record->serial) return;
+        if (record.serial < state.record->serial && !mutated(Mutant::witness_takes_earlier_record)) return;
+    }
+    state.record = record;
+    if (!state.vote) state.vote = from;
+    adopt_members_of_record(state);
+    if (mutated(Mutant::witness_ack_before_sync)) return state.send_to(from, WitnessReply{record.serial});
+    state.promise_to(from, WitnessReply{record.serial});
+}
+
+bool reaches_floor(const State& state, EntryId candidate_last) {
+    return !state.record || !precedes(candidate_last, state.record->floor) ||
+           mutated(Mutant::witness_ignores_floor);
+}
+
+// The leader of a later term had all that was committed before it.
+std::vector<NodeId> holders_needed_by(const State& state, EntryId candidate_last) {
+    if (!state.record || candidate_last.term > state.record->term || mutated(Mutant::witness_ignores_holders))
+        return {};
+    return state.record->holders;
+}
+
+EntryId floor_of_next_record(const State& state) {
+    const EntryId committed{*state.log.term_of(state.commit), state.commit};
+    if (mutated(Mutant::witness_floor_below_commit)) return state.leadership->elected_with;
+    if (mutated(Mutant::witness_floor_below_election)) return committed;
+    return std::max(committed, state.leadership->elected_with, precedes);
+}
+
+std::uint64_t confirmed_incarnation(const State& state, const WitnessProgress& witness) {
+    const bool is_confirmed = std::ranges::all_of(state.leadership->followers, [&](const Progress& follower) {
+        return !may_lead(state.membership(), follower.id()) ||
+               follower.acknowledged_round >= witness.confirming_round;
+    });
+    return is_confirmed || mutated(Mutant::witness_restored_without_confirmation)
+               ? witness.blank_incarnation
+               : witness.latest.incarnation;
+}
+
+void send_record(State& state, WitnessProgress& witness, std::vector<NodeId> holders) {
+    const WitnessRecord& before = witness.latest.record;
+    if (holders != before.holders) {
+        if (!before.holders.empty()) witness.former_holders = before.holders;
+        witness.has_stored_holders = mutated(Mutant::witness_counted_before_ack);
+    }
+    witness.latest = {
+        {state.term, before.serial + 1, floor_of_next_record(state), std::move(holders), state.brief},
+        confirmed_incarnation(state, witness)};
+    witness.asked = state.now;
+    witness.is_acknowledged = false;
+    state.send_to(witness.id, witness.latest);
+}
+
+void handle_witness_reply(State& state, NodeId from, const WitnessReply& reply) {
+    LeaderState& leadership = *state.leadership;
+    const auto witness = std::ranges::find(leadership.witnesses, from, &WitnessProgress::id);
+    if (witness == leadership.witnesses.end()) return;
+    if (reply.serial == 0) {
+        if (std::exchange(witness->blank_incarnation, reply.incarnation) != reply.incarnation)
+            witness->confirming_round = leadership.round + 1;
+    } else if (reply.serial == witness->latest.record.serial) {
+        witness->is_acknowledged = witness->has_stored_holders = true;
+        witness->former_holders.clear();
+    }
+}
+
+bool are_valid_holders(const Membership& membership, std::span<const NodeId> holders) {
+    return std::ranges::all_of(holders, [&](NodeId holder) { return is_voter(membership, holder); }) &&
+           std::ranges::find_first_of(holders, membership.voters) != holders.end();
+}
+
+std::span<const NodeId> counted_holders(const State& state, NodeId voter) {
+    const std::vector<WitnessProgress>& witnesses = state.leadership->witnesses;
+    const auto witness = std::ranges::find(witnesses, voter, &WitnessProgress::id);
+    if (witness == witnesses.end()) return {};
+    std::span<const NodeId> holders;
+    if (mutated(Mutant::witness_counted_for_former_holders)) holders = witness->former_holders;
+    if (witness->has_stored_holders) holders = witness->latest.record.holders;
+    return are_valid_holders(state.membership(), holders) ? holders : std::span<const NodeId>{};
+}
+
+}  // namespace kvbus::raft

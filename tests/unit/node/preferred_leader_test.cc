@@ -1,0 +1,78 @@
+#include <gtest/gtest.h>
+
+#include "unit/node/fake_ports.h"
+
+namespace kvbus::node::testing {
+namespace {
+
+using std::chrono::seconds;
+
+class Preference : public ::testing::Test {
+  protected:
+    Preference() {
+        cluster.elect(1);
+        cluster.advance(seconds{1});
+    }
+    void start_with_priority(int node, std::uint64_t priority) {
+        cluster.config().leader_priority = priority;
+        cluster.restart(node);
+    }
+    [[nodiscard]] raft::Role role() { return cluster.node(2).core().role(); }
+
+    Cluster cluster{3, Config{.preference_wait = seconds{3}}};
+};
+
+TEST_F(Preference, TheHighestPriorityLeadsAfterItsWait) {
+    start_with_priority(2, 1);
+    start_with_priority(3, 2);
+    cluster.advance(seconds{2});
+    const raft::Role before = role();
+    EXPECT_EQ(before.leader, NodeId{1});
+    cluster.advance(seconds{4});
+    EXPECT_EQ(role().leader, NodeId{3});
+    EXPECT_EQ(role().term, before.term + 1);
+}
+
+TEST_F(Preference, EachRestartBeginsTheWaitAnew) {
+    const raft::Role before = role();
+    for (int restarts = 0; restarts < 4; ++restarts) {
+        start_with_priority(3, 1);
+        cluster.advance(seconds{2});
+    }
+    EXPECT_EQ(role(), before);
+}
+
+TEST_F(Preference, AMemberThatLacksEntriesDoesNotLead) {
+    start_with_priority(3, 1);
+    cluster.disk(3).held = true;
+    cluster.request(1, "client", put(1, "a", "b"));
+    const raft::Role before = role();
+    cluster.advance(seconds{6});
+    EXPECT_EQ(role(), before);
+}
+
+TEST_F(Preference, AShortLeadershipDoublesTheWait) {
+    start_with_priority(3, 1);
+    cluster.advance(seconds{5});
+    ASSERT_EQ(role().leader, NodeId{3});
+    cluster.cut(3);
+    cluster.advance(seconds{3});
+    cluster.heal();
+    cluster.advance(seconds{5});
+    EXPECT_NE(role().leader, NodeId{3});
+    cluster.advance(seconds{3});
+    EXPECT_EQ(role().leader, NodeId{3});
+}
+
+TEST_F(Preference, ALeaderThatWasChosenStays) {
+    start_with_priority(3, 1);
+    cluster.advance(seconds{1});
+    const MemberChange move{.kind = MemberChangeKind::lead, .member = NodeId{2}};
+    cluster.request(3, "operator", {.id = 1, .timeout_ms = 2000, .body = move});
+    cluster.advance(seconds{8});
+    EXPECT_TRUE(std::holds_alternative<wire::MembersReply>(cluster.replies(3, "operator").at(0).body));
+    EXPECT_EQ(role().leader, NodeId{2});
+}
+
+}  // namespace
+}  // namespace kvbus::node::testing

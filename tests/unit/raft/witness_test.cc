@@ -1,0 +1,171 @@
+// Two members and a witness, which is node 3. The simulator and tests/model cover the rules under all faults.
+#include <gmock/gmock.h>
+
+#include "raft/membership.h"
+#include "support.h"
+
+namespace kvbus::raft::test {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::IsEmpty;
+
+class AtWitness : public ::testing::Test {
+  protected:
+    [[nodiscard]] std::uint64_t incarnation() {
+        witness.ask(one, 2, Heartbeat{{}, 1});
+        return witness.only<WitnessReply>(one).body.incarnation;
+    }
+    void store(EntryId floor, std::vector<NodeId> holders) {
+        witness.ask(one, 2, WitnessRequest{{Term{2}, 1, floor, std::move(holders)}, incarnation()});
+        witness.restart();
+    }
+    [[nodiscard]] WitnessVote vote(NodeId candidate, std::uint64_t term, EntryId last) {
+        witness.ask(candidate, term, VoteRequest{false, last});
+        return witness.only<WitnessVote>(candidate).body;
+    }
+
+    Subject witness{{.self = 3, .config = {.is_witness = true}, .witness = three}};
+};
+
+TEST_F(AtWitness, IsBlankUntilARecordNamesItsIncarnation) {
+    witness.ask(two, 1, VoteRequest{false, at(1, 9)});
+    EXPECT_THAT(witness.outbox(), IsEmpty());
+    const std::uint64_t own = incarnation();
+    witness.ask(one, 2, WitnessRequest{{Term{2}, 1}, own + 1});
+    EXPECT_THAT(witness.outbox(), IsEmpty());
+
+    witness.receive(one, 2, WitnessRequest{{Term{2}, 2}, own});
+    witness.receive(one, 2, WitnessRequest{{Term{2}, 2}, own});
+    EXPECT_THAT(witness.outbox(), IsEmpty());
+    witness.persist();
+    EXPECT_EQ(witness.only<WitnessReply>(one).body.serial, 2U);
+}
+
+TEST_F(AtWitness, VotesByFloorAndHolders) {
+    store(at(2, 5), {one});
+    EXPECT_FALSE(vote(two, 2, at(2, 9)).vote.granted);
+    EXPECT_FALSE(vote(two, 3, at(2, 4)).vote.granted);
+    EXPECT_EQ(vote(two, 4, at(2, 9)), (WitnessVote{{false, true}, {one}}));
+    EXPECT_EQ(vote(two, 5, at(3, 6)), (WitnessVote{{false, true}, {}}));
+}
+
+TEST_F(AtWitness, TakesNoEntryAndNeverCampaigns) {
+    store({}, {});
+    witness.ask(one, 2, append({}, {entry(2, 1)}));
+    witness.ask(one, 2, TimeoutNow{});
+    witness.pass(3 * timeout_max);
+    EXPECT_THAT(witness.log(), IsEmpty());
+    EXPECT_THAT(witness.outbox(), IsEmpty());
+}
+
+class BesideWitness : public ::testing::Test {
+  protected:
+    void win_with(NodeId voter, const Subject::Body& pre_vote, const Subject::Body& vote) {
+        node.time_out();
+        node.ask(voter, node.term() + 1, pre_vote);
+        node.ask(voter, node.term(), vote);
+    }
+    // Both others answer, and the witness has its first record.
+    void lead() {
+        win_with(two, VoteReply{true, true}, VoteReply{false, true});
+        node.ask(two, node.term(), accepted(node.status().last.value));
+        acknowledge(node.only<WitnessRequest>(three).body.record);
+    }
+    void acknowledge(const WitnessRecord& record) {
+        node.ask(three, node.term(), WitnessReply{record.serial});
+    }
+    [[nodiscard]] std::vector<WitnessRecord> pass_heartbeats(int count,
+                                                             const std::vector<NodeId>& answering) {
+        std::vector<WitnessRecord> records;
+        for (; count > 0; --count) {
+            node.pass(heartbeat);
+            for (const auto& sent : node.sent<WitnessRequest>())
+                records.push_back(sent.body.record);
+            EXPECT_THAT(node.sent<Append>(three), IsEmpty());
+            const std::uint64_t round = node.sent<Heartbeat>(three).back().body.round;
+            for (const NodeId peer : answering)
+                node.ask(peer, node.term(),
+                         HeartbeatReply{round, peer == three ? Index{} : node.status().last});
+        }
+        return records;
+    }
+
+    Subject node{{.log = {1}, .witness = three}};
+};
+
+TEST_F(BesideWitness, ACandidateThatIsNoHolderLearnsWhomItNeeds) {
+    node.time_out();
+    node.ask(three, 2, WitnessVote{{true, true}, {two}});
+    EXPECT_EQ(node.kind(), RoleKind::pre_candidate);
+    EXPECT_THAT(node.core().needed_holders(), ElementsAre(two));
+}
+
+TEST_F(BesideWitness, ALeaderAsksAtOnceForAMemberThatHasMissedItsCampaign) {
+    node.time_out();
+    node.ask(three, 2, WitnessVote{{true, true}});
+    node.pass(6 * heartbeat);
+    node.ask(three, 2, WitnessVote{{false, true}});
+    EXPECT_THAT(node.only<WitnessRequest>(three).body.record.holders, ElementsAre(one));
+}
+
+TEST_F(BesideWitness, TheWitnessStandsInForAStalledDiskUntilThatHasCaughtUp) {
+    lead();
+    ASSERT_TRUE(node.propose("a").ok());
+    node.persist();
+    EXPECT_THAT(pass_heartbeats(3, {two, three}), IsEmpty());
+    const std::vector<WitnessRecord> records = pass_heartbeats(1, {two, three});
+    ASSERT_FALSE(records.empty());
+    EXPECT_EQ(node.commit(), 2U);
+    acknowledge(records.back());
+    EXPECT_EQ(node.commit(), 3U);
+
+    node.ask(two, node.term(), accepted(3));
+    const WitnessRecord release = node.only<WitnessRequest>(three).body.record;
+    EXPECT_EQ(release, (WitnessRecord{Term{2}, 3, at(2, 3)}));
+    EXPECT_THAT(node.core().holders(), ElementsAre(one));
+    acknowledge(release);
+    EXPECT_THAT(node.core().holders(), IsEmpty());
+}
+
+TEST_F(BesideWitness, TheOnlyHolderGoesOnWithoutTheWitness) {
+    lead();
+    node.lose(two);
+    acknowledge(node.only<WitnessRequest>(three).body.record);
+    const Instant heard = node.now();
+    node.pass(3 * timeout_max);
+    EXPECT_EQ(node.core().quorum_heard(), heard);  // So the time of leases stands still.
+    ASSERT_TRUE(node.read().ok());
+    EXPECT_EQ(node.grants().size(), 1U);
+    ASSERT_TRUE(node.propose("a").ok());
+    node.persist();
+    EXPECT_EQ(node.commit(), 3U);
+}
+
+// The record might arrive, and would keep the other member from taking over.
+TEST_F(BesideWitness, ALeaderThatHearsNobodyAsksForNothing) {
+    lead();
+    EXPECT_THAT(pass_heartbeats(9, {}), IsEmpty());
+}
+
+TEST_F(BesideWitness, ABlankWitnessIsRestoredOnceTheOtherMemberHasAnswered) {
+    lead();
+    node.ask(three, node.term(), WitnessReply{0, 77});
+    node.pass(heartbeat);
+    EXPECT_THAT(node.sent<WitnessRequest>(), IsEmpty());
+    node.ask(two, node.term(), HeartbeatReply{node.only<Heartbeat>(two).body.round, node.status().last});
+    EXPECT_EQ(node.only<WitnessRequest>(three).body.incarnation, 77U);
+}
+
+TEST(WitnessInMembership, IsEncodedOnlyWhereThereIsOne) {
+    Membership membership{.voters = {one, two, three}, .directory = Blob::copy_of("names")};
+    EXPECT_EQ(encode(membership).view().front(), 0);
+    membership.witnesses = {three};
+    EXPECT_EQ(encode(membership).size(), encoded_size(membership));
+    EXPECT_EQ(decode_membership(encode(membership).view()), membership);
+    membership.witnesses = {four};
+    EXPECT_EQ(decode_membership(encode(membership).view()), std::nullopt);
+}
+
+}  // namespace
+}  // namespace kvbus::raft::test
