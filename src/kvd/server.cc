@@ -20,6 +20,7 @@
 #include "kvd/process_id.h"
 #include "kvd/running/running_node.h"
 #include "kvd/supervision.h"
+#include "kvd/witness/small_footprint.h"
 #include "kvd/witness/witness_settings.h"
 #include "node/apply.h"
 #include "node/node.h"
@@ -156,6 +157,7 @@ void prepare_process(const Config& config) {
     reserve_descriptor_table();
     remember_process_id();
     write_log_aside();
+    if (config.is_witness) shrink_footprint();
 }
 
 Result<void> serve(const Config& config, const CommandLine& line) {
