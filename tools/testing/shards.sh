@@ -28,6 +28,7 @@ shard deployments full 'system-deployments' 'public configurations, scripts and 
 shard kubernetes full 'system-kubernetes' 'undo under a real control plane'
 shard manual full 'system-manual' 'the commands of the manual, on emulated hosts'
 shard memory full 'system-memory' 'log, disk and memory stay level under overwrites'
+shard model full 'model' 'the rules of the witness, exhaustively, with spin'
 shard upstream full '' "a part of etcd's own tests"
 shard swarm full '' '100 simulated hours on fresh seeds, which must reach every rare state'
 shard asan full '' 'the tests without whole nodes, under AddressSanitizer and UBSan'
@@ -68,6 +69,7 @@ shard_deployments() { release_tests deployments python3-yaml golang-go golang-et
 shard_kubernetes() { release_tests kubernetes python3-yaml chromium chromium-driver python3-selenium "${packages_of_system_tests[@]}"; }
 shard_manual() { release_tests manual git systemd "${packages_to_bundle[@]}" "${packages_of_system_tests[@]}"; }
 shard_embedded() { release_tests embedded git; }
+shard_model() { release_tests model spin; }
 shard_memory() { release_tests memory; }
 
 # These tests wait for much of their time, so more run at once than there are cores.
