@@ -69,7 +69,7 @@ class User:
 
     def watch(self):
         prefix, first = self.random.choice(["data/", "locks/", "mutex/", "idle/", KEYS[0]]), self.random.choice([0, self.recent_revision(), self.recent_revision()])
-        for member in self.random.sample(self.members, 3):
+        for member in self.random.sample(self.members, min(3, len(self.members))):
             stream = self.api.open_watch(member, self.api.range_of(prefix), first, self.random.uniform(0.2, 2), self.random.random() < 0.5)
             for reached, _ in self.api.follow(stream, member, prefix, first):
                 first = reached + 1

@@ -44,11 +44,26 @@ def burst(played, victims):
         await_end()
 
 
+def isolate_dispensable(played, victim):
+    """Tries again if the cut finds the victim with writes that only it has, since the others must then wait for it."""
+    cluster = played.cluster
+    others = [name for name in cluster.clients if name != victim]
+    while True:
+        played.wait(lambda: cluster.has_leader(victim), lambda: f"{victim} to know a leader")
+        played.wait(cluster.is_witness_released, lambda: "the release of the witness")
+        cuts = cluster.links.cut([victim])
+        if not cluster.witness:
+            return cuts
+        played.wait(lambda: any(map(cluster.is_leader, others)) or any(map(cluster.waits_for_holder, others)), lambda: f"a leader without {victim}")
+        if any(map(cluster.is_leader, others)):
+            return cuts
+        cluster.links.heal(cuts)
+
+
 def strand(played, victim):
     """Isolates a member until it has no leader, and until a user has given up an Unlock there and has locked again."""
     cluster, history = played.cluster, played.history
-    played.wait(lambda: cluster.has_leader(victim), lambda: f"{victim} to know a leader")
-    cuts = cluster.links.cut([victim])
+    cuts = isolate_dispensable(played, victim)
     played.wait(lambda: cluster.has_leader(victim) is False, lambda: f"{victim} to lose its leader")
     outage = Outage(victim, time.monotonic())
     history.outages.append(outage)

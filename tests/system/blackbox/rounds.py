@@ -24,14 +24,16 @@ POLL_SECONDS = 0.2
 
 class FaultyCluster(KvbusEtcdForm):
     partitions = True
+    witness = None
 
     def flags_of(self, name):
-        return [*super().flags_of(name), "--watch-progress-notify-interval=300ms"]
+        roles = [f"--initial-witness={self.witness}", f"--witness={name == self.witness}"] if self.witness else []
+        return [*super().flags_of(name), "--watch-progress-notify-interval=300ms", *roles]
 
     def found_cluster(self, count):
         self.env |= {"KVD_SNAPSHOT_LOG_BYTES": "1MiB", "KVD_SNAPSHOT_LOG_KEPT": "0"}
         super().found_cluster(count)
-        self.clients = {name: self.client(name) for name in self.ports}
+        self.clients = {name: self.client(name) for name in self.ports if name != self.witness}
 
     def etcd_status(self, name, timeout):
         """Returns None if the member does not answer."""
@@ -42,8 +44,14 @@ class FaultyCluster(KvbusEtcdForm):
 
     def is_leader(self, name):
         """Only a guess, for the choice of victims."""
-        status = self.etcd_status(name, POLL_SECONDS)
+        status = self.etcd_status(name, POLL_SECONDS) if name != self.witness else None
         return status is not None and status.leader == status.header.member_id
+
+    def is_witness_released(self):
+        return not self.witness or (self.metric(self.witness, "kvbus_raft_has_leader") == 1 and self.metric(self.witness, "kvbus_witness_stands_in") == 0)
+
+    def waits_for_holder(self, name):
+        return self.has_leader(name) is False and self.metric(name, 'kvbus_alarm{type="WITNESS"}') == 1
 
     def has_leader(self, name):
         """Returns None if the member does not answer."""
@@ -64,7 +72,7 @@ class Round:
         with ThreadPoolExecutor(len(ROLES) + len(self.cluster.ports)) as pool, ExitStack() as cleanup:
             cleanup.callback(self.recorder.stop)
             cleanup.callback(stopped.set)
-            self.tasks += [pool.submit(self.recorder.record, name) for name in self.cluster.ports]
+            self.tasks += [pool.submit(self.recorder.record, name) for name in self.cluster.clients]
             self.cluster.answer(self.cluster.clients["n1"], "DeleteRange", key=b"\0", range_end=self.api.prefix)  # the earlier rounds' keys
             self.synchronize()
             users = [User(self.recorder, Random(f"{self.seed}/{index}"), stopped) for index in range(len(ROLES))]
@@ -105,6 +113,8 @@ class Round:
         with ExitStack() as active:
             for kind, positions in step.faults:
                 victims = [members[position] for position in positions]
+                if kind in ("burst", "strand"):  # A witness has no clients.
+                    victims = [name if name in self.cluster.clients else members[0] for name in victims]
                 self.faults.append(f"{time.monotonic():.3f} ({time.strftime('%T', time.gmtime())} UTC): {kind} {victims} for {step.seconds:.1f} s")
                 active.enter_context(impose(self, kind, victims))
             time.sleep(step.seconds)
@@ -128,7 +138,7 @@ class Round:
 
     def synchronize(self):
         """Without faults, every member must write, read, and bring its watch up to date."""
-        for name in self.cluster.ports:
+        for name in self.cluster.clients:
             self.insist(Call("put", key="data/last", value=name), name)
             revision = self.insist(Call("get"), name).revision
         self.wait(lambda: min(self.recorder.reached.values()) >= revision, lambda: f"revision {revision} on all watches: {self.recorder.reached}")

@@ -23,6 +23,7 @@ def parse_arguments():
     parser.add_argument("--seconds", type=int, default=0, help="start further rounds for this long")
     parser.add_argument("--seed", type=int, default=random.randrange(10**6), help="repeats the random choices, but not the timing")
     parser.add_argument("--members", type=int, choices=(3, 5), default=3, help="the size of the cluster")
+    parser.add_argument("--witness", action="store_true", help="the last member is a witness")
     parser.add_argument("--programs", type=Path, default=KVD.parent, help="the directory of kvbus-etcd")
     parser.add_argument("--checks", nargs="+", choices=CHECKS, default=list(CHECKS), help="the checks to run")
     return parser.parse_args()
@@ -49,7 +50,7 @@ def violations_of(played, checks):
 
 def play(cluster, options):
     begun, total = time.monotonic(), Counter()
-    print(f"seed {options.seed}, {options.members} members, the programs in {options.programs}", flush=True)
+    print(f"seed {options.seed}, {options.members} members{' with a witness' * options.witness}, the programs in {options.programs}", flush=True)
     cluster.found_cluster(options.members)
     while not total or time.monotonic() - begun < options.seconds:
         played = Round(cluster, options.seed, total["rounds"] + 1)
@@ -66,6 +67,7 @@ def play(cluster, options):
 
 def main():
     options, cluster = parse_arguments(), FaultyCluster()
+    cluster.witness = f"n{options.members}" if options.witness else None
     cluster.kvd = options.programs.resolve() / "kvd"
     try:
         cluster.setUp()

@@ -31,6 +31,7 @@ def _run(command: str, *lines: str) -> None:
     subprocess.run(command.split(), input="\n".join([*lines, ""]), text=True, check=True, env={"PATH": "/usr/sbin:/usr/bin:/sbin:/bin"})
 
 
+@functools.cache
 def _start_delay_line(seconds: float) -> None:
     """Routes the marked packets to a TUN device, which returns them later. Not every kernel has netem."""
     device = os.open("/dev/net/tun", os.O_RDWR)
@@ -67,6 +68,7 @@ class Links:
         self.groups: dict[str, int] = {}
         self._ports: dict[str, set[int]] = {}
         self._cuts: list[tuple[str, str]] = []  # sender and receiver; overlapping partitions list a link twice
+        self._distant: set[str] = set()
         self._table = f"table inet cluster{next(_ids)}"
         self._lock = threading.Lock()
         self._install()
@@ -99,13 +101,23 @@ class Links:
                     self._cuts.remove(link)
             self._install()
 
+    def set_distant(self, members: Iterable[str], round_trip_ms: int) -> None:
+        """Delays only the links of these members. A process can have one round trip, which the condition's overrides."""
+        if not os.access("/dev/net/tun", os.W_OK):
+            raise unittest.SkipTest("a delay between members needs /dev/net/tun")
+        with self._lock:
+            _start_delay_line((CONDITION.round_trip_ms or round_trip_ms) / 2000)
+            self._distant = set(members)
+            self._install()
+
     def close(self) -> None:
         _run("nft -f -", f"delete {self._table}")
 
     def _install(self) -> None:
         rules = [f"ct direction original meta skgid {group} ct mark set {group}" for group in self.groups.values()]
         for sender, receiver in itertools.permutations(self.groups, 2):
-            mark = DROPPED if (sender, receiver) in self._cuts else DELAYED
+            is_delayed = CONDITION.round_trip_ms or self._distant & {sender, receiver}
+            mark = DROPPED if (sender, receiver) in self._cuts else DELAYED if is_delayed else 0
             rules += [f"ct mark {self.groups[sender]} tcp dport {self._ports[receiver]} meta mark set {mark}",
                       f"ct mark {self.groups[receiver]} tcp sport {self._ports[sender]} meta mark set {mark}"]
         # A packet is dropped on arrival, since TCP would notice a drop on departure.

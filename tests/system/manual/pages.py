@@ -1,6 +1,7 @@
-"""Reads the manual: its headings, and the commands of its `console` blocks."""
+"""Reads the manual: its headings, and the commands of its `console` blocks and blocks of settings."""
 import dataclasses
 import re
+import shlex
 import textwrap
 from pathlib import Path
 
@@ -28,10 +29,22 @@ def sections_of(page):
     return {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-"): text for title, text in zip(parts[1::2], parts[2::2])}
 
 
+def setting_command(block):
+    """A block of settings begins with `# HOST: FILE`. Its lines go to the top of that file, and replace those of the same names."""
+    header, *lines = textwrap.dedent(block).splitlines()
+    host, file = re.fullmatch(r"# (all|n\d): (\S+)", header).groups()
+    names = "|".join(re.match(r"[\w-]+", line)[0] for line in lines)
+    script = f"touch {file}; kept=$(sed -E '/^({names}) *=/d' {file}); printf '%s\\n' {shlex.join(lines)} \"$kept\" > {file}"
+    return Command("kvd" if file.endswith(".toml") else "kvbus-etcd", f"{host}#", script, [], False)
+
+
 def commands_in(section):
     commands = []
-    parts = re.split(r"(?s)```console\n(.*?) *```", section)
-    for prose, block in zip(parts[::2], parts[1::2]):
+    parts = re.split(r"(?s)```(console\n|(?:ini|toml)\n(?= *# (?:all|n\d): ))(.*?) *```", section)
+    for prose, kind, block in zip(parts[::3], parts[1::3], parts[2::3]):
+        if kind != "console\n":
+            commands.append(setting_command(block))
+            continue
         step = re.split(r"\n\n|\n\d+\. ", prose.strip())[-1]
         lines = textwrap.dedent(block).replace("\\\n", "").splitlines()
         for number, line in enumerate(lines):

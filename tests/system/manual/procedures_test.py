@@ -49,9 +49,18 @@ class Reader(unittest.TestCase):
             for command in procedures()[anchor]:
                 self.type_at_prompt(command, everywhere, edits)
 
+    def follow_with(self, procedure, variant, edits):
+        """The variant's settings come before the procedure starts a member, and its commands after the procedure."""
+        steps, additions = procedures()[procedure], procedures()[variant]
+        start = next(number for number, step in enumerate(steps) if "systemctl enable" in step.text)
+        settings = [step for step in additions if step.prompt != "$"]
+        for command in [*steps[:start], *settings, *steps[start:], *(step for step in additions if step not in settings)]:
+            self.type_at_prompt(command, edits=edits)
+
     def type_at_prompt(self, command, everywhere=(1, 2, 3), edits=None):
         for old, new in (edits or {}).items():
             command.text = command.text.replace(old, new)
+            command.expected = [line.replace(old, new) for line in command.expected]
         if command.program in (None, self.program):
             for host in {"$": [0], "all#": everywhere, "each#": everywhere}.get(command.prompt) or [int(command.prompt[1])]:
                 self.type(host, command)
@@ -96,6 +105,18 @@ class BothPrograms:
         self.follow(BOOTSTRAP)
         self.sh(0, self.exports + "kvctl top --count 1; kvctl client list; kvctl du; kvctl config; kvctl alarm list; kvctl doctor || [ $? = 5 ]")
         self.follow("add-a-member", "replace-a-member", "leadership-transfer", "remove-a-member")
+
+    def test_bootstrap_with_a_witness(self):
+        self.boot_and_install(3)
+        self.follow_with(BOOTSTRAP, "bootstrap-with-a-witness", {"keys create": "keys create --witness n3", ",http://10.0.0.3:2379": ""})
+        self.follow("prefer-a-leader")
+        self.sh(1, f"systemctl restart {self.placeholders['UNIT']}")
+        self.sh(0, self.exports + "until kvctl top --count 1 | grep -E 'n1 +leader'; do sleep 1; done")
+
+    def test_add_a_witness(self):
+        self.boot_and_install(4)
+        self.follow(BOOTSTRAP)
+        self.follow_with("add-a-member", "add-a-witness", {"keys add": "keys add --witness", "…://10.0.0.4:…, false": ", false"})
 
 
 class Kvd(BothPrograms, Reader):

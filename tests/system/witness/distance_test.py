@@ -1,0 +1,163 @@
+"""The witness is far away, or its disk stalls. The bounds on time apply with KVBUS_TEST_SPEED."""
+import http.client
+import json
+import signal
+import ssl
+import statistics
+import time
+from contextlib import closing, contextmanager
+
+from etcd_member.kubernetes import kubernetes_program
+from harness.cluster import BOUNDS_SPEED, SLOW_DISK, wait_for
+from harness.conditions import HOST
+from harness.ports import reserve_ports
+from harness.writer import Writer
+from witness.fixture import WitnessCase
+
+ROUND_TRIP_MS = 300
+STEADY_SECONDS = 21  # After a stall, members wait for the whole election timeout for this long (raft/silence.h).
+MAPS = "/api/v1/namespaces/default/configmaps"
+
+
+class DistantCase(WitnessCase):
+    partitions = True
+
+    def set_distant(self, is_distant):
+        self.links.set_distant(["w"] * is_distant, ROUND_TRIP_MS)
+
+
+class Latency(DistantCase):
+    def run_member(self, name, *flags, **options):
+        prefix = ["env", f"LD_PRELOAD={SLOW_DISK}", f"KVBUS_TEST_SYNC_DELAY={self.dir}/{name}.delay"]
+        return super().run_member(name, *flags, prefix=prefix, **options)
+
+    def median_ms(self, call):
+        times = []
+        for _ in range(500):
+            began = time.perf_counter()
+            call()
+            times.append(1000 * (time.perf_counter() - began))
+        return statistics.median(times)
+
+    def test_no_call_waits_for_the_witness(self):
+        self.found_with_witness()
+        self.await_release()
+        client = self.client(self.leader_first()[0])
+        writes, reads = {}, {}
+        for _ in range(9 if BOUNDS_SPEED else 1):
+            for witness in ("near", "distant", "stalled"):
+                self.set_distant(witness == "distant")
+                (self.dir / "w.delay").write_text("60000" if witness == "stalled" else "0")
+                writes.setdefault(witness, []).append(self.median_ms(lambda: client.Put(key=b"a", value=bytes(256))))
+                reads.setdefault(witness, []).append(self.median_ms(lambda: client.Range(key=b"a")))
+        for kind, rounds in (("write", writes), ("read", reads)):
+            medians = {witness: statistics.median(times) for witness, times in rounds.items()}
+            print(f"median {kind} in ms:", ", ".join(f"{witness} {median:.3f}" for witness, median in medians.items()))
+            self.assertLess(max(medians.values()), 1.1 * medians["near"] if BOUNDS_SPEED else ROUND_TRIP_MS / 2)
+
+    def test_distance_between_the_members_is_no_failure(self):
+        self.found_with_witness()
+        self.links.set_distant(["n1"], ROUND_TRIP_MS)
+        time.sleep(4)  # The members measure the round trip.
+        self.await_release()
+        leader = self.leader_first()[0]
+        log = self.dir / f"{leader}.log"
+        alarms = log.read_text().count("alarm WITNESS:")
+        for number in range(8):
+            self.put(leader, b"k%d" % number)
+        self.assertLess(log.read_text().count("alarm WITNESS:") - alarms, 4)  # A busy machine may cause some.
+
+    def test_the_witness_stands_in_for_either_stalled_disk(self):
+        self.found_with_witness()
+        for position in (1, 0):
+            self.await_release()
+            order = self.leader_first()
+            (self.dir / f"{order[position]}.delay").write_text("600000")
+            self.put(order[1 - position], b"k%d" % position)
+            (self.dir / f"{order[position]}.delay").write_text("0")
+        self.assertEqual(self.count("n1"), 2)
+
+
+class Kubernetes(DistantCase):
+    """Each member has its own API server, as under kubeadm."""
+
+    def start_apiservers(self):
+        self.issue_host("api")
+        (self.dir / "tokens").write_text("token,admin,1,system:masters\n")
+        self.tls, self.api_ports = ssl.create_default_context(cafile=self.dir / "ca.crt"), {}
+        for name in self.names:
+            self.api_ports[name] = reserve_ports(1)
+            self.background(f"api-{name}", f"{kubernetes_program('kube-apiserver')} --etcd-servers http://{HOST}:{self.ports[name]} --bind-address {HOST} "
+                            f"--secure-port {self.api_ports[name]} --advertise-address 192.0.2.1 --endpoint-reconciler-type none "
+                            "--tls-cert-file api.crt --tls-private-key-file api.key --token-auth-file tokens --service-account-key-file api.crt "
+                            "--service-account-signing-key-file api.key --service-account-issuer https://issuer.invalid --service-cluster-ip-range 10.96.0.0/24")
+            wait_for(lambda: self.create(name, f"first-{name}"), self.logs)
+
+    def request(self, name, body=None, timeout=30):
+        """Returns None unless the request has succeeded."""
+        with closing(http.client.HTTPSConnection(HOST, self.api_ports[name], timeout=timeout, context=self.tls)) as connection:
+            try:
+                connection.request("POST" if body else "GET", MAPS, body, {"Authorization": "Bearer token", "Content-Type": "application/json"})
+                reply = connection.getresponse()
+                return json.load(reply) if reply.status in (200, 201) else None
+            except OSError:
+                return None
+
+    def create(self, name, map_name, timeout=30):
+        return self.request(name, json.dumps({"metadata": {"name": map_name}}), timeout) and (map_name, time.monotonic())
+
+    @contextmanager
+    def fault(self, kind, victim):
+        if kind == "killed":
+            self.kill(victim)
+            yield
+            self.start_members(victim)
+        elif kind == "frozen":
+            self.nodes[victim].send_signal(signal.SIGSTOP)
+            yield
+            self.nodes[victim].send_signal(signal.SIGCONT)
+        else:
+            self.links.cut([victim])
+            yield
+            self.links.heal()
+
+    def longest_pause(self, role, kind, label):
+        self.await_release()
+        if role == "leader" and kind != "killed":
+            time.sleep(STEADY_SECONDS)  # Only time makes a leader steady.
+        leader, follower = self.leader_first()
+        victim, survivor = {"leader": (leader, follower), "follower": (follower, leader), "witness": ("w", leader)}[role]
+        wait_for(lambda: self.create(survivor, f"{label}-{time.monotonic_ns()}", 1), self.logs)
+        writer = Writer(self, lambda number: self.create(survivor, f"{label}-{number}"), pause=0.02)
+        with self.fault(kind, victim):
+            time.sleep(3)  # The fault lasts for this long.
+            names, times = zip(*writer.finish())
+        self.acknowledged.update(names)
+        return max(later - earlier for earlier, later in zip(times, times[1:]))
+
+    def test_each_of_the_three_is_killed_frozen_and_cut_off(self):
+        self.found_with_witness()
+        self.start_apiservers()
+        self.acknowledged, too_long = set(), []
+        for round_trip_ms in (0, ROUND_TRIP_MS):
+            self.set_distant(round_trip_ms > 0)
+            for role in ("leader", "follower", "witness"):
+                for number, kind in enumerate(("killed", "frozen", "cut off")):
+                    pause = self.longest_pause(role, kind, f"{role}-{number}-{round_trip_ms}")
+                    print(line := f"witness at {round_trip_ms} ms, {role} {kind}: writes paused for {pause:.2f} s", flush=True)
+                    too_long += [line] * (BOUNDS_SPEED and pause > 1 + 3 * round_trip_ms / 1000)
+
+        self.await_release()
+        first, second = self.leader_first()
+        self.kill(second)
+        self.acknowledged.add(self.create(first, "on-one-disk")[0])
+        self.kill(first)
+        self.run_member(second, wait=False)
+        self.assert_waits_for(first, second)
+        self.assertIsNone(self.create(second, "refused", 3))
+        self.start_members(first)
+        for name in self.names:
+            wait_for(lambda: self.request(name), self.logs)
+            self.assertEqual(self.acknowledged - {item["metadata"]["name"] for item in self.request(name)["items"]}, set())
+        print(f"all {len(self.acknowledged)} acknowledged writes are there")
+        self.assertEqual(too_long, [])
