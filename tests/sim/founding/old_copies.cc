@@ -2,7 +2,10 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
+#include <string>
 
+#include "node/membership/member_plan.h"
 #include "scenario/violation.h"
 #include "sim/world.h"
 
@@ -27,6 +30,22 @@ bool has_own_history(Cluster& own, const Cluster& other, NodeId node) {
 
 bool has_split_alarm(const Replica& replica) {
     return std::ranges::count(replica.node()->alarms(replica.clock()), "SPLIT", &Alarm::type) > 0;
+}
+
+// The late news that the address's earlier process has died ends the alarm, until the next frame.
+void expect_alarm(Cluster& cluster, Replica& receiver, const std::string& frame,
+                  const std::function<bool()>& goes_on, bool is_repeated = false) {
+    const std::chrono::microseconds turn{cluster.plan().turn_us_max + 1};
+    cluster.agenda().after(turn, [=, &cluster, &receiver, life = receiver.lives()] {
+        const bool has_run =
+            goes_on() && receiver.is_up() && receiver.lives() == life && !receiver.is_paused();
+        if (!has_run || has_split_alarm(receiver)) return;
+        if (is_repeated)
+            throw scenario::Violation(std::to_string(receiver.id().value) +
+                                      " has met another history, and raises no alarm");
+        receiver.peer_frame(frame);
+        expect_alarm(cluster, receiver, frame, goes_on, true);
+    });
 }
 
 }  // namespace
@@ -83,19 +102,13 @@ void OldCopies::connect(Cluster& senders, Cluster& receivers) {
             return;
         Replica& receiver = receivers.replica(to);
         receiver.peer_frame(frame);
+        // A removed member is refused without an alarm.
+        if (node::was_removed(receiver.node()->core().applied_membership(), from)) return;
         // Either the node with the longer log has the proof, or both have.
         if (receiver.is_paused() ||
             receiver.node()->core().commit() < senders.replica(from).node()->core().commit())
             return;
-        receivers.agenda().after(
-            std::chrono::microseconds{receivers.plan().turn_us_max + 1},
-            [this, &receiver, life = receiver.lives()] {
-                const bool has_run =
-                    second_ && receiver.is_up() && receiver.lives() == life && !receiver.is_paused();
-                if (has_run && !has_split_alarm(receiver))
-                    throw scenario::Violation(std::to_string(receiver.id().value) +
-                                              " has met another history, and raises no alarm");
-            });
+        expect_alarm(receivers, receiver, frame, [this] { return second_ != nullptr; });
     });
 }
 
