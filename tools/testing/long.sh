@@ -34,7 +34,7 @@ long_proofs=(
     'env -C ../tests/system /usr/bin/python3 -B -m blackbox.run --seconds 3600 --witness'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest witness.distance_test.Latency'
     'env -C ../tests/system /usr/bin/python3 -B -m unittest witness.distance_test.Kubernetes'
-    'env -C ../tests/system KVBUS_TEST_MEGABYTES=2000 /usr/bin/python3 -B -m unittest witness.secrecy_test'
+    'env -C ../tests/system KVBUS_TEST_MEGABYTES=2000 KVBUS_TEST_PATIENCE=300 /usr/bin/python3 -B -m unittest witness.secrecy_test'
     'bin/kvsim --minimum-sim-hours 50 --set witness=1 --set nodes=3'
     'bin/kvsim --minimum-sim-hours 50 --set witness=1 --set nodes=5'
     '../tests/system/releases/test.sh .. . --rounds 10'

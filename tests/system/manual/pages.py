@@ -25,7 +25,7 @@ class Command:
 
 def sections_of(page):
     """Maps each heading's anchor to the text below the heading."""
-    parts = re.split(r"(?m)^#+ (.*)\n", page.read_text(encoding="utf-8"))
+    parts = re.split(r"(?m)^#+ (?!(?:all|n\d): )(.*)\n", page.read_text(encoding="utf-8"))
     return {re.sub(r"[^\w -]", "", title.lower()).replace(" ", "-"): text for title, text in zip(parts[1::2], parts[2::2])}
 
 

@@ -60,13 +60,16 @@ class TwoMembers(WitnessCase):
         self.start_members(first)
         self.assertEqual(self.count(second), 1)
 
+    def restart_witness_without_disk(self):
+        self.kill("w")
+        shutil.rmtree(self.dir / "w.etcd")
+        self.run_member("w", *self.first_start("w", self.ports), "--initial-witness=w", wait=False)
+
     def test_a_witness_without_its_disk_votes_only_after_all_have_confirmed_the_leader(self):
         first, second = self.leader_first()
         self.kill(second)
         self.put(first, b"a")
-        self.kill("w")
-        shutil.rmtree(self.dir / "w.etcd")
-        self.run_member("w", *self.first_start("w", self.ports), "--initial-witness=w", wait=False)
+        self.restart_witness_without_disk()
         wait_for(lambda: "cannot vote yet" in self.page("w", "/readyz")[1], self.logs)
         self.kill(first)
         self.run_member(second, wait=False)
@@ -81,9 +84,7 @@ class TwoMembers(WitnessCase):
         first, second = self.leader_first()
         self.kill(second)
         self.put(first, b"a")
-        self.kill("w")
-        shutil.rmtree(self.dir / "w.etcd")
-        self.run_member("w", *self.first_start("w", self.ports), "--initial-witness=w", wait=False)
+        self.restart_witness_without_disk()
         self.await_finding(first, "the witness w has an empty data directory")
         self.sh(f"{self.kvctl(first)} member remove {second}")
         self.await_ready("w")
