@@ -56,6 +56,8 @@ std::string Witnesses::names_of(const std::vector<NodeId>& nodes, const char* co
 }
 
 void Witnesses::update_alarm(Instant now) {
+    const bool has_witness = config_.raft.is_witness || !replica_.core.membership().witnesses.empty();
+    if (!has_witness && holders_.empty() && needed_holders_.empty()) return;
     std::vector<NodeId> holders = replica_.core.holders(), needed = replica_.core.needed_holders();
     const auto is_heard = [&](NodeId holder) {
         return health_.last_heard(holder) != Instant{} && now - health_.last_heard(holder) < silence_max;
