@@ -10,6 +10,7 @@
 #include "raft/membership.h"
 #include "sim/etcd/api_process.h"
 #include "sim/liveness.h"
+#include "sim/members.h"
 #include "sim/world.h"
 
 namespace kvbus::sim {
@@ -102,7 +103,7 @@ class EtcdWorld {
         const std::uint64_t& puts = clients_.coverage["KV/Put"];
         for (const auto& replica : cluster_.replicas()) {
             await(replica->id(), [&, enough = puts + future_revisions_max](ApiProcess& process) {
-                if (puts >= enough) return "";
+                if (puts >= enough || is_witness(cluster_.plan(), replica->id())) return "";
                 process.start_calls(make_put);
                 return "a put";
             });
