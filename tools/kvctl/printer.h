@@ -94,9 +94,9 @@ struct PrintOptions {
 [[nodiscard]] std::vector<std::string> printed_results(const Printer& printer, const Txn& asked,
                                                        const TxnResult& result);
 [[nodiscard]] std::string alarm_types(const wire::NodeStatus& node);  // "NOSPACE, MEMORY"
-[[nodiscard]] std::string_view state_of(const Member& member,
-                                        const client::Roster& list);  // "started", or "unstarted"
-[[nodiscard]] std::string_view type_of(const WatchEvent& event);      // "PUT" or "DELETE"
+// Returns "started", "unstarted" or "witness".
+[[nodiscard]] std::string_view state_of(const Member& member, const client::Roster& list);
+[[nodiscard]] std::string_view type_of(const WatchEvent& event);  // "PUT" or "DELETE"
 // What there is after a revision's changes: the last revision that a batch is about.
 [[nodiscard]] Revision progress_of(const WatchBatch& batch);
 
