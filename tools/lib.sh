@@ -35,8 +35,8 @@ print_usage() { sed -n '1d; /^#/!q; /^# shellcheck/d; s/^# \?//p' "$1"; }
 
 # --- the machine --------------------------------------------------------------------------------------------------
 
-# shellcheck source=tools/setup/packages.sh
-source tools/setup/packages.sh
+# shellcheck source=tools/packages.sh
+source tools/packages.sh
 
 # Tests and measurements need a real disk, and Debian 13 keeps /tmp in memory.
 if [[ -z ${TMPDIR:-} && $(stat -f -c %T /tmp) == tmpfs && -w /var/tmp ]]; then export TMPDIR=/var/tmp; fi

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/polling/poll_set.h"
+#include "base/poll_set.h"
 #include "base/time.h"
 #include "bus/connections.h"
 #include "bus/handler.h"

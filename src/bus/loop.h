@@ -12,13 +12,13 @@
 #include <kvbus/error.h>
 #include <kvbus/types.h>
 
-#include "base/network/link_timeouts.h"
+#include "base/link_timeouts.h"
 #include "bus/handler.h"
 #include "bus/peer_sockets.h"
 #include "node/ports.h"
 #include "wire/key_file.h"
 #include "wire/limits.h"
-#include "wire/local/socket_directory.h"
+#include "wire/socket_directory.h"
 #include "wire/tcp_url.h"
 
 namespace kvbus::bus {

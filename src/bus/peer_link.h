@@ -19,7 +19,7 @@
 #include <kvbus/types.h>
 
 #include "base/log.h"
-#include "base/polling/poll_set.h"
+#include "base/poll_set.h"
 #include "base/time.h"
 #include "bus/handler.h"
 #include "bus/links/crash_detector.h"
@@ -27,7 +27,7 @@
 #include "bus/peer_sockets.h"
 #include "bus/url.h"
 #include "node/ports.h"
-#include "wire/local/socket_directory.h"
+#include "wire/socket_directory.h"
 #include "zmq/socket.h"
 
 namespace kvbus::bus {

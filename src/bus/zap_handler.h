@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/polling/poll_set.h"
+#include "base/poll_set.h"
 #include "bus/handler.h"
 #include "zmq/socket.h"
 

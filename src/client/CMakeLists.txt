@@ -9,7 +9,7 @@ kvbus_library(client
   SOURCES backup.cc callbacks.cc client.cc client_impl.cc client_options.cc conditional_put.cc connection.cc election.cc
           endpoint_url.cc fork_detector.cc keep_alive.cc key_files.cc lock.cc lock_monitor.cc lock_state.cc loop.cc loop_gate.cc
           part_file.cc password.cc scan.cc watch_impl.cc watcher.cc
-          recipes/cache.cc recipes/transaction.cc testing/node_process.cc testing/test_node.cc links/pipe_links.cc links/zmq_links.cc
+          cache.cc transaction.cc testing/node_process.cc testing/test_node.cc links/pipe_links.cc links/zmq_links.cc
   DEPENDS kvbus_client_core kvbus_spawn
   PRIVATE_DEPENDS kvbus_zmq)
 

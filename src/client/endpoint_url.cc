@@ -6,7 +6,7 @@
 #include "client/links/etcd_endpoints.h"
 #include "wire/addresses/etcd_url.h"
 #include "wire/limits.h"
-#include "wire/local/socket_directory.h"
+#include "wire/socket_directory.h"
 #include "wire/tcp_url.h"
 
 namespace kvbus::client {

@@ -44,8 +44,8 @@
 #include "client/endpoints.h"
 #include "client/sequence_window.h"
 #include "client/stored_operation.h"
-#include "client/timing/try_timeout.h"
-#include "client/timing/write_pacer.h"
+#include "client/try_timeout.h"
+#include "client/write_pacer.h"
 #include "wire/client_frames.h"
 
 namespace kvbus::client {

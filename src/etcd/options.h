@@ -17,7 +17,7 @@
 #include "config/etcd_urls.h"
 #include "etcd/http/tls.h"
 #include "wire/limits.h"
-#include "wire/local/socket_directory.h"
+#include "wire/socket_directory.h"
 
 namespace kvbus::etcd {
 

@@ -11,8 +11,8 @@
 
 #include "base/clock.h"
 #include "client/extensions.h"
-#include "etcd/compaction/revision_compactor.h"
 #include "etcd/ports.h"
+#include "etcd/revision_compactor.h"
 #include "etcd/threads/api_loop.h"
 #include "etcd/threads/startup.h"
 #include "net/sockets.h"

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "base/mailbox.h"
-#include "base/polling/poll_set.h"
+#include "base/poll_set.h"
 
 namespace kvbus::etcd {
 

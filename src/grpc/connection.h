@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/polling/poll_set.h"
+#include "base/poll_set.h"
 #include "grpc/transport.h"
 
 namespace kvbus::grpc {

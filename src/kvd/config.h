@@ -21,7 +21,7 @@
 #include "machine/machine.h"
 #include "node/auth/token_lifetime.h"
 #include "node/node.h"
-#include "wire/local/socket_directory.h"
+#include "wire/socket_directory.h"
 #include "wire/tcp_url.h"
 
 namespace kvbus::bus {

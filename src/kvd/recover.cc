@@ -22,7 +22,7 @@
 #include "storage/log_store.h"
 #include "storage/mark.h"
 #include "storage/restore.h"
-#include "wire/founding/founding.h"
+#include "wire/founding.h"
 #include "wire/members.h"
 
 namespace kvbus::kvd {

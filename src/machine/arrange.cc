@@ -4,7 +4,7 @@
 #include <cstddef>
 #include <utility>
 
-#include "machine/query/order.h"
+#include "machine/range_order.h"
 
 namespace kvbus::machine {
 namespace {

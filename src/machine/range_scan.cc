@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "machine/keys.h"
-#include "machine/query/order.h"
+#include "machine/range_order.h"
 
 namespace kvbus::machine {
 

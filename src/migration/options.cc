@@ -11,7 +11,7 @@
 #include "base/version.h"
 #include "config/go_duration.h"
 #include "config/setting_values.h"
-#include "wire/local/socket_directory.h"
+#include "wire/socket_directory.h"
 
 namespace kvbus::migration {
 namespace {

@@ -6,7 +6,7 @@
 
 #include <kvbus/error.h>
 
-#include "base/network/link_timeouts.h"
+#include "base/link_timeouts.h"
 #include "net/descriptor.h"
 #include "wire/addresses/peer_address.h"
 

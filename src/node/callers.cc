@@ -9,7 +9,7 @@
 #include "node/state.h"
 #include "wire/announced_member.h"
 #include "wire/auth.h"
-#include "wire/local/socket_directory.h"
+#include "wire/socket_directory.h"
 
 namespace kvbus::node {
 

@@ -8,8 +8,8 @@
 #include "base/sometimes.h"
 #include "node/state.h"
 #include "wire/addresses/peer_address.h"
-#include "wire/local/socket_directory.h"
 #include "wire/members.h"
+#include "wire/socket_directory.h"
 
 namespace kvbus::node {
 namespace {

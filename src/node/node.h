@@ -65,7 +65,7 @@ struct Config {
     std::string machine_name;     // for people who look for this process
     std::vector<Member> moved;    // names and peer URLs of members that are elsewhere than the log says
     std::optional<wire::KeyFile> keys;
-    // In place of keys: clients use the sockets of wire/local/socket_directory.h, and a tunnel vouches for
+    // In place of keys: clients use the sockets of wire/socket_directory.h, and a tunnel vouches for
     // peers.
     bool is_behind_tunnel = false;
     std::string token_key;  // behind a tunnel: random, and new for each process
@@ -93,7 +93,7 @@ struct Config {
     Duration request_timeout_max = std::chrono::seconds{60};
     machine::Level reads = machine::level_newest;  // what this node says that it reads
     machine::Level held_level{};                   // the cluster's level is not raised above it; none: it is
-    std::uint64_t leader_priority = 0;             // leadership/preferred_leader.h
+    std::uint64_t leader_priority = 0;             // preferred_leader.h
     Duration preference_wait = std::chrono::seconds{15};  // for which a preferred member must be healthy
     std::uint64_t vote_lag_bytes_max = 1 << 20;  // of the log, that a learner may lack when it gets its vote
     // A node that begins a cluster alone serves nobody for so long: it may have been meant for another one,
@@ -184,7 +184,7 @@ class Node {
 
     void turn(Instant now);
     // For the latency of the requests that the turn answered. Without it they end with the beginning of the
-    // next turn, and no turn counts as slow (scheduling/long_work.h).
+    // next turn, and no turn counts as slow (long_work.h).
     void turn_ended(Instant now);
     // Whether the next turn follows without a wait, and other threads should have the core first.
     [[nodiscard]] bool should_yield(Instant now) const;

@@ -11,19 +11,19 @@
 #include "node/health/resignation.h"
 #include "node/history/disk_history.h"
 #include "node/history/revision_times.h"
-#include "node/leadership/preferred_leader.h"
+#include "node/long_work.h"
 #include "node/membership/bootstrap.h"
 #include "node/membership/lost_entries.h"
 #include "node/membership/member_changes.h"
 #include "node/membership/newcomer.h"
 #include "node/memory/governor.h"
 #include "node/node.h"
+#include "node/preferred_leader.h"
 #include "node/promises.h"
 #include "node/refusal_log.h"
-#include "node/scheduling/long_work.h"
-#include "node/witness/witnesses.h"
+#include "node/witnesses.h"
 #include "node/writes/writes.h"
-#include "wire/access/rules.h"
+#include "wire/access_rules.h"
 
 namespace kvbus::node {
 

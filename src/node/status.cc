@@ -4,7 +4,7 @@
 
 #include "base/version.h"
 #include "node/state.h"
-#include "wire/founding/founding.h"
+#include "wire/founding.h"
 
 namespace kvbus::node {
 

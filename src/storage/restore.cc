@@ -19,8 +19,8 @@
 #include "storage/durable_file.h"
 #include "storage/errors.h"
 #include "storage/snapshot_files.h"
-#include "wire/compatibility/portable_manifest.h"
 #include "wire/limits.h"
+#include "wire/portable_manifest.h"
 #include "wire/stored_chunk.h"
 
 namespace kvbus::storage {

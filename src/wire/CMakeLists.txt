@@ -1,8 +1,8 @@
 add_compile_definitions(MSGPACK_NO_BOOST)
 kvbus_library(wire SIMULATED
-  SOURCES auth.cc backup.cc cursor.cc key_file.cc log_record.cc log_runs.cc members.cc founding/founding.cc rules.cc snapshot.cc stored_chunk.cc tcp_url.cc
+  SOURCES auth.cc backup.cc cursor.cc key_file.cc log_record.cc log_runs.cc members.cc founding.cc rules.cc snapshot.cc stored_chunk.cc tcp_url.cc
           batch.cc client_replies.cc client_requests.cc image_reader.cc image_writer.cc owned_command.cc peer_frames.cc
-          pack.cc unpacker.cc archive.cc history/block.cc compatibility/portable_manifest.cc addresses/etcd_url.cc addresses/peer_address.cc
+          pack.cc unpacker.cc archive.cc history/block.cc portable_manifest.cc addresses/etcd_url.cc addresses/peer_address.cc
   DEPENDS kvbus_base kvbus_raft kvbus_machine)
 # The schemas are many small templates. With its usual budget for a unit, gcc stops inlining them half way.
 target_compile_options(kvbus_wire PRIVATE $<$<AND:$<CXX_COMPILER_ID:GNU>,$<CONFIG:Release>>:--param=inline-unit-growth=200>)

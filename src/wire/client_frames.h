@@ -159,7 +159,7 @@ struct Addressee {
 struct AuthRequest {
     bool with_cluster_secret = false;
     bool serializable = false;  // not with the secret
-    std::string etcd_method{};  // asks only whether the caller may use this method (access/rules.h)
+    std::string etcd_method{};  // asks only whether the caller may use this method (access_rules.h)
 };
 
 // Without a proof it asks how to make one.

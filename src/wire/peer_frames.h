@@ -15,7 +15,7 @@
 #include "base/ids.h"
 #include "machine/command.h"
 #include "raft/message.h"
-#include "wire/founding/founding.h"
+#include "wire/founding.h"
 #include "wire/members.h"
 #include "wire/snapshot.h"
 

@@ -2,7 +2,7 @@
 
 #include "base/hash.h"
 #include "wire/big_endian.h"
-#include "wire/compatibility/portable_manifest.h"
+#include "wire/portable_manifest.h"
 #include "wire/stored_record.h"
 
 namespace kvbus::wire {

@@ -14,7 +14,7 @@
 
 #include <kvbus/error.h>
 
-#include "base/network/link_timeouts.h"
+#include "base/link_timeouts.h"
 
 namespace zmq {
 class context_t;

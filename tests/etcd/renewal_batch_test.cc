@@ -1,4 +1,4 @@
-#include "etcd/leases/renewal_batch.h"
+#include "etcd/renewal_batch.h"
 
 #include <gtest/gtest.h>
 

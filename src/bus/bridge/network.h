@@ -11,7 +11,7 @@
 
 #include "net/transfer.h"
 #include "wire/addresses/peer_address.h"
-#include "wire/local/socket_directory.h"
+#include "wire/socket_directory.h"
 
 namespace kvbus::bus {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "base/polling/poll_set.h"
+#include "base/poll_set.h"
 #include "bus/bridge/network.h"
 #include "bus/bridge/zmtp.h"
 

@@ -6,7 +6,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "base/polling/poll_set.h"
+#include "base/poll_set.h"
 #include "base/random.h"
 #include "bus/interpose/accept_limiter.h"
 #include "zmq/curve.h"

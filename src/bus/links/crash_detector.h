@@ -5,7 +5,7 @@
 
 #include <optional>
 
-#include "base/polling/poll_set.h"
+#include "base/poll_set.h"
 #include "bus/connect_probe.h"
 #include "node/ports.h"
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "base/polling/poll_set.h"
+#include "base/poll_set.h"
 #include "bus/handler.h"
 #include "bus/peer_sockets.h"
 #include "wire/addresses/peer_address.h"

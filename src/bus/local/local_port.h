@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "base/polling/frame_pipe.h"
+#include "base/frame_pipe.h"
 #include "bus/handler.h"
 
 namespace kvbus::bus {

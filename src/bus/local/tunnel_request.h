@@ -1,7 +1,7 @@
 // Asks the tunnel that serves --socket-dir to listen at the socket of a route. Any thread.
 #pragma once
 
-#include "wire/local/socket_directory.h"
+#include "wire/socket_directory.h"
 
 namespace kvbus::bus {
 

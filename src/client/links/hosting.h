@@ -7,8 +7,8 @@
 #include <optional>
 #include <string>
 
-#include "base/polling/frame_pipe.h"
-#include "base/polling/poll_set.h"
+#include "base/frame_pipe.h"
+#include "base/poll_set.h"
 #include "base/time.h"
 
 namespace kvbus::client {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "machine/key_span.h"
-#include "machine/query/order.h"
+#include "machine/range_order.h"
 #include "wire/limits.h"
 
 namespace kvbus::client {

@@ -9,7 +9,7 @@
 #include <list>
 #include <memory>
 
-#include "base/polling/poll_set.h"
+#include "base/poll_set.h"
 #include "base/wake.h"
 
 namespace kvbus::etcd {

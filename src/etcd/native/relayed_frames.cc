@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "wire/access/rules.h"
+#include "wire/access_rules.h"
 
 namespace kvbus::etcd {
 namespace {

@@ -7,7 +7,7 @@
 #include "etcd/replies/pacer.h"
 #include "etcd/services/services.h"
 #include "etcd/services/translation.h"
-#include "machine/query/order.h"
+#include "machine/range_order.h"
 
 namespace kvbus::etcd {
 namespace {

@@ -14,7 +14,7 @@
 #include "etcd/limits/quota.h"
 #include "etcd/ranges/key_order_pages.h"
 #include "etcd/ranges/revision_hold.h"
-#include "machine/query/order.h"
+#include "machine/range_order.h"
 
 namespace kvbus::etcd {
 

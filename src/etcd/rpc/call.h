@@ -88,7 +88,7 @@ class Call final : public Receiver, public std::enable_shared_from_this<Call> {
         return (is_root() ? "root " : "token ") + token();
     }
     // Authorizes a request that the gateway answers itself. A node checks the caller against that rule of
-    // wire/access/rules.h, and audits a refusal, which ends the call.
+    // wire/access_rules.h, and audits a refusal, which ends the call.
     void authorize(std::string_view rule, std::function<void()> then);
     void authorize(std::function<void()> then) { authorize(method_.name(), std::move(then)); }
     [[nodiscard]] bool is_open() const { return response_ != ResponseState::ended; }

@@ -149,7 +149,7 @@ constexpr Method methods[] = {
 };
 
 static_assert(std::ranges::count(methods, wire::Need::denied, &Method::need) == 0,
-              "each method needs a row in wire/access/rules.h");
+              "each method needs a row in wire/access_rules.h");
 const Method* find_method(std::string_view path, std::string_view Method::*field) {
     const Method* found = std::ranges::find(methods, path, field);
     return found == std::end(methods) || path.empty() ? nullptr : found;

@@ -7,7 +7,7 @@
 
 #include "base/time.h"
 #include "etcd/rpc/codec.h"
-#include "wire/access/rules.h"
+#include "wire/access_rules.h"
 
 namespace kvbus::etcd {
 

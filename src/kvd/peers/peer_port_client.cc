@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "base/network/link_timeouts.h"
+#include "base/link_timeouts.h"
 #include "bus/bridge/join_relay.h"
 #include "client/extensions.h"
 

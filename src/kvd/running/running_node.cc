@@ -14,7 +14,7 @@
 #include "kvd/supervision.h"
 #include "machine/auth.h"
 #include "process/machine_memory.h"
-#include "storage/filesystem/suitability.h"
+#include "storage/filesystem_warning.h"
 #include "storage/mark.h"
 
 namespace kvbus::kvd {

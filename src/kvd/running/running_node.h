@@ -7,8 +7,8 @@
 #include "admin/published.h"
 #include "etcd/server.h"
 #include "kvd/command_line.h"
-#include "kvd/memory/process_heap.h"
 #include "kvd/node_config.h"
+#include "kvd/process_heap.h"
 #include "process/signals.h"
 #include "storage/log_store.h"
 

@@ -27,7 +27,7 @@
 #include "launcher/directory/homes.h"
 #include "launcher/plan.h"
 #include "net/descriptor.h"
-#include "wire/local/socket_directory.h"
+#include "wire/socket_directory.h"
 
 namespace kvbus::launcher {
 

@@ -15,7 +15,7 @@
 #include "launcher/peers/peer_stream.h"
 #include "launcher/peers/peer_tls.h"
 #include "net/descriptor.h"
-#include "wire/local/socket_directory.h"
+#include "wire/socket_directory.h"
 
 namespace kvbus::launcher {
 

@@ -4,7 +4,7 @@
 #include <optional>
 #include <vector>
 
-#include "base/network/link_timeouts.h"
+#include "base/link_timeouts.h"
 #include "etcd/http/tls.h"
 #include "wire/addresses/peer_address.h"
 

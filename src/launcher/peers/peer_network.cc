@@ -11,7 +11,7 @@
 
 #include "base/background.h"
 #include "base/clock.h"
-#include "base/polling/poll_set.h"
+#include "base/poll_set.h"
 #include "base/wake.h"
 #include "http/listener.h"
 #include "launcher/peers/handshake.h"

@@ -6,7 +6,7 @@
 
 #include "base/secrets.h"
 #include "wire/big_endian.h"
-#include "wire/local/socket_directory.h"
+#include "wire/socket_directory.h"
 
 namespace kvbus::node {
 namespace {

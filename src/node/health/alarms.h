@@ -2,7 +2,7 @@
 // from the cluster's (CORRUPT), or another cluster counts it as a member (SPLIT). An alarm is logged, and is
 // listed in the status while it lasts. Owned by the loop thread.
 //
-// WITNESS (witness/witnesses.h) only warns.
+// WITNESS (witnesses.h) only warns.
 //
 // NOSPACE and MEMORY still admit deletes, compactions and operations on existing leases. full_disk.h has the
 // further stages of a full disk. A lack of inodes counts as a lack of space.

@@ -1,4 +1,4 @@
-// Keeps this log apart from logs with other epochs (wire/founding/founding.h). Raft assumes that equal terms
+// Keeps this log apart from logs with other epochs (wire/founding.h). Raft assumes that equal terms
 // and indexes mean equal entries, which fails if a majority loses or rolls back its data. Loop thread.
 //
 // Invariant: a leader proposes no write before it has committed an epoch of its own. Histories part only at

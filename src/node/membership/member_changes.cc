@@ -211,7 +211,7 @@ std::optional<Error> MemberChanges::result_of(Instant now, const Pending& pendin
     const bool leads_now =
         pending.change.kind == MemberChangeKind::lead && replica_.role.leader == pending.change.member;
     // The new leader must get the request too, so that it keeps its leadership
-    // (leadership/preferred_leader.h).
+    // (preferred_leader.h).
     if (leads_now && !replica_.leads() && pending.asker.forwarded_by && now < pending.deadline)
         return Error{Code::unavailable, "the member leads now, and has not confirmed that yet"};
     const bool is_done = pending.stage == Stage::in_log && replica_.applied.index >= pending.index &&

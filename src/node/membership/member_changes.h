@@ -7,9 +7,9 @@
 
 #include "node/answers.h"
 #include "node/auth/audit.h"
-#include "node/leadership/preferred_leader.h"
 #include "node/membership/catch_up.h"
 #include "node/membership/membership.h"
+#include "node/preferred_leader.h"
 
 namespace kvbus::node {
 

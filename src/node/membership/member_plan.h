@@ -8,7 +8,7 @@
 #include <kvbus/error.h>
 
 #include "raft/types.h"
-#include "wire/founding/founding.h"
+#include "wire/founding.h"
 #include "wire/members.h"
 
 namespace kvbus::node {

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/sometimes.h"
-#include "wire/compatibility/portable_manifest.h"
+#include "wire/portable_manifest.h"
 
 namespace kvbus::node {
 namespace {

@@ -65,7 +65,7 @@ class SnapshotHolder {
     wire::ChunkName last_;
     std::string manifest_;
     machine::Level level_;
-    std::string portable_manifest_;  // wire/compatibility/portable_manifest.h
+    std::string portable_manifest_;  // wire/portable_manifest.h
     // Also keeps the previous guard, which clients fetch after the last chunk has released the snapshot.
     std::array<std::optional<wire::ChunkName>, 2> guards_;
     std::vector<Waiting> waiting_;

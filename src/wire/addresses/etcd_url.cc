@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "wire/local/socket_directory.h"
+#include "wire/socket_directory.h"
 
 namespace kvbus {
 

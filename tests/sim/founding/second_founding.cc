@@ -1,6 +1,6 @@
 #include "sim/founding/second_founding.h"
 
-#include "wire/founding/founding.h"
+#include "wire/founding.h"
 #include "wire/peer_frames.h"
 
 namespace kvbus::sim {

@@ -1,4 +1,4 @@
-#include "node/scheduling/long_work.h"
+#include "node/long_work.h"
 
 #include <chrono>
 

@@ -14,7 +14,7 @@
 #include "kvctl/etcd_port/etcd_port.h"
 #include "kvctl/output.h"
 #include "kvctl/text_forms.h"
-#include "wire/local/socket_directory.h"
+#include "wire/socket_directory.h"
 
 namespace kvbus::kvctl {
 namespace {

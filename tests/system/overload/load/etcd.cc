@@ -18,7 +18,7 @@
 
 #include "base/check.h"
 #include "base/clock.h"
-#include "base/polling/poll_set.h"
+#include "base/poll_set.h"
 #include "system/overload/load/load.h"
 #include "wire/big_endian.h"
 

@@ -2,7 +2,7 @@
 
 #include <kvbus/client.h>
 
-#include "base/polling/poll_set.h"
+#include "base/poll_set.h"
 #include "system/overload/load/load.h"
 
 namespace kvbus::overload {

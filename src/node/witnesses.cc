@@ -1,4 +1,4 @@
-#include "node/witness/witnesses.h"
+#include "node/witnesses.h"
 
 #include <algorithm>
 #include <utility>

@@ -12,7 +12,7 @@
 #include <string>
 #include <utility>
 
-#include "base/polling/poll_set.h"
+#include "base/poll_set.h"
 #include "base/wake.h"
 
 namespace kvbus {

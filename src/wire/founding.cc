@@ -1,4 +1,4 @@
-#include "wire/founding/founding.h"
+#include "wire/founding.h"
 
 #include <charconv>
 

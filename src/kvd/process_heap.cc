@@ -1,4 +1,4 @@
-#include "kvd/memory/process_heap.h"
+#include "kvd/process_heap.h"
 
 #include <algorithm>
 #include <array>

@@ -1,4 +1,4 @@
-#include "storage/filesystem/suitability.h"
+#include "storage/filesystem_warning.h"
 
 #include <sys/vfs.h>
 

@@ -1,4 +1,4 @@
-#include "wire/compatibility/portable_manifest.h"
+#include "wire/portable_manifest.h"
 
 namespace kvbus::wire {
 namespace {

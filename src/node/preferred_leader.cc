@@ -1,4 +1,4 @@
-#include "node/leadership/preferred_leader.h"
+#include "node/preferred_leader.h"
 
 #include <algorithm>
 #include <utility>
