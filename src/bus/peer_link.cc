@@ -7,7 +7,6 @@
 
 #include "base/clock.h"
 #include "base/random.h"
-#include "bus/local/tunnel_request.h"
 
 namespace kvbus::bus {
 namespace {
@@ -22,7 +21,7 @@ constexpr Duration replaced_stays = 1s;
 }  // namespace
 
 PeerLink::PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane lane, const TcpUrl& address,
-                   const zmq::Curve& curve, std::optional<Tunnel> tunnel, const LinkTimeouts& timeouts)
+                   const zmq::Curve& curve, std::optional<TunnelRoute> tunnel, const LinkTimeouts& timeouts)
     : context_(std::move(context)),
       options_{.frame_bytes_max = 1 << 10,  // The peer sends nothing back.
                .received_max = 1,
@@ -32,7 +31,7 @@ PeerLink::PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane 
                .timeouts = timeouts},
       peer_(std::move(peer)),
       tunnel_(std::move(tunnel)),
-      url_(tunnel_ ? tunnel_->sockets.url_of(tunnel_->route.own_socket()) : text_of(address)),
+      url_(tunnel_ ? tunnel_->url() : text_of(address)),
       own_server_key_(curve.server_key),
       logs_(lane == node::Lane::control),
       crash_detector_(lane, address, timeouts.connect) {}
@@ -90,7 +89,7 @@ void PeerLink::read_connecting(Instant now) {
     while (const auto event = connecting_ ? connecting_->next_event() : std::nullopt) {
         if (event->kind == Kind::handshake_failed) failure_ = event->failure;
         if (event->kind == Kind::connect_failed) is_refused_ = false;
-        if (event->kind == Kind::connect_failed && tunnel_) request_route(tunnel_->sockets, tunnel_->route);
+        if (event->kind == Kind::connect_failed && tunnel_) tunnel_->request();
         if (event->kind == Kind::ended) handshake_failed(now, std::exchange(failure_, {}));
         // A port that has closed may come back with either type, so the tries begin again.
         if (event->kind == Kind::ended || (event->kind == Kind::connect_failed && tries_other_type_))

@@ -24,24 +24,19 @@
 #include "bus/handler.h"
 #include "bus/links/crash_detector.h"
 #include "bus/links/link.h"
+#include "bus/local/tunnel_route.h"
 #include "bus/peer_sockets.h"
 #include "bus/url.h"
 #include "node/ports.h"
-#include "wire/socket_directory.h"
 #include "zmq/socket.h"
 
 namespace kvbus::bus {
 
 class PeerLink final : public Link {
   public:
-    struct Tunnel {
-        wire::SocketDirectory sockets;
-        wire::TunnelRoute route;
-    };
-
     // The host of `address` is no name. With a tunnel, only the probes go there. The first turn() connects.
     PeerLink(zmq::Context context, int io_thread, Member peer, node::Lane lane, const TcpUrl& address,
-             const zmq::Curve& curve, std::optional<Tunnel> tunnel, const LinkTimeouts& timeouts);
+             const zmq::Curve& curve, std::optional<TunnelRoute> tunnel, const LinkTimeouts& timeouts);
 
     [[nodiscard]] bool send(std::string frame, node::Lane lane, std::uint64_t unsent_bytes_max) override;
 
@@ -65,7 +60,7 @@ class PeerLink final : public Link {
     zmq::Context context_;
     zmq::Options options_;  // Applies to connecting_.
     Member peer_;
-    std::optional<Tunnel> tunnel_;
+    std::optional<TunnelRoute> tunnel_;
     std::string url_;
     LogGate gate_{std::chrono::minutes{1}};
 

@@ -166,8 +166,8 @@ void PeerMesh::open_links(Peer& peer, const TcpUrl& address) {
     peer.address = address;
     // A Network looks the names up itself, each time that it dials.
     if (network_ != nullptr && peer.control && !peer.control->is_connected()) return;
-    std::optional<PeerLink::Tunnel> tunnel;
-    if (socket_directory_) tunnel = PeerLink::Tunnel{*socket_directory_, {wire::peer_socket, peer.url}};
+    std::optional<TunnelRoute> tunnel;
+    if (socket_directory_) tunnel.emplace(*socket_directory_, wire::peer_socket, peer.url);
     const auto open = [&](node::Lane lane) -> std::unique_ptr<Link> {
         if (network_ != nullptr)
             return std::make_unique<BridgedLink>(

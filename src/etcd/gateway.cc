@@ -32,7 +32,7 @@ ClientOptions client_options(const Options& options, const std::string& key_file
 std::unique_ptr<Client> root_client(const Options& options, client::Hosting hosting) {
     ClientOptions root = client_options(options, options.root_key);
     root.endpoints = options.root_endpoints;
-    if (!options.is_kvbus_etcd && options.root_key.empty()) return nullptr;
+    if (!follows_etcd(options.form) && options.root_key.empty()) return nullptr;
     if (hosting.seed) hosting.seed = ~*hosting.seed;
     return client::make_hosted(root, hosting);
 }

@@ -52,7 +52,7 @@ int run(const Options& options, Certificates certificates) {
     if (!started) return fail(started.error(), exit_error);
     Server& server = **started;
     // A kvbus-etcd member is ready when it also serves the calls that require a leader.
-    const Phase ready = options.is_kvbus_etcd ? Phase::ready : Phase::listening;
+    const Phase ready = follows_etcd(options.form) ? Phase::ready : Phase::listening;
     for (Phase phase = Phase::starting; phase != Phase::ended;) {
         PollSet polled;
         for (const int fd : {stop.fd(), reload.fd(), server.fd()})

@@ -189,7 +189,7 @@ Result<void> read_member_settings(Flags& flags, Options& options) {
     options.root_endpoints = options.endpoints;
     if (flags["socket-dir"].empty()) return {};
     const wire::SocketDirectory sockets{flags["socket-dir"]};
-    options.is_kvbus_etcd = true;
+    options.form = MemberForm::socket_dir;
     options.endpoints = {sockets.url_of(wire::gateway_socket)};
     options.root_endpoints = {sockets.url_of(wire::root_socket)};
     options.gateway_key = options.root_key = "";
@@ -244,7 +244,7 @@ Result<Options> check_options(Flags flags) {
     if (!tls) return tls.error();
     options.tls = std::move(*tls);
     for (const std::string& endpoint : options.endpoints)
-        if (!options.is_kvbus_etcd && !wire::tcp_url_of(endpoint))
+        if (!follows_etcd(options.form) && !wire::tcp_url_of(endpoint))
             return invalid_setting("kvbus-endpoints: \"" + endpoint +
                                    "\" is no URL such as tcp://127.0.0.1:4370");
     if (!options.tls.trusted_ca_file.empty() && std::ranges::none_of(options.listen, &EtcdUrl::has_tls))

@@ -17,6 +17,7 @@
 #include "config/etcd_urls.h"
 #include "etcd/http/tls.h"
 #include "wire/limits.h"
+#include "wire/member_form.h"
 #include "wire/socket_directory.h"
 
 namespace kvbus::etcd {
@@ -35,7 +36,7 @@ struct Options {
     std::vector<std::string> root_endpoints;  // The root client uses these instead.
     std::string gateway_key;                  // It is empty without authentication, and under kvbus-etcd.
     std::string root_key;
-    bool is_kvbus_etcd = false;  // The node's built-in callers take the place of those two files.
+    MemberForm form = MemberForm::kvd;
     bool is_in_process = false;  // The node is in this process.
     std::uint32_t threads = 1;
     std::uint64_t retained_revisions = 0;  // RevisionCompactor keeps this many; 0 disables it.
@@ -50,8 +51,8 @@ struct Options {
     LogFormat log_format = LogFormat::text;
 
     [[nodiscard]] bool has_tls() const;
-    [[nodiscard]] bool has_users() const { return is_kvbus_etcd || !gateway_key.empty(); }
-    [[nodiscard]] bool reaches_one_node() const { return is_kvbus_etcd || is_in_process; }
+    [[nodiscard]] bool has_users() const { return follows_etcd(form) || !gateway_key.empty(); }
+    [[nodiscard]] bool reaches_one_node() const { return follows_etcd(form) || is_in_process; }
 };
 
 using Flags = std::map<std::string, std::string>;  // The keys are flag names without leading dashes.

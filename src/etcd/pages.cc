@@ -17,7 +17,7 @@ HealthState health_state_of(const Gateway& gateway) {
                       .reaches_any_node = cluster.reaches_any_node(),
                       .has_leader = cluster.has_leader(),
                       .is_migrating = gateway.is_migrating(),
-                      .is_ready_as_learner = !gateway.options.is_kvbus_etcd};
+                      .is_ready_as_learner = !follows_etcd(gateway.options.form)};
     if (const wire::NodeStatus* own = cluster.own_status()) {
         state.is_learner = own->is_learner;
         state.is_witness = own->role == "witness";

@@ -50,7 +50,8 @@ std::uint64_t id_from(std::string_view text) {
 constexpr std::string_view url_form = "a URL of the form tcp://HOST:PORT";
 
 bool is_valid_name(const Flags& flags, std::string_view name) {
-    return flags.is_kvbus_etcd ? wire::is_etcd_member_name(name) : wire::is_member_name(name);
+    return flags.form == MemberForm::kvbus_etcd ? wire::is_etcd_member_name(name)
+                                                : wire::is_member_name(name);
 }
 
 // NAME=URL[,NAME=URL…], sorted by name.
@@ -141,7 +142,8 @@ Result<void> check_security(const Flags& flags, Config& config) {
     config.audit_file = flags.audit_file;
     if (flags.http_public != "true" && flags.http_public != "false")
         return bad("http-public", flags.http_public, "true or false");
-    config.is_http_public = flags.http_public == "true" || (flags.keys.empty() && !config.sockets) ||
+    config.is_http_public = flags.http_public == "true" ||
+                            (flags.keys.empty() && !follows_etcd(config.form)) ||
                             (config.listen_http && wire::is_loopback(*config.listen_http));
     return check_keys(flags, config);
 }
@@ -254,7 +256,8 @@ Result<void> check_memory(const Flags& flags, Config& config) {
 
 Result<std::uint64_t> check_history_bytes(const Flags& flags, std::uint64_t memory_limit) {
     constexpr std::uint64_t usual = machine::HistoryLimits{}.bytes_max;
-    if (flags.history_bytes == "auto" && flags.is_kvbus_etcd) return etcd_history_bytes(flags, memory_limit);
+    if (flags.history_bytes == "auto" && flags.form == MemberForm::kvbus_etcd)
+        return etcd_history_bytes(flags, memory_limit);
     if (flags.history_bytes == "auto") return memory_limit == 0 ? usual : std::min(memory_limit / 3, usual);
     const auto bytes = parse_bytes(flags.history_bytes);
     if (!bytes.ok() || *bytes < history_bytes_min)
@@ -284,7 +287,7 @@ Result<void> check_history(const Flags& flags, Config& config) {
     config.history = {.bytes_max = *bytes, .revisions_max = *revisions, .age_max = *age};
 
     // Kubernetes compacts by itself, and relies on five minutes of history.
-    const std::string usual_age_min = flags.has_etcd_section && !flags.is_kvbus_etcd ? "10m" : "0s";
+    const std::string usual_age_min = flags.has_etcd_section && flags.form == MemberForm::kvd ? "10m" : "0s";
     const auto age_min =
         parse_duration(flags.history_min_age == "auto" ? usual_age_min : flags.history_min_age);
     if (!age_min.ok())
@@ -367,7 +370,7 @@ Result<void> derive_identity(const Flags& flags, Config& config) {
 
 Result<void> check_join(const Flags& flags, Config& config) {
     // As in etcd, the founders that kvbus-etcd names count only for an empty data directory.
-    config.is_founder = !flags.initial_cluster.empty() && flags.join.empty() && !config.sockets;
+    config.is_founder = !flags.initial_cluster.empty() && flags.join.empty() && !follows_etcd(config.form);
     if (flags.no_auto_promote != "true" && flags.no_auto_promote != "false")
         return bad("no-auto-promote", flags.no_auto_promote, "true or false");
     config.stays_learner = flags.no_auto_promote == "true";
@@ -420,6 +423,8 @@ Result<void> check_budget(const Flags& flags, Config& config) {
 
 Result<Config> check(const Flags& flags) {
     Config config;
+    config.form =
+        flags.form == MemberForm::kvd && !flags.socket_dir.empty() ? MemberForm::socket_dir : flags.form;
     if (!is_valid_name(flags, flags.name))
         return bad("name", flags.name, "a name of 1 to 64 letters, digits, '-', '_' and '.'");
     config.name = flags.name;
@@ -428,9 +433,9 @@ Result<Config> check(const Flags& flags) {
     if (auto checked = check_listening(flags, config); !checked.ok()) return checked.error();
 
     if (auto checked = check_security(flags, config); !checked.ok()) return checked.error();
-    auto client_url =
-        advertised("advertise-client", config.sockets ? flags.advertise_peer : flags.advertise_client,
-                   flags.listen_client, config.listen_client);
+    auto client_url = advertised("advertise-client",
+                                 follows_etcd(config.form) ? flags.advertise_peer : flags.advertise_client,
+                                 flags.listen_client, config.listen_client);
     if (!client_url.ok()) return client_url.error();
     config.advertise_client = *client_url;
     auto peer_url = advertised("advertise-peer", flags.advertise_peer, flags.listen_peer, config.listen_peer);

@@ -35,6 +35,7 @@ constexpr Duration leader_timeout_default = std::chrono::milliseconds{350};
 enum class AuditLevel : std::uint8_t { off, changes, writes };
 
 struct Config {
+    MemberForm form = MemberForm::kvd;
     std::string name;
     std::filesystem::path data_dir;
     wire::TcpUrl listen_client;
@@ -100,8 +101,9 @@ struct Config {
 
     // What an operator deletes to reset the member.
     [[nodiscard]] std::string directory_to_delete() const {
-        return network != nullptr && data_dir.parent_path().filename() == "member" ? data_dir.parent_path()
-                                                                                   : data_dir;
+        return form == MemberForm::kvbus_etcd && data_dir.parent_path().filename() == "member"
+                   ? data_dir.parent_path()
+                   : data_dir;
     }
 };
 
@@ -164,8 +166,8 @@ struct Flags {
     etcd::Flags api{};  // the settings of etcd's API; an empty one has its default
 
     // These have no flag.
-    bool has_etcd_section = false;  // in the file
-    bool is_kvbus_etcd = false;
+    bool has_etcd_section = false;      // in the file
+    MemberForm form = MemberForm::kvd;  // of the program; --socket-dir changes that of kvd
     std::uint64_t etcd_quota = 0;  // quota-backend-bytes of kvbus-etcd, which yields to the budget; 0: none
     std::uint64_t retained_revisions = 0;
     node::TokenLifetime token_lifetime{};

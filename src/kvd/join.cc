@@ -10,7 +10,7 @@
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/random.h"
-#include "bus/local/tunnel_request.h"
+#include "bus/local/tunnel_route.h"
 #include "client/extensions.h"
 #include "kvd/peers/peer_port_client.h"
 #include "net/sockets.h"
@@ -47,7 +47,7 @@ std::string urls_of(const Config& config) {
 }
 
 Error cannot_join(const Config& config, const Error& why) {
-    if (config.sockets)
+    if (follows_etcd(config.form))
         return {why.code,
                 "cannot join the members of --initial-cluster: " +
                     (why.code != Code::connection && why.message.find(wire::ipc_scheme) == std::string::npos
@@ -58,21 +58,21 @@ Error cannot_join(const Config& config, const Error& why) {
 
 std::unique_ptr<Client> client_of(const Config& config, Duration wait) {
     const auto timeout = std::chrono::ceil<std::chrono::milliseconds>(std::min<Duration>(wait, patience));
-    if (!config.sockets)
+    if (config.form == MemberForm::kvd)
         return std::make_unique<Client>(
             ClientOptions{.endpoints = config.join, .timeout = timeout, .keys = config.key_file});
-    if (config.network != nullptr) return peer_port_client(config, config.join, timeout);
+    if (config.form == MemberForm::kvbus_etcd) return peer_port_client(config, config.join, timeout);
     ClientOptions options{.endpoints = {}, .timeout = timeout, .stay_on_endpoints = true};
     for (const std::string& peer_url : config.join) {
-        const wire::TunnelRoute route{wire::joiner_socket, *wire::tcp_url_of(peer_url)};
-        bus::request_route(*config.sockets, route);
-        options.endpoints.push_back(config.sockets->url_of(route.own_socket()));
+        const bus::TunnelRoute route{*config.sockets, wire::joiner_socket, *wire::tcp_url_of(peer_url)};
+        route.request();
+        options.endpoints.push_back(route.url());
     }
     return std::make_unique<Client>(options);
 }
 
 Error other_cluster(const Config& config) {
-    if (config.sockets)
+    if (follows_etcd(config.form))
         return cannot_join(
             config, {Code::wrong_cluster,
                      config.directory_to_delete() +
@@ -132,7 +132,7 @@ NodeId announced_id(const Config& config, const MemberList& list) {
 NodeId former_id(const Config& config, const client::Roster& list) {
     for (const Member& member : list.members)
         if (config.is_witness && list.is_witness(member.id) && member.name == config.name &&
-            is_own_address(config, member.peer_url) && (!member.learner || config.sockets))
+            is_own_address(config, member.peer_url) && (!member.learner || follows_etcd(config.form)))
             return member.id;
     return {};
 }
@@ -142,7 +142,7 @@ bool is_new_id(const MemberList& list, NodeId id) {
     return member == list.members.end() || wire::is_announced(*member);
 }
 
-// Through a tunnel a node cannot add itself. The member that answers may learn of the announcement late.
+// Under kvbus-etcd a node cannot add itself. The member that answers may learn of the announcement late.
 Result<client::Roster> await_announcement(const Config& config, Client& client) {
     for (Instant end = never; monotonic_now() < end;) {
         auto members = client::roster(client);
@@ -162,10 +162,10 @@ Result<wire::Identity> newcomer(const Config& config) {
     log_info("node " + config.name + " asks " + urls_of(config) + " to join");
     const std::unique_ptr<Client> owned = client_of(config, first_answer(config));
     Client& client = *owned;
-    auto members = config.sockets ? await_announcement(config, client) : client::roster(client);
+    auto members = follows_etcd(config.form) ? await_announcement(config, client) : client::roster(client);
     // A node that is behind may know neither of an announcement nor that its id was taken. So it catches up
     // for a read, and the answer to a change is the leader's.
-    if (!config.sockets && members.ok() && members->header.leader &&
+    if (!follows_etcd(config.form) && members.ok() && members->header.leader &&
         client.get(config.name, {.count_only = true}).ok())
         members = client::roster(client);
     if (const NodeId id = members.ok() ? announced_id(config, *members) : NodeId{})

@@ -62,7 +62,7 @@ Result<void> check_socket_dir(const Flags& flags, Config& config) {
     std::error_code unknown;
     const auto status = std::filesystem::status(flags.socket_dir, unknown);
     const bool is_shared = (status.permissions() & (perms::group_all | perms::others_all)) != perms::none;
-    if (flags.is_kvbus_etcd && is_directory(status) && is_shared) {
+    if (flags.form == MemberForm::kvbus_etcd && is_directory(status) && is_shared) {
         config.warnings.push_back(flags.socket_dir +
                                   " does not have mode 700, so this member opens no socket for kvctl; name a "
                                   "private directory with --socket-dir");

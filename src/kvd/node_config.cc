@@ -107,9 +107,9 @@ node::Config node_config(const Config& config, const wire::Identity& identity, c
     if (config.api)
         node.member_rules = {
             .learners_max = config.api->learners_max,
-            .needs_spare_vote = config.api->is_kvbus_etcd && config.api->is_reconfiguration_strict};
-    node.is_behind_tunnel = config.sockets.has_value();
-    if (config.sockets) node.token_key = secret_random(wire::token_key_bytes);
+            .needs_spare_vote = follows_etcd(config.form) && config.api->is_reconfiguration_strict};
+    node.form = config.form;
+    if (follows_etcd(config.form)) node.token_key = secret_random(wire::token_key_bytes);
     node.replaced_keys = config.replaced_keys;
     node.plain_url = plain_url(config);
     node.etcd_urls = config.advertise_etcd;

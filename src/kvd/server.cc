@@ -9,6 +9,7 @@
 
 #include "admin/http_server.h"
 #include "admin/summary.h"
+#include "base/check.h"
 #include "bus/interpose/self_test.h"
 #include "bus/loop.h"
 #include "kvd/audit_log.h"
@@ -116,7 +117,8 @@ Error nothing_moved(const Config& config) {
 }
 
 bus::PeerSockets first_peer_sockets(const Config& config, const storage::LogStore::Opened& opened) {
-    if (config.keys || config.sockets || config.is_witness || !opened.recovered.membership.witnesses.empty())
+    if (config.keys || follows_etcd(config.form) || config.is_witness ||
+        !opened.recovered.membership.witnesses.empty())
         return bus::PeerSockets::dealer_router;
     if (opened.is_new && config.join.empty()) return bus::PeerSockets::tentative;
     const machine::Level level = opened.is_new ? level_to_join(config) : opened.recovered.machine.level();
@@ -161,6 +163,8 @@ void prepare_process(const Config& config) {
 }
 
 Result<void> serve(const Config& config, const CommandLine& line) {
+    KV_CHECK((config.form == MemberForm::kvbus_etcd) == (config.network != nullptr));
+    KV_CHECK(follows_etcd(config.form) == config.sockets.has_value());
     const Signals stop_signal{SIGTERM, SIGINT};
     const Signals reload_signal{SIGHUP};  // one that comes while the node starts is followed once it runs
     set_systemd_status(std::string(admin::reason_of(node::Health::starting)));

@@ -25,7 +25,8 @@ struct DirectoryState {
 };
 
 struct Plan {
-    kvd::GivenSettings member{{.serve_etcd = "true", .is_kvbus_etcd = true}};  // It has no directories.
+    kvd::GivenSettings member{
+        {.serve_etcd = "true", .form = MemberForm::kvbus_etcd}};  // It has no directories.
     PeerOptions peers;
     std::string name;
     std::string peer_url;  // It lists the URLs in etcd's syntax.

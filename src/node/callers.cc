@@ -130,7 +130,7 @@ Result<void> Node::State::check_joiner(const wire::Request& request) const {
 
 Result<void> Node::State::check_at_intake(const Asker& asker, const wire::Request& request) const {
     using enum wire::RequestType;
-    if (config.is_behind_tunnel) {
+    if (follows_etcd(config.form)) {
         // No entry may name a local caller below that level.
         if (!gate.has_adopted_keys() && asker.type != wire::RequestType::status && asker.type != members)
             return Error{Code::unavailable,
@@ -161,7 +161,7 @@ Result<void> Node::State::sign(const Asker& asker, machine::Command& command) {
     command.by = asker.by;
     // Earlier releases make the calls of root's certificate as local_root, and a retry may go to one of them.
     const machine::Principal* who = asker.certificate.empty() ? nullptr : machine.auth().find(asker.by);
-    const bool is_root_by_certificate = config.is_behind_tunnel && who != nullptr && who->is_root &&
+    const bool is_root_by_certificate = follows_etcd(config.form) && who != nullptr && who->is_root &&
                                         asker.by == machine::stream_credential_of(who->id);
     command.client = gate.session_of(is_root_by_certificate ? machine::local_root : asker.by, command.client);
 

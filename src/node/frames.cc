@@ -174,12 +174,12 @@ void Node::State::serve(Instant now, Asker&& asker, Instant deadline, wire::Requ
         [&](MemberChange& change) {
             // check_joiner() has restricted what a joiner may change.
             if (asker.route.key() == wire::joiner_socket) asker.by = machine::local_root;
-            if (!config.is_behind_tunnel || replica.machine.level() < machine::level_peer_urls) {
+            if (!follows_etcd(config.form) || replica.machine.level() < machine::level_peer_urls) {
                 change.peer_url = wire::primary_url_in(change.peer_url);
                 if (const auto problem = wire::check_member_change(change))
                     return answers.error(asker, *problem);
             }
-            const bool has_rules = config.is_behind_tunnel || asker.route.is_in_process;
+            const bool has_rules = follows_etcd(config.form) || asker.route.is_in_process;
             member_changes.serve(asker, deadline, change,
                                  has_rules ? config.member_rules : wire::MemberRules{});
         },

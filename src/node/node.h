@@ -31,6 +31,7 @@
 #include "wire/client_frames.h"
 #include "wire/key_file.h"
 #include "wire/limits.h"
+#include "wire/member_form.h"
 #include "wire/members.h"
 
 namespace kvbus::node {
@@ -65,10 +66,8 @@ struct Config {
     std::string machine_name;     // for people who look for this process
     std::vector<Member> moved;    // names and peer URLs of members that are elsewhere than the log says
     std::optional<wire::KeyFile> keys;
-    // In place of keys: clients use the sockets of wire/socket_directory.h, and a tunnel vouches for
-    // peers.
-    bool is_behind_tunnel = false;
-    std::string token_key;  // behind a tunnel: random, and new for each process
+    MemberForm form = MemberForm::kvd;
+    std::string token_key;  // under kvbus-etcd: random, and new for each process
     TokenLifetime token_lifetime;
     std::string replaced_keys;  // the fingerprint of other keys in the state, which `keys` may replace
     std::string plain_url;      // advertised to clients without a key, by a node with keys
@@ -118,7 +117,7 @@ struct Config {
     std::vector<std::string> unrecorded_prefixes;
     std::vector<NodeSetting> settings;  // as the process was told them, for operators
 
-    [[nodiscard]] bool has_users() const { return keys || is_behind_tunnel; }
+    [[nodiscard]] bool has_users() const { return keys || follows_etcd(form); }
     // A small request to the leader is repeated after this time. The reply to an earlier copy still counts.
     [[nodiscard]] Duration resend_interval() const { return 4 * raft.heartbeat_interval; }
     [[nodiscard]] Instant deadline(Instant now, Duration timeout) const {

@@ -17,9 +17,9 @@ wire::NodeStatus Node::State::status(Instant now) const {
     status.uptime_ms = static_cast<std::uint64_t>(to_milliseconds(now - started));
     status.reads_level = config.reads.value;
     status.memory_limit_bytes = config.memory_limit_bytes;
-    // The lowest limit applies to all members, and behind the tunnel a client cannot ask the others.
+    // The lowest limit applies to all members, and under kvbus-etcd a client cannot ask the others.
     if (const std::uint64_t lowest = membership.members().lowest_memory_limit().second;
-        config.is_behind_tunnel && lowest != 0 &&
+        follows_etcd(config.form) && lowest != 0 &&
         (config.memory_limit_bytes == 0 || lowest < config.memory_limit_bytes))
         status.memory_limit_bytes = lowest;
     status.has_keys = config.keys.has_value();

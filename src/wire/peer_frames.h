@@ -50,7 +50,7 @@ struct Greeting {
 
     std::uint64_t stamp_us = 0;     // the sender's clock; a reply repeats that of the request. 0: none
     std::vector<Alarm> alarms{};    // without their messages
-    std::string token_key{};        // behind a tunnel: what the sending process seals tokens with
+    std::string token_key{};        // under kvbus-etcd: what the sending process seals tokens with
     std::string advertised_peer{};  // the PeerAddress of the sender's settings, until the log has it
     machine::Level held_level{};    // the cluster's level must not be raised above it; none: it may
     std::uint64_t leader_priority = 0;

@@ -56,7 +56,7 @@ std::optional<std::string> peer_url_of(const auto& request, const Options& optio
         if (!url || text.find(',') != text.npos) return std::nullopt;
         urls.push_back(*url);
     }
-    if (!urls.empty() && options.is_kvbus_etcd && options.is_in_process)
+    if (!urls.empty() && follows_etcd(options.form) && options.is_in_process)
         return wire::PeerAddress::of(urls).text();
     if (urls.size() != 1 || urls.front().address.port == 0) return std::nullopt;
     return text_of(urls.front().address);
@@ -111,7 +111,8 @@ OrStatus<pb::MemberAddReply> add_member(const Caller& caller, const pb::MemberAd
                                               .stays_learner = request.islearner()});
     if (const auto* failure = std::get_if<Status>(&added)) {
         if (*failure == errors::too_large && request.islearner()) return errors::too_many_learners;
-        return *failure == errors::too_few_members && options.is_kvbus_etcd ? errors::unhealthy : *failure;
+        return *failure == errors::too_few_members && follows_etcd(options.form) ? errors::unhealthy
+                                                                                 : *failure;
     }
     pb::MemberAddReply reply;
     *reply.mutable_members() = std::get<pb::MembersReply>(added).members();

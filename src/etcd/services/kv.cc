@@ -192,7 +192,7 @@ void compact(Call& call, pb::AtRevision& request) {
     if (request.revision() <= 0) return call.finish(errors::compacted);
     // Near the quota a node compacts by itself, which must not fail etcd's procedure for NOSPACE.
     const machine::Compact command{.revision = revision_of(request.revision()),
-                                   .accepts_automatic = call.gateway().options.is_kvbus_etcd};
+                                   .accepts_automatic = follows_etcd(call.gateway().options.form)};
     client::compact_async(call.client(), command, call.answer_with([](const Done& done) {
         return reply_at<pb::Done>(done.revision);
     }));

@@ -32,7 +32,7 @@ Result<void> check_api(const Flags& flags, Config& config) {
             Code::invalid_argument,
             "--" + given.begin()->first + ": is a setting of etcd's API; add --serve-etcd, or remove it"};
     }
-    if (flags.witness == "true" && !flags.is_kvbus_etcd)
+    if (flags.witness == "true" && flags.form == MemberForm::kvd)
         return {};  // kvbus-etcd serves health checks and metrics there.
     // A client without a key would have the rights of --listen-plain.
     if (config.keys.has_value() != given.contains("gateway-key"))
@@ -46,13 +46,13 @@ Result<void> check_api(const Flags& flags, Config& config) {
     Result<etcd::Options> options = etcd::check_options(given);
     if (!options) return options.error();
     options->is_in_process = true;
-    options->is_kvbus_etcd = config.sockets.has_value();
+    options->form = config.form;
     if (!given.contains("api-threads") && config.memory.total != 0)
         options->threads = static_cast<std::uint32_t>(
             std::clamp<std::uint64_t>(config.memory.total / budget_per_api_thread, 1, options->threads));
     if (!given.contains("api-threads") && flags.witness == "true") options->threads = 1;
     // etcd has no such limit, and some clients open a stream for each watch.
-    if (!options->streams_max && flags.is_kvbus_etcd)
+    if (!options->streams_max && flags.form == MemberForm::kvbus_etcd)
         options->streams_max = static_cast<std::uint32_t>(std::clamp<std::uint64_t>(
             config.memory.total / budget_per_stream, default_streams_min, default_streams_max));
     options->retained_revisions = flags.retained_revisions;

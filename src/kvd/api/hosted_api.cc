@@ -20,7 +20,7 @@ constexpr Duration greeting_gap_max = std::chrono::seconds{2};  // Members greet
 Result<std::string> caller_key(const Config& config, std::string_view built_in, const std::string& key_file) {
     const Result<wire::KeyFile> file = key_file.empty() ? wire::KeyFile{} : client::read_key_file(key_file);
     if (!file) return file.error();
-    return config.sockets ? std::string(built_in) : file->public_key;
+    return follows_etcd(config.form) ? std::string(built_in) : file->public_key;
 }
 
 client::PipeDialer dialer_of(const bus::Loop& bus, const std::string& key) {

@@ -18,7 +18,7 @@ constexpr Duration answer_time_min = std::chrono::seconds{1};
 
 // The peers of kvd are admitted by keys in the state, and an archive is completed from the replayed log.
 bool may_start_without_state(const Config& config) {
-    return config.network != nullptr && config.archive_dir.empty() && !has_started_itself();
+    return config.form == MemberForm::kvbus_etcd && config.archive_dir.empty() && !has_started_itself();
 }
 
 }  // namespace

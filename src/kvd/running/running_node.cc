@@ -52,8 +52,8 @@ node::Boot boot_of(storage::Recovered recovered, std::optional<std::string> corr
 }
 
 std::string addresses_of(const Config& config) {
-    if (config.network != nullptr) return "to the other members";
-    if (config.sockets) return "at the Unix sockets in " + config.sockets->path;
+    if (config.form == MemberForm::kvbus_etcd) return "to the other members";
+    if (config.form == MemberForm::socket_dir) return "at the Unix sockets in " + config.sockets->path;
     return "to clients on " + text_of(config.listen_client) + " and to nodes on " +
            text_of(config.listen_peer) + (config.keys ? ", with the keys of " + config.key_file : "");
 }
@@ -73,8 +73,8 @@ class RunningNode final : public bus::Handler {
             bus_.add_source(api_.emplace(std::move(*api)).server().fd(), [this] { take_api_phase(); });
             node_.set_api_clients(&*api_);
             api_->server().set_txn_operations_max(config_.txn_operations_max);
-            if (config_.api->is_kvbus_etcd) supervision_.await_api();
-            if (config_.network != nullptr)
+            if (follows_etcd(config_.form)) supervision_.await_api();
+            if (config_.form == MemberForm::kvbus_etcd)
                 config_.network->forward_clients(
                     [&server = api_->server()](int fd) { server.adopt_from_peer_port(fd); });
         }
@@ -125,7 +125,7 @@ class RunningNode final : public bus::Handler {
         if (config_.on_turn) next_host_turn_ = config_.on_turn(now, node_);
         bus_.flush();
         if (node_.is_removed()) return end_as_removed();
-        if (config_.network != nullptr && node_.has_lost_log()) return end_without_log();
+        if (config_.form == MemberForm::kvbus_etcd && node_.has_lost_log()) return end_without_log();
         if (node_.has_lost_state() && has_skipped_state_) return load_state_after_all();
         if (node_.has_lost_state())
             stop_at_once({Code::io, "node " + config_.name +
@@ -295,8 +295,10 @@ class RunningNode final : public bus::Handler {
         if (const auto marked = storage::write_mark(config_.data_dir, storage::Mark::removed, error.message);
             !marked.ok())
             log_warn(marked.error().message);
-        if (!api_) end_for_configuration(error.message, config_.sockets ? exit_removed : exit_configuration);
-        if (config_.network == nullptr) {
+        if (!api_)
+            end_for_configuration(error.message,
+                                  config_.form == MemberForm::socket_dir ? exit_removed : exit_configuration);
+        if (config_.form != MemberForm::kvbus_etcd) {
             outcome_ = error;
         } else {
             log_error(error.message);
@@ -361,7 +363,7 @@ void stop_at_once(const Error& error) {
 Error removal_of(const Config& config) {
     const std::string& name = config.name;
     const std::filesystem::path& data_dir = config.data_dir;
-    if (config.sockets)
+    if (follows_etcd(config.form))
         return {Code::wrong_cluster,
                 "member " + name +
                     " was removed from its cluster (in etcd's words: the member has been permanently removed "

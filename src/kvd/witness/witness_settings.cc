@@ -21,7 +21,7 @@ Result<std::string> founding_witness_in(const Flags& flags, const Config& config
     if (name.empty() || flags.initial_cluster.empty() || !flags.join.empty()) return std::string();
     // kvbus-etcd names this member alone after a forced recovery, or if the settings of the first start are
     // gone.
-    if (flags.is_kvbus_etcd && config.members.size() == 1) return std::string();
+    if (flags.form == MemberForm::kvbus_etcd && config.members.size() == 1) return std::string();
     if (std::ranges::count(config.members, name, &Member::name) == 0)
         return invalid("--initial-witness: '" + name + "' is not a name in --initial-cluster");
     if (config.members.size() < founders_with_witness_min)
@@ -48,7 +48,7 @@ Result<void> check_no_backup_at_witness(const Config& config) {
     return invalid("a witness holds no data, but " + config.directory_to_delete() +
                    " has a restored backup. Start the witness with an empty data directory, and let it join "
                    "the restored members, with " +
-                   (config.sockets ? "--initial-cluster-state existing" : "--join"));
+                   (follows_etcd(config.form) ? "--initial-cluster-state existing" : "--join"));
 }
 
 bool belongs_to_witness(const storage::LogStore::Opened& opened) {

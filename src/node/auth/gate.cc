@@ -19,13 +19,13 @@ std::string_view name_with(const std::vector<NamedKey>& nodes, std::string_view 
 }  // namespace
 
 bool Gate::has_adopted_keys() const {
-    if (config_.is_behind_tunnel) return replica_.machine.level() >= machine::level_local_callers;
+    if (follows_etcd(config_.form)) return replica_.machine.level() >= machine::level_local_callers;
     const std::vector<std::string>& known = auth().state().cluster_keys;
     return config_.keys && std::ranges::find(known, config_.keys->server_key) != known.end();
 }
 
 CredentialId Gate::client_with(std::string_view key) const {
-    if (config_.is_behind_tunnel)
+    if (follows_etcd(config_.form))
         return key == wire::root_socket ? machine::local_root : machine::local_gateway;
     return has_adopted_keys() ? auth().credential_of(key) : CredentialId{};
 }

@@ -211,8 +211,9 @@ void HealthMonitor::log_outage(Instant now, bool disk_is_empty, bool is_old_copy
     if (!outage_.is_report_due(now, replica_.role.leader && !gets_nothing)) return;
     if (gets_nothing && fetches_snapshot) return;
     if (alarms_.is_founded_twice()) return log_warn(alarms_.message(AlarmType::split));
-    std::string advice = is_old_copy ? advice_for_old_copy(config_.is_behind_tunnel)
-                                     : std::string(advice_in_outage(disk_is_empty, config_.is_behind_tunnel));
+    std::string advice = is_old_copy
+                             ? advice_for_old_copy(follows_etcd(config_.form))
+                             : std::string(advice_in_outage(disk_is_empty, follows_etcd(config_.form)));
     if (config_.raft.is_witness && disk_is_empty) {
         advice = advice_for_blank_witness;
     } else if (!replica_.core.membership().witnesses.empty()) {

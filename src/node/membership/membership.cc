@@ -23,7 +23,7 @@ Membership::Membership(const Config& config, const Replica& replica, const Gate&
       peers_(peers),
       transport_(transport),
       answers_(answers),
-      members_({config.self, config.name, config.is_behind_tunnel ? "" : config.peer_url, config.client_url,
+      members_({config.self, config.name, follows_etcd(config.form) ? "" : config.peer_url, config.client_url,
                 false, config.etcd_urls},
                config.reads, replica.core.membership(), config.raft.election_timeout_min),
       as_of_(std::max(replica.applied.index, Index{1})) {
@@ -41,7 +41,7 @@ void Membership::serve(const Asker& asker) const {
     if (is_removed_ && asker.type == wire::RequestType::member_change)
         std::erase_if(members, [&](const Member& member) { return member.id == config_.self; });
     std::vector<std::string> cluster_keys;
-    if (config_.is_behind_tunnel) {
+    if (follows_etcd(config_.form)) {
         for (Member& member : members) {
             member.client_url.clear();  // A client reaches only the node on its own machine.
             if (!asker.route.is_in_process) member.peer_url = wire::primary_url_in(member.peer_url);
@@ -103,7 +103,7 @@ void Membership::greet(Instant now, NodeId to, const wire::Greeting* in_reply_to
         greeting.alarms.push_back({.type = std::string(wire::witness_alarm),
                                    .message = "has an empty data directory, and cannot vote"});
     gate_.add_to(greeting);
-    if (config_.is_behind_tunnel && !greeting.is_witness && members_.is_known_to_hold_data(to))
+    if (follows_etcd(config_.form) && !greeting.is_witness && members_.is_known_to_hold_data(to))
         greeting.token_key = logins_.sealing_key();
     peers_.send(to, std::move(greeting));
 }
@@ -124,12 +124,12 @@ void Membership::on_greeting(Instant now, NodeId from, const wire::Greeting& gre
     clones_.greeted(now, from, greeting);
     warn_of(now, from, greeting);
     note_health(now, from, greeting);
-    if (config_.is_behind_tunnel && members_.find(from) != nullptr && !members_.is_witness(from))
+    if (follows_etcd(config_.form) && members_.find(from) != nullptr && !members_.is_witness(from))
         logins_.accept_seals_of(from, greeting.token_key);
     if (config_.keys && members_.find(from) != nullptr) plain_urls_[from] = greeting.plain_url;
     // Under kvbus-etcd only the log moves a member, as in etcd. The leader's log is the newest.
     wire::Greeting believed = greeting;
-    if (config_.is_behind_tunnel && members_.find(from) != nullptr && from != replica_.role.leader)
+    if (follows_etcd(config_.form) && members_.find(from) != nullptr && from != replica_.role.leader)
         believed.peer_url.clear();
     if (!clones_.runs_twice(now, from)) members_.greeted(now, from, believed);
     members_.advertise(from, greeting.advertised_peer);

@@ -192,9 +192,9 @@ void Writes::propose(Instant now) {
 // Raising the level rules out a downgrade. Any peer of a member with keys, or of kvbus-etcd, supports the
 // level of that feature, so the leader need not wait for a member that is down.
 void Writes::raise_level(Instant now) {
-    const machine::Level implied = config_.is_behind_tunnel ? machine::level_local_callers
-                                   : config_.keys           ? machine::level_auth
-                                                            : machine::Level{};
+    const machine::Level implied = follows_etcd(config_.form) ? machine::level_local_callers
+                                   : config_.keys             ? machine::level_auth
+                                                              : machine::Level{};
     const std::pair next{replica_.role.term, std::max(implied, members_.common_level(now))};
     const machine::Level level = next.second;
     if (level <= replica_.machine.level() || next == level_proposed_) return;
