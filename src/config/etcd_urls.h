@@ -7,7 +7,6 @@
 
 #include <kvbus/error.h>
 
-#include "config/settings_file.h"
 #include "wire/addresses/etcd_url.h"
 
 namespace kvbus {
@@ -16,13 +15,8 @@ constexpr std::string_view default_etcd_url = "http://127.0.0.1:2379";
 
 // http://HOST:PORT or https://HOST:PORT, one or several. Errors: invalid_argument, with `setting`.
 [[nodiscard]] Result<std::vector<EtcdUrl>> parse_etcd_urls(std::string_view setting, std::string_view text);
-// The same for a server, which also takes Unix sockets, port 0, and empty or repeated items.
-[[nodiscard]] Result<std::vector<EtcdUrl>> parse_server_urls(std::string_view setting, std::string_view text);
-
-// Returns the client URLs of the section [etcd], without validating them.
-[[nodiscard]] std::string etcd_urls_in(const Settings& section);
-
-// Returns the URLs in the form of Member::etcd_urls. Errors: invalid_argument, also for an unreachable URL.
-[[nodiscard]] Result<std::string> advertised_etcd_urls(std::string_view text);
+// The same for a server, which also takes Unix sockets, port 0, and empty or repeated items. The error does
+// not name the setting.
+[[nodiscard]] Result<std::vector<EtcdUrl>> parse_server_urls(std::string_view text);
 
 }  // namespace kvbus

@@ -5,7 +5,6 @@
 #include <cstdint>
 
 #include "config/go_duration.h"
-#include "wire/limits.h"
 
 namespace kvbus {
 
@@ -37,16 +36,50 @@ Result<std::uint64_t> parse_bytes(const std::string& text) {
     return Error{Code::invalid_argument, "'" + text + "' is not a size such as 64MiB or 1GiB"};
 }
 
-Result<std::size_t> parse_request_bytes(const std::string& text) {
-    const Result<std::uint64_t> bytes = parse_bytes(text);
-    if (bytes && *bytes > 0 && *bytes <= wire::limits::request_bytes_max) return std::size_t{*bytes};
-    return Error{Code::invalid_argument,
-                 "a size from 1 to " + std::to_string(wire::limits::request_bytes_max >> 20) + "MiB"};
-}
-
 Result<Duration> parse_duration(const std::string& text) {
     if (const std::optional<Duration> duration = parse_go_duration(text)) return *duration;
     return Error{Code::invalid_argument, "'" + text + "' is not a time such as 50ms, 5s, 2m or 24h"};
+}
+
+Result<std::vector<Member>> parse_named_urls(const std::string& text) {
+    std::vector<Member> members;
+    for (const std::string_view item : list_items(text)) {
+        const auto equals = item.find('=');
+        if (equals == item.npos) return Error{Code::invalid_argument, std::string(item)};
+        members.push_back({{}, std::string(item.substr(0, equals)), std::string(item.substr(equals + 1))});
+    }
+    return members;
+}
+
+Result<std::vector<std::string>> parse_list(const std::string& text) {
+    const auto items = text.empty() ? std::vector<std::string_view>() : list_items(text);
+    return std::vector<std::string>(items.begin(), items.end());
+}
+
+Result<bool> parse_switch(const std::string& text) {
+    if (text == "true" || text == "false") return text == "true";
+    return Error{Code::invalid_argument};
+}
+
+Result<std::uint64_t> parse_number(const std::string& text) {
+    const auto number = leading_number<std::uint64_t>(text);
+    if (number && number->second.empty()) return number->first;
+    return Error{Code::invalid_argument};
+}
+
+Result<int> parse_tls_version(const std::string& text) {
+    if (text == "TLS1.2" || text == "TLS1.3") return text.back() - '0';
+    return Error{Code::invalid_argument};
+}
+
+Result<LogLevel> parse_level_name(const std::string& text) {
+    if (const std::optional<LogLevel> level = parse_log_level(text)) return *level;
+    return Error{Code::invalid_argument};
+}
+
+Result<LogFormat> parse_format_name(const std::string& text) {
+    if (text == "text" || text == "json") return text == "json" ? LogFormat::json : LogFormat::text;
+    return Error{Code::invalid_argument};
 }
 
 }  // namespace kvbus

@@ -10,7 +10,9 @@
 #include <vector>
 
 #include <kvbus/error.h>
+#include <kvbus/types.h>
 
+#include "base/log.h"
 #include "base/time.h"
 
 namespace kvbus {
@@ -30,10 +32,18 @@ std::optional<std::pair<Number, std::string_view>> leading_number(std::string_vi
 // "64MiB", "1.5GiB", or bytes, also as Helm prints them: 8.589934592e+09.
 [[nodiscard]] Result<std::uint64_t> parse_bytes(const std::string& text);
 
-// Parses max-request-bytes, for kvd and kvetcd. The error states the valid values.
-[[nodiscard]] Result<std::size_t> parse_request_bytes(const std::string& text);
-
 // In the syntax of go_duration.h.
 [[nodiscard]] Result<Duration> parse_duration(const std::string& text);
+
+// NAME=URL,… with unchecked names and URLs. The error's message is the item without an equals sign.
+[[nodiscard]] Result<std::vector<Member>> parse_named_urls(const std::string& text);
+[[nodiscard]] Result<std::vector<std::string>> parse_list(const std::string& text);
+
+// The errors of these have no message, since the caller knows what its setting takes.
+[[nodiscard]] Result<bool> parse_switch(const std::string& text);
+[[nodiscard]] Result<std::uint64_t> parse_number(const std::string& text);
+[[nodiscard]] Result<int> parse_tls_version(const std::string& text);  // 2 for TLS1.2, or 3
+[[nodiscard]] Result<LogLevel> parse_level_name(const std::string& text);
+[[nodiscard]] Result<LogFormat> parse_format_name(const std::string& text);
 
 }  // namespace kvbus

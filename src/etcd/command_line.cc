@@ -8,6 +8,7 @@
 #include <CLI/CLI.hpp>
 
 #include "base/nearest_name.h"
+#include "config/settings_file.h"
 
 namespace kvbus::etcd {
 namespace {
@@ -62,7 +63,7 @@ std::string own_endpoint(const Settings& node) {
 using Origins = std::map<std::string, std::string>;
 
 // kvetcd does not read etcd's variables. Ignoring one that restricts clients would leave the port open.
-Result<void> check_etcd_variables(const Flags& flags) {
+Result<void> check_etcd_variables(const Arguments& flags) {
     for (const Setting& setting : setting_table()) {
         const std::string name(setting.name);
         std::string variable = "ETCD_" + name;
@@ -80,7 +81,7 @@ Result<void> check_etcd_variables(const Flags& flags) {
     return {};
 }
 
-Result<std::pair<Flags, Origins>> with_file(Flags flags) {
+Result<std::pair<Arguments, Origins>> with_file(Arguments flags) {
     Origins origins;
     SettingsFile file;
     if (flags.contains("config")) {
@@ -109,7 +110,7 @@ Result<std::pair<Flags, Origins>> with_file(Flags flags) {
 
 }  // namespace
 
-Result<Flags> parse_flags(const std::vector<std::string>& words) {
+Result<Arguments> parse_flags(const std::vector<std::string>& words) {
     // CLI11 would take the next word for the value.
     for (const std::string& word : words)
         if (word.starts_with("--") && word.find('=') == word.size() - 1)
@@ -121,7 +122,7 @@ Result<Flags> parse_flags(const std::vector<std::string>& words) {
     } catch (const CLI::ParseError& error) {
         return bad_usage(error.what());
     }
-    Flags flags;
+    Arguments flags;
     for (const CLI::Option* option : app.parse_order()) {
         const std::string flag = option->get_name(), &value = option->results().front();
         if (value.empty() || value.starts_with("--")) return bad_usage(flag + " needs a value");
@@ -134,10 +135,14 @@ Result<Flags> parse_flags(const std::vector<std::string>& words) {
     return bad_usage("unknown flag " + flag + did_you_mean(flag));
 }
 
-Result<Options> options_from(const Flags& given) {
+Result<Options> options_from(const Arguments& given) {
     auto merged = with_file(given);
     if (!merged) return merged.error();
-    auto options = check_options(merged->first);
+    Flags flags;
+    for (const auto& argument : merged->first)
+        if (const auto& field = find_setting(argument.first)->field)
+            std::visit([&](auto member) { flags.*member = argument.second; }, *field);
+    auto options = check_options(flags);
     if (!options) return located(options.error(), merged->second);
     return options;
 }

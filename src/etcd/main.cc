@@ -84,7 +84,7 @@ int print(const std::string& text) {
 int main(int argc, char** argv) {
     open_missing_standard_files();
     std::signal(SIGPIPE, SIG_IGN);
-    const Result<Flags> flags = parse_flags({argv + std::min(argc, 1), argv + argc});
+    const Result<Arguments> flags = parse_flags({argv + std::min(argc, 1), argv + argc});
     if (!flags)
         return fail({Code::invalid_argument, flags.error().message + "; see kvetcd --help"}, exit_arguments);
     if (flags->contains("help")) return print(usage());

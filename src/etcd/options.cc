@@ -13,6 +13,8 @@
 namespace kvbus::etcd {
 namespace {
 
+using namespace std::chrono_literals;
+
 constexpr std::uint64_t reply_memory_min = 16 << 20;  // The largest record fits, also as JSON.
 constexpr std::uint32_t threads_max = 64;
 // The node's loop is the limit beyond this number, and each thread has its own watches at the node.
@@ -31,91 +33,139 @@ std::uint32_t default_threads() {
 }
 
 constexpr Setting settings[] = {
-    {"config", "FILE", "kvd's TOML file, whose section [etcd] takes the flags of all other groups", true},
-    {"listen-client-urls", "URL,…", "Where etcd's clients connect (default: http://127.0.0.1:2379)"},
-    {"advertise-client-urls", "URL,…",
+    {"config", std::nullopt, "FILE",
+     "kvd's TOML file, whose section [etcd] takes the flags of all other groups", true},
+    {"listen-client-urls", &Flags::listen_client_urls, "URL,…",
+     "Where etcd's clients connect (default: http://127.0.0.1:2379)"},
+    {"advertise-client-urls", &Flags::advertise_client_urls, "URL,…",
      "URLs for the member list; set them in the file, so that kvd can publish them"},
-    {"listen-metrics-urls", "URL,…",
+    {"listen-metrics-urls", &Flags::listen_metrics_urls, "URL,…",
      "Further URLs that serve only /metrics and the health checks (default: none)"},
-    {"enable-grpc-gateway", "", "Serve the API by JSON too (default: true)"},
-    {"cert-file", "FILE", "The certificate for https, in PEM; TLS files are reloaded when they change"},
-    {"key-file", "FILE", "The certificate's private key"},
-    {"auto-tls", "", "Without cert-file: sign a certificate at each start, which clients cannot verify"},
-    {"trusted-ca-file", "FILE", "Require client certificates from these CAs (mutual TLS)"},
-    {"client-cert-auth", "", "Use a client certificate's common name as the user"},
-    {"client-cert-allowed-hostname", "NAME,…",
+    {"enable-grpc-gateway", &Flags::enable_grpc_gateway, "", "Serve the API by JSON too (default: true)"},
+    {"cert-file", &Flags::cert_file, "FILE",
+     "The certificate for https, in PEM; TLS files are reloaded when they change"},
+    {"key-file", &Flags::key_file, "FILE", "The certificate's private key"},
+    {"auto-tls", &Flags::auto_tls, "",
+     "Without cert-file: sign a certificate at each start, which clients cannot verify"},
+    {"trusted-ca-file", &Flags::trusted_ca_file, "FILE",
+     "Require client certificates from these CAs (mutual TLS)"},
+    {"client-cert-auth", &Flags::client_cert_auth, "", "Use a client certificate's common name as the user"},
+    {"client-cert-allowed-hostname", &Flags::client_cert_allowed_hostname, "NAME,…",
      "Accept only client certificates that are valid for one of these hosts"},
-    {"client-crl-file", "FILE", "Certificate revocation lists"},
-    {"cipher-suites", "NAME,…", "Cipher suites for TLS 1.2 (default: OpenSSL's)"},
-    {"tls-min-version", "VERSION", "TLS1.2 or TLS1.3 (default: TLS1.2)"},
-    {"tls-max-version", "VERSION", "TLS1.2 or TLS1.3 (default: TLS1.3)"},
-    {"anonymous-discovery", "",
+    {"client-crl-file", &Flags::client_crl_file, "FILE", "Certificate revocation lists"},
+    {"cipher-suites", &Flags::cipher_suites, "NAME,…", "Cipher suites for TLS 1.2 (default: OpenSSL's)"},
+    {"tls-min-version", &Flags::tls_min_version, "VERSION", "TLS1.2 or TLS1.3 (default: TLS1.2)"},
+    {"tls-max-version", &Flags::tls_max_version, "VERSION", "TLS1.2 or TLS1.3 (default: TLS1.3)"},
+    {"anonymous-discovery", &Flags::anonymous_discovery, "",
      "With authentication on, show members, status and alarms to clients without a user (default: true)"},
-    {"watch-progress-notify-interval", "TIME",
+    {"watch-progress-notify-interval", &Flags::watch_progress_notify_interval, "TIME",
      "Interval of progress notifications on idle watches (default: 10m)"},
-    {"max-concurrent-streams", "N",
+    {"max-concurrent-streams", &Flags::max_concurrent_streams, "N",
      "Concurrent calls on one connection (default: 4096), and by JSON in all (default: any); further ones "
      "wait"},
-    {"max-learners", "N", "The maximum number of learners (default: 1)"},
-    {"strict-reconfig-check", "", "Refuse a change of members that would lose the quorum (default: true)"},
-    {"quota-backend-bytes", "SIZE",
+    {"max-learners", &Flags::max_learners, "N", "The maximum number of learners (default: 1)"},
+    {"strict-reconfig-check", &Flags::strict_reconfig_check, "",
+     "Refuse a change of members that would lose the quorum (default: true)"},
+    {"quota-backend-bytes", &Flags::quota_backend_bytes, "SIZE",
      "Refuse a put with which the state would take more memory (default: none; see kvd's memory-limit)"},
-    {"max-reply-memory", "SIZE",
+    {"max-reply-memory", &Flags::max_reply_memory, "SIZE",
      "Memory for sorting large ranges that are not in key order (default: a quarter of what the buffers may "
      "take)"},
-    {"api-threads", "N",
+    {"api-threads", &Flags::api_threads, "N",
      "Threads that serve etcd's clients (default: three for every four cores, from 1 to 8)"},
-    {"await-migration", "",
+    {"await-migration", &Flags::await_migration, "",
      "Keep the client ports closed while the cluster is empty, so that etcd can still use them"},
-    {"kvbus-endpoints", "URL,…", "The node beside this kvetcd, then any others (default: that of the file)"},
-    {"gateway-key", "FILE",
+    {"kvbus-endpoints", &Flags::kvbus_endpoints, "URL,…",
+     "The node beside this kvetcd, then any others (default: that of the file)"},
+    {"gateway-key", &Flags::gateway_key, "FILE",
      "Key file of a user with the role gateway (default: the credential kvetcd.key, or that file beside "
      "--config)"},
-    {"root-key", "FILE",
+    {"root-key", &Flags::root_key, "FILE",
      "Key file of a user with the role root: for certificates that name one, and for changing users while "
      "authentication is off"},
-    {"max-request-bytes", "SIZE", "Must equal the nodes' setting (default: kvd's in the file, or 1572864)",
-     true},
-    {"election-timeout", "TIME",
+    {"max-request-bytes", &Flags::max_request_bytes, "SIZE",
+     "Must equal the nodes' setting (default: kvd's in the file, or 1572864)", true},
+    {"election-timeout", &Flags::election_timeout, "TIME",
      "The nodes' setting, which the timeouts of calls follow (default: kvd's in the file, or 500ms)", true},
-    {"log-level", "LEVEL", "debug, info, warn or error (default: kvd's in the file, or info)", true},
-    {"log-format", "FORMAT", "text or json (default: text)", true},
-    {"socket-dir", "DIR", "Reach the node by the Unix sockets in the directory of its --socket-dir", true},
-    {"peer-tls", "", "Show peer URLs with https", true},
-    {"check-config", "", "Validate settings and certificates, and exit", true},
-    {"version", "", "Print the version", true},
-    {"help", "", "Print this help", true},
+    {"log-level", &Flags::log_level, "LEVEL",
+     "debug, info, warn or error (default: kvd's in the file, or info)", true},
+    {"log-format", &Flags::log_format, "FORMAT", "text or json (default: text)", true},
+    {"socket-dir", &Flags::socket_dir, "DIR",
+     "Reach the node by the Unix sockets in the directory of its --socket-dir", true},
+    {"peer-tls", &Flags::peer_tls, "", "Show peer URLs with https", true},
+    {"check-config", std::nullopt, "", "Validate settings and certificates, and exit", true},
+    {"version", std::nullopt, "", "Print the version", true},
+    {"help", std::nullopt, "", "Print this help", true},
 };
 
 Error invalid_setting(const std::string& message) {
     return {Code::invalid_argument, message};
 }
 
-std::vector<std::string> items_of(const std::string& list) {
-    const std::vector<std::string_view> items = list_items(list);
-    return {items.begin(), items.end()};
+Error wrong_value(std::string_view name, const auto& given, const std::string& wanted) {
+    return invalid_setting(std::string(name) + ": is " + wanted + ", not " + given.text());
+}
+
+// Checks what follows from the type of a setting alone.
+template <class Value>
+Result<void> check_type(std::string_view name, const Value& given) {
+    if constexpr (std::is_same_v<Value, setting::Switch>) {
+        if (given.is_malformed()) return wrong_value(name, given, "true or false");
+    } else if constexpr (std::is_same_v<Value, setting::TlsVersion>) {
+        if (given.is_malformed()) return wrong_value(name, given, "TLS1.2 or TLS1.3");
+    } else if constexpr (std::is_same_v<Value, setting::Number>) {
+        if (!given.is_within(1, UINT32_MAX)) return wrong_value(name, given, "a number from 1 to 4294967295");
+    } else if constexpr (std::is_same_v<Value, setting::Urls> || std::is_same_v<Value, setting::Size>) {
+        if (given.is_malformed() && (!given.empty() || name.ends_with("client-urls")))
+            return invalid_setting(std::string(name) + ": " + given.error());
+    }
+    return {};
+}
+
+Result<void> check_values(const Flags& flags) {
+    if (!flags.max_request_bytes.is_within(1, wire::limits::request_bytes_max))
+        return wrong_value(
+            "max-request-bytes", flags.max_request_bytes,
+            "a size from 1 to " + std::to_string(wire::limits::request_bytes_max >> 20) + "MiB");
+    if (!flags.api_threads.is_within(1, threads_max))
+        return wrong_value("api-threads", flags.api_threads, "a number from 1 to 64");
+    if (*flags.api_threads > threads_that_fit())
+        return invalid_setting("api-threads: the limit of " + std::to_string(open_files_max()) +
+                               " open files allows at most " + std::to_string(threads_that_fit()) +
+                               "; raise that limit");
+    if (flags.max_reply_memory.value_or(reply_memory_min) < reply_memory_min)
+        return wrong_value("max-reply-memory", flags.max_reply_memory, "at least 16MiB");
+    if (!flags.watch_progress_notify_interval.is_within(1ns, Duration::max()))
+        return invalid_setting("watch-progress-notify-interval: is a time such as 5s or 10m");
+    if (!flags.election_timeout.is_within(1ns, 100s))
+        return invalid_setting("election-timeout: is a time up to 100s, such as 500ms");
+    if (flags.log_level.is_malformed())
+        return wrong_value("log-level", flags.log_level, "debug, info, warn or error");
+    if (flags.log_format.is_malformed()) return wrong_value("log-format", flags.log_format, "text or json");
+    for (const Setting& each : settings) {
+        if (!each.field) continue;
+        const auto check = [&](auto field) { return check_type(each.name, flags.*field); };
+        if (Result<void> checked = std::visit(check, *each.field); !checked) return checked;
+    }
+    return {};
 }
 
 // An operator who configures a certificate relies on it, so an unused one is an error.
-Result<TlsOptions> tls_from(Flags& flags, bool is_used) {
-    for (const char* name : {"tls-min-version", "tls-max-version"})
-        if (flags[name] != "TLS1.2" && flags[name] != "TLS1.3")
-            return invalid_setting(name + (": is TLS1.2 or TLS1.3, not " + flags[name]));
-    if (flags["tls-min-version"] > flags["tls-max-version"])
+Result<TlsOptions> tls_from(const Flags& flags, bool is_used) {
+    TlsOptions tls{.cert_file = flags.cert_file,
+                   .key_file = flags.key_file,
+                   .trusted_ca_file = flags.trusted_ca_file,
+                   .client_crl_file = flags.client_crl_file,
+                   .names_users = *flags.client_cert_auth};
+    tls.cipher_suites = *flags.cipher_suites;
+    tls.allowed_hosts = *flags.client_cert_allowed_hostname;
+    tls.allows_tls_1_2 = flags.tls_min_version.value_or(2) == 2;
+    tls.allows_tls_1_3 = flags.tls_max_version.value_or(3) == 3;
+    if (!tls.allows_tls_1_2 && !tls.allows_tls_1_3)
         return invalid_setting("tls-min-version: is above tls-max-version");
-    TlsOptions tls{.cert_file = flags["cert-file"],
-                   .key_file = flags["key-file"],
-                   .trusted_ca_file = flags["trusted-ca-file"],
-                   .client_crl_file = flags["client-crl-file"],
-                   .names_users = flags["client-cert-auth"] == "true"};
-    if (!flags["cipher-suites"].empty()) tls.cipher_suites = items_of(flags["cipher-suites"]);
-    if (const std::string& hosts = flags["client-cert-allowed-hostname"]; !hosts.empty())
-        tls.allowed_hosts = items_of(hosts);
-    tls.allows_tls_1_2 = flags["tls-min-version"] == "TLS1.2";
-    tls.allows_tls_1_3 = flags["tls-max-version"] == "TLS1.3";
     if (!tls.allows_tls_1_2 && !tls.cipher_suites.empty())
         return invalid_setting("cipher-suites: applies to TLS 1.2 only, which tls-min-version excludes");
-    const bool has_certificate = !tls.cert_file.empty() || flags["auto-tls"] == "true";
+    const bool has_certificate = !tls.cert_file.empty() || *flags.auto_tls;
     if (tls.cert_file.empty() != tls.key_file.empty())
         return invalid_setting("cert-file and key-file go together; name both");
     if (is_used && !has_certificate)
@@ -132,70 +182,6 @@ Result<TlsOptions> tls_from(Flags& flags, bool is_used) {
     return tls;
 }
 
-Result<std::uint32_t> count_in(Flags& flags, const std::string& name) {
-    const auto count = leading_number<std::uint32_t>(flags[name]);
-    if (count && count->first > 0 && count->second.empty()) return count->first;
-    return invalid_setting(name + ": is a number from 1 to 4294967295, not " + flags[name]);
-}
-
-Result<void> read_bounds(Flags& flags, Options& options) {
-    const Result<std::uint32_t> learners = count_in(flags, "max-learners");
-    if (!learners) return learners.error();
-    options.learners_max = *learners;
-    if (flags.contains("max-concurrent-streams")) {
-        const Result<std::uint32_t> streams = count_in(flags, "max-concurrent-streams");
-        if (!streams) return streams.error();
-        options.streams_max = *streams;
-    }
-    if (const std::string& text = flags["max-request-bytes"]; !text.empty()) {
-        const Result<std::size_t> bytes = parse_request_bytes(text);
-        if (!bytes)
-            return invalid_setting("max-request-bytes: is " + bytes.error().message + ", not " + text);
-        options.request_bytes_max = *bytes;
-    }
-    if (const std::string& text = flags["quota-backend-bytes"]; !text.empty()) {
-        const Result<std::uint64_t> bytes = parse_bytes(text);
-        if (!bytes) return invalid_setting("quota-backend-bytes: " + bytes.error().message);
-        options.quota_bytes = *bytes;
-    }
-    const Result<std::uint32_t> threads = count_in(flags, "api-threads");
-    if (!threads || *threads > threads_max)
-        return invalid_setting("api-threads: is a number from 1 to 64, not " + flags["api-threads"]);
-    if (*threads > threads_that_fit())
-        return invalid_setting("api-threads: the limit of " + std::to_string(open_files_max()) +
-                               " open files allows at most " + std::to_string(threads_that_fit()) +
-                               "; raise that limit");
-    options.threads = *threads;
-    if (const std::string& text = flags["max-reply-memory"]; !text.empty()) {
-        const Result<std::uint64_t> bytes = parse_bytes(text);
-        if (!bytes) return invalid_setting("max-reply-memory: " + bytes.error().message);
-        if (*bytes < reply_memory_min)
-            return invalid_setting("max-reply-memory: is at least 16MiB, not " + text);
-        options.reply_memory_max = *bytes;
-    }
-    return {};
-}
-
-Result<void> read_member_settings(Flags& flags, Options& options) {
-    options.serves_json = flags["enable-grpc-gateway"] == "true";
-    options.is_reconfiguration_strict = flags["strict-reconfig-check"] == "true";
-    options.awaits_migration = flags["await-migration"] == "true";
-    options.has_peer_tls = flags["peer-tls"] == "true";
-    if (!flags["listen-metrics-urls"].empty()) {
-        auto urls = parse_server_urls("listen-metrics-urls", flags["listen-metrics-urls"]);
-        if (!urls) return urls.error();
-        options.listen_metrics = std::move(*urls);
-    }
-    options.root_endpoints = options.endpoints;
-    if (flags["socket-dir"].empty()) return {};
-    const wire::SocketDirectory sockets{flags["socket-dir"]};
-    options.form = MemberForm::socket_dir;
-    options.endpoints = {sockets.url_of(wire::gateway_socket)};
-    options.root_endpoints = {sockets.url_of(wire::root_socket)};
-    options.gateway_key = options.root_key = "";
-    return {};
-}
-
 }  // namespace
 
 std::span<const Setting> setting_table() {
@@ -206,40 +192,38 @@ std::string find_gateway_key(const std::filesystem::path& config) {
     return find_credential("kvetcd.key", config.empty() ? "" : config.parent_path() / "kvetcd.key");
 }
 
-Result<Options> check_options(Flags flags) {
-    flags.insert({{"listen-client-urls", std::string(default_etcd_url)},
-                  {"watch-progress-notify-interval", "10m"},
-                  {"api-threads", std::to_string(default_threads())},
-                  {"election-timeout", "500ms"},
-                  {"log-level", "info"},
-                  {"log-format", "text"},
-                  {"max-learners", "1"},
-                  {"enable-grpc-gateway", "true"},
-                  {"strict-reconfig-check", "true"},
-                  {"peer-tls", "false"},
-                  {"await-migration", "false"},
-                  {"auto-tls", "false"},
-                  {"anonymous-discovery", "true"},
-                  {"tls-min-version", "TLS1.2"},
-                  {"tls-max-version", "TLS1.3"},
-                  {"client-cert-auth", "false"}});
-    for (const char* name : {"auto-tls", "client-cert-auth", "anonymous-discovery", "enable-grpc-gateway",
-                             "strict-reconfig-check", "peer-tls", "await-migration"})
-        if (flags[name] != "true" && flags[name] != "false")
-            return invalid_setting(name + (": is true or false, not " + flags[name]));
-    auto listen = parse_server_urls("listen-client-urls", flags["listen-client-urls"]);
-    if (!listen) return listen.error();
-    Options options{.listen = std::move(*listen),
-                    .endpoints = items_of(flags["kvbus-endpoints"]),
-                    .gateway_key = flags["gateway-key"],
-                    .root_key = flags["root-key"]};
-    options.has_anonymous_discovery = flags["anonymous-discovery"] == "true";
-    if (flags.contains("advertise-client-urls")) {
-        auto advertised = parse_server_urls("advertise-client-urls", flags["advertise-client-urls"]);
-        if (!advertised) return advertised.error();
-        options.advertised = std::move(*advertised);
+Result<Options> check_options(const Flags& flags) {
+    if (const Result<void> checked = check_values(flags); !checked) return checked.error();
+    Options options{.listen = flags.listen_client_urls.value_or({*etcd_url_of(default_etcd_url)}),
+                    .advertised = *flags.advertise_client_urls,
+                    .listen_metrics = *flags.listen_metrics_urls,
+                    .has_anonymous_discovery = flags.anonymous_discovery.value_or(true),
+                    .serves_json = flags.enable_grpc_gateway.value_or(true),
+                    .is_reconfiguration_strict = flags.strict_reconfig_check.value_or(true),
+                    .awaits_migration = *flags.await_migration,
+                    .has_peer_tls = *flags.peer_tls,
+                    .endpoints = *flags.kvbus_endpoints,
+                    .root_endpoints = *flags.kvbus_endpoints,
+                    .gateway_key = flags.gateway_key,
+                    .root_key = flags.root_key,
+                    .threads = static_cast<std::uint32_t>(flags.api_threads.value_or(default_threads())),
+                    .progress_interval = flags.watch_progress_notify_interval.value_or(10min),
+                    .election_timeout = flags.election_timeout.value_or(500ms),
+                    .learners_max = static_cast<std::uint32_t>(flags.max_learners.value_or(1)),
+                    .request_bytes_max = flags.max_request_bytes.value_or(wire::limits::usual_request_bytes),
+                    .quota_bytes = *flags.quota_backend_bytes,
+                    .reply_memory_max = *flags.max_reply_memory,
+                    .log_level = flags.log_level.value_or(LogLevel::info),
+                    .log_format = flags.log_format.value_or(LogFormat::text)};
+    if (!flags.max_concurrent_streams.empty()) options.streams_max = *flags.max_concurrent_streams;
+    if (const wire::SocketDirectory sockets{flags.socket_dir}; !sockets.path.empty()) {
+        options.form = MemberForm::socket_dir;
+        options.endpoints = {sockets.url_of(wire::gateway_socket)};
+        options.root_endpoints = {sockets.url_of(wire::root_socket)};
+        options.gateway_key = options.root_key = "";
     }
-    if (const Result<void> read = read_member_settings(flags, options); !read) return read.error();
+    if (options.endpoints.empty())
+        return invalid_setting("kvbus-endpoints: is empty; name a member, or remove it");
     auto tls = tls_from(flags, options.has_tls());
     if (!tls) return tls.error();
     options.tls = std::move(*tls);
@@ -252,21 +236,6 @@ Result<Options> check_options(Flags flags) {
             "trusted-ca-file: checks no client, since no URL of listen-client-urls begins with https://");
     if (!options.root_key.empty() && options.gateway_key.empty())
         return invalid_setting("root-key: needs a gateway-key beside it");
-    const Result<Duration> interval = parse_duration(flags["watch-progress-notify-interval"]);
-    if (!interval || *interval <= Duration{})
-        return invalid_setting("watch-progress-notify-interval: is a time such as 5s or 10m");
-    options.progress_interval = *interval;
-    const Result<Duration> election_timeout = parse_duration(flags["election-timeout"]);
-    if (!election_timeout || *election_timeout <= Duration{} || *election_timeout > std::chrono::seconds{100})
-        return invalid_setting("election-timeout: is a time up to 100s, such as 500ms");
-    options.election_timeout = *election_timeout;
-    if (const Result<void> read = read_bounds(flags, options); !read) return read.error();
-    const auto level = parse_log_level(flags["log-level"]);
-    if (!level) return invalid_setting("log-level: is debug, info, warn or error, not " + flags["log-level"]);
-    options.log_level = *level;
-    if (flags["log-format"] != "text" && flags["log-format"] != "json")
-        return invalid_setting("log-format: is text or json, not " + flags["log-format"]);
-    options.log_format = flags["log-format"] == "json" ? LogFormat::json : LogFormat::text;
     return options;
 }
 

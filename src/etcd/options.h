@@ -3,7 +3,6 @@
 
 #include <cstdint>
 #include <filesystem>
-#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -14,7 +13,7 @@
 
 #include "base/log.h"
 #include "base/time.h"
-#include "config/etcd_urls.h"
+#include "config/typed_setting.h"
 #include "etcd/http/tls.h"
 #include "wire/limits.h"
 #include "wire/member_form.h"
@@ -55,11 +54,25 @@ struct Options {
     [[nodiscard]] bool reaches_one_node() const { return follows_etcd(form) || is_in_process; }
 };
 
-using Flags = std::map<std::string, std::string>;  // The keys are flag names without leading dashes.
+// The settings before they are checked. One that is not set has its default.
+struct Flags {
+    setting::Urls listen_client_urls, advertise_client_urls, listen_metrics_urls;
+    std::string cert_file, key_file, trusted_ca_file, client_crl_file, gateway_key, root_key, socket_dir;
+    setting::List client_cert_allowed_hostname, cipher_suites, kvbus_endpoints;
+    setting::TlsVersion tls_min_version, tls_max_version;
+    setting::Switch auto_tls, client_cert_auth, peer_tls;
+    setting::Switch enable_grpc_gateway, anonymous_discovery, strict_reconfig_check, await_migration;
+    setting::Number max_concurrent_streams, max_learners, api_threads;
+    setting::Size quota_backend_bytes, max_reply_memory, max_request_bytes;
+    setting::Time watch_progress_notify_interval, election_timeout;
+    setting::Level log_level;
+    setting::Format log_format;
+};
 
 struct Setting {
     std::string_view name;
-    std::string_view value;  // It is empty for a boolean flag.
+    std::optional<setting::Field<Flags>> field;  // None: only the command line of kvetcd reads the setting.
+    std::string_view value;                      // It is empty for a boolean flag.
     std::string_view help;
     bool is_flag_only = false;
 };
@@ -70,6 +83,6 @@ struct Setting {
 [[nodiscard]] std::string find_gateway_key(const std::filesystem::path& config);
 
 // Fills in the defaults. Errors: invalid_argument, with the setting and the remedy.
-[[nodiscard]] Result<Options> check_options(Flags flags);
+[[nodiscard]] Result<Options> check_options(const Flags& flags);
 
 }  // namespace kvbus::etcd

@@ -115,7 +115,7 @@ Result<CommandLine> command_line_with(GivenSettings given) {
     };
     for (const FlagText& flag : flag_texts()) {
         if (!value_of(flag.name).empty() && given.origins.emplace(flag.name, variable_of(flag.name)).second)
-            flag.in(given.flags) = value_of(flag.name);
+            flag.parse_into(given.flags, value_of(flag.name));
     }
     auto settings = with_file(given, value_of("config"));
     if (!settings.ok()) return settings.error();
@@ -138,13 +138,14 @@ std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* 
         "or in the TOML file of --config. SIGHUP reloads the marked settings from that file.\n"
         "Example: kvd --name n1 --data-dir /var/lib/kvbus\n"
         "         kvd dev            (three members on this machine, for trying things out)");
+    std::map<std::string, std::string> texts;
     for (const auto& flag : flag_texts()) {
-        auto& value = flag.in(line.without_file.flags);
+        std::string& value = texts[flag.name] = flag.text_in(line.without_file.flags);
         const std::string name = "--" + std::string(flag.name);
         const std::string help = flag.help + std::string(changes_while_running(flag.name) ? " [SIGHUP]" : "");
-        auto* option = flag.is_switch ? app.add_flag(name, value, help) : app.add_option(name, value, help);
+        auto* option = flag.is_switch() ? app.add_flag(name, value, help) : app.add_option(name, value, help);
         option->envname(variable_of(flag.name))->group(help_group_of(flag));
-        if (!value.empty() && !flag.is_switch) option->capture_default_str();
+        if (!value.empty() && !flag.is_switch()) option->capture_default_str();
     }
     app.add_option("--config", line.config_path, "TOML file with flags' names as keys")
         ->envname("KVD_CONFIG");
@@ -196,6 +197,8 @@ std::variant<CommandLine, Exit> parse_command_line(int argc, const char* const* 
         return refuse(explain(app, error));
     }
     line.without_file.origins = origins_in(app, *words);
+    for (const auto& [name, origin] : line.without_file.origins)
+        find_flag(name)->parse_into(line.without_file.flags, texts[name]);
     auto settings = with_file(line.without_file, line.config_path);
     if (!settings.ok()) return refuse(settings.error().message);
     line.settings = std::move(*settings);

@@ -1,7 +1,6 @@
 #include "kvd/config.h"
 
 #include <algorithm>
-#include <charconv>
 #include <filesystem>
 #include <optional>
 #include <string_view>
@@ -11,7 +10,6 @@
 
 #include "base/hash.h"
 #include "bus/url.h"
-#include "config/etcd_urls.h"
 #include "kvd/api/api_settings.h"
 #include "kvd/keys.h"
 #include "kvd/witness/witness_settings.h"
@@ -22,6 +20,8 @@
 
 namespace kvbus::kvd {
 namespace {
+
+using namespace std::chrono_literals;
 
 constexpr std::uint64_t memory_budget_min = 64 << 20;
 constexpr std::uint64_t priority_max = 1000;
@@ -54,17 +54,14 @@ bool is_valid_name(const Flags& flags, std::string_view name) {
                                                 : wire::is_member_name(name);
 }
 
-// NAME=URL[,NAME=URL…], sorted by name.
-Result<std::vector<Member>> parse_members(const Flags& flags, std::string_view flag, std::string_view text) {
-    std::vector<Member> members;
-    for (const std::string_view part : list_items(text)) {
-        const auto equals = part.find('=');
-        if (equals == std::string_view::npos || !is_valid_name(flags, part.substr(0, equals)) ||
-            !is_reachable_url(part.substr(equals + 1)))
-            return bad(flag, part, "NAME=tcp://HOST:PORT");
-        members.push_back(
-            {{}, std::string(part.substr(0, equals)), std::string(part.substr(equals + 1)), {}});
-    }
+// Sorted by name.
+Result<std::vector<Member>> check_members(const Flags& flags, std::string_view flag,
+                                          const setting::Members& given) {
+    if (given.is_malformed()) return bad(flag, given.error(), "NAME=tcp://HOST:PORT");
+    std::vector<Member> members = *given;
+    for (const Member& member : members)
+        if (!is_valid_name(flags, member.name) || !is_reachable_url(member.peer_url))
+            return bad(flag, member.name + "=" + member.peer_url, "NAME=tcp://HOST:PORT");
     std::ranges::sort(members, {}, &Member::name);
     for (std::size_t i = 0; i < members.size(); ++i) {
         for (std::size_t j = 0; j < i; ++j) {
@@ -131,19 +128,13 @@ Result<void> check_plain_port(const Flags& flags, Config& config) {
 Result<void> check_security(const Flags& flags, Config& config) {
     if (auto plain = check_plain_port(flags, config); !plain) return plain;
     if (auto sockets = check_socket_dir(flags, config); !sockets) return sockets;
-    if (flags.require_keys != "true" && flags.require_keys != "false")
-        return bad("require-keys", flags.require_keys, "true or false");
     config.replaced_keys = flags.replace_keys;
-    config.requires_keys = flags.require_keys == "true";
     constexpr std::string_view levels[] = {"off", "changes", "writes"};
     const auto* level = std::ranges::find(levels, flags.audit);
     if (level == std::end(levels)) return bad("audit", flags.audit, "one of off, changes, writes");
     config.audit = static_cast<AuditLevel>(level - levels);
     config.audit_file = flags.audit_file;
-    if (flags.http_public != "true" && flags.http_public != "false")
-        return bad("http-public", flags.http_public, "true or false");
-    config.is_http_public = flags.http_public == "true" ||
-                            (flags.keys.empty() && !follows_etcd(config.form)) ||
+    config.is_http_public = config.is_http_public || (flags.keys.empty() && config.form == MemberForm::kvd) ||
                             (config.listen_http && wire::is_loopback(*config.listen_http));
     return check_keys(flags, config);
 }
@@ -164,62 +155,91 @@ Result<std::string> advertised(std::string_view flag, const std::string& given,
     return given;
 }
 
+Result<void> check_advertised_etcd(const setting::Urls& urls, Config& config) {
+    const auto invalid = [](const std::string& why) {
+        return Error{Code::invalid_argument, "--advertise-etcd, or the URLs of [etcd]: " + why};
+    };
+    if (urls.is_malformed() && !urls.empty()) return invalid(urls.error());
+    for (const EtcdUrl& url : *urls)
+        if (!wire::is_reachable(url.address))
+            return invalid("clients cannot connect to " + text_of(url) +
+                           "; name this machine's address in advertise-client-urls");
+    config.advertise_etcd = text_of(*urls);
+    if (config.advertise_etcd.size() <= wire::limits::etcd_urls_bytes_max) return {};
+    return invalid("they take more than 1 KiB; name fewer");
+}
+
 // An operator who has tuned the other two times gets exactly those.
-Result<void> check_leader_timeout(const Flags& flags, Config& config) {
+Result<void> check_timing(const Flags& flags, Config& config) {
+    if (config.election_timeout < 5 * config.heartbeat_interval)
+        return bad("election-timeout", flags.election_timeout.text(),
+                   "at least five heartbeat intervals (" + flags.heartbeat_interval.text() + " each)");
     if (flags.leader_timeout.empty()) {
         const bool is_tuned = config.heartbeat_interval != raft::Config{}.heartbeat_interval ||
                               config.election_timeout != raft::Config{}.election_timeout_min;
         config.leader_timeout = is_tuned ? Duration{} : leader_timeout_default;
         return {};
     }
-    const auto parsed = parse_duration(flags.leader_timeout);
     const Duration low = 5 * config.heartbeat_interval;
     const Duration high = config.election_timeout - 2 * config.heartbeat_interval;
-    if (!parsed.ok() || (*parsed != Duration{} && (*parsed < low || *parsed > high)))
-        return bad("leader-timeout", flags.leader_timeout,
+    if (!flags.leader_timeout.is_within(0s, 0s) && !flags.leader_timeout.is_within(low, high))
+        return bad("leader-timeout", flags.leader_timeout.text(),
                    "a time from five heartbeat intervals (" + duration_text(low) +
                        ") to two below --election-timeout (" + duration_text(high) + "), or 0s for none");
-    config.leader_timeout = *parsed;
+    config.leader_timeout = *flags.leader_timeout;
     return {};
 }
 
-Result<void> check_timing(const Flags& flags, Config& config) {
-    struct Wish {
-        std::string_view flag;
-        const std::string& text;
-        Duration& value;
-        Duration low, high;
-        std::string_view range;
+// Takes the settings that depend on no other, and reports the first wrong one.
+Result<void> check_values(const Flags& flags, Config& config) {
+    Result<void> result;
+    const auto take = [&](const char* flag, const auto& given, std::string_view wanted, bool fits = true) {
+        if (result.ok() && (given.is_malformed() || !fits)) result = bad(flag, given.text(), wanted);
+        return *given;
     };
-    using std::chrono::milliseconds;
-    using std::chrono::seconds;
-    const Wish wishes[] = {
-        {"heartbeat-interval", flags.heartbeat_interval, config.heartbeat_interval, milliseconds{5},
-         seconds{10}, "a time from 5ms to 10s, such as 50ms"},
-        {"election-timeout", flags.election_timeout, config.election_timeout, milliseconds{50}, seconds{100},
-         "a time from 50ms to 100s, such as 500ms"},
-        {"request-timeout", flags.request_timeout, config.request_timeout, milliseconds{1}, seconds{60},
-         "a time from 1ms to 60s, such as 5s"},
+    const auto number = [&](const char* flag, const setting::Number& given, std::uint64_t low,
+                            std::uint64_t high) {
+        return take(flag, given, "a number from " + std::to_string(low) + " to " + std::to_string(high),
+                    given.is_within(low, high));
     };
-    for (const auto& wish : wishes) {
-        const auto parsed = parse_duration(wish.text);
-        if (!parsed.ok() || *parsed < wish.low || *parsed > wish.high)
-            return bad(wish.flag, wish.text, wish.range);
-        wish.value = *parsed;
-    }
-    if (config.election_timeout < 5 * config.heartbeat_interval)
-        return bad("election-timeout", flags.election_timeout,
-                   "at least five heartbeat intervals (" + flags.heartbeat_interval + " each)");
-    return check_leader_timeout(flags, config);
-}
-
-// A whole number from `low` to `high`.
-template <class Number>
-Result<Number> number_of(std::string_view flag, const std::string& text, Number low, Number high) {
-    const auto number = leading_number<Number>(text);
-    if (!number || !number->second.empty() || number->first < low || number->first > high)
-        return bad(flag, text, "a number from " + std::to_string(low) + " to " + std::to_string(high));
-    return number->first;
+    const auto time = [&](const char* flag, const setting::Time& given, Duration low, Duration high,
+                          Duration usual) {
+        return take(flag, given,
+                    "a time from " + duration_text(low) + " to " + duration_text(high) + ", such as " +
+                        duration_text(usual),
+                    given.is_within(low, high));
+    };
+    config.requires_keys = take("require-keys", flags.require_keys, "true or false");
+    config.is_http_public = take("http-public", flags.http_public, "true or false");
+    config.stays_learner = take("no-auto-promote", flags.no_auto_promote, "true or false");
+    config.is_witness = take("witness", flags.witness, "true or false");
+    take("serve-etcd", flags.serve_etcd, "true or false");
+    config.heartbeat_interval = time("heartbeat-interval", flags.heartbeat_interval, 5ms, 10s, 50ms);
+    config.election_timeout = time("election-timeout", flags.election_timeout, 50ms, 100s, 500ms);
+    config.request_timeout = time("request-timeout", flags.request_timeout, 1ms, 60s, 5s);
+    config.disk_free_bytes_min = take("disk-free-min", flags.disk_free_min, "a size such as 64MiB");
+    config.snapshots.log_bytes_min = take("snapshot-log-bytes", flags.snapshot_log_bytes,
+                                          "a size of at least 1MiB, such as 64MiB, or 0 for no snapshots",
+                                          !flags.snapshot_log_bytes.is_within(1, snapshot_log_bytes_min - 1));
+    config.snapshots.log_percent = number("snapshot-log-percent", flags.snapshot_log_percent, 0, 1000);
+    config.snapshots.log_bytes_kept =
+        take("snapshot-log-kept", flags.snapshot_log_kept, "a size such as 16MiB");
+    config.request_bytes_max = take("max-request-bytes", flags.max_request_bytes,
+                                    "a size from 1 to " + bytes_text(wire::limits::request_bytes_max),
+                                    flags.max_request_bytes.is_within(1, wire::limits::request_bytes_max));
+    config.history.revisions_max = number("history-revisions", flags.history_revisions, 0, 1ULL << 40);
+    config.history.age_max =
+        take("history-age", flags.history_age, "a time such as 90s or 24h, or 0s for no bound");
+    config.txn_operations_max =
+        number("max-txn-ops", flags.max_txn_ops, 1, wire::limits::txn_operations_setting_max);
+    config.held_level.value = number("hold-level", flags.hold_level, 0, machine::level_newest.value);
+    config.leader_priority = number("leader-priority", flags.leader_priority, 0, priority_max);
+    if (!flags.io_threads.empty())
+        config.io_threads = static_cast<int>(number("io-threads", flags.io_threads, 1, 8));
+    config.archive_age = take("archive-age", flags.archive_age, "a time such as 192h, or 0s for no bound");
+    config.log_level = take("log-level", flags.log_level, "one of debug, info, warn, error");
+    config.log_format = take("log-format", flags.log_format, "text or json");
+    return result;
 }
 
 Result<void> check_memory(const Flags& flags, Config& config) {
@@ -278,13 +298,7 @@ Result<void> check_history(const Flags& flags, Config& config) {
         config.warnings.push_back("--history-bytes is not below --memory-limit (" +
                                   std::to_string(config.memory_limit_bytes >> 20) +
                                   " MiB here), so the history is compacted before it has that size");
-    const auto revisions =
-        number_of<std::uint64_t>("history-revisions", flags.history_revisions, 0, std::uint64_t{1} << 40);
-    if (!revisions.ok()) return revisions.error();
-    const auto age = parse_duration(flags.history_age);
-    if (!age.ok())
-        return bad("history-age", flags.history_age, "a time such as 90s or 24h, or 0s for no bound");
-    config.history = {.bytes_max = *bytes, .revisions_max = *revisions, .age_max = *age};
+    config.history.bytes_max = *bytes;
 
     // Kubernetes compacts by itself, and relies on five minutes of history.
     const std::string usual_age_min = flags.has_etcd_section && flags.form == MemberForm::kvd ? "10m" : "0s";
@@ -296,26 +310,7 @@ Result<void> check_history(const Flags& flags, Config& config) {
     return {};
 }
 
-Result<void> check_snapshots(const Flags& flags, node::SnapshotPolicy& snapshots) {
-    const auto bytes = parse_bytes(flags.snapshot_log_bytes);
-    if (!bytes.ok() || (*bytes > 0 && *bytes < snapshot_log_bytes_min))
-        return bad("snapshot-log-bytes", flags.snapshot_log_bytes,
-                   "a size of at least 1MiB, such as 64MiB, or 0 for no snapshots");
-    const auto percent =
-        number_of<std::uint64_t>("snapshot-log-percent", flags.snapshot_log_percent, 0, 1000);
-    if (!percent.ok()) return percent.error();
-    const auto kept = parse_bytes(flags.snapshot_log_kept);
-    if (!kept.ok()) return bad("snapshot-log-kept", flags.snapshot_log_kept, "a size such as 16MiB");
-    snapshots.log_bytes_min = *bytes;
-    snapshots.log_percent = *percent;
-    snapshots.log_bytes_kept = *kept;
-    return {};
-}
-
 Result<void> check_archive(const Flags& flags, Config& config) {
-    const auto age = parse_duration(flags.archive_age);
-    if (!age.ok()) return bad("archive-age", flags.archive_age, "a time such as 192h, or 0s for no bound");
-    config.archive_age = *age;
     if (flags.archive_dir.empty()) return {};
     config.archive_dir = flags.archive_dir;
     std::error_code unknown;
@@ -326,16 +321,6 @@ Result<void> check_archive(const Flags& flags, Config& config) {
         return bad("archive-dir", flags.archive_dir,
                    "outside of --data-dir, which a restore replaces; try /var/lib/kvbus-archive");
     return check_directory("archive-dir", flags.archive_dir);
-}
-
-Result<void> check_log(const Flags& flags, Config& config) {
-    const auto level = parse_log_level(flags.log_level);
-    if (!level) return bad("log-level", flags.log_level, "one of debug, info, warn, error");
-    config.log_level = *level;
-    if (flags.log_format != "text" && flags.log_format != "json")
-        return bad("log-format", flags.log_format, "text or json");
-    config.log_format = flags.log_format == "json" ? LogFormat::json : LogFormat::text;
-    return {};
 }
 
 // The identity follows from what all nodes are started with, so that nobody has to hand out numbers.
@@ -371,18 +356,15 @@ Result<void> derive_identity(const Flags& flags, Config& config) {
 Result<void> check_join(const Flags& flags, Config& config) {
     // As in etcd, the founders that kvbus-etcd names count only for an empty data directory.
     config.is_founder = !flags.initial_cluster.empty() && flags.join.empty() && !follows_etcd(config.form);
-    if (flags.no_auto_promote != "true" && flags.no_auto_promote != "false")
-        return bad("no-auto-promote", flags.no_auto_promote, "true or false");
-    config.stays_learner = flags.no_auto_promote == "true";
     if (flags.join.empty()) return {};
-    for (const std::string_view part : list_items(flags.join)) {
+    for (const std::string& part : *flags.join) {
         if (!is_reachable_url(part))
             return bad("join", part, "the client URL of a node that runs, tcp://HOST:PORT");
         // The same list may be given to all nodes.
         if (part != config.advertise_client) config.join.emplace_back(part);
     }
     if (config.join.empty())
-        return bad("join", flags.join, "another node's: it is this one's --advertise-client");
+        return bad("join", flags.join.text(), "another node's: it is this one's --advertise-client");
     return {};
 }
 
@@ -432,6 +414,7 @@ Result<Config> check(const Flags& flags) {
     config.data_dir = flags.data_dir.empty() ? flags.name + ".kvbus" : flags.data_dir;
     if (auto checked = check_listening(flags, config); !checked.ok()) return checked.error();
 
+    if (auto checked = check_values(flags, config); !checked.ok()) return checked.error();
     if (auto checked = check_security(flags, config); !checked.ok()) return checked.error();
     auto client_url = advertised("advertise-client",
                                  follows_etcd(config.form) ? flags.advertise_peer : flags.advertise_client,
@@ -443,62 +426,34 @@ Result<Config> check(const Flags& flags) {
     config.advertise_peer = *peer_url;
     config.advertised_peer = flags.advertised_peer;
     config.token_lifetime = flags.token_lifetime;
-    const auto etcd_urls = advertised_etcd_urls(flags.advertise_etcd);
-    if (!etcd_urls.ok()) return etcd_urls.error();
-    config.advertise_etcd = *etcd_urls;
+    if (auto checked = check_advertised_etcd(flags.advertise_etcd, config); !checked) return checked.error();
 
-    auto members = parse_members(flags, "initial-cluster",
-                                 flags.initial_cluster.empty() || !flags.join.empty()
-                                     ? flags.name + "=" + config.advertise_peer
-                                     : flags.initial_cluster);
+    const setting::Members alone{{Member{{}, flags.name, config.advertise_peer}}, ""};
+    const bool names_founders = !flags.initial_cluster.empty() && flags.join.empty();
+    auto members = check_members(flags, "initial-cluster", names_founders ? flags.initial_cluster : alone);
     if (!members.ok()) return members.error();
     config.members = std::move(*members);
     if (auto derived = derive_identity(flags, config); !derived.ok()) return derived.error();
     if (!flags.new_addresses.empty()) {
-        auto moved = parse_members(flags, "new-addresses", flags.new_addresses);
+        auto moved = check_members(flags, "new-addresses", flags.new_addresses);
         if (!moved.ok()) return moved.error();
         config.moved = std::move(*moved);
         const auto self = std::ranges::find(config.moved, config.name, &Member::name);
         if (self == config.moved.end() || self->peer_url != config.advertise_peer) {
-            return bad("new-addresses", flags.new_addresses,
+            return bad("new-addresses", flags.new_addresses.text(),
                        "the addresses of all members, with " + config.name + "=" + config.advertise_peer +
                            ", which is this node's --advertise-peer (by default its --listen-peer)");
         }
     }
     if (auto joined = check_join(flags, config); !joined.ok()) return joined.error();
     if (auto timing = check_timing(flags, config); !timing.ok()) return timing.error();
-
-    const auto floor = parse_bytes(flags.disk_free_min);
-    if (!floor.ok()) return bad("disk-free-min", flags.disk_free_min, "a size such as 64MiB");
-    config.disk_free_bytes_min = *floor;
-
-    if (auto snapshots = check_snapshots(flags, config.snapshots); !snapshots.ok()) return snapshots.error();
-    const auto request_bytes = parse_request_bytes(flags.max_request_bytes);
-    if (!request_bytes)
-        return bad("max-request-bytes", flags.max_request_bytes, request_bytes.error().message);
-    config.request_bytes_max = *request_bytes;
     if (auto budget = check_budget(flags, config); !budget.ok()) return budget.error();
-    const auto operations =
-        number_of<std::size_t>("max-txn-ops", flags.max_txn_ops, 1, wire::limits::txn_operations_setting_max);
-    if (!operations.ok()) return operations.error();
-    config.txn_operations_max = *operations;
-    const auto held =
-        number_of<std::uint64_t>("hold-level", flags.hold_level, 0, machine::level_newest.value);
-    if (!held.ok()) return held.error();
-    config.held_level = machine::Level{*held};
-    const auto priority = number_of<std::uint64_t>("leader-priority", flags.leader_priority, 0, priority_max);
-    if (!priority.ok()) return priority.error();
-    config.leader_priority = *priority;
-    const auto threads = flags.io_threads.empty() ? 1 : number_of<int>("io-threads", flags.io_threads, 1, 8);
-    if (!threads.ok()) return threads.error();
-    config.io_threads = *threads;
     if (auto archive = check_archive(flags, config); !archive.ok()) return archive.error();
     auto disk_history = parse_disk_history(flags.disk_history, flags.disk_history_skip);
     if (!disk_history.ok()) return disk_history.error();
     config.disk_history = std::move(*disk_history);
-    if (auto log = check_log(flags, config); !log.ok()) return log.error();
     if (auto api = check_api(flags, config); !api.ok()) return api.error();
-    if (auto witness = check_witness(flags, config); !witness.ok()) return witness.error();
+    if (auto witness = check_witness(config); !witness.ok()) return witness.error();
     return config;
 }
 

@@ -14,7 +14,7 @@
 
 #include "base/log.h"
 #include "base/time.h"
-#include "config/setting_values.h"
+#include "config/typed_setting.h"
 #include "etcd/certificates/expiry.h"
 #include "etcd/options.h"
 #include "kvd/history/history_settings.h"
@@ -119,51 +119,51 @@ struct Flags {
     std::string listen_client = "tcp://127.0.0.1:4370";
     std::string listen_peer = "tcp://127.0.0.1:4371";
     std::string listen_http;  // HOST:PORT; default: none
-    std::string http_public = "false";
+    setting::Switch http_public = "false";
     std::string listen_plain;  // default: none
     std::string socket_dir;    // default: none
     std::string keys;          // default: kvd/keys.h
-    std::string require_keys = "false";
+    setting::Switch require_keys = "false";
     std::string replace_keys;  // default: none
     std::string audit = "changes";
     std::string audit_file;        // default: the node's log
     std::string advertise_client;  // default: what it listens on
     std::string advertise_peer;
-    std::string advertise_etcd;   // default: by the file's section [etcd], or none
-    std::string initial_cluster;  // default: this node alone
-    std::string join;             // URL[,URL…]; default: none
-    std::string new_addresses;    // NAME=URL[,…]; default: none
-    std::string no_auto_promote = "false";
-    std::string witness = "false";
+    setting::Urls advertise_etcd;      // default: by the file's section [etcd], or none
+    setting::Members initial_cluster;  // default: this node alone
+    setting::List join;                // URL[,URL…]; default: none
+    setting::Members new_addresses;    // NAME=URL[,…]; default: none
+    setting::Switch no_auto_promote = "false";
+    setting::Switch witness = "false";
     std::string initial_witness;  // default: none
-    std::string leader_priority = "0";
-    std::string hold_level = "0";
+    setting::Number leader_priority = "0";
+    setting::Number hold_level = "0";
     std::string initial_cluster_token = "kvbus";
-    std::string heartbeat_interval = duration_text(raft::Config{}.heartbeat_interval);
-    std::string election_timeout = duration_text(raft::Config{}.election_timeout_min);
-    std::string leader_timeout;  // default: 350ms while the two above have their defaults, else none
-    std::string request_timeout = duration_text(node::Config{}.request_timeout);
-    std::string disk_free_min = bytes_text(node::Config{}.disk_free_bytes_min);
+    setting::Time heartbeat_interval = duration_text(raft::Config{}.heartbeat_interval);
+    setting::Time election_timeout = duration_text(raft::Config{}.election_timeout_min);
+    setting::Time leader_timeout;  // default: 350ms while the two above have their defaults, else none
+    setting::Time request_timeout = duration_text(node::Config{}.request_timeout);
+    setting::Size disk_free_min = bytes_text(node::Config{}.disk_free_bytes_min);
     std::string memory_budget = "100%";
     std::string memory_limit = "auto";
     std::string history_bytes = "auto";
     std::string history_min_age = "auto";
-    std::string history_revisions = "0";
-    std::string history_age = "0s";
+    setting::Number history_revisions = "0";
+    setting::Time history_age = "0s";
     std::string disk_history = "auto";
     std::string disk_history_skip = "/registry/events/,/registry/leases/,/registry/masterleases/";
-    std::string snapshot_log_bytes = bytes_text(node::SnapshotPolicy{}.log_bytes_min);
-    std::string snapshot_log_percent = std::to_string(node::SnapshotPolicy{}.log_percent);
-    std::string snapshot_log_kept = bytes_text(node::SnapshotPolicy{}.log_bytes_kept);
+    setting::Size snapshot_log_bytes = bytes_text(node::SnapshotPolicy{}.log_bytes_min);
+    setting::Number snapshot_log_percent = std::to_string(node::SnapshotPolicy{}.log_percent);
+    setting::Size snapshot_log_kept = bytes_text(node::SnapshotPolicy{}.log_bytes_kept);
     std::string archive_dir;  // default: none
-    std::string archive_age = "192h";
-    std::string max_request_bytes = bytes_text(node::Config{}.request_bytes_max);
-    std::string max_txn_ops = std::to_string(node::Config{}.txn_operations_max);
-    std::string io_threads = "1";
-    std::string log_level = "info";
-    std::string log_format = "text";
-    std::string serve_etcd = "false";
-    etcd::Flags api{};  // the settings of etcd's API; an empty one has its default
+    setting::Time archive_age = "192h";
+    setting::Size max_request_bytes = bytes_text(node::Config{}.request_bytes_max);
+    setting::Number max_txn_ops = std::to_string(node::Config{}.txn_operations_max);
+    setting::Number io_threads = "1";
+    setting::Level log_level = "info";
+    setting::Format log_format = "text";
+    setting::Switch serve_etcd = "false";
+    etcd::Flags api{};  // the settings of etcd's API
 
     // These have no flag.
     bool has_etcd_section = false;      // in the file

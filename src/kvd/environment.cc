@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <cctype>
-#include <regex>
 
 #include "base/nearest_name.h"
 
@@ -22,11 +21,12 @@ std::string variable_of(std::string_view flag) {
 
 // Kubernetes: "Discovering services", environment variables. Docker: "Legacy container links".
 bool is_service_link(std::string_view variable, std::string_view value) {
-    static const std::regex always(
-        "KVD_(.+_)?(SERVICE_HOST|SERVICE_PORT(_.+)?|PORT_[0-9]+_(TCP|UDP|SCTP)(_.+)?|ENV_.+)");
-    static const std::regex by_value("KVD_(.+_)?(PORT=[a-z]+://.*|NAME=/.*)");
-    const std::string name(variable);
-    return std::regex_match(name, always) || std::regex_match(name + "=" + std::string(value), by_value);
+    const auto has = [&](std::string_view part) { return variable.find(part) != variable.npos; };
+    const auto has_port = [&](const char* protocol) { return has("_PORT_") && has(protocol); };
+    return variable.ends_with("_SERVICE_HOST") || has("_SERVICE_PORT") || has("_ENV_") || has_port("_TCP") ||
+           has_port("_UDP") || has_port("_SCTP") ||
+           (variable.ends_with("_PORT") && value.find("://") != value.npos) ||
+           (variable.ends_with("_NAME") && value.starts_with('/'));
 }
 
 Result<std::vector<std::string>> unknown_variables(std::span<const std::string> environment,

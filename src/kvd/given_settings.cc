@@ -4,8 +4,7 @@
 
 #include "base/log.h"
 #include "base/nearest_name.h"
-#include "config/etcd_urls.h"
-#include "config/settings_file.h"
+#include "base/overloaded.h"
 #include "kvd/keys.h"
 
 namespace kvbus::kvd {
@@ -20,11 +19,11 @@ constexpr FlagText all_flags[] = {
     {"listen-http", &Flags::listen_http,
      "Where the status page, /metrics and /health are served, HOST:PORT (default: off)"},
     {"http-public", &Flags::http_public,
-     "With authentication: serve the status page and metrics beyond loopback, to anyone", true},
+     "With authentication: serve the status page and metrics beyond loopback, to anyone"},
     {"keys", &Flags::keys,
      "This member's key file, from 'kvctl keys' (default: the systemd credential kvd.key, or FILE.key beside "
      "--config FILE.toml)"},
-    {"require-keys", &Flags::require_keys, "Refuse to listen beyond loopback without authentication", true},
+    {"require-keys", &Flags::require_keys, "Refuse to listen beyond loopback without authentication"},
     {"replace-keys", &Flags::replace_keys,
      "Replace the stored credentials with this fingerprint, which kvd logs"},
     {"listen-plain", &Flags::listen_plain,
@@ -40,7 +39,7 @@ constexpr FlagText all_flags[] = {
      "Where etcd's clients reach this member, URL,… (default: as the section [etcd] of --config "
      "says)"},
     {"serve-etcd", &Flags::serve_etcd,
-     "Serve etcd's API in this process, as the section [etcd] of --config says", true},
+     "Serve etcd's API in this process, as the section [etcd] of --config says"},
     {"initial-cluster", &Flags::initial_cluster,
      "All members, NAME=URL,…, the same text on each (default: this member alone)"},
     {"join", &Flags::join,
@@ -51,12 +50,10 @@ constexpr FlagText all_flags[] = {
      "down"},
     {"no-auto-promote", &Flags::no_auto_promote,
      "After joining, stay a learner until 'kvctl member promote'; otherwise the member votes as soon as it "
-     "has caught up",
-     true},
+     "has caught up"},
     {"initial-cluster-token", &Flags::initial_cluster_token,
      "Distinguishes clusters with the same initial members"},
-    {"witness", &Flags::witness, "This member is a witness: it votes, but holds no data and serves no keys",
-     true},
+    {"witness", &Flags::witness, "This member is a witness: it votes, but holds no data and serves no keys"},
     {"initial-witness", &Flags::initial_witness,
      "The name of the witness in --initial-cluster, the same on each member (default: none)"},
     {"leader-priority", &Flags::leader_priority,
@@ -116,14 +113,19 @@ constexpr std::string_view changing_flags[] = {
 Result<void> add_setting(GivenSettings& given, const FlagText& flag, const FileSetting& setting) {
     if (!given.origins.emplace(flag.name, setting.place).second) return {};
     if (!setting.text) return setting.text.error();
-    flag.in(given.flags) = *setting.text;
+    flag.parse_into(given.flags, *setting.text);
     return {};
+}
+
+void advertise_first(Flags& flags, const setting::Urls& advertised, const setting::Urls& listen) {
+    for (const setting::Urls& urls : {advertised, listen, setting::Urls(std::string(default_etcd_url))})
+        if (flags.advertise_etcd.empty()) flags.advertise_etcd = urls;
 }
 
 // Without --serve-etcd, the section is for a stand-alone kvetcd to check.
 Result<void> add_etcd_section(GivenSettings& given, const Settings& section) {
     given.flags.has_etcd_section = true;
-    const bool serves = given.flags.serve_etcd == "true";
+    const bool serves = *given.flags.serve_etcd;
     for (const auto& [key, setting] : section) {
         const FlagText* flag = find_flag(key);
         // A line that was added at the end of the file has come into the section.
@@ -137,17 +139,17 @@ Result<void> add_etcd_section(GivenSettings& given, const Settings& section) {
                          setting.place + ": [etcd] has no key '" + key + "'" + suggestion(key, flag_names())};
         if (auto added = add_setting(given, *flag, setting); !added) return added;
     }
-    if (!serves && given.flags.advertise_etcd.empty()) given.flags.advertise_etcd = etcd_urls_in(section);
+    if (!serves)
+        advertise_first(given.flags, text_in(section, "advertise-client-urls"),
+                        text_in(section, "listen-client-urls"));
     return {};
 }
 
 void complete_api(Flags& flags, const std::string& path) {
     flags.has_etcd_section = true;
-    for (const std::string& urls :
-         {flags.api["advertise-client-urls"], flags.api["listen-client-urls"], std::string(default_etcd_url)})
-        if (flags.advertise_etcd.empty()) flags.advertise_etcd = urls;
-    if (!flags.keys.empty() && flags.api["gateway-key"].empty())
-        flags.api["gateway-key"] = etcd::find_gateway_key(path);
+    advertise_first(flags, flags.api.advertise_client_urls, flags.api.listen_client_urls);
+    if (!flags.keys.empty() && flags.api.gateway_key.empty())
+        flags.api.gateway_key = etcd::find_gateway_key(path);
 }
 
 Result<void> add_file(GivenSettings& given, const std::string& path) {
@@ -178,7 +180,7 @@ Result<void> check_empty(const GivenSettings& given) {
          given.flags.join.empty() ? "leave it out for a cluster of this node alone" : nullptr}};
     for (const auto& [name, remedy] : remedies) {
         if (remedy != nullptr && given.origins.contains(name) &&
-            (given.flags.*find_flag(name)->value).empty())
+            find_flag(name)->text_in(given.flags).empty())
             return located({Code::invalid_argument, "--" + name + ": is empty; " + remedy}, given.origins);
     }
     return {};
@@ -186,13 +188,20 @@ Result<void> check_empty(const GivenSettings& given) {
 
 }  // namespace
 
-std::string& FlagText::in(Flags& flags) const {
-    return is_api_setting() ? flags.api[name] : flags.*value;
+bool FlagText::is_switch() const {
+    return is_api_setting() ? holds_alternative<setting::Switch etcd::Flags::*>(get<1>(field))
+                            : holds_alternative<setting::Switch Flags::*>(get<0>(field));
 }
 
-std::string FlagText::in(const Flags& flags) const {
-    if (!is_api_setting()) return flags.*value;
-    return flags.api.contains(name) ? flags.api.at(name) : "";
+std::string FlagText::text_in(const Flags& flags) const {
+    return visit(Overloaded{[](const std::string& text) { return text; },
+                            [](const auto& value) { return value.text(); }},
+                 flags);
+}
+
+// An empty setting of etcd's API has its default.
+void FlagText::parse_into(Flags& flags, const std::string& text) const {
+    visit([&]<class T>(T& value) { value = is_api_setting() && text.empty() ? T() : T(text); }, flags);
 }
 
 std::span<const FlagText> flag_texts() {
@@ -200,7 +209,7 @@ std::span<const FlagText> flag_texts() {
         std::vector<FlagText> all(std::begin(all_flags), std::end(all_flags));
         for (const etcd::Setting& setting : etcd::setting_table())
             if (!setting.is_flag_only && setting.name != "kvbus-endpoints")
-                all.push_back({setting.name.data(), nullptr, setting.help.data(), setting.value.empty()});
+                all.push_back({setting.name.data(), *setting.field, setting.help.data()});
         return all;
     }();
     return table;
@@ -227,7 +236,7 @@ Result<GivenSettings> with_file(GivenSettings given, const std::string& path) {
         return Error{added.error().code, "--config: " + added.error().message};
     if (const auto checked = check_empty(given); !checked) return checked.error();
     if (given.flags.keys.empty()) given.flags.keys = find_key_file(path);
-    if (given.flags.serve_etcd == "true") complete_api(given.flags, path);
+    if (*given.flags.serve_etcd) complete_api(given.flags, path);
     return given;
 }
 

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "base/background.h"
+#include "base/check.h"
 #include "base/log.h"
 
 namespace kvbus::kvd {
@@ -37,9 +38,9 @@ Result<Reloader::Loaded> Reloader::load(const GivenSettings& without_file, const
     if (!written) return written.error();
     if (const auto next_start = check(*written); !next_start) return next_start.error();
     for (const FlagText& flag : flag_texts()) {
-        std::string& value = flag.in(in_force.flags);
-        if (!changes_while_running(flag.name) && value != flag.in(written->flags)) continue;
-        value = flag.in(written->flags);
+        if (!changes_while_running(flag.name) && flag.text_in(in_force.flags) != flag.text_in(written->flags))
+            continue;
+        flag.visit([](auto& value, const auto& next) { value = next; }, in_force.flags, written->flags);
         in_force.origins.erase(flag.name);
         if (written->origins.contains(flag.name))
             in_force.origins[flag.name] = written->origins.at(flag.name);
@@ -52,6 +53,7 @@ Result<Reloader::Loaded> Reloader::load(const GivenSettings& without_file, const
 std::optional<Config> Reloader::finish() {
     auto results = results_->take_all();
     if (results.empty()) return std::nullopt;
+    KV_CHECK(is_loading_ && results.size() == 1, "one load runs at a time");
     is_loading_ = false;
     Result<Loaded>& loaded = results.front();
     if (loaded) {
@@ -72,8 +74,8 @@ std::optional<Config> Reloader::finish() {
 void Reloader::log_changes(const Loaded& loaded) const {
     std::size_t changes = 0;
     for (const FlagText& flag : flag_texts()) {
-        const std::string before = flag.in(in_force_.flags);
-        const std::string written = flag.in(loaded.written.flags);
+        const std::string before = flag.text_in(in_force_.flags);
+        const std::string written = flag.text_in(loaded.written.flags);
         if (before == written) continue;
         if (changes_while_running(flag.name)) {
             ++changes;
@@ -89,9 +91,9 @@ void Reloader::log_changes(const Loaded& loaded) const {
 std::vector<NodeSetting> Reloader::settings() const {
     std::vector<NodeSetting> all;
     for (const FlagText& flag : flag_texts()) {
-        if (flag.is_api_setting() && in_force_.flags.serve_etcd != "true") continue;
-        const std::string value = flag.in(in_force_.flags);
-        const std::string written = flag.in(written_.flags);
+        if (flag.is_api_setting() && !*in_force_.flags.serve_etcd) continue;
+        const std::string value = flag.text_in(in_force_.flags);
+        const std::string written = flag.text_in(written_.flags);
         const auto origin = in_force_.origins.find(flag.name);
         all.push_back({flag.name, value, origin == in_force_.origins.end() ? "default" : origin->second,
                        value == written ? "" : "'" + written + "' with the next start"});

@@ -49,8 +49,8 @@ int fail(const Error& error, int status = exit_error) {
 }
 
 void begin_log(const EtcdSettings& settings, const Plan& plan) {
-    set_log_level(plan.log_level);
-    set_log_format(plan.log_format);
+    set_log_level(*plan.member.flags.log_level);
+    set_log_format(*plan.member.flags.log_format);
     log_info("kvbus-etcd " KVBUS_VERSION " starts member " + plan.name);
     for (const std::string& note : notes_on_ignored_flags(settings))
         log_info(note);
@@ -66,7 +66,8 @@ void warn_of_overridden(const kvd::GivenSettings& given) {
     for (const auto& [name, origin] : native->settings.origins) {
         const kvd::FlagText* flag = kvd::find_flag(name);
         if (flag == nullptr || !given.origins.contains(name)) continue;
-        if (const std::string value = flag->in(given.flags); value != flag->in(native->settings.flags))
+        if (const std::string value = flag->text_in(given.flags);
+            value != flag->text_in(native->settings.flags))
             log_warn(std::string(origin).append(" has no effect: ").append(name).append(" is " + value) +
                      " by the flags of kvbus-etcd or their defaults; set it there");
     }
@@ -83,7 +84,7 @@ Result<kvd::CommandLine> member_settings(kvd::GivenSettings given, const DataDir
 
 // A mistake in etcd's own settings ends a first start as it does in etcd.
 int status_of_refusal(kvd::Flags flags, const DataDirectory& directory) {
-    flags.api.clear();
+    flags.api = {};
     return !directory.has_started_before() && kvd::check(flags) ? exit_error : kvd::exit_configuration;
 }
 
@@ -112,7 +113,6 @@ int run_member(const Plan& plan, DataDirectory& directory, char* const* argv) {
     const Result<kvd::CommandLine> line = member_settings(plan.member, directory, *sockets);
     if (!line) return fail(line.error(), kvd::exit_arguments);
     Result<kvd::Config> config = kvd::check(line->settings);
-    if (config) config->log_format = plan.log_format;
     kvd::begin_log(config, *line);
     if (!config) return fail(config.error(), status_of_refusal(line->settings.flags, directory));
     const Result<std::unique_ptr<PeerNetwork>> network = PeerNetwork::open(plan.peers);

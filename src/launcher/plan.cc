@@ -4,6 +4,7 @@
 #include <cctype>
 #include <utility>
 
+#include "base/check.h"
 #include "config/go_duration.h"
 #include "config/setting_values.h"
 #include "launcher/peers/peer_plan.h"
@@ -14,13 +15,21 @@ namespace {
 
 constexpr std::string_view default_client_url = "http://localhost:2379";
 constexpr Duration default_jwt_lifetime = std::chrono::minutes{5};
+constexpr Duration default_export_timeout = std::chrono::seconds{20};  // Kubernetes kills a pod after 30 s.
 constexpr std::int64_t node_quota_min = 2 << 20;
 constexpr std::int64_t etcd_heartbeat_ms = 100, etcd_election_ms = 1000;  // These are etcd's defaults.
 
 using Urls = std::vector<EtcdUrl>;
 
-std::string milliseconds_text(Duration time) {
-    return std::to_string(std::max<std::int64_t>(1, to_milliseconds(time))) + "ms";
+setting::Time in_milliseconds(std::int64_t count) {
+    return {std::chrono::milliseconds{count}, std::to_string(count) + "ms"};
+}
+
+setting::Urls distinct(const Urls& urls) {
+    Urls kept;
+    for (const EtcdUrl& url : urls)
+        if (std::ranges::count(kept, url) == 0) kept.push_back(url);
+    return {kept, text_of(urls)};
 }
 
 class Planner {
@@ -38,32 +47,36 @@ class Planner {
     }
 
   private:
-    void set(std::string_view flag, const std::string& value) { plan_.set(settings_, flag, value); }
+    template <class T>
+    void set(T& field, const std::type_identity_t<T>& value) {
+        plan_.set(settings_, field, value);
+    }
+    // For a setting whose text the member reads as etcd does.
+    void pass_on(std::string_view flag) {
+        const auto take = [&](auto& field) { set(field, settings_.text(flag)); };
+        if (settings_.has(flag)) kvd::find_flag(flag)->visit(take, flags_);
+    }
     void warn(std::string_view flag, const std::string& message) {
         plan_.warnings.push_back(settings_.error(flag, message).message);
     }
 
     Result<void> add_own_settings() {
         for (const auto& [name, setting] : settings_.by_flag)
-            if (find_flag(name)->group->is_kvbus_only) set(name, setting.value);
-        set("serve-etcd", "true");
-        // Kubernetes kills a container 30 s after SIGTERM.
-        plan_.export_timeout = *parse_go_duration(settings_.text("export-db-timeout", "20s"));
+            if (find_flag(name)->group->is_kvbus_only) pass_on(name);
+        set(flags_.serve_etcd, {true, "true"});
+        plan_.export_timeout =
+            Duration{settings_.number("export-db-timeout", default_export_timeout.count())};
         if (settings_.is_on("witness")) plan_.export_timeout = {};
         plan_.forces_new_cluster = settings_.is_on("force-new-cluster");
-        const std::int64_t bump = number("force-new-cluster-bump-amount");
+        const std::int64_t bump = settings_.number("force-new-cluster-bump-amount");
         if (bump < 0) return settings_.error("force-new-cluster-bump-amount", "must not be negative");
         if (plan_.forces_new_cluster) plan_.revision_bump = static_cast<std::uint64_t>(bump);
         return {};
     }
 
-    [[nodiscard]] std::int64_t number(std::string_view flag, std::int64_t otherwise = 0) const {
-        return settings_.has(flag) ? std::stoll(settings_.text(flag)) : otherwise;
-    }
-
     // etcd takes almost any number, so one beyond the limits of kvbus is no reason to refuse the start.
     std::int64_t bounded(std::string_view flag, std::int64_t otherwise, std::int64_t low, std::int64_t high) {
-        const std::int64_t wanted = number(flag, otherwise), taken = std::clamp(wanted, low, high);
+        const std::int64_t wanted = settings_.number(flag, otherwise), taken = std::clamp(wanted, low, high);
         if (taken != wanted) warn(flag, "is beyond the limit of kvbus, which uses " + std::to_string(taken));
         return taken;
     }
@@ -81,9 +94,9 @@ class Planner {
         listen->insert(listen->end(), by_http->begin(), by_http->end());
         has_client_tls_ = std::ranges::any_of(*listen, &EtcdUrl::has_tls);
         has_metrics_tls_ = std::ranges::any_of(*metrics, &EtcdUrl::has_tls);
-        set("listen-client-urls", text_of(*listen));
-        if (!metrics->empty()) set("listen-metrics-urls", text_of(*metrics));
-        set("advertise-etcd", text_of(*advertised));
+        set(flags_.api.listen_client_urls, distinct(*listen));
+        if (!metrics->empty()) set(flags_.api.listen_metrics_urls, distinct(*metrics));
+        set(flags_.advertise_etcd, distinct(*advertised));
         return {};
     }
 
@@ -101,10 +114,9 @@ class Planner {
         for (const std::string_view flag : {"cert-file", "key-file", "trusted-ca-file", "client-cert-auth",
                                             "client-crl-file", "client-cert-allowed-hostname", "auto-tls",
                                             "cipher-suites", "tls-min-version", "tls-max-version"})
-            if (settings_.has(flag) && (has_client_tls_ || has_metrics_tls_)) set(flag, settings_.text(flag));
+            if (has_client_tls_ || has_metrics_tls_) pass_on(flag);
         for (const std::string_view flag : {"tls-min-version", "tls-max-version"})
-            if (const std::string version = settings_.text(flag, "TLS1.2");
-                version != "TLS1.2" && version != "TLS1.3")
+            if (!parse_tls_version(settings_.text(flag, "TLS1.2")))
                 return settings_.error(flag, "must be TLS1.2 or TLS1.3");
         return {};
     }
@@ -112,18 +124,18 @@ class Planner {
     Result<void> add_peers() { return plan_peers(settings_, directory_, plan_); }
 
     Result<void> forbid_passwords(const std::string& reason) {
-        plan_.member.flags.token_lifetime.allows_passwords = false;
+        flags_.token_lifetime.allows_passwords = false;
         warn("auth-token", reason + ", so only client certificates name users, and no password logs in");
         return {};
     }
 
     // Like JWTs, the built-in tokens are valid at every member. They take over the lifetime.
     Result<void> add_tokens() {
-        node::TokenLifetime& lifetime = plan_.member.flags.token_lifetime;
+        node::TokenLifetime& lifetime = flags_.token_lifetime;
         const std::vector<std::string> options = settings_.items("auth-token");
         if (options.empty() && settings_.has("auth-token")) return forbid_passwords("is empty");
         if (options.empty() || options.front() == "simple") {
-            if (number("auth-token-ttl") > 0)
+            if (settings_.number("auth-token-ttl") > 0)
                 lifetime.idle = std::chrono::seconds{
                     bounded("auth-token-ttl", 0, 1, lifetime.idle / std::chrono::seconds{1})};
             return {};
@@ -154,7 +166,7 @@ class Planner {
     // the network is too slow or uneven for that, etcd's election timeout applies (raft/silence.h).
     Result<void> add_timing() {
         const bool is_tuned = settings_.has("heartbeat-interval") || settings_.has("election-timeout");
-        if (!is_tuned) plan_.member.flags.leader_timeout = kvd::duration_text(kvd::leader_timeout_default);
+        if (!is_tuned) flags_.leader_timeout = in_milliseconds(to_milliseconds(kvd::leader_timeout_default));
         const std::int64_t default_heartbeat =
             is_tuned ? etcd_heartbeat_ms : to_milliseconds(raft::Config{}.heartbeat_interval);
         const std::int64_t heartbeat = bounded("heartbeat-interval", default_heartbeat, 5, 10'000);
@@ -163,38 +175,37 @@ class Planner {
             return settings_.error(
                 settings_.has("election-timeout") ? "election-timeout" : "heartbeat-interval",
                 "the election timeout must be at least five heartbeat intervals");
-        set("heartbeat-interval", std::to_string(heartbeat) + "ms");
-        set("election-timeout", std::to_string(election) + "ms");
+        set(flags_.heartbeat_interval, in_milliseconds(heartbeat));
+        set(flags_.election_timeout, in_milliseconds(election));
         plan_.peers.timeouts = LinkTimeouts::for_election_timeout(std::chrono::milliseconds{election});
-        const Duration progress = *parse_go_duration(settings_.text("watch-progress-notify-interval", "0"));
-        if (progress > Duration{}) set("watch-progress-notify-interval", milliseconds_text(progress));
+        if (const Duration progress{settings_.number("watch-progress-notify-interval")};
+            progress > Duration{})
+            set(flags_.api.watch_progress_notify_interval,
+                in_milliseconds(std::max<std::int64_t>(1, to_milliseconds(progress))));
         return {};
     }
 
     Result<void> add_limits() {
-        struct Limit {
-            std::string_view flag;
-            std::int64_t highest;
+        const auto limit = [&](std::string_view flag, auto& field, std::int64_t highest) {
+            if (const std::uint64_t value = bounded(flag, 0, 0, highest))
+                set(field, {value, std::to_string(value)});
         };
-        for (const Limit& limit : {Limit{"max-request-bytes", 10 << 20},
-                                   {"max-txn-ops", wire::limits::txn_operations_setting_max},
-                                   {"max-concurrent-streams", UINT32_MAX},
-                                   {"max-learners", wire::limits::members_max}}) {
-            if (const std::int64_t value = bounded(limit.flag, 0, 0, limit.highest))
-                set(limit.flag, std::to_string(value));
-        }
-        for (const std::string_view flag : {"strict-reconfig-check", "enable-grpc-gateway"})
-            if (settings_.has(flag)) set(flag, settings_.text(flag));
+        limit("max-request-bytes", flags_.max_request_bytes, wire::limits::request_bytes_max);
+        limit("max-txn-ops", flags_.max_txn_ops, wire::limits::txn_operations_setting_max);
+        limit("max-concurrent-streams", flags_.api.max_concurrent_streams, UINT32_MAX);
+        limit("max-learners", flags_.api.max_learners, wire::limits::members_max);
+        pass_on("strict-reconfig-check");
+        pass_on("enable-grpc-gateway");
         return {};
     }
 
     // A quota that is too small for a node, as in tests, is checked by the API.
     Result<void> add_quota() {
-        const std::int64_t wanted = number("quota-backend-bytes");
+        const std::int64_t wanted = settings_.number("quota-backend-bytes");
         if (wanted >= node_quota_min) {
-            plan_.member.flags.etcd_quota = static_cast<std::uint64_t>(wanted);
+            flags_.etcd_quota = static_cast<std::uint64_t>(wanted);
         } else if (wanted > 0) {
-            set("quota-backend-bytes", std::to_string(wanted));
+            set(flags_.api.quota_backend_bytes, {static_cast<std::uint64_t>(wanted), std::to_string(wanted)});
         }
         return {};
     }
@@ -208,7 +219,7 @@ class Planner {
         const bool is_number = retention.find_first_not_of("0123456789") == retention.npos;
         if (mode == "revision" && is_number) {
             if (const auto count = leading_number<std::uint64_t>(retention))
-                plan_.member.flags.retained_revisions = count->first;
+                flags_.retained_revisions = count->first;
             return {};
         }
         const auto age = parse_go_duration(is_number ? retention + "h" : retention);
@@ -216,11 +227,11 @@ class Planner {
             return settings_.error(
                 flag, "must be a number of hours, or a duration such as 30m, of at most ten years");
         if (mode == "revision") {
-            plan_.member.flags.retained_revisions =
-                static_cast<std::uint64_t>(*age / std::chrono::nanoseconds{1});
+            flags_.retained_revisions = static_cast<std::uint64_t>(*age / std::chrono::nanoseconds{1});
             warn(flag, "as in etcd, revision mode keeps one revision for each nanosecond of this duration");
         } else if (*age > Duration{}) {
-            set("history-age", std::to_string(std::chrono::ceil<std::chrono::seconds>(*age).count()) + "s");
+            const auto seconds = std::chrono::ceil<std::chrono::seconds>(*age);
+            set(flags_.history_age, {seconds, std::to_string(seconds.count()) + "s"});
         }
         return {};
     }
@@ -230,34 +241,37 @@ class Planner {
         std::ranges::transform(level, level.begin(),
                                [](unsigned char letter) { return std::tolower(letter); });
         if (level == "panic" || level == "dpanic" || level == "fatal") level = "error";
-        if (!parse_log_level(level))
+        set(flags_.log_level, level);
+        if (flags_.log_level.is_malformed())
             return settings_.error("log-level", "must be debug, info, warn, error, panic or fatal");
         const std::string format = settings_.text("log-format", "console");
         if (format != "json" && format != "console")
             return settings_.error("log-format", "must be json or console");
-        set("log-level", level);
-        set("log-format", format == "json" ? "json" : "text");
-        plan_.log_format = format == "json" ? LogFormat::json : LogFormat::text;
-        if (settings_.text("logger") == "zap" && settings_.text("log-format") != "console")
-            plan_.log_format = format == "json" ? LogFormat::json_and_zap : LogFormat::zap;
-        plan_.log_level = *parse_log_level(level);
+        const bool is_zap = settings_.text("logger") == "zap" && settings_.text("log-format") != "console";
+        using enum LogFormat;
+        set(flags_.log_format, format == "json" ? setting::Format{is_zap ? json_and_zap : json, "json"}
+                                                : setting::Format{is_zap ? zap : text, "text"});
         return {};
     }
 
     const EtcdSettings& settings_;
     const DirectoryState& directory_;
     Plan plan_;
+    kvd::Flags& flags_ = plan_.member.flags;
     bool has_client_tls_ = false;
     bool has_metrics_tls_ = false;
 };
 
 }  // namespace
 
-void Plan::set(const EtcdSettings& settings, std::string_view flag, const std::string& value) {
-    kvd::find_flag(flag)->in(member.flags) = value;
-    const auto given = settings.by_flag.find(flag);
+void Plan::note_origin(const EtcdSettings& settings, const void* field) {
+    const auto flag = std::ranges::find_if(kvd::flag_texts(), [&](const kvd::FlagText& each) {
+        return each.visit([&](const auto& value) { return &value == field; }, member.flags);
+    });
+    KV_CHECK(flag != kvd::flag_texts().end());
+    const auto given = settings.by_flag.find(flag->name);
     const bool is_flag = given == settings.by_flag.end() || given->second.origin.starts_with("--");
-    member.origins[std::string(flag)] = is_flag ? flag_origin : given->second.origin;
+    member.origins[flag->name] = is_flag ? flag_origin : given->second.origin;
 }
 
 std::string data_dir_of(const EtcdSettings& settings) {

@@ -6,7 +6,6 @@
 
 #include <kvbus/error.h>
 
-#include "base/log.h"
 #include "kvd/given_settings.h"
 #include "launcher/directory/etcd_wal.h"
 #include "launcher/peers/options.h"
@@ -25,20 +24,22 @@ struct DirectoryState {
 };
 
 struct Plan {
-    kvd::GivenSettings member{
-        {.serve_etcd = "true", .form = MemberForm::kvbus_etcd}};  // It has no directories.
+    kvd::GivenSettings member{{.form = MemberForm::kvbus_etcd}};  // It has no directories.
     PeerOptions peers;
     std::string name;
     std::string peer_url;  // It lists the URLs in etcd's syntax.
-    LogLevel log_level = LogLevel::info;
-    LogFormat log_format = LogFormat::text;
     bool forces_new_cluster = false;
     std::uint64_t revision_bump = 0;  // It applies to a forced new cluster.
     Duration export_timeout{};        // Zero turns the export of member/snap/db off.
     std::vector<std::string> warnings;
 
-    // Gives one of kvd's flags a value, with the origin of etcd's setting of that name.
-    void set(const EtcdSettings& settings, std::string_view flag, const std::string& value);
+    // Sets a field of `member.flags`, with the origin of etcd's setting of the same name.
+    template <class T>
+    void set(const EtcdSettings& settings, T& field, std::type_identity_t<T> value) {
+        field = std::move(value);
+        note_origin(settings, &field);
+    }
+    void note_origin(const EtcdSettings& settings, const void* field);
 };
 
 [[nodiscard]] std::string data_dir_of(const EtcdSettings& settings);

@@ -43,8 +43,7 @@ Result<wire::NodeStatus> Target::status() {
     const Result<SettingList> settings = client_.settings(endpoint);
     if (!settings) return as_kvbus_error(settings.error());
     const auto limit = std::ranges::find(settings->settings, "max-request-bytes", &NodeSetting::name);
-    const Result<std::size_t> bytes =
-        parse_request_bytes(limit == settings->settings.end() ? "" : limit->value);
+    const Result<std::uint64_t> bytes = parse_bytes(limit == settings->settings.end() ? "" : limit->value);
     value_bytes_max_ =
         std::min(bytes ? *bytes : wire::limits::usual_request_bytes, wire::limits::value_bytes_max);
     Result<wire::NodeStatus> status = client::full_status(client_, endpoint);

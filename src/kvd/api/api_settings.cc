@@ -2,7 +2,9 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "etcd/server.h"
+#include "kvd/given_settings.h"
 
 namespace kvbus::kvd {
 namespace {
@@ -22,35 +24,35 @@ constexpr std::uint64_t assumed_budget = 1 << 30;  // It applies when no budget 
 }  // namespace
 
 Result<void> check_api(const Flags& flags, Config& config) {
-    etcd::Flags given = flags.api;
-    std::erase_if(given, [](const auto& setting) { return setting.second.empty(); });
-    if (flags.serve_etcd != "true" && flags.serve_etcd != "false")
-        return Error{Code::invalid_argument, "--serve-etcd: '" + flags.serve_etcd + "' is not true or false"};
-    if (flags.serve_etcd == "false") {
-        if (given.empty()) return {};
-        return Error{
-            Code::invalid_argument,
-            "--" + given.begin()->first + ": is a setting of etcd's API; add --serve-etcd, or remove it"};
+    KV_CHECK(config.request_bytes_max != 0 && !config.advertise_client.empty(), "the other checks run first");
+    if (!*flags.serve_etcd) {
+        for (const FlagText& flag : flag_texts())
+            if (flag.is_api_setting() && !flag.text_in(flags).empty())
+                return Error{Code::invalid_argument,
+                             "--" + std::string(flag.name) +
+                                 ": is a setting of etcd's API; add --serve-etcd, or remove it"};
+        return {};
     }
-    if (flags.witness == "true" && flags.form == MemberForm::kvd)
+    if (config.is_witness && flags.form == MemberForm::kvd)
         return {};  // kvbus-etcd serves health checks and metrics there.
     // A client without a key would have the rights of --listen-plain.
-    if (config.keys.has_value() != given.contains("gateway-key"))
+    if (config.keys.has_value() == flags.api.gateway_key.empty())
         return Error{Code::invalid_argument,
                      config.keys ? "--serve-etcd: a node with keys needs a gateway-key; put the kvetcd.key "
                                    "of 'kvctl user add kvetcd' beside the file of --config (ETCD.md)"
                                  : "--gateway-key: is for a node with keys, and this one has none"};
-    given.insert({{"max-request-bytes", flags.max_request_bytes},
-                  {"election-timeout", flags.election_timeout},
-                  {"kvbus-endpoints", config.advertise_client}});
+    etcd::Flags given = flags.api;
+    given.max_request_bytes = flags.max_request_bytes;
+    given.election_timeout = flags.election_timeout;
+    given.kvbus_endpoints = {{config.advertise_client}, config.advertise_client};
     Result<etcd::Options> options = etcd::check_options(given);
     if (!options) return options.error();
     options->is_in_process = true;
     options->form = config.form;
-    if (!given.contains("api-threads") && config.memory.total != 0)
+    if (given.api_threads.empty() && config.memory.total != 0)
         options->threads = static_cast<std::uint32_t>(
             std::clamp<std::uint64_t>(config.memory.total / budget_per_api_thread, 1, options->threads));
-    if (!given.contains("api-threads") && flags.witness == "true") options->threads = 1;
+    if (given.api_threads.empty() && config.is_witness) options->threads = 1;
     // etcd has no such limit, and some clients open a stream for each watch.
     if (!options->streams_max && flags.form == MemberForm::kvbus_etcd)
         options->streams_max = static_cast<std::uint32_t>(std::clamp<std::uint64_t>(

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/check.h"
 #include "raft/membership.h"
 #include "storage/restore.h"
 
@@ -17,6 +18,7 @@ Error invalid(std::string message) {
 }  // namespace
 
 Result<std::string> founding_witness_in(const Flags& flags, const Config& config) {
+    KV_CHECK(!config.members.empty());
     const std::string& name = flags.initial_witness;
     if (name.empty() || flags.initial_cluster.empty() || !flags.join.empty()) return std::string();
     // kvbus-etcd names this member alone after a forced recovery, or if the settings of the first start are
@@ -29,10 +31,7 @@ Result<std::string> founding_witness_in(const Flags& flags, const Config& config
     return name;
 }
 
-Result<void> check_witness(const Flags& flags, Config& config) {
-    if (flags.witness != "true" && flags.witness != "false")
-        return invalid("--witness: '" + flags.witness + "' is not true or false");
-    config.is_witness = flags.witness == "true";
+Result<void> check_witness(Config& config) {
     if ((config.is_witness || config.founding_witness) && config.held_level &&
         config.held_level < machine::level_witness)
         return invalid("--hold-level: a witness needs level " + std::to_string(machine::level_witness.value) +

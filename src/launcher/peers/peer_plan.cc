@@ -46,7 +46,6 @@ class PeerPlanner {
     }
 
   private:
-    void set(std::string_view flag, const std::string& value) { plan_.set(settings_, flag, value); }
     [[nodiscard]] bool has_data() const { return directory_.has_started_before || directory_.is_restored; }
     [[nodiscard]] bool is_forced() const { return has_data() && settings_.is_on("force-new-cluster"); }
 
@@ -218,18 +217,24 @@ class PeerPlanner {
     }
 
     void add_members() {
-        std::string founders, others;
+        std::vector<Member> founders;
+        std::vector<std::string> others;
+        std::string shown;
         for (const auto& [name, address] : members_) {
-            founders.append(founders.empty() ? "" : ",").append(name + "=" + text_of(address.primary));
-            if (name != plan_.name) others.append(others.empty() ? "" : ",").append(text_of(address.primary));
+            const std::string url = text_of(address.primary);
+            founders.push_back({{}, name, url});
+            if (name != plan_.name) others.push_back(url);
+            if (!joins_ || name != plan_.name)
+                shown.append(shown.empty() ? "" : ",").append(joins_ ? "" : name + "=").append(url);
             // Stale settings of a cluster that has moved to https must not permit http.
             if (!directory_.has_started_before || !listens_only_with_tls())
                 plan_.peers.initial_members.push_back(address);
         }
-        set("name", plan_.name);
-        set("initial-cluster-token", token_);
-        set(joins_ ? "join" : "initial-cluster", joins_ ? others : founders);
-        if (state_ == "migration") set("await-migration", "true");
+        plan_.set(settings_, flags_.name, plan_.name);
+        plan_.set(settings_, flags_.initial_cluster_token, token_);
+        if (joins_) plan_.set(settings_, flags_.join, {others, shown});
+        if (!joins_) plan_.set(settings_, flags_.initial_cluster, {founders, shown});
+        if (state_ == "migration") plan_.set(settings_, flags_.api.await_migration, {true, "true"});
     }
 
     // This must precede the conversion of the data directory.
@@ -252,11 +257,11 @@ class PeerPlanner {
         for (EtcdUrl& url : urls)
             url.has_tls = listens_only_with_tls() || (url.has_tls && plan_.peers.tls);
         plan_.peer_url = text_of(urls);
-        plan_.member.flags.advertised_peer = wire::PeerAddress::of(urls).text();
-        if (plan_.member.flags.advertised_peer.size() > wire::limits::etcd_urls_bytes_max)
+        flags_.advertised_peer = wire::PeerAddress::of(urls).text();
+        if (flags_.advertised_peer.size() > wire::limits::etcd_urls_bytes_max)
             return settings_.error(advertise_flag, "take more than 1 KiB; name fewer");
-        set("advertise-peer", text_of(own_.primary));
-        if (listens_only_with_tls()) plan_.member.flags.api["peer-tls"] = "true";
+        plan_.set(settings_, flags_.advertise_peer, text_of(own_.primary));
+        if (listens_only_with_tls()) flags_.api.peer_tls = {true, "true"};
         const auto is_open = [&](const EtcdUrl& url) {
             return !is_on_loopback(url) && (!url.has_tls || !settings_.has("peer-trusted-ca-file"));
         };
@@ -271,6 +276,7 @@ class PeerPlanner {
     const EtcdSettings& settings_;
     const DirectoryState& directory_;
     Plan& plan_;
+    kvd::Flags& flags_ = plan_.member.flags;
     const Result<MemberAddresses> listed_ = initial_cluster_in(settings_);
     const std::string state_ = settings_.text("initial-cluster-state", "new");
     std::string token_ = settings_.text("initial-cluster-token", "etcd-cluster");

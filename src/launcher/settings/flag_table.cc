@@ -1,6 +1,7 @@
 #include "launcher/settings/flag_table.h"
 
 #include <algorithm>
+#include <sstream>
 
 #include "kvd/given_settings.h"
 
@@ -10,145 +11,136 @@ namespace {
 constexpr bool protective = true, ordinary = false;
 
 // clang-format off
-constexpr FlagGroup groups[] = {
-    {Effect::mapped, ordinary, "config-file",
+std::vector<FlagGroup> listed_groups() {
+  using enum Type;
+  return {
+    {Effect::mapped, ordinary, {{"config-file"}},
      "a YAML file, which replaces all other flags and variables"},
-    {Effect::mapped, ordinary, "name",
+    {Effect::mapped, ordinary, {{"name"}},
      "a member keeps its first name, except with force-new-cluster"},
-    {Effect::mapped, ordinary, "data-dir",
+    {Effect::mapped, ordinary, {{"data-dir"}},
      "the data is in the subdirectory member"},
-    {Effect::mapped, ordinary, "listen-client-urls advertise-client-urls listen-metrics-urls listen-peer-urls",
+    {Effect::mapped, ordinary, {{"listen-client-urls"}, {"advertise-client-urls"}, {"listen-metrics-urls"}, {"listen-peer-urls"}},
      "http, https, unix and unixs URLs; a port has one scheme"},
-    {Effect::mapped, ordinary, "listen-client-http-urls",
+    {Effect::mapped, ordinary, {{"listen-client-http-urls"}},
      "further client URLs; each one serves both gRPC and JSON"},
-    {Effect::mapped, ordinary, "initial-advertise-peer-urls initial-cluster initial-cluster-state initial-cluster-token",
+    {Effect::mapped, ordinary, {{"initial-advertise-peer-urls"}, {"initial-cluster"}, {"initial-cluster-state"},
+      {"initial-cluster-token"}},
      "for the first start. The state 'migration' founds a cluster as 'new' does, but keeps the client ports closed until a live migration has finished"},
-    {Effect::mapped, ordinary, "force-new-cluster?",
+    {Effect::mapped, ordinary, {{"force-new-cluster", boolean}},
      "the cluster gets a new id, and the former data stays in member/kvbus.former"},
-    {Effect::mapped, ordinary, "force-new-cluster-bump-amount#",
+    {Effect::mapped, ordinary, {{"force-new-cluster-bump-amount", number}},
      "as in OpenShift's etcd: with force-new-cluster, the revision rises by so much, and all earlier ones count as compacted"},
-    {Effect::mapped, ordinary, "heartbeat-interval^ election-timeout^",
+    {Effect::mapped, ordinary, {{"heartbeat-interval", milliseconds}, {"election-timeout", milliseconds}},
      "as in etcd. If neither is given, a leader that falls silent is replaced after 350 ms"},
-    {Effect::mapped, ordinary,
-     "watch-progress-notify-interval~ strict-reconfig-check? enable-grpc-gateway?",
+    {Effect::mapped, ordinary, {{"watch-progress-notify-interval", duration}, {"strict-reconfig-check", boolean},
+      {"enable-grpc-gateway", boolean}},
      "as in etcd"},
-    {Effect::mapped, ordinary, "max-request-bytes$ max-txn-ops# max-concurrent-streams# max-learners#",
+    {Effect::mapped, ordinary, {{"max-request-bytes", size}, {"max-txn-ops", number}, {"max-concurrent-streams", number},
+      {"max-learners", number}},
      "a value beyond the limit of kvbus, such as 10 MiB for a request, is lowered with a warning"},
-    {Effect::mapped, ordinary, "quota-backend-bytes$",
+    {Effect::mapped, ordinary, {{"quota-backend-bytes", size}},
      "limits the state in memory; the default and maximum is memory-limit, normally 75 % of the machine's or container's memory"},
-    {Effect::mapped, ordinary, "auto-compaction-mode auto-compaction-retention",
+    {Effect::mapped, ordinary, {{"auto-compaction-mode"}, {"auto-compaction-retention"}},
      "history is also compacted near the quota, or without a quota at 2 GiB"},
-    {Effect::mapped, ordinary, "log-level log-format log-outputs logger",
+    {Effect::mapped, ordinary, {{"log-level"}, {"log-format"}, {"log-outputs"}, {"logger"}},
      "the format is console (plain text, the default) or json. The logger zap writes JSON with etcd's fields level, ts and msg"},
-    {Effect::mapped, ordinary, "export-db-timeout~",
+    {Effect::mapped, ordinary, {{"export-db-timeout", duration}},
      "only in kvbus: how long a stop may spend on writing member/snap/db. The default is 20s, and 0 turns all exports off"},
-    {Effect::mapped, protective, "auth-token=simple auth-token-ttl#",
+    {Effect::mapped, protective, {{"auth-token", text, {"simple"}}, {"auth-token-ttl", number}},
      "tokens have the given lifetime, and are valid at every member, but are no JWTs. By default, and at the latest, they expire 12 hours after their last use. With an empty auth-token, or jwt without priv-key, no password logs in"},
-    {Effect::mapped, protective,
-     "cert-file key-file trusted-ca-file client-cert-auth? client-crl-file client-cert-allowed-hostname auto-tls? "
-     "cipher-suites tls-min-version tls-max-version",
+    {Effect::mapped, protective, {{"cert-file"}, {"key-file"}, {"trusted-ca-file"}, {"client-cert-auth", boolean},
+      {"client-crl-file"}, {"client-cert-allowed-hostname"}, {"auto-tls", boolean}, {"cipher-suites"}, {"tls-min-version"},
+      {"tls-max-version"}},
      "as in etcd"},
-    {Effect::mapped, protective,
-     "peer-cert-file peer-key-file peer-client-cert-file peer-client-key-file peer-trusted-ca-file "
-     "peer-client-cert-auth? peer-crl-file peer-cert-allowed-cn peer-cert-allowed-hostname "
-     "peer-skip-client-san-verification? peer-auto-tls?",
+    {Effect::mapped, protective, {{"peer-cert-file"}, {"peer-key-file"}, {"peer-client-cert-file"}, {"peer-client-key-file"},
+      {"peer-trusted-ca-file"}, {"peer-client-cert-auth", boolean}, {"peer-crl-file"}, {"peer-cert-allowed-cn"},
+      {"peer-cert-allowed-hostname"}, {"peer-skip-client-san-verification", boolean}, {"peer-auto-tls", boolean}},
      "as in etcd"},
-    {Effect::mapped, protective, "ca-file peer-ca-file",
+    {Effect::mapped, protective, {{"ca-file"}, {"peer-ca-file"}},
      "etcd has dropped them; they are accepted beside trusted-ca-file and peer-trusted-ca-file"},
 
-    {Effect::none, ordinary, "snapshot-count# snapshot-catchup-entries# max-snapshots# max-wals#",
+    {Effect::none, ordinary, {{"snapshot-count", number}, {"snapshot-catchup-entries", number}, {"max-snapshots", number},
+      {"max-wals", number}},
      "kvbus snapshots and trims its log by size"},
-    {Effect::none, ordinary,
-     "backend-bbolt-freelist-type backend-batch-interval~ backend-batch-limit# bootstrap-defrag-threshold-megabytes# "
-     "compaction-batch-limit# compaction-sleep-interval~ txn-mode-write-with-shared-buffer? "
-     "stop-grpc-service-on-defrag? memory-mlock?",
+    {Effect::none, ordinary, {{"backend-bbolt-freelist-type"}, {"backend-batch-interval", duration},
+      {"backend-batch-limit", number}, {"bootstrap-defrag-threshold-megabytes", number}, {"compaction-batch-limit", number},
+      {"compaction-sleep-interval", duration}, {"txn-mode-write-with-shared-buffer", boolean},
+      {"stop-grpc-service-on-defrag", boolean}, {"memory-mlock", boolean}},
      "kvbus does not run on bbolt"},
-    {Effect::none, ordinary,
-     "initial-corrupt-check? corrupt-check-time~ compact-hash-check-enabled? compact-hash-check-time~",
+    {Effect::none, ordinary, {{"initial-corrupt-check", boolean}, {"corrupt-check-time", duration},
+      {"compact-hash-check-enabled", boolean}, {"compact-hash-check-time", duration}},
      "members check their data at each start and in the background, and compare their hashes every second"},
-    {Effect::none, ordinary,
-     "pre-vote? initial-election-tick-advance? enable-lease-checkpoint? enable-lease-checkpoint-persist? feature-gates",
+    {Effect::none, ordinary, {{"pre-vote", boolean}, {"initial-election-tick-advance", boolean},
+      {"enable-lease-checkpoint", boolean}, {"enable-lease-checkpoint-persist", boolean}, {"feature-gates"}},
      "kvbus always uses pre-vote, campaigns early after a restart, stores the deadlines of leases, and has no feature gates"},
-    {Effect::none, ordinary,
-     "grpc-keepalive-min-time~ grpc-keepalive-interval~ grpc-keepalive-timeout~ raft-read-timeout~ "
-     "raft-write-timeout~ socket-reuse-port? socket-reuse-address?",
+    {Effect::none, ordinary, {{"grpc-keepalive-min-time", duration}, {"grpc-keepalive-interval", duration},
+      {"grpc-keepalive-timeout", duration}, {"raft-read-timeout", duration}, {"raft-write-timeout", duration},
+      {"socket-reuse-port", boolean}, {"socket-reuse-address", boolean}},
      "TCP keep-alives detect dead connections, and a restart can always reuse its ports"},
-    {Effect::none, ordinary, "wal-dir unsafe-no-fsync?",
+    {Effect::none, ordinary, {{"wal-dir"}, {"unsafe-no-fsync", boolean}},
      "the WAL is in the data directory, which belongs on the fast disk, and is always synced"},
-    {Effect::none, ordinary, "enable-v2? enable-v2v3 cors",
+    {Effect::none, ordinary, {{"enable-v2", boolean}, {"enable-v2v3"}, {"cors"}},
      "only the v3 API is served, and not to web pages"},
-    {Effect::none, ordinary, "self-signed-cert-validity#",
+    {Effect::none, ordinary, {{"self-signed-cert-validity", number}},
      "self-signed certificates are new at each start, and never stored"},
-    {Effect::none, ordinary, "enable-log-rotation? log-rotation-config-json",
+    {Effect::none, ordinary, {{"enable-log-rotation", boolean}, {"log-rotation-config-json"}},
      "log files are not rotated; use logrotate with copytruncate"},
-    {Effect::none, ordinary, "discovery discovery-srv discovery-endpoints",
+    {Effect::none, ordinary, {{"discovery"}, {"discovery-srv"}, {"discovery-endpoints"}},
      "there is no discovery, so a first start refuses these; list the members in initial-cluster"},
-    {Effect::none, ordinary, "client-cert-file client-key-file",
+    {Effect::none, ordinary, {{"client-cert-file"}, {"client-key-file"}},
      "etcd uses them to connect to itself, which kvbus does not do"},
-    {Effect::none, ordinary,
-     "metrics debug? log-output log-package-levels enable-pprof? warning-apply-duration~ warning-unary-request-duration~ "
-     "enable-distributed-tracing? distributed-tracing-address distributed-tracing-service-name "
-     "distributed-tracing-instance-id distributed-tracing-sampling-rate#",
+    {Effect::none, ordinary, {{"metrics"}, {"debug", boolean}, {"log-output"}, {"log-package-levels"}, {"enable-pprof", boolean},
+      {"warning-apply-duration", duration}, {"warning-unary-request-duration", duration}, {"enable-distributed-tracing", boolean},
+      {"distributed-tracing-address"}, {"distributed-tracing-service-name"}, {"distributed-tracing-instance-id"},
+      {"distributed-tracing-sampling-rate", number}},
      "the metrics always include latency histograms; there is no profiler and no tracing"},
-    {Effect::none, ordinary,
-     "v2-deprecation downgrade-check-time~ wait-cluster-ready-timeout~ proxy-failure-wait# proxy-refresh-interval# "
-     "proxy-dial-timeout# proxy-write-timeout# proxy-read-timeout# discovery-fallback discovery-proxy "
-     "discovery-srv-name discovery-token discovery-dial-timeout~ discovery-request-timeout~ "
-     "discovery-keepalive-time~ discovery-keepalive-timeout~ discovery-insecure-transport? "
-     "discovery-insecure-skip-tls-verify? discovery-cert discovery-key discovery-cacert discovery-user "
-     "discovery-password",
+    {Effect::none, ordinary, {{"v2-deprecation"}, {"downgrade-check-time", duration}, {"wait-cluster-ready-timeout", duration},
+      {"proxy-failure-wait", number}, {"proxy-refresh-interval", number}, {"proxy-dial-timeout", number},
+      {"proxy-write-timeout", number}, {"proxy-read-timeout", number}, {"discovery-fallback"}, {"discovery-proxy"},
+      {"discovery-srv-name"}, {"discovery-token"}, {"discovery-dial-timeout", duration}, {"discovery-request-timeout", duration},
+      {"discovery-keepalive-time", duration}, {"discovery-keepalive-timeout", duration}, {"discovery-insecure-transport", boolean},
+      {"discovery-insecure-skip-tls-verify", boolean}, {"discovery-cert"}, {"discovery-key"}, {"discovery-cacert"},
+      {"discovery-user"}, {"discovery-password"}},
      "options of features that kvbus lacks"},
 
-    {Effect::refused, protective, "bcrypt-cost#=0|1|2|3|4|5|6|7|8|9|10",
+    {Effect::refused, protective, {{"bcrypt-cost", number, {"0", "1", "2", "3", "4", "5", "6", "7", "8", "9", "10"}}},
      "passwords are hashed with Argon2id at a fixed cost, which stands for a cost of up to 10; remove the setting"},
-    {Effect::refused, protective, "host-whitelist=*",
+    {Effect::refused, protective, {{"host-whitelist", text, {"*"}}},
      "the Host header is not checked; remove the setting, and use https"},
-    {Effect::refused, ordinary, "proxy=off",
+    {Effect::refused, ordinary, {{"proxy", text, {"off"}}},
      "there is no v2 proxy, and an empty store would take its place; use etcd's gateway or grpc-proxy"},
-    {Effect::refused, ordinary,
-     "listen-client listen-peer listen-plain advertise-client advertise-peer advertise-etcd join serve-etcd? "
-     "keys require-keys? replace-keys gateway-key root-key",
+    {Effect::refused, ordinary, {{"listen-client"}, {"listen-peer"}, {"listen-plain"}, {"advertise-client"}, {"advertise-peer"},
+      {"advertise-etcd"}, {"join"}, {"serve-etcd", boolean}, {"keys"}, {"require-keys", boolean}, {"replace-keys"},
+      {"gateway-key"}, {"root-key"}},
      "these are the ports and key files of kvd; a member uses etcd's flags for URLs and certificates instead", true},
-};
+  };
+}
 // clang-format on
 
-std::vector<std::string_view> split_at(char separator, std::string_view text) {
-    std::vector<std::string_view> parts;
-    while (!text.empty()) {
-        parts.push_back(text.substr(0, text.find(separator)));
-        text.remove_prefix(std::min(text.size(), parts.back().size() + 1));
-    }
-    return parts;
-}
-
-Flag parse_entry(std::string_view entry, const FlagGroup& group) {
-    const std::string_view typed = entry.substr(0, entry.find('='));
-    const std::size_t mark = std::string_view("?#~$^").find(typed.back());
-    constexpr Type marked[] = {Type::boolean, Type::number, Type::duration, Type::size, Type::milliseconds};
-    const bool is_text = mark == std::string_view::npos;
-    return {.name = is_text ? typed : typed.substr(0, typed.size() - 1),
-            .type = is_text ? Type::text : marked[mark],
-            .harmless_values = split_at('|', entry.substr(std::min(entry.size(), typed.size() + 1))),
-            .group = &group};
-}
-
-// Returns the names of kvd's settings that the table lacks.
-std::string further_flags() {
-    std::string names;
+// Adds the settings of kvd that the table lacks.
+std::vector<FlagGroup> with_own_settings(std::vector<FlagGroup> table) {
+    FlagGroup own{Effect::mapped, ordinary};
+    own.note =
+        "kvbus's own settings, which kvd --help describes. Their variables begin with KVD_, and a "
+        "config-file does not replace them";
+    own.is_kvbus_only = true;
     for (const kvd::FlagText& setting : kvd::flag_texts()) {
         const auto has_it = [&](const FlagGroup& group) {
-            return std::ranges::count(flags_of(group), setting.name, &Flag::name) > 0;
+            return std::ranges::count(group.flags, setting.name, &Flag::name) > 0;
         };
-        if (std::ranges::none_of(groups, has_it))
-            names.append(setting.name).append(setting.is_switch ? "? " : " ");
+        if (std::ranges::none_of(table, has_it))
+            own.flags.push_back({setting.name, setting.is_switch() ? Type::boolean : Type::text});
     }
-    return names;
+    table.insert(std::ranges::find(table, Effect::none, &FlagGroup::effect), own);
+    return table;
 }
 
 std::string wrapped(std::string_view text, std::string_view indent) {
     constexpr std::size_t width = 100;
     std::string lines, line;
-    for (const std::string_view word : split_at(' ', text)) {
+    std::istringstream words{std::string(text)};
+    for (std::string word; words >> word;) {
         if (!line.empty() && indent.size() + line.size() + word.size() >= width) {
             lines.append(indent).append(line).append("\n");
             line.clear();
@@ -161,30 +153,14 @@ std::string wrapped(std::string_view text, std::string_view indent) {
 }  // namespace
 
 std::span<const FlagGroup> flag_groups() {
-    static const std::string further = further_flags();
-    static const std::vector<FlagGroup> all = [] {
-        std::vector<FlagGroup> table(std::begin(groups), std::end(groups));
-        table.insert(std::ranges::find(table, Effect::none, &FlagGroup::effect),
-                     {Effect::mapped, ordinary, further,
-                      "kvbus's own settings, which kvd --help describes. Their variables begin with KVD_, "
-                      "and a config-file does not replace them",
-                      true});
-        return table;
-    }();
+    static const std::vector<FlagGroup> all = with_own_settings(listed_groups());
     return all;
-}
-
-std::vector<Flag> flags_of(const FlagGroup& group) {
-    std::vector<Flag> flags;
-    for (const std::string_view entry : split_at(' ', group.flags))
-        flags.push_back(parse_entry(entry, group));
-    return flags;
 }
 
 std::vector<std::string_view> flag_names() {
     std::vector<std::string_view> names;
     for (const FlagGroup& group : flag_groups())
-        for (const Flag& flag : flags_of(group))
+        for (const Flag& flag : group.flags)
             names.push_back(flag.name);
     return names;
 }
@@ -193,8 +169,8 @@ std::optional<Flag> find_flag(std::string_view name) {
     constexpr std::string_view experimental = "experimental-";
     if (name.starts_with(experimental)) name.remove_prefix(experimental.size());
     for (const FlagGroup& group : flag_groups())
-        for (const Flag& flag : flags_of(group))
-            if (flag.name == name) return flag;
+        for (const Flag& flag : group.flags)
+            if (flag.name == name) return Flag{flag.name, flag.type, flag.harmless_values, &group};
     return std::nullopt;
 }
 
@@ -211,7 +187,7 @@ std::string flags_help() {
             help.append("\n").append(headings[static_cast<std::size_t>(group.effect)]).append("\n");
         section = group.effect;
         std::string names;
-        for (const Flag& flag : flags_of(group))
+        for (const Flag& flag : group.flags)
             names.append(names.empty() ? "--" : ", --").append(flag.name);
         help += wrapped(names, "  ") + wrapped(group.note, "      ");
     }

@@ -19,27 +19,25 @@ enum class Effect : std::uint8_t {
     refused,  // The flag is an error, unless its value is harmless.
 };
 
-// Flags with one explanation.
-struct FlagGroup {
-    Effect effect;
-    bool is_protective;  // The flags affect security or durability, and so are never ignored.
-    // Spaces separate the names. A name may end in a type (`?` boolean, `#` number, `~` duration, `$` size,
-    // `^` milliseconds), and then in `=` and its harmless values, separated by `|`. An empty value is always
-    // harmless.
-    std::string_view flags;
-    std::string_view note;
-    bool is_kvbus_only = false;  // etcd lacks these flags, so they have no ETCD_* variables
-};
+struct FlagGroup;
 
 struct Flag {
     std::string_view name;
     Type type = Type::text;
-    std::vector<std::string_view> harmless_values{};
-    const FlagGroup* group = nullptr;
+    std::vector<std::string_view> harmless_values{};  // beside the empty one
+    const FlagGroup* group = nullptr;                 // set by find_flag()
+};
+
+// Flags with one explanation.
+struct FlagGroup {
+    Effect effect;
+    bool is_protective;  // The flags affect security or durability, and so are never ignored.
+    std::vector<Flag> flags;
+    std::string_view note;
+    bool is_kvbus_only = false;  // etcd lacks these flags, so they have no ETCD_* variables
 };
 
 [[nodiscard]] std::span<const FlagGroup> flag_groups();
-[[nodiscard]] std::vector<Flag> flags_of(const FlagGroup& group);
 [[nodiscard]] std::vector<std::string_view> flag_names();
 
 // Takes each name with or without "experimental-".

@@ -4,11 +4,11 @@
 #include <cctype>
 #include <utility>
 
+#include "base/check.h"
 #include "base/nearest_name.h"
 #include "config/config_file.h"
 #include "config/etcd_urls.h"
 #include "config/setting_values.h"
-#include "launcher/settings/values.h"
 #include "launcher/settings/yaml_file.h"
 
 namespace kvbus::launcher {
@@ -23,7 +23,7 @@ Error bad_usage(const std::string& message) {
 Error stray_word(const std::string& word) {
     if (word == "gateway" || word == "grpc-proxy")
         return bad_usage("there is no command '" + word + "'; etcd's own works in front of kvbus");
-    const bool is_boolean = canonical_value(Type::boolean, word).ok();
+    const bool is_boolean = parse_value(Type::boolean, word).ok();
     return bad_usage("'" + word + "' is not a flag" +
                      (is_boolean ? "; a switch takes its value after an equals sign" : ""));
 }
@@ -77,8 +77,8 @@ Result<void> add_variable(EtcdSettings& settings, const Variable& variable, bool
                          ": the value has a stray quote or line end; check the quotes of its line");
     const auto given = settings.by_flag.find(flag->name);
     if (given == settings.by_flag.end()) return settings.set(*flag, variable.value, variable.name);
-    const auto value = canonical_value(flag->type, variable.value);
-    if (may_be_shadowed || (value && *value == given->second.value)) return {};
+    const auto value = parse_value(flag->type, variable.value);
+    if (may_be_shadowed || (value && value->text == given->second.value.text)) return {};
     return bad_usage(variable.name + " and " + given->second.origin +
                      " give different values; remove one of them");
 }
@@ -94,8 +94,8 @@ Result<EtcdSettings> replace_by_file(const EtcdSettings& given) {
         const Flag flag = *find_flag(name);
         if (flag.group->is_kvbus_only) file->by_flag[name] = setting;
         const std::string usual = flag.type == Type::boolean ? "false" : "";
-        if (name == "config-file" || file->text(name, usual) == setting.value) continue;
-        if (flag.group->is_protective && std::ranges::count(flag.harmless_values, setting.value) == 0)
+        if (name == "config-file" || file->text(name, usual) == setting.value.text) continue;
+        if (flag.group->is_protective && std::ranges::count(flag.harmless_values, setting.value.text) == 0)
             return given.error(name,
                                "would be ignored, because " + path +
                                    " replaces all flags and variables; move it into that file, or remove it");
@@ -109,7 +109,7 @@ Result<void> check_refusals(const EtcdSettings& settings) {
     for (const auto& [name, setting] : settings.by_flag) {
         const Flag flag = *find_flag(name);
         if (flag.group->effect == Effect::refused &&
-            std::ranges::count(flag.harmless_values, setting.value) == 0)
+            std::ranges::count(flag.harmless_values, setting.value.text) == 0)
             return settings.error(name, "is not supported: " + std::string(flag.group->note));
     }
     for (const auto& [dropped, current] :
@@ -122,18 +122,23 @@ Result<void> check_refusals(const EtcdSettings& settings) {
 }  // namespace
 
 Result<void> EtcdSettings::set(const Flag& flag, std::string_view value, const std::string& origin) {
-    Result<std::string> canonical = canonical_value(flag.type, trimmed(value));
+    Result<Value> canonical = parse_value(flag.type, trimmed(value));
     if (!canonical) return bad_usage(origin + ": " + canonical.error().message);
     by_flag.erase(std::string(flag.name));
     // An empty auth-token switches tokens off. Any other empty value means the default.
-    if (!canonical->empty() || flag.name == "auth-token")
+    if (!canonical->text.empty() || flag.name == "auth-token")
         by_flag.emplace(flag.name, Setting{std::move(*canonical), origin});
     return {};
 }
 
 std::string EtcdSettings::text(std::string_view flag, std::string_view otherwise) const {
     const auto found = by_flag.find(flag);
-    return found == by_flag.end() ? std::string(otherwise) : found->second.value;
+    return found == by_flag.end() ? std::string(otherwise) : found->second.value.text;
+}
+
+std::int64_t EtcdSettings::number(std::string_view flag, std::int64_t otherwise) const {
+    KV_CHECK(find_flag(flag).value().type != Type::text, flag);
+    return has(flag) ? by_flag.find(flag)->second.value.number : otherwise;
 }
 
 std::vector<std::string> EtcdSettings::items(std::string_view flag) const {
@@ -146,8 +151,8 @@ std::vector<std::string> EtcdSettings::items(std::string_view flag) const {
 
 Result<std::vector<EtcdUrl>> EtcdSettings::urls(std::string_view flag, std::string_view otherwise) const {
     if (text(flag, otherwise).empty()) return std::vector<EtcdUrl>{};
-    auto parsed = parse_server_urls("", text(flag, otherwise));
-    if (!parsed) return error(flag, parsed.error().message.substr(2));  // Skip ": " after the empty name.
+    auto parsed = parse_server_urls(text(flag, otherwise));
+    if (!parsed) return error(flag, parsed.error().message);
     return parsed;
 }
 
@@ -211,7 +216,7 @@ std::vector<std::string> notes_on_ignored_flags(const EtcdSettings& settings) {
     std::vector<std::string> notes;
     for (const FlagGroup& group : flag_groups()) {
         std::string names;
-        for (const Flag& flag : flags_of(group))
+        for (const Flag& flag : group.flags)
             if (group.effect == Effect::none && settings.has(flag.name))
                 names.append(names.empty() ? "" : ", ").append(flag.name);
         if (!names.empty())

@@ -8,13 +8,13 @@
 
 #include <kvbus/error.h>
 
-#include "launcher/settings/flag_table.h"
+#include "launcher/settings/values.h"
 #include "wire/addresses/etcd_url.h"
 
 namespace kvbus::launcher {
 
 struct Setting {
-    std::string value;   // It is the result of canonical_value().
+    Value value;
     std::string origin;  // "--name", "ETCD_NAME" or "etcd.yml:3: name"
 };
 
@@ -29,7 +29,8 @@ struct EtcdSettings {
 
     [[nodiscard]] bool has(std::string_view flag) const { return by_flag.contains(flag); }
     [[nodiscard]] std::string text(std::string_view flag, std::string_view otherwise = {}) const;
-    [[nodiscard]] bool is_on(std::string_view flag) const { return text(flag) == "true"; }
+    [[nodiscard]] std::int64_t number(std::string_view flag, std::int64_t otherwise = 0) const;
+    [[nodiscard]] bool is_on(std::string_view flag) const { return number(flag) != 0; }
     [[nodiscard]] std::vector<std::string> items(std::string_view flag) const;  // Skips empty items.
     [[nodiscard]] Result<std::vector<EtcdUrl>> urls(std::string_view flag,
                                                     std::string_view otherwise = {}) const;

@@ -10,9 +10,13 @@
 
 namespace kvbus::launcher {
 
-// A boolean becomes "true" or "false", a number loses its plus sign, and an empty text stays empty. Errors:
-// invalid_argument, with the value and what is expected.
-[[nodiscard]] Result<std::string> canonical_value(Type type, std::string_view text);
+struct Value {
+    std::string text;         // canonical: "true" or "false", and numbers in decimal without a unit
+    std::int64_t number = 0;  // of all types but text; a duration is in nanoseconds
+};
+
+// An empty text stays empty. Errors: invalid_argument, with the value and what is expected.
+[[nodiscard]] Result<Value> parse_value(Type type, std::string_view text);
 
 // Removes surrounding spaces and line ends, including Unicode's invisible ones.
 [[nodiscard]] std::string_view trimmed(std::string_view text);

@@ -62,7 +62,7 @@ TEST(Config, WhoJoinsIsNoFounder) {
     flags.join = "tcp://10.0.0.1:4370";
     const auto config = check(flags);
     ASSERT_TRUE(config.ok()) << config.error().message;
-    EXPECT_EQ(config->join, std::vector{flags.join});
+    EXPECT_EQ(config->join, std::vector{flags.join.text()});
     EXPECT_FALSE(config->is_founder);
     flags.name = "n4";
     flags.initial_cluster = three_nodes().initial_cluster;
@@ -71,7 +71,7 @@ TEST(Config, WhoJoinsIsNoFounder) {
 }
 
 struct BadFlag {
-    std::string Flags::*flag;
+    setting::Field<Flags> flag;
     std::string value;
     std::string message;  // what the error has to name
 };
@@ -80,7 +80,7 @@ class BadFlags : public testing::TestWithParam<BadFlag> {};
 
 TEST_P(BadFlags, AreNamedWithWhatTheyTake) {
     Flags flags = three_nodes();
-    flags.*GetParam().flag = GetParam().value;
+    std::visit([&](auto flag) { flags.*flag = GetParam().value; }, GetParam().flag);
     const auto config = check(flags);
     ASSERT_FALSE(config.ok());
     EXPECT_EQ(config.error().code, Code::invalid_argument);

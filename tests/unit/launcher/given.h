@@ -24,7 +24,7 @@ inline std::string shown(const Result<EtcdSettings>& settings) {
     if (!settings) return "error: " + settings.error().message;
     std::string text;
     for (const auto& [name, setting] : settings->by_flag)
-        text += (text.empty() ? "" : " ") + name + "=" + setting.value;
+        text += (text.empty() ? "" : " ") + name + "=" + setting.value.text;
     return text;
 }
 

@@ -18,7 +18,7 @@ std::string planned(const std::string& line, const DirectoryState& directory_sta
     if (!plan) return "error: " + plan.error().message;
     std::string text;
     for (const auto& [name, origin] : plan->member.origins)
-        text += "--" + name + "=" + kvd::find_flag(name)->in(plan->member.flags) + " ";
+        text += "--" + name + "=" + kvd::find_flag(name)->text_in(plan->member.flags) + " ";
     return text;
 }
 
@@ -116,6 +116,18 @@ TEST(Plan, ReplacesASilentLeaderEarlyUnlessTheTimingIsGiven) {
         EXPECT_EQ(configured(line).heartbeat_interval, std::chrono::milliseconds{100});
     }
     EXPECT_EQ(configured("--leader-timeout 0").leader_timeout, Duration{});
+}
+
+TEST(Plan, PassesOnValuesThatHaveNoTextInKvd) {
+    EXPECT_EQ(configured("--logger zap").log_format, LogFormat::zap);
+    EXPECT_EQ(configured("--logger zap --log-format json").log_format, LogFormat::json_and_zap);
+    EXPECT_EQ(configured("").form, MemberForm::kvbus_etcd);
+}
+
+TEST(Plan, ListensOnceAtARepeatedUrl) {
+    EXPECT_EQ(
+        configured("--listen-client-urls http://a:1 --listen-client-http-urls http://a:1").api->listen.size(),
+        1U);
 }
 
 TEST(Plan, KnowsEverySettingOfAMember) {

@@ -68,8 +68,8 @@ TEST(FlagTable, RefusesUnlessTheValueAsksForNothing) {
 TEST(FlagTable, IgnoresNoProtectionAndLogsEachIgnoredFlagOnce) {
     std::set<std::string_view> names;
     for (const FlagGroup& group : flag_groups()) {
-        EXPECT_FALSE(group.is_protective && group.effect == Effect::none) << group.flags;
-        for (const Flag& flag : flags_of(group))
+        EXPECT_FALSE(group.is_protective && group.effect == Effect::none) << group.note;
+        for (const Flag& flag : group.flags)
             EXPECT_TRUE(names.insert(flag.name).second) << flag.name;
     }
     EXPECT_THAT(notes_on_ignored_flags(*given("--name a --max-wals 1 --max-wals 2 --snapshot-count 3")),
@@ -80,7 +80,7 @@ TEST(FlagTable, IsTheTableOfTheManual) {
     std::string wanted = "| flags | | note |\n|---|---|---|\n";
     for (const FlagGroup& group : flag_groups()) {
         std::string names;
-        for (const Flag& flag : flags_of(group))
+        for (const Flag& flag : group.flags)
             names.append(names.empty() ? "`" : ", `").append(flag.name).append("`");
         wanted += "| " + names + " | " + std::string(name_of(group.effect)) + " | " +
                   std::string(group.note) + " |\n";
