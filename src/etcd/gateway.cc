@@ -88,15 +88,15 @@ void Gateway::receive(Instant time, const PollSet& polled) {
 // The calls of one loop iteration share a frame.
 void Gateway::send(Instant time) {
     divide_calls();
-    json_calls.admit_waiting([](Call& call) { call.grant_json_slot(); });
-    stream_requests.admit_waiting([](Call& call) { call.admit(); });
+    json_calls.admit_waiting([](Call& call) { call.admission().grant_json_slot(); });
+    stream_requests.admit_waiting([](Call& call) { call.admission().admit(); });
     for (const RenewalBatch::Send& renew : renewals.take_due(time))
         renew();
     awaits_node = false;
     if (batcher.should_flush(time, admission.waiting(), admission.in_flight())) {
         const std::uint64_t cost_max =
             CallBatcher::cost_max(unread_by_node(), has_unread_input, admission.arrived_cost());
-        admission.admit_waiting([](Call& call) { call.admit(); }, cost_max);
+        admission.admit_waiting([](Call& call) { call.admission().admit(); }, cost_max);
         awaits_node = admission.waiting() > 0 && admission.has_capacity();
     }
     for (client::Driven* loop : client_loops)

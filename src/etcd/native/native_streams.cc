@@ -34,7 +34,7 @@ class NativeStream final : public Handler {
     void request(Message& message) override {
         if (!pipe_ && !connect()) return;
         const Options& options = gateway_.options;
-        wire::Bearer caller = call_.identity().bearer();
+        wire::Bearer caller = call_.caller().identity().bearer();
         caller.is_stream = false;  // A client whose token has ended logs in again.
         RelayedFrames relayed =
             relay_frame(static_cast<pb::NativeFrame&>(message).body(),
@@ -61,7 +61,7 @@ class NativeStream final : public Handler {
             if (pipe == nullptr) continue;
             const bool is_closed = pipe->state() == FramePipe::State::closed;
             while (std::optional<std::string> frame = pipe->replies.pop()) {
-                if (!call_.token().empty() && frame->size() <= inspected_bytes_max)
+                if (!call_.caller().identity().token.empty() && frame->size() <= inspected_bytes_max)
                     notice_ended_token(*frame);
                 to_client(std::move(*frame));
             }
@@ -80,12 +80,13 @@ class NativeStream final : public Handler {
         const RelayDialer& dial = gateway_.node.relay_as_gateway;
         if (!dial)
             return refuse({GrpcCode::unimplemented, "a separate kvetcd does not carry the native protocol"});
-        const auto of_host = std::ranges::count_if(
-            all_.streams_, [&](const NativeStream* each) { return each->call_.host() == call_.host(); });
+        const auto of_host = std::ranges::count_if(all_.streams_, [&](const NativeStream* each) {
+            return each->call_.caller().identity().host == call_.caller().identity().host;
+        });
         if (gateway_.shared.native_streams >= native_streams_max ||
             std::cmp_greater_equal(of_host * gateway_.options.threads, host_streams_max))
             return refuse(errors::too_many_requests);
-        pipe_ = dial(call_.address(), all_.wake_);
+        pipe_ = dial(call_.log().connection().address(), all_.wake_);
         if (!pipe_) return refuse(errors::stopped);
         all_.streams_.push_back(this);
         ++gateway_.shared.native_streams;
@@ -117,7 +118,7 @@ class NativeStream final : public Handler {
 
     // A client that has lost replies connects again, and repeats its requests.
     void to_client(std::string frame) {
-        if (call_.has_too_much_unread()) return call_.finish(errors::too_many_requests);
+        if (call_.output().has_too_much_unread()) return call_.finish(errors::too_many_requests);
         pb::NativeFrame reply;
         reply.set_body(std::move(frame));
         call_.send(reply);
@@ -129,10 +130,10 @@ class NativeStream final : public Handler {
         std::size_t bytes = 0;
         for (const AdministrativeRequest& each : undecided_)
             bytes += each.as_caller.size() + each.as_root.size();
-        call_.note_kept_size(bytes);
+        call_.admission().note_kept_size(bytes);
         client::auth_async(gateway_.client, {}, call_.on_result([this](const Result<AuthResult>& auth) {
             decide(auth ? Result<bool>(!auth->state.is_enabled) : auth.error());
-            call_.note_kept_size(0);
+            call_.admission().note_kept_size(0);
             call_.take_requests();
         }));
     }
@@ -144,7 +145,8 @@ class NativeStream final : public Handler {
                 wire::append_error_reply(refusal, each.head, Code::unavailable, acts_as_root.error().message);
                 to_client(std::move(refusal));
             } else if (*acts_as_root) {
-                if (!root_pipe_) root_pipe_ = gateway_.node.relay_as_root(call_.address(), all_.wake_);
+                if (!root_pipe_)
+                    root_pipe_ = gateway_.node.relay_as_root(call_.log().connection().address(), all_.wake_);
                 if (root_pipe_) to_node(*root_pipe_, std::move(each.as_root));
             } else {
                 to_node(*pipe_, std::move(each.as_caller));

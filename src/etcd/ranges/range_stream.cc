@@ -45,7 +45,8 @@ class RangeStream final : public Handler {
         if (!revision_) revision_ = page->header.revision;
         hold_.narrow(revision_, revision_);
         if (!page->kvs.empty()) hold_.skip_to(page->kvs.back().key);
-        call_.note_kept_size(0);  // The connection's other reads need not wait for this stream's reader.
+        call_.admission().note_kept_size(
+            0);  // The connection's other reads need not wait for this stream's reader.
         pacer_.note_output();
         send(page->kvs);
         if (pages_.is_done()) return end({});
@@ -66,7 +67,7 @@ class RangeStream final : public Handler {
         if (pages_.is_done()) {
             pb::RangeReply& last = *message.mutable_range_response();
             last.mutable_header()->set_revision(signed_of(pages_.summary().header.revision));
-            call_.complete(*last.mutable_header());
+            call_.output().complete(*last.mutable_header());
             last.set_more(pages_.summary().more);
             last.set_count(static_cast<std::int64_t>(pages_.summary().count));
         }

@@ -62,7 +62,7 @@ class RevisionHold {
         wire::RangePaging paging = paging_;
         paging.only_holds = true;
         paging.ends_hold = ends;
-        client::read_page(ends ? call_.lasting_client() : call_.client(), paging_.hold_key,
+        client::read_page(ends ? call_.caller().lasting_client() : call_.client(), paging_.hold_key,
                           {.serializable = true, .count_only = true}, std::move(paging), std::move(done));
     }
 

@@ -25,8 +25,8 @@ class Pacer {
     // Returns the size to ask for, or 0 if the reply must wait for Handler::drained() or for a tick. A page
     // has at least one record, whose size the caller estimates.
     [[nodiscard]] std::size_t begin_page(std::size_t record_bytes = 0) {
-        if (reserved_.amount() > 0 || call_.is_congested() || must_wait()) return 0;
-        const std::size_t bytes = std::min(call_.output_piece_bytes(), page_bytes_max);
+        if (reserved_.amount() > 0 || call_.output().is_congested() || must_wait()) return 0;
+        const std::size_t bytes = std::min(call_.output().piece_bytes(), page_bytes_max);
         reserved_.set(std::max(bytes, record_bytes));
         stall_.note_progress();
         renewal_ = call_.gateway().now() + hold_renewal_interval;
@@ -54,7 +54,7 @@ class Pacer {
     // A reply that has begun only replaces what its client has read, so it never waits for other clients.
     [[nodiscard]] bool must_wait() const {
         return !has_output_ &&
-               (call_.gateway().shared.unsent_bytes.is_exhausted() || call_.has_too_much_unread());
+               (call_.gateway().shared.unsent_bytes.is_exhausted() || call_.output().has_too_much_unread());
     }
 
     Call& call_;

@@ -70,8 +70,8 @@ class PagedReply final : public Handler {
             for (const Gap& gap : gaps_)
                 bytes += gap.bytes;
             if (bytes > large_reply_bytes_max) return fail(reply_too_large);
-            call_.note_reply_size(bytes);
-            call_.complete(*plan_.header);
+            call_.admission().note_reply_size(bytes);
+            call_.output().complete(*plan_.header);
             layout_ = lay_out(*plan_.reply, gaps_, call_.is_grpc());
             text_ = std::move(layout_.texts.front());
         }
@@ -101,19 +101,19 @@ class PagedReply final : public Handler {
         const std::string text = encode_elements(records, gaps_[sent_].field, call_.is_grpc());
         const bool drops_comma = !std::exchange(is_within_list_, true) && !call_.is_grpc();
         send_text();
-        call_.send_encoded(std::string_view(text).substr(drops_comma ? 1 : 0));
+        call_.output().send_encoded(std::string_view(text).substr(drops_comma ? 1 : 0));
     }
 
     void send_text() {
-        if (!pacer_.has_output()) call_.begin_message();
+        if (!pacer_.has_output()) call_.output().begin_message();
         pacer_.note_output();
-        call_.send_encoded(std::exchange(text_, {}));
+        call_.output().send_encoded(std::exchange(text_, {}));
     }
 
     void complete() {
         hold_.end();
         send_text();
-        call_.end_message();
+        call_.output().end_message();
         call_.finish({});
     }
 

@@ -2,9 +2,6 @@
 
 #include <algorithm>
 
-#include "base/check.h"
-#include "client/extensions.h"
-#include "etcd/etcd.pb.h"
 #include "etcd/services/services.h"
 
 namespace kvbus::etcd {
@@ -20,10 +17,6 @@ bool needs_data(const Method& method) {
     return name != "Maintenance/Status" && name != "Maintenance/Alarm" && name != "Cluster/MemberList" &&
            !name.starts_with("Health/");
 }
-
-constexpr std::size_t unread_bytes_max = 128 << 20;  // The limit applies to each connection.
-constexpr std::size_t small_reply_bytes_max = 1 << 20;
-constexpr std::size_t scarce_piece_bytes = 32 << 10;
 
 // In etcd, a stream that requires a leader ends three to five election timeouts after the last contact with
 // one. A member knows of that moment at once, and a cut link needs another second to recover. A separate
@@ -46,39 +39,27 @@ Call::Call(Gateway& gateway, const Method& method, RequestHead head, const Origi
     : gateway_(gateway),
       method_(method),
       head_(std::move(head)),
-      record_(origin.client),
-      identity_{.host = origin.host,
-                .connection = record_->id,
-                .port = record_->port,
-                .certificate = origin.certificate_name.substr(0, wire::limits::user_name_bytes_max)},
-      is_by_certificate_(gateway.options.tls.names_users && !origin.certificate_name.empty() &&
-                         origin.certificate_name == identity_.certificate),
-      responder_(&responder),
+      caller_(*this, method, origin, scope_),
+      admission_(*this, method, origin),
+      output_(gateway, method, head_.is_grpc, responder),
+      log_(gateway, method, origin, caller_.identity()),
       reader_(head_.is_grpc, request_bytes_max_of(method, gateway.options)),
-      held_(gateway.shared.held_bytes, origin.held_bytes),
-      kept_(gateway.shared.held_bytes, origin.held_bytes),
-      waiting_call_(gateway.shared.waiting_calls, origin.waiting_calls),
-      waiting_bytes_(gateway.shared.waiting_bytes, origin.waiting_bytes) {
-    if (method.reads) reads_ = origin.reads;
+      held_(gateway.shared.held_bytes, origin.held_bytes) {
     if (method.run != nullptr) backlog_entry_.emplace(gateway.backlog, origin.backlog);
 }
 
 Call::~Call() {
     if (scope_.deadline != never) gateway_.timed_calls.erase(timed_calls_entry_);
-    end_wait();  // Until now, the client library may still have held the request.
-    leave_admission();
+    admission_.release_slots();
 }
 
 void Call::start() {
-    started_ = gateway_.now();
-    gateway_.shared.meter.started(method_);
-    if (!method_.has_request_stream) record_->calls.add(1);
     if (head_.has_bad_timeout)
         return finish(
             {GrpcCode::invalid_argument, "grpc-timeout: is a number and a unit, such as 5S or 250m"});
     if (head_.timeout) {
-        scope_.deadline = started_ + *head_.timeout;
-        earliest_deadline_ = gateway_.stalls.note_running(started_) + *head_.timeout;
+        scope_.deadline = log_.started() + *head_.timeout;
+        earliest_deadline_ = gateway_.stalls.note_running(log_.started()) + *head_.timeout;
         timed_calls_entry_ = gateway_.timed_calls.insert(gateway_.timed_calls.end(), this);
     }
     if (is_at_witness(gateway_) && needs_data(method_)) {
@@ -91,8 +72,8 @@ void Call::start() {
         gateway_.long_lived_calls.push_back(weak_from_this());
         handler_ = method_.open(*this);
     }
-    if (is_open() && method_.has_reply_stream && head_.is_grpc) begin_response();
-    identify();
+    if (is_open() && method_.has_reply_stream && head_.is_grpc) output_.begin();
+    caller_.identify(head_);
 }
 
 // etcd takes no calls before its first leader, so a stream that resumes at a restarted member waits for that.
@@ -108,19 +89,14 @@ void Call::cancel(const Status& status) {
     finish(status);
 }
 
-bool Call::may_be_overdue() const {
-    return gateway_.now() >= earliest_deadline_;
-}
-
 void Call::check_deadline(Instant now) {
     if (now >= scope_.deadline) cancel(errors::past_deadline);
 }
 
 void Call::tick(Instant now) {
-    if (is_open() && caller_ == CallerState::root) check_root_again();
+    if (is_open()) caller_.check_root_again();
     if (!is_open()) return;
-    record_->watches.add(handler_->watches());
-    record_->watches.subtract(std::exchange(watches_, handler_->watches()));
+    log_.note_watches(handler_->watches());
     const bool ends_without_leader = head_.needs_leader && method_.open != nullptr;
     if (!ends_without_leader || gateway_.cluster.time_without_leader(now) <= leaderless_max(gateway_.options))
         return handler_->tick(now);
@@ -134,8 +110,7 @@ void Call::stop() {
 Handler& Call::continue_with(std::unique_ptr<Handler> handler) {
     KV_CHECK(!handler_);
     gateway_.long_lived_calls.push_back(weak_from_this());
-    leave_ordinary_calls();  // From now on the client sets the pace.
-    end_wait();
+    admission_.release_request();  // From now on the client sets the pace.
     handler_ = std::move(handler);
     return *handler_;
 }
@@ -163,7 +138,7 @@ void Call::end_of_body() {
 
 void Call::take_requests() {
     advance();
-    if (is_open()) responder_->resume_reading();
+    if (is_open()) output_.resume_reading();
 }
 
 void Call::drained() {
@@ -172,7 +147,8 @@ void Call::drained() {
 }
 
 void Call::advance() {
-    while (takes_requests() && reader_.front() && is_ready())
+    while (takes_requests() && reader_.front() && !caller_.is_pending() &&
+           admission_.try_admit(reader_.front()->size()))
         dispatch(*reader_.front());
     if (takes_requests() && reader_.error()) finish(*reader_.error());
     if (takes_requests() && body_ == BodyState::complete && !reader_.front()) note_end_of_requests();
@@ -183,20 +159,15 @@ void Call::dispatch(std::string_view bytes) {
     const std::unique_ptr<Message> request(method_.request().New());
     const std::optional<Status> error =
         (head_.is_grpc ? parse_binary : parse_json)(bytes, *request, gateway_.shared.txn_parts_max);
-    ++gateway_.shared.meter.of(method_).messages_received;
-    const std::size_t size = bytes.size();
+    request_bytes_ = bytes.size();
+    log_.note_request(bytes.size());
     reader_.pop();
     backlog_entry_.reset();
-    gateway_.shared.meter.received_bytes += size;
-    request_bytes_ = size;
-    record_->bytes_in.add(size);
-    if (!method_.has_request_stream) record_->request_bytes.add(size);
     if (error) return finish(*error);
-    if (handler_ && !is_stream() && !begin_wait(request->SpaceUsedLong())) return;
+    if (handler_ && !method_.has_reply_stream && !admission_.begin_wait(1, request->SpaceUsedLong())) return;
     if (handler_) return handler_->request(*request);
     gateway_.backlog.note_served();
-    gateway_.admission.enter(size);
-    admitted_bytes_ = size;
+    admission_.charge_request(0);
     method_.run(*this, *request);
 }
 
@@ -213,77 +184,20 @@ void Call::account() {
     held_.set(reader_.held_bytes());
 }
 
+// A stream sends a node at most a key and a range end, both derived from its latest request.
+std::optional<std::size_t> Call::begin_stream_request() {
+    if (stream() == nullptr) return std::nullopt;
+    const std::size_t bytes = 2 * std::min(request_bytes_.value_or(0), wire::limits::key_bytes_max);
+    gateway_.stream_requests.enter(bytes);
+    return bytes;
+}
+
 // --- replies -----------------------------------------------------------------------------------------------
-
-bool Call::has_too_much_unread() const {
-    const Quota& all = gateway_.shared.unsent_bytes;
-    // One connection leaves a quarter of the shared memory to the others.
-    const std::size_t allowed =
-        all.is_exhausted() ? small_reply_bytes_max : std::min(unread_bytes_max, all.capacity() * 3 / 4);
-    return is_open() && unsent_on_connection() > allowed;
-}
-
-std::size_t Call::output_piece_bytes() const {
-    return gateway_.shared.unsent_bytes.is_scarce() ? scarce_piece_bytes : small_reply_bytes_max;
-}
-
-void Call::complete(pb::Header& header) const {
-    const Header& known = gateway_.cluster.header();
-    header.set_cluster_id(known.cluster.value);
-    header.set_member_id(known.node.value);
-    header.set_raft_term(known.term);
-    const Revision newest = std::max(known.revision, gateway_.shared.highest_revision_sent());
-    if (header.revision() == 0) header.set_revision(static_cast<std::int64_t>(newest.value));
-    gateway_.shared.note_revision_sent(Revision{static_cast<std::uint64_t>(header.revision())});
-}
-
-void Call::begin_response() {
-    if (response_ == ResponseState::streaming) return;
-    transition(response_, ResponseState::pending, ResponseState::streaming);
-    responder_->begin(head_.is_grpc ? Content::grpc : Content::json);
-}
 
 void Call::send_message(const Message& message) {
     if (!is_open()) return;
-    const std::string bytes = head_.is_grpc ? grpc_frame_of(message) : json_of(message);
-    if (!is_stream()) note_reply_size(bytes.size());
-    ++gateway_.shared.meter.of(method_).messages_sent;
-    gateway_.shared.meter.sent_bytes += bytes.size();
-    reply_bytes_ += bytes.size();
-    if (!head_.is_grpc && !method_.has_reply_stream) return responder_->respond(200, Content::json, bytes);
-    begin_response();
-    if (head_.is_grpc) return responder_->write(bytes);
-    responder_->write(R"({"result":)" + bytes + "}\n");
-}
-
-void Call::send_with_fields(Message& message, std::string_view fields) {
-    if (head_.is_grpc) {
-        ++gateway_.shared.meter.of(method_).messages_sent;
-        send_encoded(grpc_frame_of(message, fields.size()));
-        return send_encoded(fields);
-    }
-    KV_CHECK(message.MergeFromString(std::string(fields)));
-    send_message(message);
-}
-
-void Call::send_encoded(std::string_view bytes) {
-    if (!is_open()) return;
-    begin_response();
-    gateway_.shared.meter.sent_bytes += bytes.size();
-    reply_bytes_ += bytes.size();
-    responder_->write(bytes);
-}
-
-void Call::begin_message(std::size_t bytes) {
-    if (!is_open()) return;
-    begin_response();
-    ++gateway_.shared.meter.of(method_).messages_sent;
-    responder_->join_writes(bytes);
-    is_within_message_ = true;
-}
-
-void Call::note_reply_size(std::size_t bytes) {
-    if (reads_) reads_->replied(bytes);
+    const std::size_t bytes = output_.send(message);
+    if (stream() == nullptr) admission_.note_reply_size(bytes);
 }
 
 void Call::fail(const Error& error) {
@@ -293,32 +207,18 @@ void Call::fail(const Error& error) {
 
 void Call::finish(const Status& status) {
     if (!is_open()) return;
-    const Status sent = note_refusal(status);
-    if (is_within_message_) log_broken_reply(sent);
+    const Status sent = caller_.note_refusal(status);
+    if (output_.is_within_message()) log_.note_broken_reply(sent);
     note_end(sent.code);
-    send_status(sent);
-    response_ = ResponseState::ended;
-    leave_admission();
+    output_.send_status(sent);
+    output_.close();
+    admission_.release_slots();
     release();
-}
-
-void Call::send_status(const Status& status) {
-    if (head_.is_grpc) return responder_->end(status);
-    if (is_within_message_) return responder_->abort();
-    const bool has_failed = status.code != GrpcCode::ok;
-    if (response_ == ResponseState::pending && has_failed)
-        return responder_->respond(http_status_of(status.code), Content::json,
-                                   method_.has_reply_stream ? json_in_stream_of(status) : json_of(status));
-    if (response_ == ResponseState::pending && !method_.has_reply_stream) return;  // respond() was called.
-    begin_response();
-    if (has_failed) responder_->write(json_in_stream_of(status));
-    responder_->end(status);
 }
 
 void Call::detach() {
     const bool was_open = is_open();
-    response_ = ResponseState::ended;
-    responder_ = nullptr;
+    output_.close();
     is_abandoned_ = true;
     if (!was_open) return;
     note_end(GrpcCode::canceled);
@@ -327,14 +227,7 @@ void Call::detach() {
 }
 
 void Call::note_end(GrpcCode code) {
-    const Duration took = gateway_.now() - started_;
-    gateway_.shared.meter.ended(method_, code, took);
-    log_slow(code, took);
-    record_->watches.subtract(std::exchange(watches_, 0));
-    if (!method_.has_request_stream) {
-        record_->calls.subtract(1);
-        record_->request_bytes.subtract(request_bytes_.value_or(0));
-    }
+    log_.note_end(code, request_bytes_.value_or(0), output_.sent_bytes());
     if (code == GrpcCode::ok || !request_bytes_) return;
     stop_.request_stop();
     for (Client* each : {&gateway_.client, gateway_.root.get()})

@@ -1,4 +1,5 @@
-// Decides when the requests of a call may run, and charges them to the shared limits.
+#include "etcd/rpc/call_admission.h"
+
 #include <algorithm>
 
 #include "base/hash.h"
@@ -6,28 +7,39 @@
 
 namespace kvbus::etcd {
 
-void Call::admit() {
-    transition(dispatch_, DispatchState::queued, DispatchState::admitted);
-    take_requests();
+CallAdmission::CallAdmission(Call& call, const Method& method, const Origin& origin)
+    : call_(call),
+      gateway_(call.gateway()),
+      flow_{hash_bytes(origin.host), origin.client->id},
+      reads_(method.reads ? origin.reads : nullptr),
+      kept_(gateway_.shared.held_bytes, origin.held_bytes),
+      waiting_call_(gateway_.shared.waiting_calls, origin.waiting_calls),
+      waiting_bytes_(gateway_.shared.waiting_bytes, origin.waiting_bytes) {}
+
+void CallAdmission::admit() {
+    transition(state_, State::queued, State::admitted);
+    call_.take_requests();
 }
 
-void Call::grant_json_slot() {
-    if (!is_open()) return;
+void CallAdmission::grant_json_slot() {
+    if (!call_.is_open()) return;
     gateway_.json_calls.enter(0);
     ++gateway_.shared.json_calls;
     holds_json_slot_ = true;
-    transition(dispatch_, DispatchState::queued, DispatchState::idle);
-    take_requests();
+    transition(state_, State::queued, State::idle);
+    call_.take_requests();
 }
 
-bool Call::is_ready() {
-    if (dispatch_ == DispatchState::authenticating || dispatch_ == DispatchState::queued) return false;
-    if (!head_.is_grpc && !holds_json_slot_) {  // In etcd, all JSON calls share one connection's streams.
+bool CallAdmission::try_admit(std::size_t request_bytes) {
+    request_bytes_ = request_bytes;
+    if (state_ == State::queued) return false;
+    if (!call_.is_grpc() && !holds_json_slot_) {  // In etcd, all JSON calls share one connection's streams.
         queue_in(gateway_.json_calls);
         return false;
     }
-    if (is_stream() && !reads_) return handler_->is_ready() && !is_congested() && admit_stream_request();
-    if (dispatch_ == DispatchState::admitted) return true;
+    if (const Handler* stream = call_.stream(); stream != nullptr && !reads_)
+        return stream->is_ready() && !call_.output().is_congested() && admit_stream_request();
+    if (state_ == State::admitted) return true;
     if (reads_ && !holds_read_slot_) {
         if (reads_->waiting() > 0 || !reads_->has_capacity()) {
             if (reads_->waiting() > std::size_t{2} * usual_streams_max) reads_->remove_expired();
@@ -40,75 +52,66 @@ bool Call::is_ready() {
     return false;
 }
 
-void Call::note_decoded_size(std::size_t bytes) {
+void CallAdmission::charge_request(std::size_t decoded_bytes) {
     leave_ordinary_calls();
-    gateway_.admission.enter(admitted_bytes_.emplace(request_bytes_.value_or(0) + bytes));
+    gateway_.admission.enter(admitted_bytes_.emplace(request_bytes_ + decoded_bytes));
 }
 
-void Call::note_kept_size(std::size_t bytes) {
+void CallAdmission::note_kept_size(std::size_t bytes) {
     if (holds_read_slot_) note_reply_size(bytes);
     leave_read_window();
     const bool has_grown = bytes > kept_.amount();
     kept_.set(bytes);
-    if (has_grown && kept_.is_excessive()) finish(errors::too_many_requests);
+    if (has_grown && kept_.is_excessive()) call_.finish(errors::too_many_requests);
 }
 
-void Call::leave_ordinary_calls() {
+void CallAdmission::leave_ordinary_calls() {
     if (const auto bytes = std::exchange(admitted_bytes_, std::nullopt)) gateway_.admission.leave(*bytes);
 }
 
-bool Call::begin_wait(std::size_t bytes) {
+bool CallAdmission::begin_wait(std::size_t calls, std::size_t bytes) {
     leave_ordinary_calls();
-    waiting_call_.set(handler_ ? 1 : 0);  // Workers limit the number of their jobs themselves.
+    waiting_call_.set(calls);
     // Small requests are limited by their number alone, so that large ones cannot starve logins and locks.
     constexpr std::size_t small_request_bytes = 512;
     waiting_bytes_.set(bytes > small_request_bytes ? bytes : 0);
     gateway_.divide_calls();
     if (!waiting_call_.is_excessive() && !waiting_bytes_.is_excessive()) return true;
-    end_wait();
-    finish(errors::too_many_requests);
+    release_request();
+    call_.finish(errors::too_many_requests);
     return false;
 }
 
-void Call::end_wait() {
+// Workers limit their jobs themselves. The cap lets the largest transaction fit if nothing else waits.
+bool CallAdmission::begin_wait_for_worker() {
+    return !admitted_bytes_ || begin_wait(0, std::min(*admitted_bytes_, wire::limits::request_bytes_max));
+}
+
+void CallAdmission::release_request() {
+    leave_ordinary_calls();
     waiting_call_.set(0);
     waiting_bytes_.set(0);
 }
 
-void Call::queue_in(Admission<Call>& admission) {
-    transition(dispatch_, DispatchState::idle, DispatchState::queued);
-    add_to(admission);
+void CallAdmission::queue_in(Admission<Call>& admission) {
+    transition(state_, State::idle, State::queued);
+    admission.add(call_.weak_from_this(), flow_, request_bytes_);
 }
 
-void Call::add_to(Admission<Call>& admission) {
-    admission.add(weak_from_this(), {hash_bytes(host()), record_->id}, reader_.front().value_or("").size());
-}
-
-Admission<Call>& Call::next_admission() const {
-    return is_stream() ? gateway_.stream_requests : gateway_.admission;
+Admission<Call>& CallAdmission::next_admission() const {
+    return call_.stream() != nullptr ? gateway_.stream_requests : gateway_.admission;
 }
 
 // While the limit is reached, streams take turns with one request each.
-bool Call::admit_stream_request() {
+bool CallAdmission::admit_stream_request() {
     Admission<Call>& requests = gateway_.stream_requests;
-    if (dispatch_ == DispatchState::admitted) {
-        dispatch_ = DispatchState::idle;
-        return true;
-    }
+    if (std::exchange(state_, State::idle) == State::admitted) return true;
     if (requests.waiting() == 0 && requests.has_capacity()) return true;
     queue_in(requests);
     return false;
 }
 
-// A stream sends a node at most a key and a range end, both derived from its latest request.
-std::optional<std::size_t> Call::begin_stream_request() {
-    if (!is_stream()) return std::nullopt;
-    const std::size_t bytes = 2 * std::min(request_bytes_.value_or(0), wire::limits::key_bytes_max);
-    gateway_.stream_requests.enter(bytes);
-    return bytes;
-}
-
-void Call::leave_admission() {
+void CallAdmission::release_slots() {
     leave_ordinary_calls();
     if (std::exchange(holds_json_slot_, false)) {
         gateway_.json_calls.leave(0);
@@ -117,37 +120,39 @@ void Call::leave_admission() {
     leave_read_window();
 }
 
-void Call::enter_read_window() {
+void CallAdmission::enter_read_window() {
     reads_->enter(0);
     holds_read_slot_ = true;
 }
 
-void Call::leave_read_window() {
+void CallAdmission::leave_read_window() {
     if (!std::exchange(holds_read_slot_, false)) return;
     reads_->leave(0);
     admit_readers();
 }
 
 // Waiting calls only move on to another queue here, so no method runs inside of another.
-void Call::admit_readers() {
-    reads_->admit_waiting([](Call& next) {
-        if (!next.is_open()) return;
+void CallAdmission::admit_readers() {
+    reads_->admit_waiting([](Call& waiter) {
+        if (!waiter.is_open()) return;
+        CallAdmission& next = waiter.admission();
         next.enter_read_window();
-        if (!next.begin_large_read_) return next.add_to(next.next_admission());
-        next.gateway_.tasks.post([call = next.shared_from_this()] {
-            if (call->is_open()) std::exchange(call->begin_large_read_, {})();
+        if (!next.begin_large_read_)
+            return next.next_admission().add(waiter.weak_from_this(), next.flow_, next.request_bytes_);
+        next.gateway_.tasks.post([call = waiter.shared_from_this()] {
+            if (call->is_open()) std::exchange(call->admission().begin_large_read_, {})();
         });
     });
 }
 
-void Call::queue_large_read(std::function<void()> begin) {
+void CallAdmission::queue_large_read(std::function<void()> begin) {
     KV_CHECK(reads_ != nullptr, "only a method that reads has a read window");
     leave_ordinary_calls();
     leave_read_window();
     reads_ = std::shared_ptr(reads_->of_large_replies());
     if (reads_->waiting() > std::size_t{2} * usual_streams_max) reads_->remove_expired();
     begin_large_read_ = std::move(begin);
-    add_to(*reads_);
+    reads_->add(call_.weak_from_this(), flow_);
     admit_readers();
 }
 

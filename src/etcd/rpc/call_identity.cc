@@ -1,18 +1,30 @@
-// Authenticates and authorizes the caller of a Call.
-#include "client/extensions.h"
+#include "etcd/rpc/call_identity.h"
+
 #include "etcd/rpc/call.h"
 #include "etcd/services/services.h"
 #include "wire/auth.h"
 
 namespace kvbus::etcd {
 
+CallIdentity::CallIdentity(Call& call, const Method& method, const Origin& origin, const client::Scope& scope)
+    : call_(call),
+      gateway_(call.gateway()),
+      method_(method),
+      scope_(scope),
+      identity_{.host = origin.host,
+                .connection = origin.client->id,
+                .port = origin.client->port,
+                .certificate = origin.certificate_name.substr(0, wire::limits::user_name_bytes_max)},
+      is_by_certificate_(gateway_.options.tls.names_users && !origin.certificate_name.empty() &&
+                         origin.certificate_name == identity_.certificate) {}
+
 // Users need kvbus-etcd or a gateway key. As in etcd, JSON calls ignore the certificate, possibly a proxy's.
-void Call::identify() {
+void CallIdentity::identify(const RequestHead& head) {
     const bool has_users = gateway_.options.has_users();
-    if (!has_users || !head_.token.empty() || !head_.is_grpc || head_.is_from_json_proxy)
+    if (!has_users || !head.token.empty() || !head.is_grpc || head.is_from_json_proxy)
         is_by_certificate_ = false;
     if (!has_users || method_.need == wire::Need::nothing) return act_as({});
-    if (!is_by_certificate_) return act_as({head_.token.substr(0, wire::token_bytes_max)});
+    if (!is_by_certificate_) return act_as({head.token.substr(0, wire::token_bytes_max)});
     if (gateway_.options.is_in_process) {
         identity_.is_by_certificate = true;
         identity_.may_be_root = gateway_.root != nullptr;
@@ -20,19 +32,18 @@ void Call::identify() {
     }
     // etcd's clients repeat a call whose token has ended.
     if (const auto* known = gateway_.certificate_users.find(identity_.certificate)) return act_as(*known);
-    transition(dispatch_, DispatchState::idle, DispatchState::authenticating);
-    gateway_.certificate_users.log_in(
-        identity_.certificate, [call = shared_from_this()](const auto& identity) {
-            if (!identity) return call->fail(identity.error());
-            transition(call->dispatch_, DispatchState::authenticating, DispatchState::idle);
-            call->act_as(*identity);
-            call->take_requests();
-        });
+    is_pending_ = true;
+    gateway_.certificate_users.log_in(identity_.certificate,
+                                      [this, call = call_.shared_from_this()](const auto& identity) {
+                                          if (!identity) return call->fail(identity.error());
+                                          act_as(*identity);
+                                          call->take_requests();
+                                      });
 }
 
-void Call::act_as(const CertificateUsers::Identity& identity) {
+void CallIdentity::act_as(const CertificateUsers::Identity& identity) {
     if (identity.is_root || !identity.token.empty() || identity_.is_by_certificate)
-        transition(caller_, CallerState::anonymous, identity.is_root ? CallerState::root : CallerState::user);
+        transition(state_, State::anonymous, identity.is_root ? State::root : State::user);
     identity_.token = identity.token;
     identity_.is_anonymous = gateway_.options.has_users() && is_anonymous();
     as_caller_ = client::acting_as(is_root() ? *gateway_.root : gateway_.client, identity_, scope_);
@@ -40,42 +51,44 @@ void Call::act_as(const CertificateUsers::Identity& identity) {
         identity_.is_stream = true;
         on_stream_ = client::acting_as(gateway_.client, identity_, scope_);
     }
-    if (!needs_authorization()) return;
-    transition(dispatch_, DispatchState::idle, DispatchState::authenticating);
+    is_pending_ = needs_authorization();
+    if (!is_pending_) return;
     authorize([this] {
-        transition(dispatch_, DispatchState::authenticating, DispatchState::idle);
-        take_requests();
+        is_pending_ = false;
+        call_.take_requests();
     });
 }
 
-Client& Call::lasting_client() {
+Client& CallIdentity::lasting_client() {
     if (!lasting_) lasting_ = client::acting_as(client(), identity_);
     return *lasting_;
 }
 
 // Requests for keys are checked by the node that serves them. The token of a stream is checked when the
 // stream opens, or for Watch when each watch is created.
-bool Call::needs_authorization() const {
+bool CallIdentity::needs_authorization() const {
     if (!gateway_.options.has_users()) return false;
     if (method_.need == wire::Need::discovery) return !gateway_.options.has_anonymous_discovery;
     if (method_.need == wire::Need::keys) return method_.open != nullptr && method_.open != open_watch;
     return method_.need != wire::Need::nothing;
 }
 
-void Call::authorize(std::string_view rule, std::function<void()> then) {
+void CallIdentity::authorize(std::string_view rule, std::function<void()> then) {
     if (!gateway_.options.has_users()) return then();
-    const Client::OnAuth done = on_result([this, then = std::move(then)](Result<AuthResult>& allowed) {
-        if (!allowed) return fail(allowed.error());
+    const Client::OnAuth done = call_.on_result([this, then = std::move(then)](Result<AuthResult>& allowed) {
+        if (!allowed) return call_.fail(allowed.error());
         then();
     });
     client::auth_async(*as_caller_, {.serializable = true, .etcd_method = std::string(rule)}, done);
 }
 
 // The nodes see only the root key, so they cannot end this call when its user loses the role.
-void Call::check_root_again() {
-    transition(caller_, CallerState::root, CallerState::rechecking_root);
-    const auto take = [call = shared_from_this()](const Result<CertificateUsers::Identity>& identity) {
-        transition(call->caller_, CallerState::rechecking_root, CallerState::root);
+void CallIdentity::check_root_again() {
+    if (state_ != State::root) return;
+    state_ = State::rechecking_root;
+    const auto take = [this,
+                       call = call_.shared_from_this()](const Result<CertificateUsers::Identity>& identity) {
+        transition(state_, State::rechecking_root, State::root);
         if (!call->is_open() || (identity && identity->is_root)) return;
         call->cancel(
             {GrpcCode::unavailable, "kvbus: the user of the certificate is not known as root any more"});
@@ -85,7 +98,7 @@ void Call::check_root_again() {
 }
 
 // The user of a certificate may have been added or deleted since it was cached.
-Status Call::note_refusal(const Status& status) {
+Status CallIdentity::note_refusal(const Status& status) {
     const bool lacks_user = status == errors::denied && is_anonymous();
     if (is_by_certificate_ && (status == errors::invalid_token || lacks_user))
         gateway_.certificate_users.forget(identity_.certificate);

@@ -1,9 +1,7 @@
-// Logs slow calls, timed from their first byte to their last, and replies that break off.
-#include <string>
+#include "etcd/rpc/call_log.h"
 
 #include "base/latencies.h"
 #include "base/log.h"
-#include "etcd/rpc/call.h"
 #include "machine/permissions.h"
 
 namespace kvbus::etcd {
@@ -15,34 +13,54 @@ std::string left_out(std::uint64_t lines) {
 
 }  // namespace
 
-void Call::note_keys(std::string_view key, std::string_view range_end) {
+CallLog::CallLog(Gateway& gateway, const Method& method, const Origin& origin, const client::Identity& caller)
+    : gateway_(gateway), method_(method), caller_(caller), record_(origin.client) {
+    gateway_.shared.meter.started(method_);
+    if (!method_.has_request_stream) record_->calls.add(1);
+}
+
+void CallLog::note_request(std::size_t bytes) {
+    ++gateway_.shared.meter.of(method_).messages_received;
+    gateway_.shared.meter.received_bytes += bytes;
+    record_->bytes_in.add(bytes);
+    if (!method_.has_request_stream) record_->request_bytes.add(bytes);
+}
+
+void CallLog::note_keys(std::string_view key, std::string_view range_end) {
     keys_.key = key.substr(0, logged_key_bytes);
     keys_.range_end = range_end.substr(0, logged_key_bytes);
 }
 
-std::string Call::description() const {
+std::string CallLog::description() const {
     std::string text(method_.name());
     if (!keys_.key.empty()) text += " of " + machine::described(keys_.view());
-    text += ", by client " + std::to_string(record_->id) + " at " + address();
-    if (!identity_.certificate.empty()) text += ", certificate " + identity_.certificate;
-    const std::string user = token().empty() ? "" : gateway_.shared.clients.user_of(record_->id);
+    text += ", by client " + std::to_string(record_->id) + " at " + record_->address();
+    if (!caller_.certificate.empty()) text += ", certificate " + caller_.certificate;
+    const std::string user = caller_.token.empty() ? "" : gateway_.shared.clients.user_of(record_->id);
     return user.empty() ? text : text + ", user " + user;
 }
 
-// Streams, locks, logins and maintenance take long by design.
-void Call::log_slow(GrpcCode code, Duration took) const {
+void CallLog::note_end(GrpcCode code, std::size_t request_bytes, std::uint64_t reply_bytes) {
+    const Duration took = gateway_.now() - started_;
+    gateway_.shared.meter.ended(method_, code, took);
+    note_watches(0);
+    if (!method_.has_request_stream) {
+        record_->calls.subtract(1);
+        record_->request_bytes.subtract(request_bytes);
+    }
+    // Streams, locks, logins and maintenance take long by design.
     if (took <= slow_request_min || method_.open != nullptr || method_.need != wire::Need::keys) return;
     const auto held_back = gateway_.slow_call_gate.pass(started_ + took);
     if (!held_back) return;
     log_warn("etcd's API: a slow request took " + std::to_string(to_milliseconds(took)) +
              " ms: " + description() +
-             (code == GrpcCode::ok ? ", reply of " + std::to_string(reply_bytes_) + " bytes"
+             (code == GrpcCode::ok ? ", reply of " + std::to_string(reply_bytes) + " bytes"
                                    : ", gRPC code " + std::to_string(static_cast<int>(code))) +
              left_out(*held_back));
 }
 
 // Most clients report only that the message ended too early.
-void Call::log_broken_reply(const Status& status) const {
+void CallLog::note_broken_reply(const Status& status) const {
     if (const auto held_back = gateway_.broken_reply_gate.pass(gateway_.now()))
         log_warn("etcd's API: a reply breaks off: " + description() + ": " + status.text +
                  left_out(*held_back));

@@ -23,10 +23,10 @@ constexpr bool is_key_request = std::is_same_v<Request, pb::Range> || std::is_sa
                                 std::is_same_v<Request, pb::Delete> || std::is_same_v<Request, pb::Txn>;
 
 void note_keys(Call& call, const pb::Put& put) {
-    call.note_keys(put.key(), {});
+    call.log().note_keys(put.key(), {});
 }
 void note_keys(Call& call, const auto& request) {
-    call.note_keys(request.key(), request.range_end());
+    call.log().note_keys(request.key(), request.range_end());
 }
 // A transaction is known by its first key.
 void note_keys(Call& call, const pb::Txn& txn) {
@@ -46,14 +46,14 @@ constexpr Method unary(std::string_view grpc_path, std::string_view json_path) {
                 if constexpr (is_key_request<Request>) {
                     note_keys(call, request);
                 } else {
-                    call.note_decoded_size(request.SpaceUsedLong());
+                    call.admission().charge_request(request.SpaceUsedLong());
                 }
                 if constexpr (std::is_invocable_v<decltype(serve), Call&, Request&>) {
                     serve(call, request);
                 } else {
-                    call.answer_on_worker([request = std::move(request)](const Caller& caller) {
-                        return serve(caller, request);
-                    });
+                    call.on_worker([request = std::move(request)](
+                                       const Caller& caller) { return serve(caller, request); },
+                                   [&call](auto& reply) { call.answer(reply); });
                 }
             }};
 }

@@ -22,7 +22,7 @@ class Handler {
     // After returning false, a handler calls Call::take_requests() once it can take the next request.
     [[nodiscard]] virtual bool is_ready() const { return true; }
     virtual void end_of_requests() {}
-    virtual void drained() {}  // The output is sent, after Call::is_congested() was true.
+    virtual void drained() {}  // The output is sent, after CallOutput::is_congested() was true.
     virtual void tick(Instant /*now*/) {}
     [[nodiscard]] virtual std::size_t watches() const { return 0; }
     virtual void abandoned() {}  // The client has left, or the server cancels the call.

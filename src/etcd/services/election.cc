@@ -23,7 +23,7 @@ void withdraw(Call& call, const std::shared_ptr<const client::Claim>& claim) {
         if (!result && result.error().code == Code::overloaded)
             call->gateway().retries.emplace_back([call, claim] { withdraw(*call, claim); });
     };
-    client::txn_async(call.lasting_client(), claim->withdrawal(), claim_timeout,
+    client::txn_async(call.caller().lasting_client(), claim->withdrawal(), claim_timeout,
                       call.gateway().tasks.on_loop(std::move(done)));
 }
 
@@ -65,7 +65,7 @@ class Candidate final : public Handler {
             if (call->is_open()) return attempted(result);
             if (!call->gateway().is_stopping) withdraw(*call, claim);
         };
-        client::txn_async(call_.lasting_client(), claim_->attempt(), claim_timeout,
+        client::txn_async(call_.caller().lasting_client(), claim_->attempt(), claim_timeout,
                           call_.gateway().tasks.on_loop(std::move(done)));
     }
 

@@ -45,7 +45,7 @@ std::size_t memory_of_parts(const Txn& txn) {
 bool answer_if_it_fits(Call& call, auto reply) {
     const Quota& unsent = call.gateway().shared.unsent_bytes;
     const std::size_t bytes = reply.ByteSizeLong();
-    if (bytes > call.output_piece_bytes() && unsent.used() + bytes > unsent.capacity()) return false;
+    if (bytes > call.output().piece_bytes() && unsent.used() + bytes > unsent.capacity()) return false;
     call.answer(reply);
     return true;
 }
@@ -57,7 +57,7 @@ wire::RangePaging whole_range_paging(const GetOptions& options) {
 }
 
 void answer_range(Call& call, const std::string& key, const GetOptions& options, Result<GetResult>& result) {
-    if (call.has_too_much_unread()) return call.finish(errors::too_many_requests);
+    if (call.output().has_too_much_unread()) return call.finish(errors::too_many_requests);
     if (!result && result.error().code != Code::too_large) return call.fail(result.error());
     if (!result || !answer_if_it_fits(call, reply_of(*result))) range_in_pages(call, key, options);
 }
@@ -77,7 +77,7 @@ struct SerializableRead {
             if (read.is_current(result)) return read.use(result);
             client::ReadTarget target{};
             if (read.call.gateway().cluster.own_status() != nullptr)
-                target.url = read.call.endpoints().front();
+                target.url = read.call.caller().endpoints().front();
             read.send(target, read.call.on_result([read](Result<Value>& second) {
                 if (read.is_current(second)) return read.use(second);
                 read.linearizable();
@@ -118,7 +118,7 @@ void read_serializable(Call& call, const std::string& key, const GetOptions& opt
 
 void answer_txn(Call& call, const std::shared_ptr<const Txn>& txn, bool writes_nothing,
                 Result<TxnResult>& result) {
-    if (writes_nothing && call.has_too_much_unread()) return call.finish(errors::too_many_requests);
+    if (writes_nothing && call.output().has_too_much_unread()) return call.finish(errors::too_many_requests);
     if (result && !writes_nothing) return call.answer(reply_of(*result));
     if (result && answer_if_it_fits(call, reply_of(*result))) return;
     if (result || result.error().code == Code::too_large) return txn_in_pages(call, txn);
@@ -183,7 +183,7 @@ void txn(Call& call, pb::Txn& request) {
         request.success_size() + request.failure_size() > 0 &&
         all_operations([](const pb::Operation& each) { return each.request_range().serializable(); });
     const auto native = std::make_shared<const Txn>(txn_of(request));
-    call.note_decoded_size(memory_of_parts(*native));
+    call.admission().charge_request(memory_of_parts(*native));
     if (is_serializable) return run_serializable(call, native);
     run_txn(call, native, writes_nothing);
 }

@@ -106,7 +106,7 @@ void grant_lease(Call& call, pb::Grant& request) {
 }
 
 void revoke_lease(Call& call, pb::Lease& request) {
-    if (request.id() == 0) return call.authorize([&call] { call.finish(errors::lease_not_found); });
+    if (request.id() == 0) return call.caller().authorize([&call] { call.finish(errors::lease_not_found); });
     call.client().revoke_lease_async(lease_id_of(request.id()), call.answer_with([](const Done& done) {
         return reply_at<pb::Done>(done.revision);
     }));
@@ -114,7 +114,7 @@ void revoke_lease(Call& call, pb::Lease& request) {
 
 void lease_time_to_live(Call& call, pb::Lease& request) {
     const LeaseId lease = lease_id_of(request.id());
-    if (!lease) return call.authorize([&call] { call.answer(lease_reply({}, -1)); });
+    if (!lease) return call.caller().authorize([&call] { call.answer(lease_reply({}, -1)); });
     auto use = [&call, lease](Result<LeaseStatus>& status) {
         if (!status && status.error().code == Code::lease_not_found)
             return call.answer(lease_reply(lease, -1));

@@ -134,7 +134,7 @@ void node_status(Call& call, pb::Empty& /*request*/) {
 // A node's alarm clears with its cause, so DEACTIVATE clears only the alarm of the API's own quota.
 void alarm(Call& call, pb::AlarmRequest& request) {
     if (request.action() != pb::AlarmRequest::GET)
-        return call.authorize("Maintenance/Alarm:change", [&call, action = request.action()] {
+        return call.caller().authorize("Maintenance/Alarm:change", [&call, action = request.action()] {
             if (action == pb::AlarmRequest::ACTIVATE)
                 return call.finish({GrpcCode::unimplemented, "only a node raises an alarm"});
             pb::AlarmsReply ended;

@@ -60,7 +60,7 @@ class SnapshotStream final : public Handler {
     }
 
     void drained() override {
-        if (!source_ || is_piece_in_flight_ || call_.is_congested()) return;
+        if (!source_ || is_piece_in_flight_ || call_.output().is_congested()) return;
         is_piece_in_flight_ = true;
         call_.on_worker([source = source_](const Caller& caller) { return source->next(caller); },
                         [this](pb::SnapshotReply& piece) {

@@ -71,23 +71,24 @@ void LargeRevision::send(std::string_view events) {
     pacer_.note_output();
     if (left_.is_fragmented) {
         head_.set_fragment(!is_last);
-        return call_.send(pb::WatchReply(head_), events);
+        return call_.output().send_events(pb::WatchReply(head_), events);
     }
     if (is_first) {
         const std::size_t comma = left_.is_json ? 1 : 0;
         const std::string opening = left_.is_json ? R"({"result":)" : "";
-        call_.complete(*head_.mutable_header());
+        call_.output().complete(*head_.mutable_header());
         const Gap gap{&head_, pb::WatchReply::kEventsFieldNumber, left_.events, left_.bytes - comma};
         const Layout layout = lay_out(head_, {&gap, 1}, call_.is_grpc());
         closing_ = layout.texts.back() + (left_.is_json ? "}\n" : "");
-        call_.begin_message(opening.size() + layout.texts.front().size() + gap.bytes + closing_.size());
-        call_.send_encoded(opening + layout.texts.front());
+        call_.output().begin_message(opening.size() + layout.texts.front().size() + gap.bytes +
+                                     closing_.size());
+        call_.output().send_encoded(opening + layout.texts.front());
         events.remove_prefix(comma);
     }
-    call_.send_encoded(events);
+    call_.output().send_encoded(events);
     if (!is_last) return;
-    call_.send_encoded(closing_);
-    call_.end_message();
+    call_.output().send_encoded(closing_);
+    call_.output().end_message();
 }
 
 void LargeRevision::end(const std::optional<Error>& failure) {

@@ -33,7 +33,7 @@ unsigned bits_of(const WatchOptions& options) {
 void RelayedWatch::start(Call& call, const std::string& key, const WatchOptions& options, Start how,
                          OnBatch use, std::function<void()> restart) {
     subscribe(call, key, options, how, std::move(use),
-              Feeds::Key{call.credential(), key, options.range_end, bits_of(options)});
+              Feeds::Key{call.caller().credential(), key, options.range_end, bits_of(options)});
     subscriber_->restart = [&call, restart = std::move(restart)] {
         if (call.is_open()) restart();
     };
@@ -52,7 +52,7 @@ void RelayedWatch::subscribe(Call& call, const std::string& key, const WatchOpti
     const auto feed = std::make_shared<Feed>(call.gateway().feeds, std::move(shared_as));
     feed->add(subscriber_);
     const client::WatchMode mode{.resumes = how.resumes,
-                                 .first_as = how.checks_token ? &call.token_client() : nullptr};
+                                 .first_as = how.checks_token ? &call.caller().token_client() : nullptr};
     feed->run(client::start_watch(call.client(), key, options, mode, relay_to(call.gateway(), feed)),
               client::continue_watch);
 }

@@ -114,7 +114,7 @@ class WatchStream final : public Handler {
 
     void send(WatchId id, pb::WatchReply reply) {
         reply.set_watch_id(id);
-        call_.complete(*reply.mutable_header());
+        call_.output().complete(*reply.mutable_header());
         highest_revision_sent_ = std::max(highest_revision_sent_, revision_of(reply.header().revision()));
         if (large_) return after_large_.push_back(std::move(reply));
         call_.send(reply);
@@ -124,7 +124,7 @@ class WatchStream final : public Handler {
         auto reply = reply_at<pb::WatchReply>(events.revision);
         reply.set_watch_id(id);
         reply.set_fragment(events.is_fragment);
-        call_.send(reply, events.events);
+        call_.output().send_events(std::move(reply), events.events);
         call_.gateway().shared.meter.sent_events += events.count;
         highest_revision_sent_ = std::max(highest_revision_sent_, events.revision);
     }
@@ -209,7 +209,7 @@ class WatchStream final : public Handler {
         }
         forget(watch.id);
         transition(state_, State::creating, State::ready);
-        refuse(cancel_reason_of(call_.note_refusal(status_of(error))));
+        refuse(cancel_reason_of(call_.caller().note_refusal(status_of(error))));
     }
 
     void confirm(Entry& watch, Revision next, Revision present) {
@@ -261,7 +261,8 @@ class WatchStream final : public Handler {
     // While memory is exhausted, a client gets only as much as it has just read.
     void resume(int count, std::size_t read_bytes = 0) {
         Quota& unsent = call_.gateway().shared.unsent_bytes;
-        for (; count > 0 && !paused_.empty() && !large_ && !call_.is_congested(); paused_.pop_front()) {
+        for (; count > 0 && !paused_.empty() && !large_ && !call_.output().is_congested();
+             paused_.pop_front()) {
             const auto found = watches_.find(paused_.front());
             if (found == watches_.end() || found->second.state != WatchState::paused) continue;
             Entry& watch = found->second;
@@ -298,8 +299,9 @@ class WatchStream final : public Handler {
     [[nodiscard]] bool has_capacity_for(std::size_t bytes, std::size_t reserved) const {
         const Quota& unsent = call_.gateway().shared.unsent_bytes;
         const std::size_t unsent_max = unsent.is_scarce() ? stream_unsent_max : unsent_events_max;
-        if (large_ || (call_.is_congested() && call_.unsent_on_connection() > unsent_max)) return false;
-        return !unsent.is_exhausted() || bytes <= reserved + call_.output_piece_bytes();
+        if (large_ || (call_.output().is_congested() && call_.output().unsent_on_connection() > unsent_max))
+            return false;
+        return !unsent.is_exhausted() || bytes <= reserved + call_.output().piece_bytes();
     }
 
     void advance(Entry& watch, const FeedBatch& batch) {
@@ -326,7 +328,7 @@ class WatchStream final : public Handler {
             watch.notice = Notice::unneeded;
         }
         if (step.was_cut) return pause(watch, beyond_progress_);
-        if (watch.cursor->measured() != nullptr || (!step.replies.empty() && call_.is_congested()))
+        if (watch.cursor->measured() != nullptr || (!step.replies.empty() && call_.output().is_congested()))
             pause(watch, paused_);
     }
 
@@ -371,9 +373,9 @@ class WatchStream final : public Handler {
     // permission when authentication is enabled.
     void end(const Entry& watch, const Error& error) {
         if (error.code == Code::compacted) return cancel_as_compacted(watch, error);
-        call_.note_refusal(status_of(error));
+        call_.caller().note_refusal(status_of(error));
         const bool is_denied = error.code == Code::permission_denied;
-        if (is_denied && call_.is_anonymous())
+        if (is_denied && call_.caller().is_anonymous())
             return call_.finish({GrpcCode::unavailable, "kvbus: authentication is enabled now; log in"});
         if (!is_denied && !wire::is_watch_limit(error) && error.code != Code::too_large)
             return call_.finish({GrpcCode::unavailable, "kvbus: " + error.message});
@@ -413,7 +415,7 @@ class WatchStream final : public Handler {
     void send_notice(Entry& watch) {
         const Revision reached{watch.cursor->next().value - 1};
         const bool has_begun = signed_of(reached) + 1 >= watch.request.start_revision();
-        if (watch.notice != Notice::due || !has_begun || progress_ || call_.is_congested()) return;
+        if (watch.notice != Notice::due || !has_begun || progress_ || call_.output().is_congested()) return;
         watch.notice = Notice::next_round;
         send(watch.id, reply_at<pb::WatchReply>(reached));
     }

@@ -1,0 +1,67 @@
+// Authenticates and authorizes the caller of a Call, and has the clients that act as that caller. Owned by
+// the loop thread.
+#pragma once
+
+#include "client/extensions.h"
+#include "etcd/gateway.h"
+#include "etcd/http/http.h"
+#include "etcd/rpc/origin.h"
+
+namespace kvbus::etcd {
+
+class CallIdentity {
+  public:
+    CallIdentity(Call& call, const Method& method, const Origin& origin, const client::Scope& scope);
+
+    void identify(const RequestHead& head);  // If that has to wait, Call::take_requests() follows.
+    [[nodiscard]] bool is_pending() const { return is_pending_; }
+    void check_root_again();  // Cancels the call if its user has lost the role root.
+
+    // Both clients act as the caller. On a stream, only client() keeps working after the token has expired.
+    [[nodiscard]] Client& client() { return on_stream_ ? *on_stream_ : token_client(); }
+    [[nodiscard]] Client& token_client() { return as_caller_ ? *as_caller_ : gateway_.client; }
+    // The same caller, for requests whose result is needed after the call has ended.
+    [[nodiscard]] Client& lasting_client();
+    // Returns the endpoints of client(). The first is the local node.
+    [[nodiscard]] const std::vector<std::string>& endpoints() const {
+        return is_root() ? gateway_.options.root_endpoints : gateway_.options.endpoints;
+    }
+    [[nodiscard]] const client::Identity& identity() const { return identity_; }
+    [[nodiscard]] bool is_anonymous() const { return state_ == State::anonymous; }
+    // Streams with the same credential have the same permissions.
+    [[nodiscard]] std::string credential() const {
+        if (identity_.is_by_certificate) return "certificate " + identity_.certificate;
+        return (is_root() ? "root " : "token ") + identity_.token;
+    }
+    // Authorizes a request that the gateway answers itself. A node checks the caller against that rule of
+    // wire/access_rules.h, and audits a refusal, which ends the call.
+    void authorize(std::string_view rule, std::function<void()> then);
+    void authorize(std::function<void()> then) { authorize(method_.name(), std::move(then)); }
+    Status note_refusal(const Status& status);  // Returns a node's refusal as etcd words it for this caller.
+
+  private:
+    enum class State : std::uint8_t {
+        anonymous,        // The caller has no token, or is not identified yet.
+        user,             // The nodes check the caller's token, or the member finds the certificate's user.
+        root,             // A separate kvetcd has found that the certificate's user has the role root.
+        rechecking_root,  // The caller is root, and a node is being asked whether that still holds.
+    };
+
+    [[nodiscard]] bool is_root() const { return state_ == State::root || state_ == State::rechecking_root; }
+    void act_as(const CertificateUsers::Identity& identity);
+    [[nodiscard]] bool needs_authorization() const;
+
+    Call& call_;
+    Gateway& gateway_;
+    const Method& method_;
+    const client::Scope& scope_;
+    client::Identity identity_;  // constant once the caller is identified, so that workers may read it
+    State state_ = State::anonymous;
+    bool is_by_certificate_;   // The certificate names the call's user. identify() may rule that out.
+    bool is_pending_ = false;  // while a node identifies or authorizes the caller, and after a refusal
+    std::unique_ptr<Client> as_caller_;  // null until the caller is identified
+    std::unique_ptr<Client> on_stream_;  // only for a call of Method::open with a token
+    std::unique_ptr<Client> lasting_;    // null until lasting_client()
+};
+
+}  // namespace kvbus::etcd
