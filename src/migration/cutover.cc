@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "bolt/etcd/users.h"
@@ -70,6 +71,7 @@ class Cutover {
         source_.connection().close();
         if (done) done = stop_.await(etcd, target_.revision());
         if (!done) return undo(done.error(), etcd);
+        KV_CHECK(stop_.has_begun(), "kvbus would open beside a running etcd");
         if (Result<void> opened = open_kvbus(options_, target_, source_.cluster()); !opened) return opened;
         done = clusters->kvbus_urls.await_kvbus();
         if (!done) return conclude(done);

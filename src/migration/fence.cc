@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "base/check.h"
+
 namespace kvbus::migration {
 namespace {
 
@@ -21,6 +23,7 @@ Result<pb::AlarmsReply> ask_for_alarms(Source& source, pb::AlarmRequest::Action 
 }  // namespace
 
 FenceId fence_of_run(std::uint64_t run) {
+    KV_CHECK(run != 0, "a fence belongs to a run that has begun");
     return fence_mark | (run & fence_run_mask);
 }
 
@@ -45,6 +48,7 @@ Result<void> raise_fence(Source& source, FenceId fence) {
 }
 
 Result<void> lift_fence(Source& source, FenceId fence) {
+    KV_CHECK((fence & ~fence_run_mask) == fence_mark, "an alarm that etcd has raised itself must stay");
     const auto lifted = ask_for_alarms(source, pb::AlarmRequest::DEACTIVATE, fence);
     if (!lifted) return lifted.error();
     return {};

@@ -10,6 +10,7 @@ namespace kvbus::migration {
 namespace {
 
 constexpr std::size_t calls_in_flight_max = 64;
+constexpr Duration greeted_call_timeout = std::chrono::seconds{30};
 
 Error at_member(const char* server, const EtcdUrl& url, Error error) {
     if (error.code == Code::closed) return error;
@@ -34,10 +35,7 @@ Result<Source> Source::connect(const Options& options, std::size_t first) {
     std::string reasons;
     for (std::size_t tried = 0; tried < options.from.size(); ++tried) {
         const EtcdUrl& url = options.from[(first + tried) % options.from.size()];
-        Result<grpc::Connection> connection =
-            grpc::Connection::open(url, options.tls, monotonic_now() + grpc::answer_timeout);
-        Result<Source> source = connection ? Result<Source>(Source(options, url, std::move(*connection)))
-                                           : at_member("etcd", url, connection.error());
+        Result<Source> source = open(options, url, grpc::answer_timeout);
         const Result<void> greeted = source ? source->greet() : source.error();
         if (greeted) return source;
         if (!is_transient(greeted.error())) return greeted.error();
@@ -47,10 +45,10 @@ Result<Source> Source::connect(const Options& options, std::size_t first) {
 }
 
 Result<void> Source::greet() {
-    const Duration usual = std::exchange(timeout_, grpc::answer_timeout);
+    needs_leader_ = true;
     if (Result<void> logged_in = log_in(); !logged_in) return logged_in;
     const Result<Revision> served = revision();
-    timeout_ = usual;
+    timeout_ = greeted_call_timeout;
     if (!served) return served.error();
     return {};
 }
@@ -62,7 +60,6 @@ Result<Source> Source::open(const Options& options, const EtcdUrl& url, Duration
     Source source(options, url, std::move(*connection));
     source.server_ = server;
     source.timeout_ = timeout;
-    source.needs_leader_ = false;
     return source;
 }
 

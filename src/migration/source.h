@@ -82,8 +82,8 @@ class Source {
     grpc::Connection connection_;
     std::string token_;
     std::uint64_t cluster_ = 0;
-    Duration timeout_ = std::chrono::seconds{30};
-    bool needs_leader_ = true;
+    Duration timeout_{};
+    bool needs_leader_ = false;  // true from greet() on
 };
 
 }  // namespace kvbus::migration

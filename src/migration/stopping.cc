@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "process/interruption.h"
@@ -57,6 +58,7 @@ Result<void> EtcdStop::await(EtcdMembers& etcd, Revision revision) {
 }
 
 Result<void> EtcdStop::start_command() {
+    KV_CHECK(command_ == 0, "cancel_command() would miss the earlier command");
     log_info("stopping etcd");
     const pid_t shell =
         spawn({"sh", "-c", options_->stop_command},

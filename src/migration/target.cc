@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "base/check.h"
 #include "base/random.h"
 #include "client/extensions.h"
 #include "config/setting_values.h"
@@ -110,6 +111,11 @@ Result<void> Target::finish(std::uint64_t source) {
 }
 
 Result<void> Target::send(machine::MigrationStep step) {
+    const bool opens = step.kind == MigrationStepKind::finish;
+    KV_CHECK(opens || run_ != 0, "a step comes before begin()");
+    // Another step precedes each lifting of a fence, so this guards the invariant of cutover.h.
+    KV_CHECK(opens || !may_be_open_, "the migration goes on although kvbus may take writes");
+    may_be_open_ = opens;
     if (Result<void> uninterrupted = step.records.empty() ? Result<void>{} : check_interruption();
         !uninterrupted)
         return uninterrupted;

@@ -54,6 +54,7 @@ class Target {
     std::size_t value_bytes_max_ = 0;
     std::uint64_t source_ = 0;
     std::uint64_t run_ = 0;
+    bool may_be_open_ = false;  // after finish(), whatever its result
     Revision revision_;
     Revision last_event_;            // This run has replayed events up to this revision.
     std::uint64_t last_events_ = 0;  // It has replayed this many events of that revision.
