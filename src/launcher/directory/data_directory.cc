@@ -141,6 +141,7 @@ Result<DirectoryState> DataDirectory::inspect() {
 }
 
 Result<Layout> DataDirectory::recover() {
+    KV_CHECK(lock_, "the directory would change without its lock");
     for (std::set<Layout> seen;;) {
         const Layout layout = classify(list());
         if (is_refused(layout)) return refusal_of(layout, path_, etcd_files_);
@@ -204,6 +205,7 @@ void DataDirectory::remove_links() const {
 }
 
 void DataDirectory::upgrade_layout() {
+    KV_CHECK(is_prepared_ && !upgrade_.joinable(), "a running node upgrades its layout once");
     if (home_ == member_) return;
     upgrade_ = std::thread([this] {
         if (etcd_files_.content() == EtcdContent::foreign) return;  // A restore waits for the next start.
@@ -217,6 +219,7 @@ void DataDirectory::upgrade_layout() {
 }
 
 Result<void> DataDirectory::on_loaded(node::LogPosition loaded) {
+    KV_CHECK(is_prepared_, "the export would be discarded before the node has loaded its data");
     // Without the mark, one more copy is kept.
     if (has_forced_) (void)mark_former_as_source(home_, loaded.cluster);
     return discard_export(loaded);
@@ -287,6 +290,7 @@ Result<wire::SocketDirectory> DataDirectory::claim(bool holds_socket) {
 }
 
 Result<void> DataDirectory::prepare(const Plan& plan) {
+    KV_CHECK(lock_ && !is_prepared_, "prepare() follows claim(), once");
     Result<void> done = storage::make_data_dir(home_);
     if (has_started_before()) remove_tree(home_ / restored_name);
     if (done && awaits_import_) done = import_restore(plan.revision_bump);
@@ -312,6 +316,7 @@ Result<void> DataDirectory::write_identity(const Plan& plan) const {
 
 // Each start repeats this until the placeholder has replaced etcd's database.
 Result<void> DataDirectory::import_restore(std::uint64_t bump) {
+    KV_CHECK(awaits_import_ && home_ == member_, "a restore is imported only into the current layout");
     remove_tree(member_ / next_name);
     const auto convert = [&] {
         const Result<void> converted = etcd_files_.convert_into(member_ / next_name, bump);

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
 
+#include "base/check.h"
 #include "base/log.h"
 #include "base/random.h"
 #include "bolt/etcd/database_writer.h"
@@ -115,6 +116,7 @@ void DatabaseExport::withdraw() {
 
 void DatabaseExport::lock_until_exit() const {
     const std::lock_guard lock(mutex_);
+    KV_CHECK(snap_, "reset() has not opened the directory");
     flock(snap_.fd(), LOCK_EX);
 }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "base/log.h"
 #include "base/random.h"
@@ -48,6 +49,7 @@ Exporter::Exporter(DatabaseExport& database, Duration timeout, Duration election
     : database_(database), timeout_(timeout), delay_(std::max(leaderless_delay_min, election_timeout)) {}
 
 Instant Exporter::turn(Instant now, node::Node& node) {
+    KV_CHECK(!is_stopping_, "the node runs after its final export");
     if (!permits_export(node.machine().level())) return never;
     if (now >= next_check_) {
         next_check_ = now + check_interval;
@@ -117,6 +119,7 @@ Instant Exporter::export_without_leader(Instant now, node::Node& node) {
 }
 
 void Exporter::begin(Instant now, node::Node& node) {
+    KV_CHECK(!attempt_, "the previous export was not withdrawn");
     const auto attempt = std::make_shared<Attempt>();
     attempt->state_hash = node.machine().state_hash();
     attempt->ticket = database_.ticket_for(node.log_position());
@@ -192,6 +195,7 @@ Result<void> Exporter::export_final_state(std::optional<node::FinalState> state)
 }
 
 Result<void> Exporter::write(node::FinalState& state) {
+    KV_CHECK(!attempt_ && jobs_.backlog() == 0, "a job could still replace or withdraw the final export");
     const Instant deadline = monotonic_now() + timeout_;
     const ExportSize size = ExportSize::of(state.machine);
     if (disk_rate_ > 0)

@@ -10,6 +10,7 @@
 #include <pthread.h>
 
 #include "base/background.h"
+#include "base/check.h"
 #include "base/clock.h"
 #include "base/poll_set.h"
 #include "base/wake.h"
@@ -90,15 +91,17 @@ struct Shared {
 
 class TcpNetwork final : public PeerNetwork {
   public:
-    TcpNetwork(std::shared_ptr<PeerTls> tls, std::vector<PeerListener> ports, const PeerOptions& options)
-        : tls_(std::move(tls)), shared_(std::make_shared<Shared>(tls_, options)), ports_(std::move(ports)) {}
+    TcpNetwork(const std::shared_ptr<PeerTls>& tls, std::vector<PeerListener> ports,
+               const PeerOptions& options)
+        : shared_(std::make_shared<Shared>(tls, options)), ports_(std::move(ports)) {}
     ~TcpNetwork() override { TcpNetwork::close_port(); }
 
     [[nodiscard]] etcd::CertificateExpiry certificate_expiry() const override {
-        return tls_ ? tls_->expiry() : etcd::CertificateExpiry{};
+        return shared_->tls ? shared_->tls->expiry() : etcd::CertificateExpiry{};
     }
 
     void start() override {
+        KV_CHECK(!thread_.joinable(), "only one thread accepts, and reloads the certificates");
         thread_ = std::thread([this] { run(); });
     }
 
@@ -134,12 +137,12 @@ class TcpNetwork final : public PeerNetwork {
             for (const PeerListener& port : ports_)
                 for (const int fd : port.listener.fds())
                     polled.add(fd);
-            polled.wait(tls_ ? file_check_interval : std::chrono::hours{1});
+            polled.wait(shared_->tls ? file_check_interval : std::chrono::hours{1});
             if (polled.is_ready(stop_.fd())) return;
             for (const PeerListener& port : ports_)
                 for (const int fd : port.listener.fds())
                     if (polled.is_ready(fd)) accept_one(fd, port.has_tls);
-            if (tls_) tls_->reload_if_changed(monotonic_now());
+            if (shared_->tls) shared_->tls->reload_if_changed(monotonic_now());
         }
     }
 
@@ -174,8 +177,6 @@ class TcpNetwork final : public PeerNetwork {
         std::this_thread::sleep_for(std::chrono::milliseconds{20});
     }
 
-    std::shared_ptr<PeerTls> tls_;
-
     std::shared_ptr<Shared> shared_;
     std::shared_ptr<void> connection_count_ = std::make_shared<char>();
     std::vector<PeerListener> ports_;
@@ -192,12 +193,12 @@ Result<std::unique_ptr<PeerNetwork>> PeerNetwork::open(const PeerOptions& option
     if (!tls) return tls.error();
     std::vector<PeerListener> ports;
     for (const EtcdUrl& url : options.listen) {
+        KV_CHECK(!url.has_tls || *tls != nullptr, "an https port would accept peers without TLS");
         Result<http::Listener> port = http::Listener::open(url, options.listen, "listen-peer-urls");
         if (!port) return port.error();
         ports.push_back({std::move(*port), url.has_tls});
     }
-    return std::unique_ptr<PeerNetwork>(
-        std::make_unique<TcpNetwork>(std::move(*tls), std::move(ports), options));
+    return std::unique_ptr<PeerNetwork>(std::make_unique<TcpNetwork>(*tls, std::move(ports), options));
 }
 
 }  // namespace kvbus::launcher
