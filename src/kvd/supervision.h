@@ -7,6 +7,7 @@
 #include <string>
 
 #include "admin/published.h"
+#include "base/check.h"
 #include "node/node.h"
 #include "storage/disk_thread.h"
 
@@ -22,7 +23,10 @@ class Supervision {
     void turn(Instant now);
     void begin_to_stop();
     // Under kvbus-etcd, a member is ready only when its API is ready too.
-    void await_api() { api_ = Api::awaited; }
+    void await_api() {
+        KV_CHECK(!is_ready_, "the member was reported ready before its API");
+        api_ = Api::awaited;
+    }
     void note_api_ready() {
         if (api_ == Api::awaited) api_ = Api::ready;
     }

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "admin/pages.h"
+#include "base/check.h"
 #include "base/clock.h"
 #include "bus/local/local_port.h"
 #include "client/key_files.h"
@@ -39,6 +40,7 @@ etcd::RelayDialer relay_dialer_of(const bus::Loop& bus, const std::string& key) 
 Result<HostedApi> HostedApi::start(const Config& config, etcd::Certificates certificates,
                                    const node::Node& node, const bus::Loop& bus,
                                    const admin::Published& published) {
+    KV_CHECK(config.api, "the member has no settings for etcd's API");
     const auto gateway = caller_key(config, wire::gateway_socket, config.api->gateway_key);
     if (!gateway) return gateway.error();
     const auto root = caller_key(config, wire::root_socket, config.api->root_key);

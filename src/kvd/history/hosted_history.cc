@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/check.h"
 #include "base/clock.h"
 #include "kvd/running/running_node.h"
 
@@ -16,12 +17,14 @@ constexpr std::uint64_t disk_bytes_per_history_byte = 10;
 
 // The data directory is locked by now.
 void HostedHistory::will_replay(machine::Machine& machine) {
+    KV_CHECK(!thread_, "startup applies an entry after start()");
     if (std::exchange(has_looked_, true) || !exists()) return;
     const Result<storage::HistoryFiles>& files = files_.emplace(storage::HistoryFiles::open(dir_));
     if (files && files->end()) machine.retain_unrecorded_events_from({files->end()});
 }
 
 void HostedHistory::start(const Config& config, machine::Machine& machine, bool is_new) {
+    KV_CHECK(!thread_, "the history's files already belong to its thread");
     using enum DiskHistorySettings::Mode;
     const DiskHistorySettings::Mode mode = config.disk_history.mode;
     records_ = mode == on || (mode == automatic && (is_new || exists()));
@@ -48,6 +51,7 @@ void HostedHistory::update_bounds(const Config& config, const machine::Machine& 
 }
 
 void HostedHistory::connect(node::Config& node, const Config& config) const {
+    KV_CHECK(!records_ || thread_, "the node would retain changes that nothing records");
     node.history_store = thread_.get();
     node.records_history = records_;
     node.unrecorded_prefixes = config.disk_history.skipped_prefixes;
