@@ -1,4 +1,4 @@
-# Alert rules for Prometheus. They take the nodes to be the targets of a job called kvbus: see MONITORING.md.
+# Alert rules for Prometheus. They take the members to be the targets of a job called kvbus: see MONITORING.md.
 groups:
   - name: kvbus
     rules:
@@ -48,7 +48,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} hears nothing from {{ $labels.peer }}"
-          description: "'kvctl doctor' tells a dead node from a broken link."
+          description: "'kvctl doctor' tells a dead member from a broken link."
       - alert: KvbusSlowDisk
         expr: histogram_quantile(0.9, rate(kvbus_disk_sync_duration_seconds_bucket[1m])) > 0.1
         for: 30s
@@ -79,14 +79,14 @@ groups:
           description: >-
             {{ range printf `sort_desc({__name__=~"kvbus_(memory_budget|resident_memory|state_memory|history|saved_replies|fragmented|log_cache|watch_cache|snapshot_queue|network_buffer)_bytes",instance=%q})` $labels.instance | query }}
             {{- .Labels.__name__ }}: {{ .Value | humanize1024 }}B. {{ end -}}
-            Delete keys, close slow clients, or give the node more memory.
+            Delete keys, close slow clients, or give the member more memory.
       - alert: KvbusLeaderChangesOften
         expr: increase(kvbus_raft_leader_changes_total[15m]) > 5
         for: 1m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has seen {{ $value | humanize }} leaders in 15 minutes"
-          description: "Look for a slow disk, a lossy network, or a machine without time for its node."
+          description: "Look for a slow disk, a lossy network, or a machine without time for its member."
       - alert: KvbusFollowerBehind
         expr: kvbus_raft_follower_lag_entries > 10000
         for: 5m

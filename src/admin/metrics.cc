@@ -50,10 +50,11 @@ struct Exposition : wire::Visitor {
 void add_role(Exposition& out, const wire::NodeStatus& status) {
     const bool leads = status.role == "leader";
     out.single(wire::gauge("raft_term", "The current term."), status.header.term);
-    out.single(wire::gauge("raft_has_leader", "1 when the node knows a leader."),
+    out.single(wire::gauge("raft_has_leader", "1 when the member knows a leader."),
                status.header.leader ? 1 : 0);
-    out.single(wire::gauge("raft_is_leader", "1 when the node leads."), leads ? 1 : 0);
-    out.single(wire::gauge("is_witness", "1 when the node is a witness."), status.role == "witness" ? 1 : 0);
+    out.single(wire::gauge("raft_is_leader", "1 when the member leads."), leads ? 1 : 0);
+    out.single(wire::gauge("is_witness", "1 when the member is a witness."),
+               status.role == "witness" ? 1 : 0);
     out.each_peer(wire::gauge("peer_silence_seconds", "Time since the last message of a member."),
                   status.peers,
                   [](const PeerStatus& peer) { return std::chrono::milliseconds(peer.silence_ms); });
@@ -67,7 +68,7 @@ void add_role(Exposition& out, const wire::NodeStatus& status) {
 void add_histograms(Exposition& out, const wire::NodeStatus& status) {
     constexpr wire::Metric syncs{"histogram", "disk_sync_duration_seconds", "Latency of WAL syncs (fsync)."};
     constexpr wire::Metric requests{"histogram", "request_duration_seconds",
-                                    "Latency of client requests at this node."};
+                                    "Latency of client requests at this member."};
     out.describe(syncs);
     out.histogram(syncs.name, "", status.syncs);
     if (!status.requests.empty()) out.describe(requests);
@@ -79,11 +80,12 @@ void add_histograms(Exposition& out, const wire::NodeStatus& status) {
 
 std::string metrics_of(const wire::NodeStatus& status, bool is_healthy) {
     Exposition out;
-    out.single(wire::gauge("node_info", "The node's name, release and cluster id."), 1,
+    out.single(wire::gauge("node_info", "The member's name, release and cluster id."), 1,
                fmt::format(R"(name="{}",version="{}",cluster_id="{:x}")", status.name, status.version,
                            status.header.cluster.value));
     out.single(wire::gauge("healthy", "1 while /health succeeds."), is_healthy ? 1 : 0);
-    out.single(wire::gauge("revision", "The last revision that the node has."), status.header.revision.value);
+    out.single(wire::gauge("revision", "The last revision that the member has."),
+               status.header.revision.value);
     out.describe(wire::gauge("alarm", "1 while this alarm is active."));
     for (const char* type : {"NOSPACE", "MEMORY", "CORRUPT", "SPLIT", "WITNESS"})
         out.sample("alarm", fmt::format("type=\"{}\"", type),

@@ -23,10 +23,10 @@ struct View {
 
     // Each check returns the problem, or an empty string.
     [[nodiscard]] std::string_view loop_stall() const {
-        return report && now - report->at > stall_max ? "the node's loop stands still" : "";
+        return report && now - report->at > stall_max ? "the member's loop stands still" : "";
     }
     [[nodiscard]] std::string_view disk_stall() const {
-        return report && report->at - report->disk_moved > stall_max ? "the node's disk stands still" : "";
+        return report && report->at - report->disk_moved > stall_max ? "the member's disk stands still" : "";
     }
     [[nodiscard]] std::string_view stall() const {
         return loop_stall().empty() ? disk_stall() : loop_stall();
@@ -113,10 +113,11 @@ Answer answer(Instant now, const Question& question, const Published& published)
     if (question.method != "GET" && question.method != "HEAD")
         return {.status = 405, .body = "{\"error\":\"only GET and HEAD\"}\n"};
     if (!page->is_for_all && !published.is_public)
-        return {403,
-                "This node has keys, and tells the network its health alone. With http-public = true in its "
-                "configuration it shows this page to everybody.\n",
-                plain_text};
+        return {
+            403,
+            "This member has keys, and tells the network its health alone. With http-public = true in its "
+            "configuration it shows this page to everybody.\n",
+            plain_text};
     return page->make({now, published.health, published.report(), question.is_verbose});
 }
 

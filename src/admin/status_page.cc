@@ -61,7 +61,7 @@ std::string member_row(const wire::NodeStatus& status, const PeerStatus& member)
     const bool leads = member.id == status.header.leader;
     const bool knows_lag = !leads && (is_self || status.role == "leader");
     const auto listed = std::ranges::find(status.members, member.id, &Member::id);
-    std::string contact = is_self ? "this node" : "connected";
+    std::string contact = is_self ? "this member" : "connected";
     if (member.is_silent()) contact = "silent for " + time_in_words(member.silence_ms);
     if (member.runs_twice) contact = "runs twice: stop the copy";
     return fmt::format(
@@ -145,7 +145,7 @@ std::string figures_html(const wire::NodeStatus& status) {
     std::string html;
     for (const auto& [name, value] : figures)
         html += fmt::format("<div><dt>{}</dt><dd>{}</dd></div>", name, value);
-    return R"(<section class="wide"><h2>This node</h2><dl>)" + html + "</dl></section>";
+    return R"(<section class="wide"><h2>This member</h2><dl>)" + html + "</dl></section>";
 }
 
 std::string main_html(const Report& report) {
@@ -153,7 +153,7 @@ std::string main_html(const Report& report) {
         return grouped(static_cast<std::uint64_t>(std::lround(each_second)));
     };
     const Chart writes{"throughput", "Cluster writes per second", &Sample::writes_per_second, rate};
-    const Chart throughput{"throughput", "Node requests per second", &Sample::requests_per_second, rate};
+    const Chart throughput{"throughput", "Member requests per second", &Sample::requests_per_second, rate};
     const Chart latency{"latency", "Request latency, p99", &Sample::p99_ms,
                         [](double ms) { return fmt::format("{:.1f} ms", ms); }};
     return alarms_html(report.status) + members_html(report.status) + chart_html(report, writes) +
@@ -184,7 +184,8 @@ std::string status_page(node::Health health, const Report* report, std::string_v
     const std::string summary =
         report != nullptr ? summary_of(health, report->status) : std::string(reason_of(health));
     return fmt::format(
-        frame, fmt::arg("title", report != nullptr ? "kvbus node " + escaped(report->status.name) : "kvbus"),
+        frame,
+        fmt::arg("title", report != nullptr ? "kvbus member " + escaped(report->status.name) : "kvbus"),
         fmt::arg("style", page_style), fmt::arg("script", page_script),
         fmt::arg("state", health == node::Health::good && stall.empty() ? "" : "wrong"),
         fmt::arg("summary", sentence(stall.empty() ? summary : stall)),

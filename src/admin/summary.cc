@@ -24,26 +24,26 @@ std::string_view reason_of(node::Health health) {
         case node::Health::good:
             break;
         case node::Health::starting:
-            return "the node starts: it reads its data, or joins";
+            return "the member starts: it reads its data, or joins";
         case node::Health::no_leader:
             return "no leader";
         case node::Health::behind:
             return "not caught up";
         case node::Health::corrupt:
-            return "CORRUPT: the node's state differs from the cluster's, and it serves nothing; see kvctl "
+            return "CORRUPT: the member's state differs from the cluster's, and it serves nothing; see kvctl "
                    "alarm list";
         case node::Health::split:
-            return "SPLIT: another cluster takes the node for a member; see kvctl alarm list";
+            return "SPLIT: another cluster takes this member for one of its own; see kvctl alarm list";
         case node::Health::no_space:
-            return "NOSPACE: the node refuses writes, its disk is nearly full; see kvctl alarm list";
+            return "NOSPACE: the member refuses writes, its disk is nearly full; see kvctl alarm list";
         case node::Health::memory:
-            return "MEMORY: the node refuses writes, its state is at --memory-limit or its process at "
+            return "MEMORY: the member refuses writes, its state is at --memory-limit or its process at "
                    "--memory-budget; see kvctl alarm list";
         case node::Health::most_full:
-            return "NOSPACE: the node refuses writes, the disks of most nodes are nearly full; see kvctl "
+            return "NOSPACE: the member refuses writes, the disks of most members are nearly full; see kvctl "
                    "alarm list";
         case node::Health::stopping:
-            return "the node stops";
+            return "the member stops";
     }
     return {};
 }

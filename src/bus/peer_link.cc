@@ -123,10 +123,10 @@ void PeerLink::handshake_failed(Instant now, zmq::Event::Failure failure) {
     const bool has_keys = !own_server_key_.empty();
     if (!has_keys && failure != Failure::mechanism) return;
     if (!logs_ || is_refused_ || ++handshakes_failed_ < handshakes_failed_to_warn || !gate_.pass(now)) return;
-    log_warn("node " + peer_.name + " at " + url_ +
+    log_warn("member " + peer_.name + " at " + url_ +
              (has_keys ? " ends each handshake: it has no keys, those of another cluster, or does not know "
-                         "this node's yet"
-                       : " has keys, and this node has none: start it with its kvd.key"));
+                         "this member's yet"
+                       : " has keys, and this member has none: start it with its kvd.key"));
 }
 
 void PeerLink::retry(Instant now) {

@@ -135,7 +135,7 @@ void PeerMesh::choose(const std::vector<Member>& wanted) {
         if (std::ranges::any_of(peers_, [&](const Peer& peer) { return is_same(node, peer.node); })) continue;
         const auto address = wire::PeerAddress::parse(node.peer_url);
         if (!address || address->primary.host == "*") {
-            log_warn(fmt::format("cannot connect to '{}': name an address of the node '{}'", node.peer_url,
+            log_warn(fmt::format("cannot connect to '{}': name an address of the member '{}'", node.peer_url,
                                  node.name));
             continue;
         }
@@ -154,7 +154,7 @@ void PeerMesh::take_addresses(Instant now) {
                 open_links(peer, {found.address, found.port, found.address.find(':') != found.address.npos});
             } else if (peer.gate.pass(now)) {
                 log_warn(
-                    fmt::format("the address of node '{}', {}, cannot be looked up: {}; it is tried again",
+                    fmt::format("the address of member '{}', {}, cannot be looked up: {}; it is tried again",
                                 peer.node.name, peer.node.peer_url, found.failure));
             }
         }

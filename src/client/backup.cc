@@ -125,7 +125,7 @@ class Download {
         while (taken.ok() && taken->manifest.empty()) {
             notify(
                 holder_ +
-                ": the node is still taking the snapshot, or another backup is being made of its last one");
+                ": the member is still taking the snapshot, or another backup is being made of its last one");
             taken = ask<SnapshotTaken>(wire::SnapshotRequest{Index{taken->at_least}, machine::level_newest});
         }
         if (!taken.ok()) return taken.error();
@@ -159,7 +159,7 @@ class Download {
                 return Error{
                     Code::unavailable,
                     holder_ +
-                        ": the node has taken another snapshot meanwhile; the same command begins anew"};
+                        ": the member has taken another snapshot meanwhile; the same command begins anew"};
             }
             if (chunk.ok() && wire::hash_of(name, chunk->bytes) != chunk->hash)
                 chunk = Error{Code::damaged, holder_ + ": " + wire::described(name) + " came damaged"};
@@ -209,8 +209,9 @@ class Download {
         return "; the same command goes on with " + file_.part_path();
     }
     [[nodiscard]] Error interrupted() const {
-        return {Code::closed, "interrupted" + remedy() +
-                                  " while the node keeps the snapshot, which is 15 seconds and often longer"};
+        return {Code::closed,
+                "interrupted" + remedy() +
+                    " while the member keeps the snapshot, which is 15 seconds and often longer"};
     }
 
     Client& client_;

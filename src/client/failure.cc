@@ -50,10 +50,10 @@ Error failure_at_deadline(const Call& call, const Endpoints& endpoints) {
     if (!endpoints.any_usable() && endpoints.any_refuses()) return failure_to_get_in(endpoints);
     if (call.tries == 0 || !endpoints.any_usable()) {
         return {Code::connection, "cannot reach any of " + endpoints.reasons() +
-                                      "; check that the nodes run and that the endpoints are right"};
+                                      "; check that the members run and that the endpoints are right"};
     }
     return {Code::timeout,
-            silence + "; the node may be overloaded or stopped: try again, or ask another endpoint"};
+            silence + "; the member may be overloaded or stopped: try again, or ask another endpoint"};
 }
 
 Error failure_to_get_in(const Endpoints& endpoints) {
@@ -66,7 +66,7 @@ Error failure_to_reach(EndpointId endpoint, const Endpoints& endpoints) {
         return {Code::unauthenticated, endpoints.url(endpoint) + ": " + endpoints.reason(endpoint) +
                                            key_advice_for(endpoints.url(endpoint))};
     return {Code::connection, endpoints.url(endpoint) + ": " + endpoints.reason(endpoint) +
-                                  "; check that the node runs and that the endpoint is right"};
+                                  "; check that the member runs and that the endpoint is right"};
 }
 
 Error failure_from_answer(const Call& call, const Error& answer) {

@@ -10,7 +10,7 @@ namespace kvbus {
 Result<std::string> client::proof_of(std::string_view password, const PasswordHash& recipe) {
     if (password.empty())
         return Error{Code::invalid_argument, "password: empty, must have at least one character"};
-    if (recipe.salt.empty()) return Error{Code::internal, "the node named no salt for the password"};
+    if (recipe.salt.empty()) return Error{Code::internal, "the member named no salt for the password"};
     auto proof =
         stretch_password(password, recipe.salt, recipe.memory_kib, recipe.passes, wire::password_proof_bytes);
     if (!proof) return Error{Code::io, "there is not enough memory to hash the password"};

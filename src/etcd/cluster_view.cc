@@ -106,13 +106,13 @@ void ClusterView::note_outage(const Error& error) {
     outage_ = error.message;
     if (error.code == Code::wrong_cluster || own_node_is_foreign_) {
         fatal_error_ = Error{Code::wrong_cluster,
-                             "its nodes belong to another cluster now, probably after a restore; it exits, "
+                             "its members belong to another cluster now, probably after a restore; it exits, "
                              "and serves that cluster when it is started again"};
     } else if (error.code == Code::unauthenticated) {
-        fatal_error_ = Error{error.code, "no node accepts its gateway-key any more (" + error.message +
+        fatal_error_ = Error{error.code, "no member accepts its gateway-key any more (" + error.message +
                                              "); it exits, and reads that file when it is started again"};
     } else if (outage_gate_.pass(now_())) {
-        log_warn("etcd's API reaches no node: " + error.message);
+        log_warn("etcd's API reaches no member: " + error.message);
     }
 }
 

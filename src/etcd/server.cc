@@ -163,7 +163,7 @@ class Acceptor final : public Server {
                 if (!report.fatal_error.empty()) return Error{Code::wrong_cluster, report.fatal_error};
         } else if (!reports_.front().fatal_error.empty() && !reports_.front().has_leader &&
                    key_gate_.pass(now)) {
-            log_error("etcd's API cannot serve, because the node no longer accepts the gateway-key " +
+            log_error("etcd's API cannot serve, because the member no longer accepts the gateway-key " +
                       options_.gateway_key + "; install a valid key there, and restart kvd");
         }
         compactor_.tick(now, loops_.front().gateway());

@@ -67,11 +67,11 @@ Result<std::vector<Member>> check_members(const Flags& flags, std::string_view f
         for (std::size_t j = 0; j < i; ++j) {
             if (members[i].name == members[j].name) return bad(flag, members[i].name, "named once");
             if (members[i].peer_url == members[j].peer_url)
-                return bad(flag, members[i].peer_url, "the address of one node only");
+                return bad(flag, members[i].peer_url, "the address of one member only");
         }
     }
     if (members.size() > wire::limits::members_max)
-        return bad(flag, std::to_string(members.size()) + " nodes", "within the limit of 64");
+        return bad(flag, std::to_string(members.size()) + " members", "within the limit of 64");
     return members;
 }
 
@@ -146,7 +146,7 @@ Result<std::string> advertised(std::string_view flag, const std::string& given,
     if (given.empty() && wire::is_reachable(listen)) return listen_text;
     if (given.empty()) {
         return Error{Code::invalid_argument, "--" + std::string(flag) +
-                                                 ": needed, since this node listens on every address (" +
+                                                 ": needed, since this member listens on every address (" +
                                                  listen_text + ")"};
     }
     const auto url = wire::tcp_url_of(given);
@@ -269,7 +269,7 @@ Result<void> check_memory(const Flags& flags, Config& config) {
                                   std::to_string(total >> 20) + " MiB");
     if (total != 0 && config.memory_limit_bytes > config.memory.ceiling)
         config.warnings.emplace_back(
-            "--memory-limit leaves no memory for buffers, and the node may run out of memory before the "
+            "--memory-limit leaves no memory for buffers, and the member may run out of memory before the "
             "state reaches that limit; lower it, or set it to auto");
     return {};
 }
@@ -343,13 +343,13 @@ Result<void> derive_identity(const Flags& flags, Config& config) {
                          "--initial-cluster: has " + member.name + " at " + member.peer_url +
                              ", but its --advertise-peer (by default its --listen-peer) is " +
                              config.advertise_peer +
-                             ". If the node has moved, leave out --initial-cluster: it is for the first "
+                             ". If the member has moved, leave out --initial-cluster: it is for the first "
                              "start. If others have "
                              "moved, too, name them with --new-addresses"};
     }
     if (!config.self)
         return Error{Code::invalid_argument,
-                     "--initial-cluster: does not name this node, '" + config.name + "' (--name)"};
+                     "--initial-cluster: does not name this member, '" + config.name + "' (--name)"};
     return {};
 }
 
@@ -359,12 +359,12 @@ Result<void> check_join(const Flags& flags, Config& config) {
     if (flags.join.empty()) return {};
     for (const std::string& part : *flags.join) {
         if (!is_reachable_url(part))
-            return bad("join", part, "the client URL of a node that runs, tcp://HOST:PORT");
+            return bad("join", part, "the client URL of a member that runs, tcp://HOST:PORT");
         // The same list may be given to all nodes.
         if (part != config.advertise_client) config.join.emplace_back(part);
     }
     if (config.join.empty())
-        return bad("join", flags.join.text(), "another node's: it is this one's --advertise-client");
+        return bad("join", flags.join.text(), "another member's: it is this one's --advertise-client");
     return {};
 }
 
@@ -442,7 +442,7 @@ Result<Config> check(const Flags& flags) {
         if (self == config.moved.end() || self->peer_url != config.advertise_peer) {
             return bad("new-addresses", flags.new_addresses.text(),
                        "the addresses of all members, with " + config.name + "=" + config.advertise_peer +
-                           ", which is this node's --advertise-peer (by default its --listen-peer)");
+                           ", which is this member's --advertise-peer (by default its --listen-peer)");
         }
     }
     if (auto joined = check_join(flags, config); !joined.ok()) return joined.error();

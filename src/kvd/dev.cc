@@ -165,7 +165,7 @@ void introduce(const std::vector<Child>& children, const DevOptions& options,
     tell(text + "Try:   export KVCTL_ENDPOINTS=" + endpoints +
          "\n"
          "       kvctl put greeting hello && kvctl get greeting && kvctl endpoint status --cluster -w table\n"
-         "Kill a node with kill -9: the others go on, and it comes back after " +
+         "Kill a member with kill -9: the others go on, and it comes back after " +
          restart_seconds() + ". Ctrl-C ends it all.\n");
 }
 

@@ -175,9 +175,9 @@ Result<void> add_file(GivenSettings& given, const std::string& path) {
 Result<void> check_empty(const GivenSettings& given) {
     const std::pair<std::string, const char*> remedies[] = {
         {"data-dir", "leave it out for NAME.kvbus"},
-        {"keys", "name this node's key file, or leave it out"},
+        {"keys", "name this member's key file, or leave it out"},
         {"initial-cluster",
-         given.flags.join.empty() ? "leave it out for a cluster of this node alone" : nullptr}};
+         given.flags.join.empty() ? "leave it out for a cluster of this member alone" : nullptr}};
     for (const auto& [name, remedy] : remedies) {
         if (remedy != nullptr && given.origins.contains(name) &&
             find_flag(name)->text_in(given.flags).empty())

@@ -80,7 +80,7 @@ Error other_cluster(const Config& config) {
                          "that directory; to go on with its data, set --initial-cluster-state to new"});
     return cannot_join(config,
                        {Code::wrong_cluster,
-                        "that node is of another cluster than the one that " + config.data_dir.native() +
+                        "that member is of another cluster than the one that " + config.data_dir.native() +
                             " belongs to; leave out --join to go on in that one, or choose an empty "
                             "--data-dir to join the other"});
 }
@@ -152,14 +152,14 @@ Result<client::Roster> await_announcement(const Config& config, Client& client) 
     }
     return Error{
         Code::member_not_found,
-        "no new member is announced at this node's peer URL; run 'etcdctl member add' with the URL of "
+        "no new member is announced at this member's peer URL; run 'etcdctl member add' with the URL of "
         "--initial-advertise-peer-urls. If this member has lost its data, run 'etcdctl member remove' first"};
 }
 
 }  // namespace
 
 Result<wire::Identity> newcomer(const Config& config) {
-    log_info("node " + config.name + " asks " + urls_of(config) + " to join");
+    log_info("member " + config.name + " asks " + urls_of(config) + " to join");
     const std::unique_ptr<Client> owned = client_of(config, first_answer(config));
     Client& client = *owned;
     auto members = follows_etcd(config.form) ? await_announcement(config, client) : client::roster(client);
@@ -200,7 +200,7 @@ Result<Joined> join(const Config& config, const wire::Identity& identity) {
         }
         if (members.ok() && votes(*members, identity.node) && !config.is_witness) return id_is_taken(config);
         if (members.ok()) {
-            log_info("node " + config.name + " joins " + described(config, *members));
+            log_info("member " + config.name + " joins " + described(config, *members));
             return is_new && !votes(*members, identity.node) ? Joined::with_new_id : Joined::again;
         }
         Error why = members.error();
@@ -211,7 +211,7 @@ Result<Joined> join(const Config& config, const wire::Identity& identity) {
         const bool may_pass =
             category_of(why.code) == Category::unavailable || why.code == Code::outcome_unknown;
         if (!may_pass || monotonic_now() - begun > patience) return cannot_join(config, why);
-        log_warn("node " + config.name + " waits to join: " + why.message);
+        log_warn("member " + config.name + " waits to join: " + why.message);
         std::this_thread::sleep_for(pause_between_tries);
     }
 }

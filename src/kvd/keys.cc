@@ -17,10 +17,10 @@ Result<wire::KeyFile> read_node_keys(const std::string& path, const std::string&
     if (!file) return file;
     if (!file->is_of_node())
         return wrong_keys("key file " + path + ": it is that of user " + file->name +
-                          "; a node needs its kvd.key, from 'kvctl keys create' or 'kvctl keys add'");
+                          "; a member needs its kvd.key, from 'kvctl keys create' or 'kvctl keys add'");
     if (file->name != name)
-        return wrong_keys("key file " + path + ": it is that of node " + file->name + ", and this node is " +
-                          name + " (--name); each node needs its own");
+        return wrong_keys("key file " + path + ": it is that of member " + file->name +
+                          ", and this member is " + name + " (--name); each member needs its own");
     return file;
 }
 
@@ -42,13 +42,13 @@ Result<void> check_keys(const Flags& flags, Config& config) {
     }
     if (config.listen_plain)
         return wrong_keys(
-            "--listen-plain: is for a node with keys, and there are none; put its kvd.key beside the "
+            "--listen-plain: is for a member with keys, and there are none; put its kvd.key beside the "
             "file of --config, or name it with --keys");
     const std::string open_port = open_port_of(config);
     if (!config.requires_keys || open_port.empty()) return {};
     return wrong_keys(open_port +
                       " is open to the network, and there are no keys: make some with 'kvctl keys "
-                      "create', and put this node's kvd.key beside the file of --config");
+                      "create', and put this member's kvd.key beside the file of --config");
 }
 
 Result<void> check_socket_dir(const Flags& flags, Config& config) {
@@ -56,7 +56,7 @@ Result<void> check_socket_dir(const Flags& flags, Config& config) {
     if (!flags.keys.empty() || !flags.listen_plain.empty() || !flags.advertise_client.empty() ||
         flags.listen_client != Flags{}.listen_client || flags.listen_peer != Flags{}.listen_peer)
         return wrong_keys(
-            "--socket-dir: a node of kvbus-etcd has no ports and no key file of its own; leave out keys, "
+            "--socket-dir: a member of kvbus-etcd has no ports and no key file of its own; leave out keys, "
             "listen-client, advertise-client, listen-peer and listen-plain");
     using std::filesystem::perms;
     std::error_code unknown;

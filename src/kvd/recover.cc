@@ -43,14 +43,14 @@ struct Survivor {
 Result<Survivor> open(const fs::path& dir) {
     const auto unused = storage::is_unused(dir);
     if (!unused.ok()) return unused.error();
-    if (*unused) return Error{Code::invalid_argument, dir.native() + " is empty: no node was ever there"};
+    if (*unused) return Error{Code::invalid_argument, dir.native() + " is empty: no member was ever there"};
     const auto removed = storage::read_mark(dir, storage::Mark::removed);
     if (!removed.ok()) return removed.error();
     if (*removed) {
         return Error{
             Code::invalid_argument,
             dir.native() +
-                " is that of a node that was removed from its cluster, and lacks what came later; take "
+                " is that of a member that was removed from its cluster, and lacks what came later; take "
                 "that of one that stayed. If there is none, remove the file REMOVED there first"};
     }
     auto corrupt = storage::read_mark(dir, storage::Mark::corrupt);

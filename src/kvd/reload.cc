@@ -16,7 +16,7 @@ Reloader::Reloader(const CommandLine& line)
 
 void Reloader::begin() {
     if (line_.config_path.empty())
-        return log_warn("SIGHUP changes no setting: the node was started without --config");
+        return log_warn("SIGHUP changes no setting: the member was started without --config");
     loads_again_ = is_loading_;
     if (is_loading_) return;
     try {

@@ -38,7 +38,7 @@ namespace {
 
 void tell_memory_limit(const Config& config) {
     if (config.memory_limit_bytes == 0 || config.is_witness) return;
-    log_info("node " + config.name + " takes up to " + std::to_string(config.memory_limit_bytes >> 20) +
+    log_info("member " + config.name + " takes up to " + std::to_string(config.memory_limit_bytes >> 20) +
              " MiB of state (--memory-limit), within " + std::to_string(config.memory.total >> 20) +
              " MiB for the process (--memory-budget)");
 }
@@ -78,7 +78,8 @@ Result<storage::LogStore::Opened> recover(const Config& config, storage::Archive
     if (!opened.ok()) return opened.error();
     if (archive != nullptr) archive->start(opened->identity.cluster, opened->is_new || is_restored);
     const storage::Recovered& recovered = opened->recovered;
-    log_info("node " + config.name + " of cluster " + fmt::format("{:016x}", opened->identity.cluster.value) +
+    log_info("member " + config.name + " of cluster " +
+             fmt::format("{:016x}", opened->identity.cluster.value) +
              (recovered.is_obsolete
                   ? " is so far behind that it waits for the leader's snapshot, and skips its state"
                   : " has " + std::to_string(recovered.machine.key_count()) + " keys") +

@@ -32,7 +32,7 @@ void Supervision::turn(Instant now) {
     if (has_changed) published_.health = health;
     if (is_ready_ || is_stopping_ || api_ == Api::awaited || !node_.serving()) return;
     is_ready_ = true;
-    log_info("node " + name_ + " serves");
+    log_info("member " + name_ + " serves");
     // Scripts wait for these words of etcd, and take the first line for proof that the member was not
     // removed.
     if (api_ == Api::ready) {

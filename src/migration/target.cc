@@ -40,7 +40,8 @@ Result<wire::NodeStatus> Target::status() {
     const auto node = std::ranges::find(list->members, read->header.node, &Member::id);
     if (node == list->members.end()) return Error{Code::unavailable, "kvbus: its members are changing"};
     const std::string& endpoint = options_.stay_on_endpoints ? options_.endpoints.front() : node->client_url;
-    if (endpoint.empty()) return Error{Code::unavailable, "kvbus: a node has not published its endpoint yet"};
+    if (endpoint.empty())
+        return Error{Code::unavailable, "kvbus: a member has not published its endpoint yet"};
     const Result<SettingList> settings = client_.settings(endpoint);
     if (!settings) return as_kvbus_error(settings.error());
     const auto limit = std::ranges::find(settings->settings, "max-request-bytes", &NodeSetting::name);

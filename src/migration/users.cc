@@ -99,7 +99,7 @@ Result<std::vector<AuthChange>> plan_users(Target& target, const AuthState& want
     if (present.error().code != Code::unauthenticated) return as_kvbus_error(present.error());
     if (wanted.revision == 0) return std::vector<AuthChange>{};
     return Error{Code::unsupported,
-                 "etcd has users or roles, which need kvbus-etcd, or nodes with key files and --keys"};
+                 "etcd has users or roles, which need kvbus-etcd, or members with key files and --keys"};
 }
 
 Result<void> copy_users(Target& target, const AuthState& wanted) {

@@ -100,11 +100,11 @@ std::string explain_write(Code code, const machine::Machine& machine, const mach
 
 bool Answers::admit_request(const Asker& asker, std::size_t bytes) {
     if (requests_left_ == 0 || bytes > request_bytes_left_) {
-        overloaded(asker, "the node has too many requests under way; try again later");
+        overloaded(asker, "the member has too many requests under way; try again later");
         return false;
     }
     if (!shares_.take(asker.by, bytes)) {
-        overloaded(asker, "this user has too many requests under way at the node; try again later");
+        overloaded(asker, "this user has too many requests under way at the member; try again later");
         return false;
     }
     --requests_left_;

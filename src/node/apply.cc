@@ -70,7 +70,7 @@ Result<void> apply_entry(machine::Machine& machine, const raft::Entry& entry, co
     return Error{Code::damaged,
                  "log entry " + std::to_string(entry.id.index.value) +
                      " is no batch of commands: written by a newer kvbus, or damaged; start the "
-                     "version that wrote it, or rebuild this node from the others"};
+                     "version that wrote it, or rebuild this member from the others"};
 }
 
 }  // namespace kvbus::node

@@ -85,7 +85,7 @@ Result<CredentialId> Node::State::credential_of(const Route& route, const wire::
         return !bearer.host.empty() && gate.is_gateway(route.key()) ? logins.bearer_at_gateway(own, bearer)
                                                                     : logins.bearer_of(token);
     }
-    if (!knows_all_keys()) return Error{Code::unavailable, "this node does not know the client's key yet"};
+    if (!knows_all_keys()) return Error{Code::unavailable, "this member does not know the client's key yet"};
     return Error{Code::unauthenticated, "the client's key was removed; ask root for a new one"};
 }
 
@@ -125,7 +125,7 @@ Result<void> Node::State::check_joiner(const wire::Request& request) const {
         return {};
     return Error{
         Code::permission_denied,
-        "the peer port only admits a node that was announced at its address; run 'etcdctl member add'"};
+        "the peer port only admits a member that was announced at its address; run 'etcdctl member add'"};
 }
 
 Result<void> Node::State::check_at_intake(const Asker& asker, const wire::Request& request) const {
@@ -134,7 +134,7 @@ Result<void> Node::State::check_at_intake(const Asker& asker, const wire::Reques
         // No entry may name a local caller below that level.
         if (!gate.has_adopted_keys() && asker.type != wire::RequestType::status && asker.type != members)
             return Error{Code::unavailable,
-                         "this node is in no cluster yet; a majority of the members must start"};
+                         "this member is in no cluster yet; a majority of the members must start"};
         if (asker.route.key() == wire::joiner_socket) return check_joiner(request);
     }
     if (!asker.is_anonymous && wire::access_rule_of(asker.type).need == wire::Need::keys) return {};
@@ -144,7 +144,7 @@ Result<void> Node::State::check_at_intake(const Asker& asker, const wire::Reques
         return Error{Code::unauthenticated,
                      config.keys
                          ? "users and roles are not for the port without keys; name a key file with --keys"
-                         : "users and roles need keys, and this node has none; 'kvctl keys create "
+                         : "users and roles need keys, and this member has none; 'kvctl keys create "
                            "--from-cluster' makes some, and 'kvd dev --keys' is for trying them"};
     const auto* command = std::get_if<machine::Command>(&request.body);
     if (command != nullptr &&
@@ -181,9 +181,9 @@ Result<void> Node::State::sign(const Asker& asker, machine::Command& command) {
 // Returns why the key does not belong to the sender, or "" if it may.
 std::string_view Node::State::flaw_of_key(NodeId from, std::string_view key) const {
     const std::string_view name = gate.node_with(key);
-    if (name.empty()) return "its key is no node's";
+    if (name.empty()) return "its key is no member's";
     const Member* member = membership.members().find(from);
-    return member == nullptr || member->name == name ? "" : "its key is another node's";
+    return member == nullptr || member->name == name ? "" : "its key is another member's";
 }
 
 }  // namespace kvbus::node

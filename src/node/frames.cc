@@ -46,8 +46,8 @@ bool strip_commit(raft::Message& message) {
 std::string_view validate_header(const wire::PeerHeader& header, const Config& config) {
     if (header.cluster != config.cluster) return "it is from another cluster";
     if (header.group) return "it is for an unknown Raft group";
-    if (header.to != config.self) return "it is for another node";
-    if (header.from == config.self) return "its sender has this node's id";
+    if (header.to != config.self) return "it is for another member";
+    if (header.from == config.self) return "its sender has this member's id";
     return header.from ? "" : "it names no sender";
 }
 
@@ -120,7 +120,7 @@ void Node::client_frame(Instant now, const Route& route, std::string_view body) 
             node.refuse(
                 now, asker,
                 {Code::wrong_cluster,
-                 "the request is for another cluster than the one that node " + node.config.name +
+                 "the request is for another cluster than the one that member " + node.config.name +
                      " belongs to: that may have been restored from a backup, or come to this address later; "
                      "start the client anew if you mean this one"});
         }
@@ -146,7 +146,7 @@ void Node::State::serve(Instant now, Asker&& asker, Instant deadline, wire::Requ
     if (const auto refusal = health.refusal_alone(now); refusal && asker.type != wire::RequestType::status)
         return answers.error(asker, *refusal);
     if (replica.core.membership().voters.empty() && !is_about_the_node(request))
-        return answers.error(asker, Code::unavailable, "this node is in no cluster yet; ask another");
+        return answers.error(asker, Code::unavailable, "this member is in no cluster yet; ask another");
 
     const Overloaded dispatch{
         [&](machine::Command& command) {
@@ -244,7 +244,7 @@ void Node::surplus_client_frame(const Route& route, std::string_view body) {
             std::holds_alternative<wire::Bearer>(request->body))
             continue;
         node.answers.error({.route = route, .id = request->id, .type = type_of(*request)}, Code::overloaded,
-                           "the node gets more requests than it has time for; try again later");
+                           "the member gets more requests than it has time for; try again later");
     }
 }
 
@@ -283,7 +283,7 @@ std::string_view Node::State::check_founding(Instant now, const wire::PeerFrame&
         snapshots.need_own_state();  // The alarm describes the state.
         if (!snapshots.has_lost_state()) health.on_other_founding(now, frame);
     }
-    return "its sender's log lacks an epoch of this node's log";
+    return "its sender's log lacks an epoch of this member's log";
 }
 
 void Node::State::deliver(Instant now, NodeId from, wire::PeerBody& body) {

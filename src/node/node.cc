@@ -234,15 +234,15 @@ void Node::State::apply(Instant now, const raft::Entry& entry) {
         membership.on_cluster_keys_changed();
     if (machine.level() == level_before) return;
     publish_memory_limits(now);
-    log_info("node " + config.name + ": the cluster is at level " + std::to_string(machine.level().value) +
-             " now, and its nodes cannot go back to a release that does not know it");
+    log_info("member " + config.name + ": the cluster is at level " + std::to_string(machine.level().value) +
+             " now, and its members cannot go back to a release that does not know it");
 }
 
 // A node that begins or stops to lead is its own new or former leader, so the first test covers that too.
 void Node::State::on_role(Instant now, const raft::Role& role) {
     const raft::Role before = std::exchange(replica.role, role);
     if (before.term == role.term && before.leader == role.leader) return;
-    log_info("node " + config.name + " " + describe(role, membership.members()));
+    log_info("member " + config.name + " " + describe(role, membership.members()));
     if (role.leader) ++counters.leader_changes;
     preferred_leader.on_leader(now, role.leader);
     if (before.kind == raft::RoleKind::leader) writes.stopped_leading();

@@ -57,7 +57,7 @@ void PreferredLeader::turn(Instant now) {
     last_at_check_ = status.last;
     if (!best || !replica_.core.hand_over(now, best).ok()) return;
     chosen_ = best;
-    log_info("node " + config_.name + " hands over its leadership to " + members_.name_of(best) +
+    log_info("member " + config_.name + " hands over its leadership to " + members_.name_of(best) +
              ", which has a higher leader-priority");
 }
 

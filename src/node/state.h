@@ -123,8 +123,8 @@ struct Node::State {
 
     DiskHistory disk_history{config, replica, restrictions, answers, [this] { return status(last_turn); }};
 
-    RefusalLog client_refusals{"node " + config.name + " refuses a client's request"};
-    RefusalLog peer_refusals{"node " + config.name + " drops a frame at its peer port"};
+    RefusalLog client_refusals{"member " + config.name + " refuses a client's request"};
+    RefusalLog peer_refusals{"member " + config.name + " drops a frame at its peer port"};
     LongWork long_work;
     // Durable, but not told to the core while the snapshot queue is long.
     std::optional<raft::WriteId> withheld;

@@ -31,7 +31,7 @@ const Progress* best_successor(const State& state) {
 
 Result<void> begin_handover(State& state, NodeId to) {
     if (!state.leadership) {
-        return Error{Code::unavailable, "this node does not lead the cluster, and cannot hand that over"};
+        return Error{Code::unavailable, "this member does not lead the cluster, and cannot hand that over"};
     }
     if (to == state.config.self || !is_voter(state.membership(), to)) {
         return Error{Code::invalid_argument, "only another voting member can take over"};

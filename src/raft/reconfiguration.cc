@@ -63,7 +63,7 @@ void members_installed(State& state, const SnapshotMeta& snapshot) {
 Result<void> may_change(const State& state) {
     if (!state.leadership) {
         return Error{Code::unavailable,
-                     "this node does not lead the cluster; send the change of members to the leader"};
+                     "this member does not lead the cluster; send the change of members to the leader"};
     }
     // Until then an earlier leader's change may be under way that this log does not show as committed.
     const bool knows_commit = state.log.term_of(state.commit) == state.term;
@@ -73,7 +73,7 @@ Result<void> may_change(const State& state) {
                      "another change of members is under way, or the leader is new; try again in a moment"};
     }
     if (state.leadership->handover) {
-        return Error{Code::unavailable, "this node hands over its leadership; try again in a moment"};
+        return Error{Code::unavailable, "this member hands over its leadership; try again in a moment"};
     }
     return {};
 }

@@ -151,13 +151,14 @@ bool most_have_room(const State& state) {
 
 Result<EntryId> append_batches(State& state, std::span<const Blob> batches) {
     if (!state.leadership) {
-        return Error{Code::unavailable, "this node does not lead the cluster; send the write to the leader"};
+        return Error{Code::unavailable,
+                     "this member does not lead the cluster; send the write to the leader"};
     }
     if (state.leadership->handover) {
-        return Error{Code::unavailable, "this node hands over its leadership; try again in a moment"};
+        return Error{Code::unavailable, "this member hands over its leadership; try again in a moment"};
     }
     if (state.room == Room::none)
-        return Error{Code::no_space, "this node has no room on its disk for more of the log"};
+        return Error{Code::no_space, "this member has no room on its disk for more of the log"};
     std::uint64_t bytes = waiting_bytes(state);
     const bool is_clear = bytes == 0;
     for (const Blob& batch : batches)

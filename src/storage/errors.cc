@@ -30,7 +30,7 @@ Error damaged(const std::filesystem::path& dir, std::string_view what) {
     return {
         Code::damaged,
         fmt::format(
-            "the log in {} is damaged: {}; it may lack acknowledged writes, so this node stays down. Keep "
+            "the log in {} is damaged: {}; it may lack acknowledged writes, so this member stays down. Keep "
             "the directory. If the others still serve, remove this member there, and let it join again with "
             "an empty --data-dir; if not, restore a backup",
             dir.native(), what)};

@@ -6,7 +6,7 @@ namespace kvbus::storage {
 namespace {
 
 constexpr const char* copies_on_write =
-    "needs free space even to overwrite a file, so the node may exit when the disk is full";
+    "needs free space even to overwrite a file, so the member may exit when the disk is full";
 constexpr const char* is_volatile = "keeps its files in memory, so acknowledged writes are lost at a reboot";
 constexpr const char* is_remote =
     "is a network filesystem, whose syncs and locks depend on its server and mount options";

@@ -265,7 +265,7 @@ Result<std::optional<raft::Entry>> Loader::accept(Index index, std::string_view 
     if (entry.id.term < end.id.term) return wrong("has a lower term than the one before");
     if (!entry.id.term) return wrong("has no term");
     if (entry.id.term > loaded_.recovered.hard_state.term)
-        return wrong("has a higher term than the node ever had");
+        return wrong("has a higher term than the member ever had");
     if (auto checked = check(entry); !checked.ok()) return checked.error();
     end = {entry.id, decoded->chain};
     return std::optional{std::move(entry)};
@@ -324,19 +324,19 @@ Result<wire::Identity> settle_identity(const Rocks& rocks, const Beginning& begi
     if (!stored.ok()) return stored.error();
     if (!*stored) {
         if (create) return begin(rocks, beginning);
-        return damaged(rocks.dir, "the node's identity is missing");
+        return damaged(rocks.dir, "the member's identity is missing");
     }
     const std::string& name = beginning.configured.node_name;
     if (beginning.provisional && (name.empty() || (*stored)->node_name == name)) return **stored;
     const wire::Identity identity = wire::restored_from(beginning.configured, (*stored)->origin);
     if (**stored == identity) return identity;
     const auto text = [](const wire::Identity& id) {
-        return fmt::format("node {} ({:x}) of cluster {:x}", id.node_name, id.node.value, id.cluster.value);
+        return fmt::format("member {} ({:x}) of cluster {:x}", id.node_name, id.node.value, id.cluster.value);
     };
     return Error{
         Code::wrong_cluster,
         fmt::format(
-            "{} belongs to {}, and this is {}; choose another --data-dir, or start that node there: "
+            "{} belongs to {}, and this is {}; choose another --data-dir, or start that member there: "
             "--initial-cluster is for its first start, and may be left out afterwards (where members have "
             "moved to stands in --new-addresses)",
             rocks.dir.native(), text(**stored), text(identity))};

@@ -135,7 +135,7 @@ Result<LogStore::Opened> LogStore::open(const StoreOptions& options, const Apply
     // A first start that was cut short leaves it at zero too, so that alone does not tell.
     const bool is_new = create && unused.ok() && *unused;
     if (create && !options.newcomer && !options.identity.node)
-        return Error{Code::invalid_argument, options.dir.native() + ": no node ever ran with that"};
+        return Error{Code::invalid_argument, options.dir.native() + ": no member ever ran with that"};
     auto beginning = create ? beginning_of(options) : Beginning{.configured = options.identity};
     if (!beginning.ok() && is_new) mark->remove();
     if (!beginning.ok()) return beginning.error();

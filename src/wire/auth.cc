@@ -132,7 +132,7 @@ std::optional<Error> check_password_recipe(const PasswordHash& password) {
 std::optional<Error> check_auth_change(const AuthChange& change) {
     if (index_of_form(change.kind) >= auth_change_forms.size())
         return Error{Code::unsupported, "kind: " + std::to_string(static_cast<unsigned>(change.kind)) +
-                                            ", this node knows 1 to " +
+                                            ", this member knows 1 to " +
                                             std::to_string(auth_change_forms.size())};
     const unsigned fields = auth_change_forms[index_of_form(change.kind)].fields;
     const std::string name_rule =

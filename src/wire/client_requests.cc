@@ -37,7 +37,7 @@ const std::vector<Kind>& request_kinds() {
 
 Error unknown_request_type(std::uint64_t type) {
     static const std::string known = listed(request_kinds(), " and ");
-    return {Code::unsupported, "type: " + std::to_string(type) + ", this node knows " + known};
+    return {Code::unsupported, "type: " + std::to_string(type) + ", this member knows " + known};
 }
 
 // Leaves the id and the type in `bad` as soon as they are known, so that a refusal can be addressed.
@@ -47,7 +47,7 @@ void read_request(Reader<Cursor>& io, Request& request, BadRequest& bad) {
         if (io.ok()) bad.id = request.id = head.id;
         io.require(head.version == protocol_version, [&] {
             return Error{Code::unsupported, "version: " + std::to_string(head.version) +
-                                                ", this node speaks version " +
+                                                ", this member speaks version " +
                                                 std::to_string(protocol_version)};
         });
         io.require(choose(std::get<machine::Command>(request.body).operation, head.type) ||

@@ -53,7 +53,7 @@ std::optional<Error> check_member_change(const MemberChange& change) {
     if (kind < static_cast<unsigned>(MemberChangeKind::add) ||
         kind > static_cast<unsigned>(MemberChangeKind::add_witness)) {
         return Error{Code::unsupported, "kind: " + std::to_string(kind) +
-                                            ", this node knows 1 add, 2 remove, 3 promote, 4 update, 5 "
+                                            ", this member knows 1 add, 2 remove, 3 promote, 4 update, 5 "
                                             "replace, 6 lead and 7 add_witness"};
     }
     if (!change.member) return wrong("member: 0, must name a member");

@@ -73,7 +73,7 @@ Result<PeerFrame> read_peer_frame(Source source) {
             refusal = {Code::malformed, "peer frame: no header"};
         } else if (version != peer_version) {
             refusal = {Code::unsupported, "peer frame: version " + std::to_string(version) +
-                                              ", this node speaks " + std::to_string(peer_version)};
+                                              ", this member speaks " + std::to_string(peer_version)};
         } else if (choose(std::get<raft::Message>(frame.body).body, kind) || choose(frame.body, kind)) {
             chosen_fields(io, frame.body);
             auto* greeting = std::get_if<Greeting>(&frame.body);

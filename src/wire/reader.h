@@ -114,7 +114,7 @@ class Reader : public Checker {
         }
         require((bits & ~known) == 0, [=] {
             return Error{Code::unsupported, "options: " + std::to_string(bits) +
-                                                ", this node knows the bits of " + std::to_string(known)};
+                                                ", this member knows the bits of " + std::to_string(known)};
         });
     }
 
@@ -142,7 +142,7 @@ class Reader : public Checker {
     }
 
     [[gnu::noinline]] void skip(std::size_t values) {
-        if (array_.is_exact) refuse("array: more fields than this node knows");
+        if (array_.is_exact) refuse("array: more fields than this member knows");
         for (; values > 0 && ok() && source_.ok(); --values)
             source_.skip();
         require(source_.ok(), [&] {

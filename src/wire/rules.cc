@@ -10,6 +10,7 @@ Error too_large(std::string_view field, std::size_t bytes, std::size_t bytes_max
                                  std::to_string(bytes_max)};
 }
 
+// Programs of other releases recognize this text.
 constexpr std::string_view way_beyond_setting = "; for more, raise max-request-bytes on all nodes";
 
 Error beyond_setting(std::string_view field, std::size_t bytes, std::size_t bytes_max) {

@@ -35,7 +35,7 @@ TEST_F(Pages, AliveIsLessThanReadyAndThatLessThanHealthy) {
     published_.health = node::Health::starting;
     EXPECT_EQ(checks(), (std::array{200, 503, 503}));
     EXPECT_EQ(get("/metrics").status, 503);
-    EXPECT_THAT(get("/").body, testing::HasSubstr("The node starts"));
+    EXPECT_THAT(get("/").body, testing::HasSubstr("The member starts"));
     publish();
     published_.health = node::Health::no_leader;
     EXPECT_EQ(get("/readyz").body, "[-]leader failed: no leader\n");
@@ -52,7 +52,7 @@ TEST_F(Pages, ALoopOrADiskThatStandsStillFailsAll) {
     EXPECT_EQ(checks(), (std::array{503, 503, 503}));
     EXPECT_THAT(get("/metrics").body, testing::HasSubstr("\nkvbus_healthy 0\n"));
     publish(11s);
-    EXPECT_EQ(get("/livez", true).body, "[+]loop ok\n[-]disk failed: the node's disk stands still\n");
+    EXPECT_EQ(get("/livez", true).body, "[+]loop ok\n[-]disk failed: the member's disk stands still\n");
 }
 
 TEST_F(Pages, TheNetworkMayGetHealthAlone) {

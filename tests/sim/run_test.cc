@@ -130,7 +130,7 @@ TEST_F(Run, ANodeWhoseStateDiffersIsFoundOutByTheOthers) {
         plan.duration_us = 20'000'000;
         const auto result = run(plan);
         ASSERT_TRUE(result.failure) << "seed " << seed;
-        EXPECT_TRUE(result.failure->starts_with("an alarm is raised: the state of node n1 differs"))
+        EXPECT_TRUE(result.failure->starts_with("an alarm is raised: the state of member n1 differs"))
             << *result.failure;
         EXPECT_LT(result.figures.simulated, 15s) << "seed " << seed;
     }

@@ -356,11 +356,11 @@ TEST_F(LogDamageTest, TermsThatFall) {
 
 TEST_F(LogDamageTest, ATermBeyondTheStoredOne) {
     expect_refusal(tampered([](const Rocks& rocks) { put_hard_state(rocks, hard_state(1, 0, 5)); }),
-                   "entry 11 has a higher term than the node ever had");
+                   "entry 11 has a higher term than the member ever had");
     expect_refusal(tampered([](const Rocks& rocks) {
                        EXPECT_TRUE(rocks.db->Delete({}, rocks.meta.get(), hard_state_key).ok());
                    }),
-                   "entry 1 has a higher term than the node ever had");
+                   "entry 1 has a higher term than the member ever had");
 }
 
 TEST_F(LogDamageTest, ACommitBeyondTheEnd) {
@@ -373,7 +373,7 @@ TEST_F(LogDamageTest, MissingMetaData) {
         expect_refusal(
             tampered(
                 [&](const Rocks& rocks) { EXPECT_TRUE(rocks.db->Delete({}, rocks.meta.get(), key).ok()); }),
-            key == start_key ? "the start of the log is not recorded" : "the node's identity is missing");
+            key == start_key ? "the start of the log is not recorded" : "the member's identity is missing");
     }
     expect_refusal(tampered([](const Rocks& rocks) {
                        EXPECT_TRUE(rocks.db->Put({}, rocks.meta.get(), hard_state_key, "x").ok());

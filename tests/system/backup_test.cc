@@ -178,7 +178,7 @@ TEST_F(BackupTest, ANodeThatWasRestoredKeepsToItsConfiguration) {
     harness::CommandLine other = cluster_.command(0);
     other.arguments.insert(other.arguments.end(), {"--initial-cluster-token", "another"});
     EXPECT_TRUE(refuses(harness::run(other), exit_configuration,
-                        {cluster_.data_dir(0).string(), "belongs to node n1"}));
+                        {cluster_.data_dir(0).string(), "belongs to member n1"}));
     cluster_.start_all();
     EXPECT_EQ(ask({"get", "k", "--print-value-only"}), "v\n");
 }

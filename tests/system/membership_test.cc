@@ -127,7 +127,7 @@ TEST_F(MembershipTest, OneNodeMakesANewClusterOfWhatIsLeft) {
     const std::string anew_dir = (dir_ / "anew").string();
     const auto recovered = kvctl({"cluster", "recover", dir, "--into", anew_dir});
     EXPECT_EQ(recovered.status(), 0) << recovered.err;
-    EXPECT_THAT(kvctl({"cluster", "recover", anew_dir}).err, HasSubstr("no node ever ran"));
+    EXPECT_THAT(kvctl({"cluster", "recover", anew_dir}).err, HasSubstr("no member ever ran"));
     EXPECT_THAT(kvctl({"cluster", "recover", dir, "--into", anew_dir}).err, HasSubstr("is not empty"));
     EXPECT_TRUE(refuses(joiner("n2", cluster_.peer_url(1), anew_dir, cluster_.client_url(2)),
                         exit_configuration, {"restored backup", "--join"}));

@@ -53,7 +53,7 @@ TEST_F(MemoryLimitTest, IsKeptSaidAndLeftAgain) {
     EXPECT_EQ(kvctl({"get", "big/0", "--count-only"}).status(), 0) << "reads are served";
     const auto health = kvctl({"endpoint", "health"});
     EXPECT_TRUE(refuses(health, exit_unhealthy, {cluster_.client_url(0), cluster_.client_url(2)}));
-    EXPECT_NE(health.out.find("alarm MEMORY: node n1 holds"), std::string::npos) << health.out;
+    EXPECT_NE(health.out.find("alarm MEMORY: member n1 holds"), std::string::npos) << health.out;
 
     EXPECT_EQ(kvctl({"del", "--prefix", "big/"}).status(), 0);
     harness::wait_for("the alarm to go", harness::patience, [&] { return kvctl({"alarm", "list"}).out; });
@@ -61,7 +61,7 @@ TEST_F(MemoryLimitTest, IsKeptSaidAndLeftAgain) {
     EXPECT_EQ(kvctl({"endpoint", "health"}).status(), 0);
     for (int node = 0; node < cluster_.size(); ++node) {
         const auto log = harness::read_file(cluster_.log(node));
-        EXPECT_NE(log.find("alarm MEMORY: node " + harness::Cluster::name(node)), std::string::npos) << log;
+        EXPECT_NE(log.find("alarm MEMORY: member " + harness::Cluster::name(node)), std::string::npos) << log;
         EXPECT_NE(log.find("alarm MEMORY is over"), std::string::npos) << log;
     }
 }

@@ -96,7 +96,7 @@ TEST_F(VerificationTest, ANodeWithAnotherHistoryIsFoundServesNothingAndCanBeRebu
     });
     const std::string listed = alarms();
     EXPECT_EQ(std::count(listed.begin(), listed.end(), '\n'), 1) << listed;
-    for (const auto* text : {"node n3", "differs", "runbook"})
+    for (const auto* text : {"member n3", "differs", "runbook"})
         EXPECT_NE(listed.find(text), std::string::npos) << listed;
 
     harness::wait_for("the keys to differ", harness::patience, [&]() -> std::string {
@@ -147,13 +147,13 @@ TEST_F(VerificationTest, AMarkedNodeThatIsAsTheOthersServesAgain) {
     Client client({.endpoints = cluster_.endpoints()});
     put_numbered(client, 20);
     cluster_.kill(2);
-    harness::write_file(cluster_.data_dir(2) / "CORRUPT", "node n3 differed");
+    harness::write_file(cluster_.data_dir(2) / "CORRUPT", "member n3 differed");
     cluster_.start(2);
     wait_for_no_alarm();
     cluster_.wait_until_serving(2);
     EXPECT_FALSE(fs::exists(cluster_.data_dir(2) / "CORRUPT"));
     const auto log = harness::read_file(cluster_.log(2));
-    EXPECT_NE(log.find("alarm CORRUPT: node n3 differed"), std::string::npos) << log;
+    EXPECT_NE(log.find("alarm CORRUPT: member n3 differed"), std::string::npos) << log;
     EXPECT_NE(log.find("alarm CORRUPT is over"), std::string::npos) << log;
 }
 

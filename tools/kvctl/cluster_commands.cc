@@ -18,7 +18,7 @@ struct RecoverFlags {
 };
 
 void add_recover_flags(CLI::App& app, RecoverFlags& flags) {
-    add_required(app, "DATA_DIR", flags.data_dir, "The data directory of a stopped node");
+    add_required(app, "DATA_DIR", flags.data_dir, "The data directory of a stopped member");
     add_optional(app, "--into", flags.into, "The data directory to create for the new cluster");
     add_switch(app, "--dry-run", flags.dry_run,
                "Only report the log's state and possible data loss, as without --into");
@@ -53,8 +53,8 @@ void add_cluster_commands(CLI::App& app, Command& chosen) {
                                 "Example: kvctl cluster recover /var/lib/kvbus");
     add_command(group, chosen,
                 {"recover", "Creates a new cluster from one surviving data directory",
-                 "Use this only if a majority of the nodes is lost permanently. The command reports which "
-                 "writes may be lost. The new cluster has a new id, so old nodes cannot rejoin.\n\n"
+                 "Use this only if a majority of the members is lost permanently. The command reports which "
+                 "writes may be lost. The new cluster has a new id, so old members cannot rejoin.\n\n"
                  "Example: kvctl cluster recover /var/lib/kvbus --into /var/lib/kvbus.new"},
                 add_recover_flags, recover);
 }

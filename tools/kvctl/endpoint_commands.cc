@@ -125,7 +125,7 @@ std::string difference_of_clusters(const std::vector<std::pair<std::string, Clus
     for (const auto& [cluster, names] : members)
         text += " " + names + " of " + hex_number(cluster.value) + ";";
     return text +
-           " a node that is started without the initial-cluster of the others begins one of its own: stop "
+           " a member that is started without the initial-cluster of the others begins one of its own: stop "
            "it, "
            "move its data directory away, and start it with theirs";
 }
@@ -134,16 +134,16 @@ void add_endpoint_commands(CLI::App& app, Command& chosen) {
     CLI::App& group = add_group(app, "endpoint", "Shows the status and health of endpoints",
                                 "Example: kvctl endpoint health --cluster");
     add_command(group, chosen,
-                {"status", "Shows each node's role, log position, sizes and state hash",
+                {"status", "Shows each member's role, log position, sizes and state hash",
                  "Example: kvctl endpoint status --cluster -w table"},
                 add_cluster_flag, status);
     add_command(group, chosen,
-                {"health", "Reads through each node; exit status 5 when one cannot serve, or has an alarm",
+                {"health", "Reads through each member; exit status 5 when one cannot serve, or has an alarm",
                  "Example: kvctl endpoint health --endpoints tcp://127.0.0.1:4370,tcp://127.0.0.1:4380"},
                 add_cluster_flag, health);
     add_command(
         group, chosen,
-        {"hashkv", "Shows each node's state hash; exit status 5 when nodes at the same log index differ",
+        {"hashkv", "Shows each member's state hash; exit status 5 when members at the same log index differ",
          "Example: kvctl endpoint hashkv --cluster -w table"},
         add_cluster_flag, hashkv);
 }

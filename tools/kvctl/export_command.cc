@@ -54,7 +54,8 @@ Finish export_keys(const Globals& globals, const ExportFlags& flags) {
     }
     if (!pages.options().with_ttl)
         write_warning(
-            "the node is too old to tell the times of put --ttl, so the lines lack them; upgrade it, or use "
+            "the member is too old to tell the times of put --ttl, so the lines lack them; upgrade it, or "
+            "use "
             "snapshot save");
     if (unleased > 0)
         write_warning("keys whose lease has ended: " + std::to_string(unleased) +

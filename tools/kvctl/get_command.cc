@@ -39,7 +39,7 @@ void add_flags(CLI::App& app, GetCommandFlags& flags) {
     add_optional(app, "--file", flags.file, "Write the value of KEY to this file, byte for byte; -: stdout");
     add_parsed(app, "--consistency", flags.serializable, parse_consistency,
                {"l|s", "is neither l (linearizable) nor s (serializable)",
-                "l: linearizable. s: serializable, from one node, possibly stale", false, "l"});
+                "l: linearizable. s: serializable, from one member, possibly stale", false, "l"});
     values::add_value_flags(app, flags.decoding);
 }
 

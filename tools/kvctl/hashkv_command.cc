@@ -34,7 +34,7 @@ std::string difference_of_hashes(const std::vector<wire::NodeStatus>& nodes) {
     for (const wire::NodeStatus& node : nodes) {
         const auto [first, is_new] = first_at.emplace(node.applied, &node);
         if (is_new || first->second->state_hash == node.state_hash) continue;
-        return "the nodes differ at log index " + std::to_string(node.applied) + ": " +
+        return "the members differ at log index " + std::to_string(node.applied) + ": " +
                describe(*first->second) + ", " + describe(node) + "; kvctl alarm list tells which is wrong";
     }
     return "";
@@ -62,8 +62,8 @@ Finish hashkv(const Globals& globals, const bool& whole_cluster) {
     } else if (!are_at_one_index(statuses.nodes)) {
         finish.status = exit_error;
         finish.errors.emplace_back(
-            "the nodes are at different log indexes, and their hashes cannot be compared: ask again when "
-            "less is written; the nodes themselves compare theirs every second, see kvctl alarm list");
+            "the members are at different log indexes, and their hashes cannot be compared: ask again when "
+            "less is written; the members themselves compare theirs every second, see kvctl alarm list");
     }
     return finish;
 }

@@ -94,11 +94,11 @@ struct AddFlags {
 };
 
 void add_add_flags(CLI::App& app, AddFlags& flags) {
-    add_required(app, "NAME", flags.name, "The new node's --name");
+    add_required(app, "NAME", flags.name, "The new member's --name");
     add_required(app, "--peer-urls", flags.peer_url,
-                 "The node's --advertise-peer, tcp://HOST:PORT, or the peer URLs of kvbus-etcd");
-    add_switch(app, "--learner", flags.learner, "Keep the node a learner until \"member promote\"");
-    add_switch(app, "--witness", flags.witness, "The node is a witness: it votes, but gets no data");
+                 "The member's --advertise-peer, tcp://HOST:PORT, or the peer URLs of kvbus-etcd");
+    add_switch(app, "--learner", flags.learner, "Keep the member a learner until \"member promote\"");
+    add_switch(app, "--witness", flags.witness, "The member is a witness: it votes, but gets no data");
     add_switch(app, "--force", flags.force, "Proceed even if the reachable voters have no spare vote");
 }
 
@@ -209,9 +209,9 @@ struct ReplaceFlags {
 
 void add_replace_flags(CLI::App& app, ReplaceFlags& flags) {
     add_required(app, "OLD", flags.old_member, member_help);
-    add_required(app, "NEW", flags.new_member, "The --name of the node that takes its place");
+    add_required(app, "NEW", flags.new_member, "The --name of the member that takes its place");
     add_parsed(app, "--wait", flags.wait, parse_ttl,
-               {"TIME", not_a_ttl, "How long the new node may take to join and catch up", false, "10m"});
+               {"TIME", not_a_ttl, "How long the new member may take to join and catch up", false, "10m"});
     add_force(app, flags.force);
 }
 
@@ -297,34 +297,36 @@ void add_member_commands(CLI::App& app, Command& chosen) {
     add_command(group, chosen,
                 {"list", "Lists the members and where they listen", "Example: kvctl member list -w table"},
                 list_members);
-    add_command(group, chosen,
-                {"add", "Adds a member before its node starts",
-                 "Optional: a node started with kvd --join adds itself. The node is promoted to a voter once "
-                 "it has caught up.\n\n"
-                 "Example: kvctl member add n4 --peer-urls tcp://10.0.0.4:4371"},
-                add_add_flags, add);
+    add_command(
+        group, chosen,
+        {"add", "Adds a member before it starts",
+         "Optional: a member started with kvd --join adds itself. The member is promoted to a voter once "
+         "it has caught up.\n\n"
+         "Example: kvctl member add n4 --peer-urls tcp://10.0.0.4:4371"},
+        add_add_flags, add);
     add_command(group, chosen,
                 {"remove", "Removes a member permanently",
-                 "The removed node exits; a leader transfers leadership first. The host can return with an "
+                 "The removed member exits; a leader transfers leadership first. The host can return with an "
                  "empty data directory and kvd --join. A removal that would lose the quorum is rejected.\n\n"
                  "Example: kvctl member remove n2"},
                 add_remove_flags, remove);
     add_command(group, chosen,
                 {"promote", "Promotes a learner to a voter",
-                 "Needed only for nodes added with --learner or kvd\n"
+                 "Needed only for members added with --learner or kvd\n"
                  "--no-auto-promote.\n\n"
                  "Example: kvctl member promote n4"},
                 add_member, promote);
-    add_command(group, chosen,
-                {"update", "Changes a member's peer URL",
-                 "A node restarted at another address announces that address itself, which takes precedence. "
-                 "Use this command when the node cannot reach its peers.\n\n"
-                 "Example: kvctl member update n2 --peer-urls tcp://10.0.0.12:4371"},
-                add_update_flags, update);
+    add_command(
+        group, chosen,
+        {"update", "Changes a member's peer URL",
+         "A member restarted at another address announces that address itself, which takes precedence. "
+         "Use this command when the member cannot reach its peers.\n\n"
+         "Example: kvctl member update n2 --peer-urls tcp://10.0.0.12:4371"},
+        add_update_flags, update);
     add_command(group, chosen,
                 {"replace", "Replaces a member without reducing the number of voters",
-                 "Waits until the new node has joined and caught up, and shows the progress. Start the new "
-                 "node with kvd --join, before or during the command. The old node then exits.\n\n"
+                 "Waits until the new member has joined and caught up, and shows the progress. Start the new "
+                 "member with kvd --join, before or during the command. The old member then exits.\n\n"
                  "Example: kvctl member replace n2 n4"},
                 add_replace_flags, replace);
     add_command(app, chosen,

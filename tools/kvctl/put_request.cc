@@ -7,7 +7,7 @@ namespace kvbus::kvctl {
 void add_put_flags(CLI::App& app, PutFlags& flags) {
     add_required(app, "KEY", flags.key, "The key, 1 byte to 32 KiB");
     add_optional(app, "VALUE", flags.value,
-                 "The value, at most 1.5 MiB unless the nodes' max-request-bytes is raised");
+                 "The value, at most 1.5 MiB unless the members' max-request-bytes is raised");
     add_switch(app, "--prev-kv", flags.options.prev_kv, "Also show the previous value");
     add_switch(app, "--ignore-value", flags.options.ignore_value, "Keep the value; KEY must exist");
     add_switch(app, "--ignore-lease", flags.options.ignore_lease, "Keep the lease and ttl; KEY must exist");

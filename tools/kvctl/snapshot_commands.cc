@@ -109,8 +109,8 @@ Result<storage::ConvertedSnapshot> convert_with_warnings(const std::string& file
                       "--skip-hash-check");
     if (converted->users.is_enabled)
         write_warning(
-            "etcd has authentication on. Restore the backup for kvbus-etcd, or for nodes with key files; "
-            "other nodes ignore users, and let every client do everything");
+            "etcd has authentication on. Restore the backup for kvbus-etcd, or for members with key files; "
+            "other members ignore users, and let every client do everything");
     return converted;
 }
 
@@ -159,7 +159,7 @@ Finish restore(const Globals& globals, const RestoreFlags& flags) {
     return done_with(globals,
                      std::to_string(header.key_count) + " keys at revision " +
                          std::to_string(header.revision.value) + " restored to " + flags.data_dir +
-                         "; restore the same for each node, then start them with kvd or kvbus-etcd",
+                         "; restore the same for each member, then start them with kvd or kvbus-etcd",
                      wire::info_of(*restored));
 }
 
@@ -219,7 +219,7 @@ void add_snapshot_commands(CLI::App& app, Command& chosen) {
         {"save", "Saves an online backup to a file",
          "The backup includes every acknowledged write, whichever endpoint serves it. To resume an "
          "interrupted transfer, repeat the command soon. "
-         "Without a quorum it saves the state of one node, and warns that this state may be behind.\n\n"
+         "Without a quorum it saves the state of one member, and warns that this state may be behind.\n\n"
          "Example: kvctl snapshot save /backup/$(date +%F).kvb"},
         add_save_flags, save);
     add_command(group, chosen,
@@ -230,14 +230,15 @@ void add_snapshot_commands(CLI::App& app, Command& chosen) {
                 add_file_flags, status);
     add_command(group, chosen,
                 {"verify", "Checks every byte of a backup; exit status 3 if the file is damaged",
-                 "Checks the backup as a node would, and reports the position of any damage. Each key and "
+                 "Checks the backup as a member would, and reports the position of any damage. Each key and "
                  "each change in the history needs about 250 bytes of memory; values need none.\n\n"
                  "Example: kvctl snapshot verify backup.kvb"},
                 add_file_flags, verify);
     add_command(
         group, chosen,
         {"restore", "Restores a backup into a new data directory",
-         "Restore the same file with the same flags on every node, then start the nodes as a new cluster. "
+         "Restore the same file with the same flags on every member, then start the members as a new "
+         "cluster. "
          "The cluster always gets a new id. No lease or key loses any of its remaining TTL.\n\n"
          "Without --bump-revision, revisions after the backup are reused, and clients with cached data do "
          "not notice. Choose a number above the count of writes since the backup; such clients then get "

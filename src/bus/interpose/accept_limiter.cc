@@ -102,7 +102,7 @@ void AcceptLimiter::look_after() {
     if (!state_->is_shut) return;
     if (!has_warned_)
         log_warn("no descriptors are left for further connections, which wait: the limit is " +
-                 std::to_string(descriptors_max()) + ", and some are kept for the node itself; raise it " +
+                 std::to_string(descriptors_max()) + ", and some are kept for the member itself; raise it " +
                  "(LimitNOFILE in the unit, ulimit -n in a shell)");
     has_warned_ = true;
 

@@ -27,7 +27,7 @@ bool excludes(std::string_view query, std::string_view name) {
 }
 
 Check local_read(const HealthState& state) {
-    return {"serializable_read", state.is_cut_off ? "no node answers; see the server's log" : ""};
+    return {"serializable_read", state.is_cut_off ? "no member answers; see the server's log" : ""};
 }
 
 // Liveness does not depend on this read: a node that loads a snapshot refuses it, and must not be restarted.

@@ -143,13 +143,13 @@ void add_gateway(Exposition& page, const Measurements& measured) {
 }
 
 void add_raft(Exposition& page, const wire::NodeStatus& node) {
-    add_gauge(page, "etcd_server_id", "The member id of this node.", 1,
+    add_gauge(page, "etcd_server_id", "The id of this member.", 1,
               fmt::format(R"(server_id="{:x}")", node.header.node.value));
-    add_gauge(page, "etcd_server_is_leader", "1 while this node leads.",
+    add_gauge(page, "etcd_server_is_leader", "1 while this member leads.",
               node.header.leader == node.header.node ? 1 : 0);
-    add_gauge(page, "etcd_server_is_learner", "1 while this node is a learner.", node.is_learner ? 1 : 0);
+    add_gauge(page, "etcd_server_is_learner", "1 while this member is a learner.", node.is_learner ? 1 : 0);
     add_counter(page, "etcd_server_leader_changes_seen_total",
-                "Changes of the leader that the node has seen.", node.leader_changes);
+                "Changes of the leader that the member has seen.", node.leader_changes);
     add_gauge(page, "etcd_server_proposals_committed_total", "The last log index that is committed.",
               node.commit);
     add_gauge(page, "etcd_server_proposals_applied_total", "The last log index that is applied.",
@@ -169,19 +169,19 @@ void add_raft(Exposition& page, const wire::NodeStatus& node) {
 }
 
 void add_operations(Exposition& page, const wire::NodeStatus& node) {
-    add_counter(page, "etcd_mvcc_put_total", "Puts that the node has applied.", node.operations.puts);
-    add_counter(page, "etcd_mvcc_delete_total", "Deletes that the node has applied.",
+    add_counter(page, "etcd_mvcc_put_total", "Puts that the member has applied.", node.operations.puts);
+    add_counter(page, "etcd_mvcc_delete_total", "Deletes that the member has applied.",
                 node.operations.deletes);
-    add_counter(page, "etcd_mvcc_txn_total", "Transactions that the node has applied.",
+    add_counter(page, "etcd_mvcc_txn_total", "Transactions that the member has applied.",
                 node.operations.transactions);
-    add_counter(page, "etcd_mvcc_range_total", "Reads that the node has served.", node.reads_served);
+    add_counter(page, "etcd_mvcc_range_total", "Reads that the member has served.", node.reads_served);
     add_counter(page, "etcd_debugging_server_lease_expired_total", "Leases that have expired.",
                 node.operations.expired_leases);
 }
 
 void add_peers(Exposition& page, const wire::NodeStatus& node) {
     constexpr std::string_view name = "etcd_network_active_peers";
-    page.describe(name, "gauge", "1 while the node hears from that member.");
+    page.describe(name, "gauge", "1 while this member hears from that one.");
     for (const PeerStatus& peer : node.peers)
         page.sample(name, fmt::format(R"(Local="{:x}",Remote="{:x}")", node.header.node.value, peer.id.value),
                     peer.is_silent() ? 0 : 1);
@@ -190,7 +190,7 @@ void add_peers(Exposition& page, const wire::NodeStatus& node) {
 // The state is in memory, so memory is what the quota limits and what defragmentation frees.
 void add_store(Exposition& page, const wire::NodeStatus& node, std::uint64_t gateway_quota) {
     add_gauge(page, "etcd_debugging_mvcc_keys_total", "Keys in the store.", node.keys);
-    add_gauge(page, "etcd_debugging_mvcc_current_revision", "The last revision that the node has.",
+    add_gauge(page, "etcd_debugging_mvcc_current_revision", "The last revision that the member has.",
               node.header.revision.value);
     add_gauge(page, "etcd_debugging_mvcc_compact_revision", "The first revision that can be read.",
               node.compacted.value);
@@ -236,7 +236,7 @@ void add_links(Exposition& page, const std::vector<wire::LinkStatus>& links) {
 void add_processes(Exposition& page, const Measurements& measured) {
     add_gauge(page, "process_resident_memory_bytes", "Resident memory of the member.",
               measured.resident_bytes + measured.node->rss_bytes);
-    add_gauge(page, "process_start_time_seconds", "Unix time at which the node started.",
+    add_gauge(page, "process_start_time_seconds", "Unix time at which the member started.",
               (measured.node->time_of_day_ms - measured.node->uptime_ms) / 1000);
     constexpr std::string_view cpu = "process_cpu_seconds_total";
     page.describe(cpu, "counter", "CPU time of the member.");

@@ -136,7 +136,7 @@ void alarm(Call& call, pb::AlarmRequest& request) {
     if (request.action() != pb::AlarmRequest::GET)
         return call.caller().authorize("Maintenance/Alarm:change", [&call, action = request.action()] {
             if (action == pb::AlarmRequest::ACTIVATE)
-                return call.finish({GrpcCode::unimplemented, "only a node raises an alarm"});
+                return call.finish({GrpcCode::unimplemented, "only a member raises an alarm"});
             pb::AlarmsReply ended;
             if (call.gateway().shared.refused_bytes.exchange(0) > 0) {
                 ended.add_alarms()->set_memberid(call.gateway().cluster.header().node.value);

@@ -38,9 +38,9 @@ Result<void> check_api(const Flags& flags, Config& config) {
     // A client without a key would have the rights of --listen-plain.
     if (config.keys.has_value() == flags.api.gateway_key.empty())
         return Error{Code::invalid_argument,
-                     config.keys ? "--serve-etcd: a node with keys needs a gateway-key; put the kvetcd.key "
+                     config.keys ? "--serve-etcd: a member with keys needs a gateway-key; put the kvetcd.key "
                                    "of 'kvctl user add kvetcd' beside the file of --config (ETCD.md)"
-                                 : "--gateway-key: is for a node with keys, and this one has none"};
+                                 : "--gateway-key: is for a member with keys, and this one has none"};
     etcd::Flags given = flags.api;
     given.max_request_bytes = flags.max_request_bytes;
     given.election_timeout = flags.election_timeout;

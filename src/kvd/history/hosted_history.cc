@@ -51,7 +51,7 @@ void HostedHistory::update_bounds(const Config& config, const machine::Machine& 
 }
 
 void HostedHistory::connect(node::Config& node, const Config& config) const {
-    KV_CHECK(!records_ || thread_, "the node would retain changes that nothing records");
+    KV_CHECK(!records_ || thread_, "the member would retain changes that nothing records");
     node.history_store = thread_.get();
     node.records_history = records_;
     node.unrecorded_prefixes = config.disk_history.skipped_prefixes;

@@ -54,7 +54,7 @@ node::Boot boot_of(storage::Recovered recovered, std::optional<std::string> corr
 std::string addresses_of(const Config& config) {
     if (config.form == MemberForm::kvbus_etcd) return "to the other members";
     if (config.form == MemberForm::socket_dir) return "at the Unix sockets in " + config.sockets->path;
-    return "to clients on " + text_of(config.listen_client) + " and to nodes on " +
+    return "to clients on " + text_of(config.listen_client) + " and to members on " +
            text_of(config.listen_peer) + (config.keys ? ", with the keys of " + config.key_file : "");
 }
 
@@ -88,11 +88,11 @@ class RunningNode final : public bus::Handler {
         bus_.add_source(reloader_.fd(), [this] {
             if (const std::optional<Config> changed = reloader_.finish()) apply(*changed);
         });
-        log_info("node " + config_.name + " listens " + addresses_of(config_));
+        log_info("member " + config_.name + " listens " + addresses_of(config_));
         bus_.run(*this);
         if (config_.on_stopped) node_.store_commit_index(monotonic_now());
         node_.flush_history();
-        log_info("node " + config_.name + " stops");
+        log_info("member " + config_.name + " stops");
         if (config_.on_stopped) config_.on_stopped(node_.take_final_state());
         return has_api_ended_ ? api_->server().result() : outcome_;
     }
@@ -128,7 +128,7 @@ class RunningNode final : public bus::Handler {
         if (config_.form == MemberForm::kvbus_etcd && node_.has_lost_log()) return end_without_log();
         if (node_.has_lost_state() && has_skipped_state_) return load_state_after_all();
         if (node_.has_lost_state())
-            stop_at_once({Code::io, "node " + config_.name +
+            stop_at_once({Code::io, "member " + config_.name +
                                         " could not load the snapshot for which it dropped its state; the "
                                         "next start loads that state from disk"});
         if (node_.is_damaged() && !is_stopping_ && may_rebuild(now - started_)) rebuild(config_.argv);
@@ -253,7 +253,7 @@ class RunningNode final : public bus::Handler {
     void end_after_standstill(Instant now) const {
         if (!node_.stood_still(now)) return;
         stop_at_once({Code::unavailable,
-                      "node " + config_.name +
+                      "member " + config_.name +
                           " was stopped for minutes, and requests that piled up may be older than what the "
                           "cluster remembers of them; it ends, to be started again"});
     }
@@ -266,19 +266,19 @@ class RunningNode final : public bus::Handler {
         if (now - admitted_at_ < LinkTimeouts::for_election_timeout(config_.election_timeout).handshake)
             return;
         end_for_configuration(
-            "no other node knows the key of " + config_.key_file + ": node " + config_.name +
+            "no other member knows the key of " + config_.key_file + ": member " + config_.name +
             " was removed from its cluster, or its key was renewed. Give it the newest file, or a new one "
             "by 'kvctl keys renew " +
-            config_.name + "'; 'kvctl keys add' lets a removed node come back");
+            config_.name + "'; 'kvctl keys add' lets a removed member come back");
     }
 
     [[noreturn]] void end_with_foreign_keys() const {
         end_for_configuration(config_.key_file +
-                              " is outdated or another cluster's, or newer than the data: node " +
+                              " is outdated or another cluster's, or newer than the data: member " +
                               config_.name +
-                              " has other keys. Give each node its newest file. If this is the newest, the "
+                              " has other keys. Give each member its newest file. If this is the newest, the "
                               "data is older, as after restoring a backup from before a key rotation. To "
-                              "replace the keys of all nodes and of root with those of the files, "
+                              "replace the keys of all members and of root with those of the files, "
                               "put this line into each kvd.toml: replace-keys = \"" +
                               std::string(node_.foreign_keys()) + "\"");
     }
@@ -372,8 +372,8 @@ Error removal_of(const Config& config) {
                     ", run 'etcdctl member add', and start it with --initial-cluster-state existing"};
     return {
         Code::wrong_cluster,
-        "node " + name + " was removed from its cluster, which goes on without it. " + data_dir.native() +
-            " is of no use any more: remove it, or choose an empty --data-dir, and the node can come back "
+        "member " + name + " was removed from its cluster, which goes on without it. " + data_dir.native() +
+            " is of no use any more: remove it, or choose an empty --data-dir, and the member can come back "
             "with --join"};
 }
 

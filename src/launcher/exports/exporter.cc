@@ -49,7 +49,7 @@ Exporter::Exporter(DatabaseExport& database, Duration timeout, Duration election
     : database_(database), timeout_(timeout), delay_(std::max(leaderless_delay_min, election_timeout)) {}
 
 Instant Exporter::turn(Instant now, node::Node& node) {
-    KV_CHECK(!is_stopping_, "the node runs after its final export");
+    KV_CHECK(!is_stopping_, "the member runs after its final export");
     if (!permits_export(node.machine().level())) return never;
     if (now >= next_check_) {
         next_check_ = now + check_interval;

@@ -250,7 +250,7 @@ Result<CredentialId> Logins::unseal(std::string_view token) const {
     const machine::ClusterTime issued(wire::load_big_endian<std::uint64_t>(claim.data() + 8));
     const machine::Auth& auth = replica_.machine.auth();
     if (credential > auth.state().last_id)
-        return Error{Code::unavailable, "this node does not know the token's user yet; try again"};
+        return Error{Code::unavailable, "this member does not know the token's user yet; try again"};
     if (replica_.machine.time() - issued > token_life) return token_has_ended();
     return credential;
 }

@@ -12,7 +12,7 @@ namespace kvbus::node {
 void Clients::serve(Instant now, const Asker& asker, const wire::ConnectionsRequest& request) {
     if (request.to_close != 0) return close(asker, request.to_close);
     if (std::exchange(listed_, now) == now)
-        return answers_.overloaded(asker, "the node has just listed its connections; ask again");
+        return answers_.overloaded(asker, "the member has just listed its connections; ask again");
     const ConnectionList all = list(now);
     answers_.large_reply(asker, all.connections.size() * sizeof(ClientConnection),
                          wire::append_connections_reply, all);
@@ -76,7 +76,7 @@ void Clients::close(const Asker& asker, std::uint64_t id) {
     const std::string address = of_api.value_or(port_.address_of(connection));
     if (!of_api && (id != connection || !port_.close(connection))) {
         return answers_.error(asker, Code::name_not_found,
-                              "node " + config_.name + " has no connection " + std::to_string(id) +
+                              "member " + config_.name + " has no connection " + std::to_string(id) +
                                   "; 'kvctl client list' shows those that are open");
     }
     audit_.answered(asker, "client close", address);
@@ -87,7 +87,7 @@ void Clients::log_slow(Instant now, const Burst& burst, Duration took) {
     if (burst.is_of_api) return;  // The API logs its whole calls.
     const auto held_back = slow_gate_.pass(now);
     if (!held_back) return;
-    std::string line = "node " + config_.name + ": a slow request took " +
+    std::string line = "member " + config_.name + ": a slow request took " +
                        std::to_string(to_milliseconds(took)) +
                        " ms: " + std::string(wire::name_of(burst.type));
     if (!burst.keys.key.empty()) line += " of " + machine::described(burst.keys.view());

@@ -73,17 +73,18 @@ void Alarms::clear(AlarmType type) {
     auto& raised = at(type);
     if (!raised) return;
     raised.reset();
-    log_info("node " + name_ + ": alarm " + std::string(names[static_cast<std::size_t>(type)]) + " is over");
+    log_info("member " + name_ + ": alarm " + std::string(names[static_cast<std::size_t>(type)]) +
+             " is over");
 }
 
 std::string Alarms::lack_of_space() const {
     if (disk_free_ == as_bytes(free_files_)) {
-        return "the filesystem of node " + name_ + " takes only " + std::to_string(free_files_) +
-               " more files, and the node keeps " + std::to_string(Disk::free_files_min) +
+        return "the filesystem of member " + name_ + " takes only " + std::to_string(free_files_) +
+               " more files, and the member keeps " + std::to_string(Disk::free_files_min) +
                " free; remove files there (df -i counts them): until then only removals and compactions are "
                "taken";
     }
-    return "node " + name_ + " has " + mebibytes(disk_free_) + " of disk left and keeps " +
+    return "member " + name_ + " has " + mebibytes(disk_free_) + " of disk left and keeps " +
            mebibytes(limits_.disk_free_min) +
            " free (--disk-free-min); make room on it: until then only removals and compactions are taken";
 }
@@ -92,20 +93,20 @@ std::string Alarms::why_untrusted() const {
     if (is_witness_) return "member " + name_ + " is a witness, and has no data; ask another member";
     if (is_founded_twice_) return message(AlarmType::split);
     if (is_raised(AlarmType::corrupt)) return message(AlarmType::corrupt);
-    return "node " + name_ + " is loading a snapshot; ask another node, or try again shortly";
+    return "member " + name_ + " is loading a snapshot; ask another member, or try again shortly";
 }
 
 std::string Alarms::lack_of_memory() const {
     const std::string until_then = ": until then only removals and compactions are taken";
     if (exhaustion_)
-        return "node " + name_ + " has used up its --memory-budget, with " +
+        return "member " + name_ + " has used up its --memory-budget, with " +
                mebibytes(exhaustion_->resident) + " of heap for a state of " + mebibytes(memory_) +
                "; remove keys or close connections until the heap is below " +
-               mebibytes(exhaustion_->ends_below) + ", or give the node more memory" + until_then;
+               mebibytes(exhaustion_->ends_below) + ", or give the member more memory" + until_then;
     const std::uint64_t limit = memory_max(),
                         excess = memory_ - std::min(memory_, limit - limit / hysteresis_divisor);
-    return "node " + (limit == limits_.memory_max ? name_ : smallest_peer_) + " holds " + mebibytes(memory_) +
-           " and may hold " + mebibytes(limit) + " (--memory-limit); remove keys of " +
+    return "member " + (limit == limits_.memory_max ? name_ : smallest_peer_) + " holds " +
+           mebibytes(memory_) + " and may hold " + mebibytes(limit) + " (--memory-limit); remove keys of " +
            std::to_string((excess >> 10) + 1) + " KiB to get 5% below that, or raise the limit" + until_then;
 }
 

@@ -26,7 +26,7 @@ void FullDisk::hand_over_if_full(Instant now) {
     const auto successor = succession_.next(now, replica_.core.status(), replica_.core.membership());
     if (!successor || !replica_.core.hand_over(now, *successor).ok()) return;
     sometimes(Sometimes::leader_without_room_hands_over);
-    log_info("node " + config_.name + " lacks room on its disk, and hands over its leadership to " +
+    log_info("member " + config_.name + " lacks room on its disk, and hands over its leadership to " +
              members_.name_of(*successor));
 }
 
@@ -42,13 +42,13 @@ std::optional<Error> FullDisk::refusal_by_disks(Instant now, const machine::Chan
         hand_over_if_full(now);
         if (!succession_.is_in_progress(now)) return refusal;
         return Error{Code::unavailable,
-                     "node " + config_.name +
+                     "member " + config_.name +
                          " lacks room on its disk, and hands over its leadership to one that "
                          "has some; try again in a moment"};
     }
     if (most_have_room_ || !machine::may_grow(change) || replica_.core.most_have_room()) return std::nullopt;
     sometimes(Sometimes::write_refused_since_most_lack_room);
-    return Error{Code::no_space, "most nodes lack room on their disks: " + full_member_names() +
+    return Error{Code::no_space, "most members lack room on their disks: " + full_member_names() +
                                      "; make room there: until then only removals and compactions are taken"};
 }
 
@@ -71,7 +71,7 @@ std::optional<Error> FullDisk::refusal_of_unproposed_writes(Instant now) const {
 std::optional<Error> FullDisk::refusal_of_waiting_reads() const {
     if (alarms_.room() != raft::Room::none || replica_.leads()) return std::nullopt;
     return Error{Code::unavailable,
-                 "node " + config_.name +
+                 "member " + config_.name +
                      " has no room on its disk, and does not learn what is written now; ask another one"};
 }
 

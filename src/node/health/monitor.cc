@@ -16,7 +16,7 @@ constexpr std::string_view corruption_advice =
     "it serves nothing. Start it again: it builds its state anew from its disk, and serves once that "
     "compares equal. If the alarm stays, its disk holds the difference: rebuild it from the others, with an "
     "empty data directory, as the runbook says under 'A state that differs'. Keep the old directory: if "
-    "other nodes were started from old copies, it has writes that they lack";
+    "other members were started from old copies, it has writes that they lack";
 
 constexpr std::string_view advice_for_blank_witness =
     "This witness has an empty data directory, and does not vote until a leader has reached all other "
@@ -55,7 +55,7 @@ std::string advice_for_old_copy(bool is_under_kvbus_etcd) {
 
 std::string describe_second_founding(const std::string& name, const std::string& others,
                                      const machine::Machine& machine) {
-    return "the cluster was founded twice, or started from old copies: node " + name + " (" +
+    return "the cluster was founded twice, or started from old copies: member " + name + " (" +
            std::to_string(machine.key_count()) + " keys at revision " +
            std::to_string(machine.revision().value) + ") has another history than " + others +
            ", and serves nothing while both run. Delete no data directory: each side holds writes that the "
@@ -72,7 +72,7 @@ std::string hex(std::uint64_t number) {
 }
 
 std::string describe(const std::string& name, const Verifier::Difference& difference) {
-    return "the state of node " + name + " differs from the cluster's at log index " +
+    return "the state of member " + name + " differs from the cluster's at log index " +
            std::to_string(difference.index.value) + " (hash " + hex(difference.own) + ", not " +
            hex(difference.agreed) + "); " + std::string(corruption_advice);
 }
@@ -110,7 +110,7 @@ bool HealthMonitor::scrub(Instant now) {
     const std::optional<std::string>& damage = replica_.machine.damage();
     if (!damage || std::exchange(is_damaged_, true)) return false;
     alarms_.raise(now, AlarmType::corrupt,
-                  "in the memory of node " + config_.name + ", " + *damage +
+                  "in the memory of member " + config_.name + ", " + *damage +
                       "; it serves nothing until it has started again from its disk. Test the memory of that "
                       "machine");
     replica_.core.abstain(now, true);
@@ -142,7 +142,7 @@ bool HealthMonitor::verify(Instant now) {
         alarms_.raise(now, AlarmType::corrupt, why);
         disk_.mark_corrupt(why);
     } else {
-        log_info("node " + config_.name +
+        log_info("member " + config_.name +
                  " has a new state, and serves once that was compared with the others'");
     }
     replica_.core.abstain(now, !alarms_.is_trusted());
@@ -186,13 +186,14 @@ void HealthMonitor::check_foreign_peers(Instant now) {
     if (!alarms_.is_raised(AlarmType::split))
         began_by_mistake_ =
             !had_data_ && (now - started_ < startup_window || replica_.machine.revision() <= Revision{1});
-    alarms_.raise(now, AlarmType::split,
-                  "node " + config_.name +
-                      " began a cluster of its own, and is taken for a member of another one by " + others +
-                      ". If it is: stop it, move its data directory aside, and start it with the same "
-                      "--initial-cluster as they have. If not, as after a forced recovery: stop those nodes, "
-                      "or have them remove who was at " +
-                      config_.peer_url);
+    alarms_.raise(
+        now, AlarmType::split,
+        "member " + config_.name +
+            " began a cluster of its own, and is taken for a member of another one by " + others +
+            ". If it is: stop it, move its data directory aside, and start it with the same "
+            "--initial-cluster as they have. If not, as after a forced recovery: stop those members, "
+            "or have them remove who was at " +
+            config_.peer_url);
 }
 
 // A cluster that began by mistake holds no data that a client needs.
@@ -202,7 +203,7 @@ std::optional<Error> HealthMonitor::refusal_alone(Instant now) const {
     if (had_data_ || now - started_ >= config_.lone_wait || members_.list().size() != 1) return std::nullopt;
     return Error{
         Code::unavailable,
-        "the node began a cluster just now, and waits for a moment whether another one takes it for a "
+        "the member began a cluster just now, and waits for a moment whether another one takes it for a "
         "member; try again"};
 }
 
@@ -225,9 +226,9 @@ void HealthMonitor::log_outage(Instant now, bool disk_is_empty, bool is_old_copy
         others.empty() ? ""
                        : "; it is greeted by " + others +
                              " of another cluster: initial-cluster must be the same "
-                             "text on all nodes, as must initial-witness, and all or none must have "
+                             "text on all members, as must initial-witness, and all or none must have "
                              "restored one backup";
-    log_warn("node " + config_.name +
+    log_warn("member " + config_.name +
              (replica_.role.leader ? " gets nothing from its leader " : " has no leader ") +
              outage_.describe(now, config_.self, members_.list()) + calls + ". " + advice);
 }

@@ -43,7 +43,7 @@ bool Resignation::may_stop(Instant now) const {
 bool Resignation::hand_over(Instant now, Succession& succession, std::string_view why) {
     const auto successor = succession.next(now, replica_.core.status(), replica_.core.membership());
     if (!successor || !replica_.core.hand_over(now, *successor).ok()) return false;
-    log_info("node " + config_.name + " " + std::string(why) + ", and hands over its leadership to " +
+    log_info("member " + config_.name + " " + std::string(why) + ", and hands over its leadership to " +
              members_.name_of(*successor));
     return true;
 }

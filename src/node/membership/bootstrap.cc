@@ -56,7 +56,7 @@ bool Bootstrap::waits_for_absent_member(Instant now) const {
 }
 
 void Bootstrap::warn_of_absent_members(Instant now) const {
-    log_warn("node " + config_.name + ": the new cluster stays at level " +
+    log_warn("member " + config_.name + ": the new cluster stays at level " +
              std::to_string(replica_.machine.level().value) +
              ", which rejects large values, until these members are started or removed: " +
              members_.names_below(now, machine::level_first));

@@ -182,7 +182,7 @@ void MemberChanges::record_moves(Instant now) {
     auto wanted = with_new_addresses(replica_.core.membership(), moved);
     if (!wanted) return;  // An address is taken until its previous owner announces a new one.
     for (const Member& member : moved)
-        log_info("node " + config_.name + ": " + member.name + " is at " + member.peer_url + " now");
+        log_info("member " + config_.name + ": " + member.name + " is at " + member.peer_url + " now");
     (void)replica_.core.reconfigure(now, std::move(*wanted));
 }
 

@@ -32,7 +32,7 @@ Membership::Membership(const Config& config, const Replica& replica, const Gate&
     on_new_settings();
     members_.advertise(config.self, config.advertised_peer);
     for (const std::string& name : members_.expect_at(config.moved))
-        log_warn("node " + config.name + ": --new-addresses names " + name + ", which is no member");
+        log_warn("member " + config.name + ": --new-addresses names " + name + ", which is no member");
     connect();
 }
 
@@ -144,9 +144,9 @@ void Membership::on_greeting(Instant now, NodeId from, const wire::Greeting& gre
 }
 
 void Membership::warn_of(Instant now, NodeId from, const wire::Greeting& greeting) {
-    if (const auto warning = clones_.warning(now, from)) log_warn("node " + config_.name + ": " + *warning);
+    if (const auto warning = clones_.warning(now, from)) log_warn("member " + config_.name + ": " + *warning);
     if (greeting.reads >= replica_.machine.level() || !older_release_gate_.pass(now)) return;
-    log_warn("node " + config_.name + ": " + greeting.name + " runs kvbus " + greeting.version +
+    log_warn("member " + config_.name + ": " + greeting.name + " runs kvbus " + greeting.version +
              ", which cannot follow: the cluster is at level " +
              std::to_string(replica_.machine.level().value) + "; install a newer release there");
 }
@@ -161,7 +161,7 @@ void Membership::on_new_members(Instant now) {
     for (const Member& member : members_.list())
         names += (names.empty() ? "" : ", ") + member.name +
                  (members_.is_witness(member.id) ? " (witness)" : "") + (member.learner ? " (learner)" : "");
-    log_info("node " + config_.name + ": the members are " + names);
+    log_info("member " + config_.name + ": the members are " + names);
     connect();
 }
 

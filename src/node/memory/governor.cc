@@ -99,7 +99,7 @@ void MemoryGovernor::warn_of_early_compaction(Instant now) {
     const Revision through = replica_.machine.compacted_early();
     if (through <= warned_through_ || !early_compaction_gate_.pass(now)) return;
     warned_through_ = through;
-    log_warn("node " + config_.name + ": for lack of memory, the history is compacted through revision " +
+    log_warn("member " + config_.name + ": for lack of memory, the history is compacted through revision " +
              std::to_string(through.value) +
              ", which is younger than --history-min-age; watches and paged reads may have to start again. "
              "Raise --memory-limit on all members");
@@ -153,8 +153,9 @@ std::vector<Asker> MemoryGovernor::take_defragmented(Instant now) {
             answers_.release(request.asker, request.bytes);
             done.push_back(request.asker);
         } else if (now >= request.deadline) {
-            answers_.fail(request, Code::timeout,
-                          "the node is still releasing memory, and continues; ask again to wait for the end");
+            answers_.fail(
+                request, Code::timeout,
+                "the member is still releasing memory, and continues; ask again to wait for the end");
         }
         return is_done || now >= request.deadline;
     });

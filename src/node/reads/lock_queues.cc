@@ -94,7 +94,7 @@ void LockQueues::answer(Instant now, const machine::Machine& machine, Answers& a
         const auto waiter = by_deadline_.begin()->second;
         if (waiter->queue == nullptr) {
             answers.error(waiter->asker, Code::outcome_unknown,
-                          "name: this node is behind the leader, and cannot tell who is first in the line; "
+                          "name: this member is behind the leader, and cannot tell who is first in the line; "
                           "campaign again");
         } else {
             sometimes(Sometimes::place_in_line_timed_out);

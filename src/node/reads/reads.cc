@@ -224,7 +224,7 @@ void Reads::expire(Instant now) {
     std::erase_if(groups_, std::mem_fn(&Group::empty));
     for (const Group& scan : backlog_.take_if([&](const Group& each) { return is_late(each.reads.front()); }))
         answers_.fail(scan.reads.front(), Code::timeout,
-                      "the read waited too long behind other large reads; try another node");
+                      "the read waited too long behind other large reads; try another member");
 }
 
 void Reads::refuse_waiting_for_entries(const Error& why) {

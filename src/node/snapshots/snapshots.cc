@@ -68,9 +68,10 @@ void Snapshots::take(Instant now) {
                 {wanted, holder_.is_fetched(now), holder_.is_backed_up(now), config_.memory.snapshot_queue},
                 replica_.machine, disk_);
     if (taker_.lacked_bytes() == 0 || !wanted) return;
-    refuse_backups({Code::no_space, "node " + config_.name + " has no room for a snapshot: that would take " +
+    refuse_backups({Code::no_space, "member " + config_.name +
+                                        " has no room for a snapshot: that would take " +
                                         std::to_string(taker_.lacked_bytes() >> 20) +
-                                        " MiB of free disk space; make room on it, or ask another node"});
+                                        " MiB of free disk space; make room on it, or ask another member"});
 }
 
 void Snapshots::published(Instant now, const wire::SnapshotManifest& manifest, raft::EntryId log_start) {
@@ -78,7 +79,7 @@ void Snapshots::published(Instant now, const wire::SnapshotManifest& manifest, r
     if (!taker_.published(manifest)) return;
     holder_.make_current(manifest);
     replica_.core.compacted(now, manifest.meta, log_start);
-    log_info("node " + config_.name + " has taken a " + size_of(manifest) + "; its log begins after " +
+    log_info("member " + config_.name + " has taken a " + size_of(manifest) + "; its log begins after " +
              std::to_string(log_start.index.value));
 }
 
@@ -90,7 +91,7 @@ void Snapshots::abandon(const Error& why) {
 
 void Snapshots::serve_manifest(const Asker& asker, Instant deadline, const wire::SnapshotRequest& request) {
     if (backups_.size() >= backups_max)
-        return answers_.overloaded(asker, "too many wait for a snapshot of this node; try again later");
+        return answers_.overloaded(asker, "too many wait for a snapshot of this member; try again later");
     backups_.push_back({asker, deadline, request.at_least, request.reads});
 }
 
@@ -121,7 +122,8 @@ void Snapshots::serve_chunk(Instant now, const Asker& asker, const wire::ChunkNa
     if (asked == SnapshotHolder::Asked::gone)
         answers_.large_reply(asker, 0, wire::append_snapshot_chunk_reply, wire::ChunkReply{.chunk = chunk});
     if (asked == SnapshotHolder::Asked::queue_full)
-        answers_.error(asker, Code::overloaded, "too many fetch the snapshot of this node; try again later");
+        answers_.error(asker, Code::overloaded,
+                       "too many fetch the snapshot of this member; try again later");
 }
 
 void Snapshots::serve_database(Instant now, const Asker& asker, const wire::DatabaseRequest& request) {
@@ -206,7 +208,7 @@ bool Snapshots::needs_state_dropped() {
 
 void Snapshots::drop_state_and_load() {
     sometimes(Sometimes::state_dropped_for_snapshot);
-    log_info("node " + config_.name + " drops its state to make room for a " + size_of(verified_));
+    log_info("member " + config_.name + " drops its state to make room for a " + size_of(verified_));
     replacement_ = Replacement::loading;
     taker_.abandon(replica_.machine, disk_);
     databases_.close_all();
@@ -224,7 +226,7 @@ bool Snapshots::install(Instant now, const wire::SnapshotManifest& manifest,
     receiver_.loaded();
     if (!machine.ok()) {
         sometimes(Sometimes::received_snapshot_refused);
-        log_warn("node " + config_.name + " cannot use a received " + size_of(manifest) + ": " +
+        log_warn("member " + config_.name + " cannot use a received " + size_of(manifest) + ": " +
                  machine.error().message);
     }
     if (!machine.ok() || !replica_.core.install(now, manifest.meta)) {
@@ -239,7 +241,7 @@ bool Snapshots::install(Instant now, const wire::SnapshotManifest& manifest,
     disk_.dispose(std::exchange(replica_.machine, std::move(*machine)));
     replica_.applied = manifest.meta.last;
     holder_.make_current(manifest);
-    log_info("node " + config_.name + " has installed a " + size_of(manifest));
+    log_info("member " + config_.name + " has installed a " + size_of(manifest));
     return true;
 }
 

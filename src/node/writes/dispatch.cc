@@ -50,7 +50,7 @@ void Writes::admit(Instant now, const machine::Command& command, PendingWrite&& 
     // Each search for the excess visits all flows, so it frees space for several writes.
     for (const HeldWrite& held : queue_.take_excess(queue_max - queue_max / 16)) {
         answers_.fail(held.write, Code::overloaded,
-                      "the node has no memory for more writes in flight; try again later");
+                      "the member has no memory for more writes in flight; try again later");
     }
 }
 

@@ -27,7 +27,7 @@ Forwarding::Forwarding(ClientId session, std::uint64_t session_window)
 }
 
 std::string Forwarding::Entry::reason_for_expiry() const {
-    if (stage == Stage::answered) return "this node has not caught up with its leader in time";
+    if (stage == Stage::answered) return "this member has not caught up with its leader in time";
     if (!reason.empty()) return "the leader says: " + reason;
     return held.write.may_be_applied ? "the leader did not answer in time" : "there is no leader";
 }

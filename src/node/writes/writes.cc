@@ -48,7 +48,7 @@ void Writes::serve(Instant now, Asker&& asker, Instant deadline, machine::Comman
     }
     if (std::holds_alternative<machine::Campaign>(change) && !reads_.lock_queues().can_admit())
         return answers_.overloaded(
-            asker, "the node has too many candidates waiting; try again later, or another node");
+            asker, "the member has too many candidates waiting; try again later, or another member");
     if (const auto* campaign = std::get_if<machine::Campaign>(&change); campaign && campaign->token)
         return reads_.lock_queues().add(std::move(asker), deadline, outcome_of_wait(*campaign));
     if (const auto refusal = refusal_by_level(now, asker, change)) return answers_.error(asker, *refusal);
@@ -160,7 +160,7 @@ void Writes::on_forward(Instant now, NodeId from, wire::Forward& forward) {
         const Duration left = std::chrono::milliseconds{timeout_ms} - delay;
         if (!is_for_this) {
             sometimes(Sometimes::forward_to_no_leader);
-            answers_.error(asker, Code::unavailable, "the node that it was forwarded to does not lead");
+            answers_.error(asker, Code::unavailable, "the member that it was forwarded to does not lead");
         } else if (names_term && duplicates_.has_seen(now, from, forward.origin, id)) {
             sometimes(Sometimes::repeated_forward_passed_over);
         } else if (left <= Duration{}) {
@@ -304,7 +304,7 @@ void Writes::stopped_leading() {
     const auto [unproposed, proposed] = proposals_.abandon();
     if (!unproposed.empty()) sometimes(Sometimes::leader_change_with_unproposed_writes);
     if (!proposed.empty()) sometimes(Sometimes::leader_change_with_proposed_writes);
-    const Error deposed{Code::unavailable, "the node stopped leading before it took up the write"};
+    const Error deposed{Code::unavailable, "the member stopped leading before it took up the write"};
     for (const PendingWrite& write : unproposed)
         refuse_unproposed(write, deposed);
     // The queued writes of this node's own clients go to the next leader.

@@ -77,7 +77,7 @@ class Replay {
         if (auto applied = node::apply_entry(machine_, archived.entry); !applied) return applied;
         if (machine_.state_hash() != archived.state_hash)
             return Error{Code::wrong_cluster, fmt::format("entry {} of the archive {} gives another state "
-                                                          "than the node had: backup and archive are "
+                                                          "than the member had: backup and archive are "
                                                           "not of the same past",
                                                           next_.value, options_.dir.native())};
         machine_.sweep();
@@ -127,7 +127,7 @@ Result<Replayed> replay_archive(machine::Machine& machine, const ReplayOptions& 
     if (later == others.end()) return replayed;
     return Error{
         Code::wrong_cluster,
-        fmt::format("by then the node was of cluster {:x}, as after a restore, and the backup is of {:x}",
+        fmt::format("by then the member was of cluster {:x}, as after a restore, and the backup is of {:x}",
                     later->name.cluster.value, options.cluster.value)};
 }
 

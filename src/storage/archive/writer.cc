@@ -28,7 +28,7 @@ Result<std::unique_ptr<ArchiveWriter>> ArchiveWriter::open(const ArchiveOptions&
     auto dir = File::open(options.dir, O_RDONLY | O_DIRECTORY);
     if (!dir) return dir.error();
     if (flock(dir->fd(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
-        return Error{Code::in_use, "another kvd uses " + options.dir.native() + "; give each node its own"};
+        return Error{Code::in_use, "another kvd uses " + options.dir.native() + "; give each member its own"};
     auto writer = std::make_unique<ArchiveWriter>(options, std::move(*dir));
     if (const auto found = writer->find_end(); !found) return found.error();
     return writer;
@@ -74,7 +74,7 @@ void ArchiveWriter::set_aside(ClusterId cluster) const {
     for (const ArchiveSegment& segment : segments ? *segments : std::vector<ArchiveSegment>()) {
         if (segment.name.cluster != cluster) continue;
         if (std::filesystem::create_directory(aside, error))
-            log_warn("the archive of this node's earlier data is moved to " + aside.native() +
+            log_warn("the archive of this member's earlier data is moved to " + aside.native() +
                      ", and stays until you remove it");
         std::filesystem::rename(segment.path, aside / segment.path.filename(), error);
         if (error) log_warn(segment.path.native() + " cannot be moved: " + error.message());
@@ -97,7 +97,7 @@ void ArchiveWriter::add(const raft::Entry& entry, std::uint64_t state_hash) {
     if (const Index before = std::exchange(last_, entry.id.index); before && before + 1 < last_) {
         lost_ += last_ - before - 1;
         log_warn(fmt::format(
-            "the archive lacks the entries from {} to {}, which the node has in a snapshot only; take "
+            "the archive lacks the entries from {} to {}, which the member has in a snapshot only; take "
             "a backup now",
             before.value + 1, last_.value - 1));
     }

@@ -82,8 +82,8 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
     io("bad_client_frames", status.bad_client_frames,
        counter("bus_bad_client_frames_total", "Malformed frames of clients."));
     io("bad_peer_frames", status.bad_peer_frames,
-       counter("bus_bad_peer_frames_total", "Malformed frames of nodes."));
-    io("elections", status.elections, counter("raft_elections_won_total", "Elections that this node won."));
+       counter("bus_bad_peer_frames_total", "Malformed frames of peers."));
+    io("elections", status.elections, counter("raft_elections_won_total", "Elections that this member won."));
     io("disk_syncs", status.disk_syncs, counter("disk_syncs_total", "Syncs of the log."));
     io("log_entries", status.log_entries,
        counter("raft_entries_written_total", "Entries that were written to the log."));
@@ -93,12 +93,13 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
     io("client_frames_out", status.client_frames_out,
        counter("bus_client_frames_sent_total", "Frames to clients."));
     io("peer_frames_in", status.peer_frames_in,
-       counter("bus_peer_frames_received_total", "Frames from nodes."));
-    io("peer_frames_out", status.peer_frames_out, counter("bus_peer_frames_sent_total", "Frames to nodes."));
+       counter("bus_peer_frames_received_total", "Frames from members."));
+    io("peer_frames_out", status.peer_frames_out,
+       counter("bus_peer_frames_sent_total", "Frames to members."));
     io("bad_client_connections", status.bad_client_connections,
        gauge("bus_bad_client_connections", "Connections of clients without a handshake so far."));
     io("bad_peer_connections", status.bad_peer_connections,
-       gauge("bus_bad_peer_connections", "Connections of nodes without a handshake so far."));
+       gauge("bus_bad_peer_connections", "Connections of members without a handshake so far."));
     io("frames_dropped", status.frames_dropped,
        counter("bus_frames_dropped_total", "Frames whose receiver was gone or slow."));
     io("wake_ups", status.wake_ups, counter("wake_ups_total", "Wake-ups of all threads."));
@@ -113,15 +114,16 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
        gauge("snapshot_index", "The last log index in the snapshot."));
     io("snapshot_bytes", status.snapshot_bytes, gauge("snapshot_bytes", "Size of the snapshot."));
     io("snapshots_installed", status.snapshots_installed,
-       counter("snapshots_installed_total", "Snapshots from other nodes."));
+       counter("snapshots_installed_total", "Snapshots from other members."));
     io("memory_bytes", status.memory_bytes, gauge("state_memory_bytes", "Memory of the state."));
     io("memory_limit_bytes", status.memory_limit_bytes,
        gauge("state_memory_limit_bytes", "The quota for the state; 0: no limit."));
     io("alarms", list(status.alarms, limits::alarms_max));
     io("level", status.level, gauge("cluster_level", "The level of the cluster."));
-    io("reads_level", status.reads_level, gauge("readable_level", "The highest level that the node reads."));
-    io("is_learner", status.is_learner, gauge("is_learner", "1 when the node is a learner."));
-    io("has_keys", status.has_keys, gauge("has_keys", "1 when the node's ports are encrypted."));
+    io("reads_level", status.reads_level,
+       gauge("readable_level", "The highest level that the member reads."));
+    io("is_learner", status.is_learner, gauge("is_learner", "1 when the member is a learner."));
+    io("has_keys", status.has_keys, gauge("has_keys", "1 when the member's ports are encrypted."));
     io("is_open_to_network", status.is_open_to_network,
        gauge("is_open_to_network", "1 when an unauthenticated port listens beyond loopback."));
     io("refused_connections", status.refused_connections,
@@ -133,7 +135,7 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
     io("plain_idle_ms", status.plain_idle_ms);
     io("plain_client", text(status.plain_client));
     io("leader_changes", status.leader_changes,
-       counter("raft_leader_changes_total", "Changes of the leader that the node has seen."));
+       counter("raft_leader_changes_total", "Changes of the leader that the member has seen."));
     io("proposals", status.proposals, counter("raft_proposals_total", "Writes proposed as leader."));
     io("requests_failed", status.requests_failed,
        counter("requests_failed_total",
@@ -156,10 +158,11 @@ void fields(auto& io, Of<NodeStatus> auto& status) {
        gauge("disk_free_min_bytes", "The threshold for the alarm NOSPACE."));
     io("sync_us", status.sync_us,
        gauge("disk_sync_recent_seconds", "Recent fsync latency, including a sync in progress."));
-    io("time_of_day_ms", status.time_of_day_ms, gauge("time_seconds", "The clock of the node, since 1970."));
+    io("time_of_day_ms", status.time_of_day_ms,
+       gauge("time_seconds", "The clock of the member, since 1970."));
     io("peers", list(status.peers, limits::members_max, Excess::skipped));
     io("peer_frames_dropped", status.peer_frames_dropped,
-       counter("peer_frames_dropped_total", "Frames dropped between connected nodes."));
+       counter("peer_frames_dropped_total", "Frames dropped between connected members."));
     io("archive_lag_ms", status.archive_lag_ms,
        gauge("archive_lag_seconds", "Age of the oldest entry that the archive has not synced."));
     io("filesystem_warning", text(status.filesystem_warning));

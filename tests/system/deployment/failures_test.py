@@ -32,7 +32,7 @@ class Failures(DeploymentCase):
         self.sh("kvctl snapshot save backup.kvb")
         self.stop("n1")
         wait_for(lambda: fetch(f"http://127.0.0.1:{self.ports['n1']}/livez")[0] == 503, self.logs)
-        self.wait_for_log("n1.etcd", "reaches no node")
+        self.wait_for_log("n1.etcd", "reaches no member")
         self.sh("rm -r n1.data; kvctl snapshot restore backup.kvb --data-dir n1.data")
         self.start("n1")
         self.assertEqual(self.nodes["n1.etcd"].wait(PATIENCE), 1)

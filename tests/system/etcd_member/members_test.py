@@ -109,7 +109,7 @@ class Members(MemberCase):
         for command in ("get key", "put key value", "snapshot save all.kvb", "user add mallory",
                         "member add m2 --peer-urls tcp://127.0.0.1:1", "member update m1 --peer-urls tcp://127.0.0.1:1", "member remove m1"):
             done = self.attempt(f"{joiner} {command}")
-            self.assertIn(b"only admits a node that was announced", done.stderr, command)
+            self.assertIn(b"only admits a member that was announced", done.stderr, command)
         self.assertEqual(list(self.members("m1")), ["m1"])
 
         # A member that starts asks who leads, and where that log begins. The status has nothing else.

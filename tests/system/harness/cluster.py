@@ -174,7 +174,7 @@ class Cluster:
 
     def _await_start(self, name: str, after: int) -> None:
         serves_etcd = "serve-etcd = true" in (self.dir / name / "kvd.toml").read_text()
-        for text in (f"node {name} serves", SERVES_ETCD) if serves_etcd else (" serves",):
+        for text in (f" {name} serves", SERVES_ETCD) if serves_etcd else (" serves",):
             self.wait_for_log(name, text, after)
 
     def start_all(self, names: Iterable[str], *flags: str, **options: Any) -> None:

@@ -71,7 +71,7 @@ class Users(Issuer, MigrationCase):
         etcds_port = self.ports["m1"]
         endpoint, = self.configure_without_keys(["open"])
         self.start("open")
-        self.says(f"kvbus-migrate --from {self.url('m1')} --to {endpoint} {ROOT}", 1, "need kvbus-etcd, or nodes with key files")
+        self.says(f"kvbus-migrate --from {self.url('m1')} --to {endpoint} {ROOT}", 1, "need kvbus-etcd, or members with key files")
         del self.env["KVCTL_ENDPOINTS"]
         self.serve(keys=True)
         self.ports["m1"] = etcds_port

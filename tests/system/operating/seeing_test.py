@@ -37,7 +37,7 @@ class Seeing(OperatedCase):
         alert = {"exp_labels": {"instance": "n1", "severity": "warning"}, "exp_annotations": {
             "summary": "The RSS of n1 is close to its memory-budget",
             "description": "kvbus_resident_memory_bytes: 480MiB. kvbus_state_memory_bytes: 300MiB. "
-                           "Delete keys, close slow clients, or give the node more memory."}}
+                           "Delete keys, close slow clients, or give the member more memory."}}
         (self.dir / "test.yml").write_text(json.dumps({"rule_files": [f"{SOURCE}/deploy/prometheus/alerts.yml"], "tests": [{
             "interval": "1m", "input_series": [{"series": "kvbus_" + name, "values": values} for name, values in series.items()],
             "alert_rule_test": [{"eval_time": "7m", "alertname": "KvbusMemoryPressure", "exp_alerts": [alert]}]}]}))

@@ -26,7 +26,7 @@ MISTAKES = {
     'advertise-etcd = "10.0.0.1:2379"': "http://",
     'initial-cluster = ["n1=tcp://127.0.0.1:4371"]': "in one string, with commas",
     'initial-cluster = "n1=10.0.0.1"': "NAME=tcp://HOST:PORT",
-    'initial-cluster = "n2=tcp://10.0.0.2:4371"': "does not name this node",
+    'initial-cluster = "n2=tcp://10.0.0.2:4371"': "does not name this member",
     'join = "10.0.0.2"': "tcp://HOST:PORT",
     'new-addresses = "n2=tcp://10.0.0.2:4371"': "with n1=",
     'no-auto-promote = "no"': "true or false",

@@ -19,7 +19,7 @@ class Files(SecureCase):
                 ("head -n -1 good > n1/kvd.key", "it has no secret-key"),
                 (": > n1/kvd.key", "copy the file again"),
                 ("head -n -1 good > n1/kvd.key; tail -n 1 n2/kvd.key >> n1/kvd.key", "do not belong together"),
-                ("cp n2/kvd.key n1/kvd.key", "it is that of node n2, and this node is n1"),
+                ("cp n2/kvd.key n1/kvd.key", "it is that of member n2, and this member is n1"),
                 ("cp .config/kvbus/kvctl.key n1/kvd.key", "it is that of user root"),
                 ("ln -sf nowhere n1/kvd.key", "No such file"),
                 ("rm n1/kvd.key", "is open to the network, and there are no keys: make some with 'kvctl keys create'")]:
@@ -100,7 +100,7 @@ class Users(SecureCase):
                 ("user grant-role alice ap", 4, "there is no role ap"),
                 ("user grant-role alicia app", 4, "there is no user alicia"),
                 ("user add alice", 4, "exists already"),
-                ("keys renew n9", 4, "node n9 has no key"),
+                ("keys renew n9", 4, "member n9 has no key"),
                 ("keys remove n1", 4, "kvctl member remove n1"),
                 ("keys add n1=10.0.0.1 --dir again", 4, "has a key already")]:
             with self.subTest(command):

@@ -81,7 +81,7 @@ class Renewal(SecureCase):
         self.sh("kvctl member remove n1")
         self.start("n1", wait=False)
         self.assertEqual(self.nodes["n1"].wait(PATIENCE), 3)
-        self.assertIn("no other node knows the key", self.log("n1"))
+        self.assertIn("no other member knows the key", self.log("n1"))
 
 
 @unittest.skipUnless((OLDER / "kvd").exists(), "ctest -R build_older_release builds the older release")

@@ -92,7 +92,7 @@ INSTANTIATE_TEST_SUITE_P(
     Config, BadFlags,
     testing::Values(
         BadFlag{&Flags::name, "", "--name"}, BadFlag{&Flags::name, "a b", "'a b'"},
-        BadFlag{&Flags::name, "n9", "does not name this node"},
+        BadFlag{&Flags::name, "n9", "does not name this member"},
         BadFlag{&Flags::listen_client, "127.0.0.1:4370", "tcp://HOST:PORT"},
         BadFlag{&Flags::listen_client, "tcp://127.0.0.1:0", "tcp://HOST:PORT"},
         BadFlag{&Flags::listen_client, "tcp://127.0.0.1:99999", "--listen-client"},
@@ -113,7 +113,8 @@ INSTANTIATE_TEST_SUITE_P(
         BadFlag{&Flags::no_auto_promote, "maybe", "true or false"},
         BadFlag{&Flags::initial_cluster, "n1=tcp://127.0.0.1:4371,", "NAME=tcp://HOST:PORT"},
         BadFlag{&Flags::initial_cluster, "n1=tcp://127.0.0.1:4371,n1=tcp://h:1", "named once"},
-        BadFlag{&Flags::initial_cluster, "n1=tcp://127.0.0.1:4371,n2=tcp://127.0.0.1:4371", "one node only"},
+        BadFlag{&Flags::initial_cluster, "n1=tcp://127.0.0.1:4371,n2=tcp://127.0.0.1:4371",
+                "one member only"},
         BadFlag{&Flags::heartbeat_interval, "fast", "--heartbeat-interval"},
         BadFlag{&Flags::heartbeat_interval, "200ms", "at least five heartbeat intervals"},
         BadFlag{&Flags::election_timeout, "1h", "--election-timeout"},

@@ -107,7 +107,7 @@ TEST_F(MemoryPressure, TheQuotaOfTheSmallestMemberStopsAllWriters) {
         code_of({machine::Put{"k" + std::to_string(key), value}});
     EXPECT_LT(status(3).memory_bytes, 23'000U);
     EXPECT_EQ(code_of({machine::Put{"more", value}}), Code::no_space);
-    EXPECT_THAT(status(1).alarms.at(0).message, ::testing::StartsWith("node n3 holds"));
+    EXPECT_THAT(status(1).alarms.at(0).message, ::testing::StartsWith("member n3 holds"));
     config.memory_limit_bytes = 0;
     cluster.node(3).change_settings(cluster.now(), config);
     cluster.advance(2s);

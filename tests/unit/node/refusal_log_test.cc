@@ -28,13 +28,13 @@ TEST(RefusalLog, SaysWhatTheClientIsAnswered) {
         logged_by([&] { cluster.node(1).client_frame(cluster.now(), {Blob::copy_of("c")}, "\xc1"); });
     cluster.settle();
     const Error answer = std::get<Error>(cluster.replies(1, "c").at(0).body);
-    EXPECT_THAT(log, EndsWith("debug: node n1 refuses a client's request: " + answer.message + "\n"));
+    EXPECT_THAT(log, EndsWith("debug: member n1 refuses a client's request: " + answer.message + "\n"));
 }
 
 TEST(RefusalLog, SaysWhyAPeersFrameIsDropped) {
     Cluster cluster(3);
     EXPECT_THAT(logged_by([&] { cluster.deliver(1, cluster.frame(2, 3, wire::Dismissal{})); }),
-                HasSubstr("node n1 drops a frame at its peer port: it is for another node"));
+                HasSubstr("member n1 drops a frame at its peer port: it is for another member"));
     EXPECT_THAT(logged_by([&] { cluster.deliver(2, "garbage"); }),
                 HasSubstr("peer port: " + wire::decode_peer_frame("garbage").error().message));
 }

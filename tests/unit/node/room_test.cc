@@ -282,7 +282,7 @@ TEST_F(FullDisks, ARefusalReachesWhoeverAskedAnotherNodeAtOnce) {
     leave_free_everywhere(32);
     const Error end = write(2);
     EXPECT_EQ(end.code, Code::no_space) << end.message;
-    EXPECT_THAT(end.message, HasSubstr("node n1 has 32 MiB of disk left"));
+    EXPECT_THAT(end.message, HasSubstr("member n1 has 32 MiB of disk left"));
 }
 
 TEST_F(FullDisks, WhatWasRefusedIsNotTakenUpWhenTheBusRepeatsIt) {

@@ -90,7 +90,7 @@ TEST_F(Verification, AFollowerThatDiffersRaisesTheAlarmAndServesNothing) {
     EXPECT_EQ(alarms(2), none);
     ASSERT_EQ(alarms(3), corrupt);
     const auto message = cluster.node(3).alarms(cluster.now())[0].message;
-    EXPECT_THAT(message, HasSubstr("node n3"));
+    EXPECT_THAT(message, HasSubstr("member n3"));
     EXPECT_THAT(message, HasSubstr("log index 3"));
     EXPECT_THAT(message, HasSubstr("Start it again"));
 

@@ -327,17 +327,17 @@ TEST(Operations, AreRefusedByTheFieldThatIsWrong) {
 TEST(Operations, NumbersThatNothingStandsForAreRefused) {
     const std::vector<int> none;
     const std::initializer_list<std::pair<std::string, std::string>> table = {
-        {array(1, 1, 7, 0, 0, 0, 0, "k", "v", 16), "options: 16, this node knows the bits of 15"},
-        {array(1, 2, 7, 0, 0, 0, 0, "k", "", 2), "options: 2, this node knows the bits of 1"},
-        {array(1, 13, 7, 0, 5, 2), "options: 2, this node knows the bits of 1"},
-        {array(1, 15, 7, 0, "k", "", 0, 0, 32), "options: 32, this node knows the bits of 31"},
+        {array(1, 1, 7, 0, 0, 0, 0, "k", "v", 16), "options: 16, this member knows the bits of 15"},
+        {array(1, 2, 7, 0, 0, 0, 0, "k", "", 2), "options: 2, this member knows the bits of 1"},
+        {array(1, 13, 7, 0, 5, 2), "options: 2, this member knows the bits of 1"},
+        {array(1, 15, 7, 0, "k", "", 0, 0, 32), "options: 32, this member knows the bits of 31"},
         {array(1, 3, 7, 0, "k", "", 0, 0, 0, 3), "sort_order: unknown"},
         {array(1, 3, 7, 0, "k", "", 0, 0, 0, 256), "sort_order: unknown"},
         {array(1, 3, 7, 0, "k", "", 0, 0, 0, 0, 5), "sort_target: unknown"},
         {array(1, 8, 7, 0, 0, 0, 0, none, std::vector{std::make_tuple(9, 1, 1)}), "success[0].kind: "},
         {array(1, 8, 7, 0, 0, 0, 0, none, std::vector{std::make_tuple(257, 1, 1)}), "success[0].kind: "},
         {array(1, 8, 7, 0, 0, 0, 0, none, std::vector{std::make_tuple(3, "k", "", 0, 1)}),
-         "success[0].options: 1, this node knows the bits of 6"},
+         "success[0].options: 1, this member knows the bits of 6"},
     };
     for (const auto& [bytes, message] : table) {
         const Error error = refusal_of(bytes);

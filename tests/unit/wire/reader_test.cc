@@ -65,7 +65,7 @@ TYPED_TEST(Reading, ANumberCountsByItsValueWhateverItsFormat) {
 
 TYPED_TEST(Reading, ExactlyNeitherSkipsNorDefaults) {
     EXPECT_EQ(this->of("\x93\x01\x02\xa1x", true), "1 2 x|");
-    EXPECT_EQ(this->of("\x94\x01\x02\xa1x\x03", true), "array: more fields than this node knows");
+    EXPECT_EQ(this->of("\x94\x01\x02\xa1x\x03", true), "array: more fields than this member knows");
     EXPECT_EQ(this->of("\x92\x01\x02", true), "sample: field 3, word, is missing or of the wrong type");
 }
 

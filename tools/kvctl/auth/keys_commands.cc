@@ -39,10 +39,11 @@ std::string path_in(const std::string& dir, const std::string& name, const char*
 // --- create ------------------------------------------------------------------------------------------------
 
 void add_keys_create_flags(CLI::App& app, KeysFlags& flags) {
-    add_optional(app, "NODE", flags.nodes, "NAME=HOST, or NAME=HOST:PORT; the node also takes the next port");
+    add_optional(app, "NODE", flags.nodes,
+                 "NAME=HOST, or NAME=HOST:PORT; the member also takes the next port");
     add_switch(app, "--from-cluster", flags.from_cluster,
                "Take the members from a running cluster without authentication");
-    add_optional(app, "--witness", flags.witness, "The name of the node that is a witness");
+    add_optional(app, "--witness", flags.witness, "The name of the member that is a witness");
     add_keys_dir(app, flags);
 }
 
@@ -66,7 +67,7 @@ Finish write_cluster(const KeysFlags& flags, const std::vector<NodePlace>& nodes
     if (const Result<void> written = write_files(files); !written) return fail(written.error());
     return {exit_ok,
             "Wrote " + joined_by(dirs, " ") +
-                " (for /etc/kvbus of each node), and the key of the user root: " + root_path + "\n" +
+                " (for /etc/kvbus of each member), and the key of the user root: " + root_path + "\n" +
                 (is_found ? "" : "kvctl takes it with --keys, or from KVCTL_KEYS\n") + advice,
             {}};
 }
@@ -82,7 +83,7 @@ Finish create_for_cluster(const Globals& globals, KeysFlags flags) {
                     "that cluster has keys already; 'kvctl keys renew cluster' makes new ones");
     std::vector<NodePlace> nodes;
     std::string advice =
-        "Give each node its kvd.key, and in its kvd.toml these lines in place of those for clients:\n";
+        "Give each member its kvd.key, and in its kvd.toml these lines in place of those for clients:\n";
     for (const Member& member : members->members) {
         const auto plain = wire::tcp_url_of(member.client_url);
         if (!plain) return fail(exit_error, "member " + member.name + ": " + std::string(place_unknown));
@@ -100,13 +101,14 @@ Finish create_for_cluster(const Globals& globals, KeysFlags flags) {
         nodes.push_back({member.name, {}, {}});
         advice += "\n# " + member.name + "\nrequire-keys = true\n";
     }
-    return write_cluster(flags, nodes, {}, advice + "\nThen restart the nodes, one right after the other.\n");
+    return write_cluster(flags, nodes, {},
+                         advice + "\nThen restart the members, one right after the other.\n");
 }
 
 Finish create_keys(const Globals& globals, const KeysFlags& flags) {
     if (flags.nodes.empty() != flags.from_cluster)
         return fail(exit_arguments,
-                    "name the nodes, as in n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3, or else --from-cluster");
+                    "name the members, as in n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3, or else --from-cluster");
     if (flags.from_cluster) return create_for_cluster(globals, flags);
     const auto nodes = parse_node_places(flags.nodes);
     if (!nodes) return fail_on_argument(nodes.error());
@@ -116,7 +118,7 @@ Finish create_keys(const Globals& globals, const KeysFlags& flags) {
     std::string settings = setting_line("initial-cluster", joined_by(founders, ","));
     if (!flags.witness.empty()) {
         if (std::ranges::count(*nodes, flags.witness, &NodePlace::name) == 0 || nodes->size() < 3)
-            return fail(exit_arguments, "--witness: name one of three or more nodes");
+            return fail(exit_arguments, "--witness: name one of three or more members");
         settings += setting_line("initial-witness", flags.witness);
     }
     std::vector<NewFile> files;
@@ -154,7 +156,7 @@ wire::KeyFile node_key_file(const std::string& name, const wire::KeyFile& shared
 
 void add_keys_add_flags(CLI::App& app, KeysFlags& flags) {
     add_required(app, "NODE", flags.node, "NAME=HOST, or NAME=HOST:PORT");
-    add_switch(app, "--witness", flags.is_witness, "The node is a witness: it votes, but gets no data");
+    add_switch(app, "--witness", flags.is_witness, "The member is a witness: it votes, but gets no data");
     add_keys_dir(app, flags);
 }
 
@@ -172,15 +174,16 @@ Finish add_node_key(const Globals& globals, const KeysFlags& flags) {
     const std::string configuration =
         node_configuration(node, setting_line("join", joined_by(shared->endpoints, ",")) +
                                      (flags.is_witness ? witness_line : ""));
-    return change_auth(
-        globals, {.kind = AuthChangeKind::add_node, .name = node.name, .public_key = file.public_key},
-        "Wrote " + path_in(flags.dir, node.name) + " (for /etc/kvbus of that node); it joins when it starts",
-        {key_file_at(path_in(flags.dir, node.name, "kvd.key"), file),
-         {path_in(flags.dir, node.name, "kvd.toml"), configuration, false}});
+    return change_auth(globals,
+                       {.kind = AuthChangeKind::add_node, .name = node.name, .public_key = file.public_key},
+                       "Wrote " + path_in(flags.dir, node.name) +
+                           " (for /etc/kvbus of that member); it joins when it starts",
+                       {key_file_at(path_in(flags.dir, node.name, "kvd.key"), file),
+                        {path_in(flags.dir, node.name, "kvd.toml"), configuration, false}});
 }
 
 void add_keys_remove_flags(CLI::App& app, KeysFlags& flags) {
-    add_required(app, "NAME", flags.node, "The name of a node that has not joined");
+    add_required(app, "NAME", flags.node, "The name of a member that has not joined");
 }
 
 Finish remove_node_key(const Globals& globals, const KeysFlags& flags) {
@@ -221,7 +224,7 @@ Finish renew_cluster_key(const Globals& globals, const AuthState& state, const w
             ".\nFirst add this line to the key file of each other user; programs that run learn it by "
             "themselves:\n" +
             setting_line("next-server-key", next) +
-            "Then give each node its file, and restart one after the other",
+            "Then give each member its file, and restart one after the other",
         files);
     if (finish.status == exit_ok) note_next_cluster_key(globals.keys, shared.server_key, next);
     return finish;
@@ -229,7 +232,7 @@ Finish renew_cluster_key(const Globals& globals, const AuthState& state, const w
 
 void add_keys_renew_flags(CLI::App& app, KeysFlags& flags) {
     add_required(app, "NAME", flags.node,
-                 "A node's name; or \"cluster\", which also rotates all node credentials");
+                 "A member's name; or \"cluster\", which also rotates all member credentials");
     add_optional(app, "--dir", flags.dir,
                  "Where the files are written (default: a new directory, renewed-N)");
 }
@@ -244,7 +247,7 @@ Finish renew_key(const Globals& globals, const KeysFlags& flags) {
         flags.dir.empty() ? "renewed-" + std::to_string(shared->auth_revision) : flags.dir;
     if (flags.node == "cluster") return renew_cluster_key(globals, auth->state, *shared, dir);
     if (std::ranges::find(auth->state.nodes, flags.node, &NodeKeys::name) == auth->state.nodes.end())
-        return fail(exit_server, "node " + flags.node + " has no key; 'kvctl keys list' shows which have");
+        return fail(exit_server, "member " + flags.node + " has no key; 'kvctl keys list' shows which have");
     const wire::KeyFile file = node_key_file(flags.node, *shared);
     const std::string path = path_in(dir, flags.node, "kvd.key");
     return change_auth(
@@ -277,7 +280,7 @@ Finish list_keys(const Globals& globals) {
     const AuthState& state = auth->state;
     if (state.cluster_keys.empty())
         return fail(exit_server,
-                    "user " + auth->caller + " may not list the keys of nodes; that takes the role root");
+                    "user " + auth->caller + " may not list the keys of members; that takes the role root");
     const Result<Targets> members = targets(globals, true);
     if (!members) return fail(members.error());
     std::map<std::string, std::string> plain_ports;
@@ -312,7 +315,7 @@ Finish list_keys(const Globals& globals) {
 }  // namespace
 
 void add_keys_commands(CLI::App& app, Command& chosen) {
-    CLI::App& group = add_group(app, "keys", "Creates and rotates node credentials (for data, see get)",
+    CLI::App& group = add_group(app, "keys", "Creates and rotates member credentials (for data, see get)",
                                 "Example: kvctl keys create n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3");
     add_command(group, chosen,
                 {"create", "Creates the configuration and key files of a new cluster",
@@ -321,16 +324,16 @@ void add_keys_commands(CLI::App& app, Command& chosen) {
                  "Example: kvctl keys create n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3"},
                 add_keys_create_flags, create_keys);
     add_command(group, chosen,
-                {"add", "Creates the configuration and key file of an additional node",
+                {"add", "Creates the configuration and key file of an additional member",
                  "Example: kvctl keys add n4=10.0.0.4"},
                 add_keys_add_flags, add_node_key);
     add_command(group, chosen,
-                {"remove", "Revokes the credential of a node that has not joined",
+                {"remove", "Revokes the credential of a member that has not joined",
                  "To revoke a member's credential, use \"member remove\".\n\nExample: kvctl keys remove n4"},
                 add_keys_remove_flags, remove_node_key);
     add_command(group, chosen,
-                {"renew", "Rotates the credential of a node or the cluster, online",
-                 "Both credentials are valid until the node restarts with the new one.\n\n"
+                {"renew", "Rotates the credential of a member or the cluster, online",
+                 "Both credentials are valid until the member restarts with the new one.\n\n"
                  "Example: kvctl keys renew n2"},
                 add_keys_renew_flags, renew_key);
     add_command(group, chosen,

@@ -21,10 +21,10 @@ Result<NodePlace> parse_node_place(const std::string& word) {
     if (!url || !wire::is_member_name(name) || !wire::is_reachable(*url) ||
         url->port == std::numeric_limits<std::uint16_t>::max())
         return Error{Code::invalid_argument,
-                     "\"" + word + "\" is not a node's name and address, as in n1=10.0.0.1"};
+                     "\"" + word + "\" is not a member's name and address, as in n1=10.0.0.1"};
     if (name == "cluster")
         return Error{Code::invalid_argument,
-                     "\"cluster\" cannot name a node, since 'keys renew' takes that word"};
+                     "\"cluster\" cannot name a member, since 'keys renew' takes that word"};
     NodePlace node{name, *url, *url};
     ++node.peer.port;
     return node;
@@ -34,7 +34,7 @@ Result<NodePlace> parse_node_place(const std::string& word) {
 
 Result<std::vector<NodePlace>> parse_node_places(const std::vector<std::string>& words) {
     if (words.size() > wire::limits::members_max)
-        return Error{Code::invalid_argument, "a cluster has 64 nodes at most; three or five are usual"};
+        return Error{Code::invalid_argument, "a cluster has 64 members at most; three or five are usual"};
     std::vector<NodePlace> nodes;
     for (const std::string& word : words) {
         const Result<NodePlace> node = parse_node_place(word);
@@ -44,7 +44,7 @@ Result<std::vector<NodePlace>> parse_node_places(const std::vector<std::string>&
                 return Error{Code::invalid_argument, node->name + " is named twice"};
             if (other.client == node->client || other.client == node->peer || other.peer == node->client)
                 return Error{Code::invalid_argument, other.name + " and " + node->name +
-                                                         " would share a port; a node takes PORT and the " +
+                                                         " would share a port; a member takes PORT and the " +
                                                          "next one, as in n2=10.0.0.1:4380"};
         }
         nodes.push_back(*node);

@@ -86,7 +86,7 @@ void add_rotate_flags(CLI::App& app, RotateFlags& flags) {
     add_parsed(app, "--keep", flags.keep, parse_duration,
                {"DURATION", "is no duration such as 168h", "Delete older backups, except the newest of those",
                 false, "168h"});
-    add_optional(app, "--archive", flags.archive, "A node's archive-dir, which is then verified too");
+    add_optional(app, "--archive", flags.archive, "A member's archive-dir, which is then verified too");
 }
 
 Result<wire::BackupHead> verified_head(const fs::path& path) {
@@ -161,7 +161,7 @@ Result<std::string> verify_archive(const std::string& archive, const StoredBacku
         if (monotonic_now() - moved > catch_up_timeout)
             return Error{Code::timeout, "the archive " + archive + " ends before entry " +
                                             std::to_string(last.index.value + 1) +
-                                            ": no node writes it any more, or its disk is full"};
+                                            ": no member writes it any more, or its disk is full"};
     }
     if (backup->machine.state_hash() != now.manifest.header.state_hash)
         return Error{Code::damaged,
@@ -216,7 +216,7 @@ void add_replay_flags(CLI::App& app, ReplayFlags& flags) {
     add_required(app, "FILE", flags.file, "The backup to write");
     add_required(app, "--from", flags.from,
                  "A backup, or a directory from which the last backup before --until is chosen");
-    add_required(app, "--archive", flags.archive, "A node's archive-dir, or a copy of it");
+    add_required(app, "--archive", flags.archive, "A member's archive-dir, or a copy of it");
     add_parsed(app, "--until", flags.until, parse_time_of_day,
                {"TIME", "is no time such as 2026-12-26T14:03:00Z, or \"2026-12-26 15:03\" in local time",
                 "The target time; if not given: the end of the archive"});
@@ -239,7 +239,7 @@ Finish replay(const Globals& globals, const ReplayFlags& flags) {
     const auto replayed = bring_forward(*backup, flags.archive, flags.until);
     if (!replayed)
         return fail(exit_input,
-                    replayed.error().message + "; try the archive of another node, or another moment");
+                    replayed.error().message + "; try the archive of another member, or another moment");
 
     wire::BackupHead& head = backup->head;
     head.taken = replayed->written.value_or(head.taken);
@@ -254,7 +254,8 @@ Finish replay(const Globals& globals, const ReplayFlags& flags) {
         write_warning("the archive has nothing after " + utc_text(head.taken));
     if (replayed->may_lack_entries)
         write_warning(
-            "the node may have been down or behind at that moment; the archive of another one may have more");
+            "the member may have been down or behind at that moment; the archive of another one may have "
+            "more");
     return done_with(globals,
                      std::to_string(head.manifest.header.key_count) + " keys at revision " +
                          std::to_string(head.manifest.header.revision.value) + ", as of " +
@@ -279,8 +280,8 @@ void add_archive_commands(CLI::App& group, Command& chosen) {
                 add_rotate_flags, rotate);
     add_command(group, chosen,
                 {"replay", "Point-in-time recovery: replays an archive onto a backup",
-                 "The result has the entries that the archiving node had applied by that time, on that "
-                 "node's clock. The command works offline, and needs memory for one copy of the state.\n\n"
+                 "The result has the entries that the archiving member had applied by that time, on that "
+                 "member's clock. The command works offline, and needs memory for one copy of the state.\n\n"
                  "Example: kvctl snapshot replay noon.kvb --from /backup --archive /archive --until "
                  "2026-12-26T12:00Z"},
                 add_replay_flags, replay);

@@ -31,12 +31,12 @@ Finish defragment_nodes(const Globals& globals, const bool& whole_cluster) {
 }  // namespace
 
 void add_defrag_command(CLI::App& app, Command& chosen) {
-    add_command(
-        app, chosen,
-        {"defrag", "Returns the free memory of nodes to the system, while they keep serving",
-         "Waits up to a minute for each node. Run compaction first to free the history too.\nExample: kvctl "
-         "defrag --cluster"},
-        add_cluster_flag, defragment_nodes);
+    add_command(app, chosen,
+                {"defrag", "Returns the free memory of members to the system, while they keep serving",
+                 "Waits up to a minute for each member. Run compaction first to free the history "
+                 "too.\nExample: kvctl "
+                 "defrag --cluster"},
+                add_cluster_flag, defragment_nodes);
 }
 
 }  // namespace kvbus::kvctl

@@ -56,7 +56,7 @@ struct CloseFlags {
 };
 
 void add_close_flags(CLI::App& app, CloseFlags& flags) {
-    add_required(app, "NODE", flags.node, "The name of the node that has the connection");
+    add_required(app, "NODE", flags.node, "The name of the member that has the connection");
     add_parsed(app, "ID", flags.id, parse_decimal,
                {"N", not_a_number, "The connection's id, from client list", true});
 }

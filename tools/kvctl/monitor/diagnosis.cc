@@ -94,8 +94,8 @@ class Diagnosis {
         for (const auto& [member, seen] : survey_) {
             if (status_of(member.id) != nullptr) continue;
             if (seen) {
-                add("wrong-node", "another node than " + member.name + " answers at " + member.client_url,
-                    "Give each node an advertised client URL of its own, and see that " + member.name +
+                add("wrong-node", "another member than " + member.name + " answers at " + member.client_url,
+                    "Give each member an advertised client URL of its own, and see that " + member.name +
                         " has its data directory");
             } else if (seen.error().code == Code::unauthenticated &&
                        client::is_etcd_endpoint(member.client_url)) {
@@ -152,7 +152,7 @@ class Diagnosis {
                 "More than half of them must run and hear each other. If they cannot, see RECOVERY.md");
         } else if (up <= voters / 2 + 1) {
             add("no-margin", count + ": one more failure stops the cluster",
-                up < voters ? "Bring the others back before you restart any node"
+                up < voters ? "Bring the others back before you restart any member"
                             : "Add members, to have three: kvctl keys add, or kvctl member add");
         } else if (voters % 2 == 0) {
             add("even-voters",
@@ -230,11 +230,11 @@ class Diagnosis {
                 node.name + " is short of memory, with a budget of " + size_text(node.memory_budget_bytes) +
                     " (" + process + ")",
                 "'kvctl du' shows the data, and 'kvctl client list' the clients with unread replies. Remove "
-                "keys, or give the node more memory");
+                "keys, or give the member more memory");
         if (node.archive_entries_lost > 0)
             add("archive-gap",
                 "the archive of " + node.name + " has lost " + std::to_string(node.archive_entries_lost) +
-                    " entries since the node started",
+                    " entries since the member started",
                 "Its log says why. Take a backup: moments after that one can be restored again");
         if (std::chrono::milliseconds(node.archive_lag_ms) >= wire::archive_lag_max)
             add("archive-behind",
@@ -309,7 +309,7 @@ class Diagnosis {
         for (const auto& [version, of] : names)
             what.append(what.ends_with(':') ? " " : ", ").append(version).append(" on").append(of);
         add("mixed-versions", what,
-            "Finish the upgrade, one node at a time; until then the cluster's level stays");
+            "Finish the upgrade, one member at a time; until then the cluster's level stays");
     }
 
     void check_held_level() {
@@ -348,7 +348,7 @@ class Diagnosis {
             }
             if (values.size() > 1)
                 add("settings-differ", what,
-                    "Give all nodes the same value, or behaviour changes with the leader");
+                    "Give all members the same value, or behaviour changes with the leader");
         }
     }
 

@@ -75,7 +75,7 @@ Finish du(const Globals& globals, const DuFlags& flags) {
                     "--separator: " + go_quoted(flags.separator) + " is not one byte, such as / or :");
     auto counted = count_usage(connect(globals), flags);
     if (!counted && counted.error().code == Code::unsupported)
-        return fail(exit_server, "the node's release cannot count that; upgrade it");
+        return fail(exit_server, "the member's release cannot count that; upgrade it");
     if (!counted) return fail(counted.error());
     if (!is_for_programs(globals.print.format)) counted->largest.push_back(counted->all);
     Rows rows({{"PREFIX", "prefix"}, {"KEYS", "keys"}, {"SIZE", "bytes"}, {"HISTORY", "historyBytes"}});

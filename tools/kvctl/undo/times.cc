@@ -35,7 +35,7 @@ Result<void> add_timelines(Client& client, ClusterId cluster, std::vector<std::s
     if (!endpoints.empty() || answers.empty()) return {};
     const Error& error = answers.front().first.error();
     return error.code == Code::unsupported
-               ? Error{error.code, "the nodes' release keeps no times; upgrade it"}
+               ? Error{error.code, "the members' release keeps no times; upgrade it"}
                : error;
 }
 
