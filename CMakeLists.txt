@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(kvbus VERSION 0.28.0 LANGUAGES CXX DESCRIPTION "Replicated, strongly consistent key-value store on ZeroMQ")
+project(kvbus VERSION 0.28.1 LANGUAGES CXX DESCRIPTION "Replicated, strongly consistent key-value store on ZeroMQ")
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -11,6 +11,7 @@ if(PROJECT_IS_TOP_LEVEL)
   endif()
   set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
   set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
+  set(CMAKE_CXX_FLAGS_DEMO "-Og -w")  # compiles faster than -O0, which emits every inline function
 else()
   set(is_embedded ON)  # by FetchContent or add_subdirectory
   if(NOT DEFINED CMAKE_UNITY_BUILD)
@@ -63,8 +64,7 @@ endif()
 
 # Half of the compiler's time goes into headers and their templates. Files that are compiled together share that work, so all
 # presets but debug use unity builds. tools/check compiles changed files with debug, which finds missing includes.
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 32)
-set(small_batch 8)  # for targets whose files share local names
+set(CMAKE_UNITY_BUILD_BATCH_SIZE 64)
 if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   # gcc 12 takes a .cc that is included for a header.
   target_compile_options(kvbus_options INTERFACE -Wno-subobject-linkage)
@@ -76,7 +76,7 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
 endif()
 
 # For what waits for nodes and people: it takes a third less time to compile, and under sanitizers half.
-set(quick_to_compile $<IF:$<CONFIG:Release>,-O1,-O0>)
+set(quick_to_compile $<IF:$<CONFIG:Release>,-O1,$<$<NOT:$<CONFIG:Demo>>:-O0>>)
 
 # kvbus_library(NAME SOURCES... DEPENDS... [SIMULATED]): one static library per folder of src. What a folder may use
 # is what it links, so the direction of dependencies (src/README.md) is kept by the linker.

@@ -60,11 +60,20 @@ configure() {
     }
 }
 
+# One job for each core, as far as memory allows: the compiler takes up to 3 GiB for a unit.
+build_jobs() {
+    local bytes limit jobs
+    bytes=$(($(getconf _PHYS_PAGES) * $(getconf PAGE_SIZE)))
+    limit=$(grep -sx '[0-9]*' /sys/fs/cgroup/memory.max || echo "$bytes") # of a container
+    jobs=$(((limit < bytes ? limit : bytes) / (3 << 30)))
+    echo $((jobs < 1 ? 1 : jobs < $(nproc) ? jobs : $(nproc)))
+}
+
 # build PRESET TARGET...
 build() {
     local preset=$1
     shift
-    cmake --build --preset "$preset" -j "$(nproc)" --target "$@"
+    cmake --build --preset "$preset" -j "${CMAKE_BUILD_PARALLEL_LEVEL:-$(build_jobs)}" --target "$@"
 }
 
 # build_without_tests TARGET: in build/, on a machine that may have nothing yet.
@@ -79,6 +88,3 @@ prepare_arm64() {
     unpack_sysroot build-arm64/sysroot arm64 "${libraries[@]}" libgtest-dev libgmock-dev \
         "libstdc++-$(aarch64-linux-gnu-g++ -dumpversion)-dev"
 }
-
-# build_product: all that is installed.
-build_product() { build_without_tests product; }

@@ -13,6 +13,7 @@ kvbus_library(kvd
   DEPENDS kvbus_base kvbus_raft kvbus_machine kvbus_wire kvbus_node kvbus_storage kvbus_bus kvbus_admin
           kvbus_client_extensions kvbus_etcd kvbus_config kvbus_process
   PRIVATE_DEPENDS CLI11::CLI11 PkgConfig::SYSTEMD fmt::fmt nlohmann_json::nlohmann_json)
+target_compile_options(kvbus_kvd PRIVATE ${quick_to_compile})
 
 add_executable(kvd main.cc)
 target_link_libraries(kvd PRIVATE kvbus_kvd)

@@ -10,7 +10,7 @@
 namespace kvbus::node {
 namespace {
 
-constexpr int doublings_max = 6;
+constexpr int wait_doublings_max = 6;
 constexpr int waits_of_a_stable_leader = 40;  // These are ten minutes by default.
 
 }  // namespace
@@ -26,7 +26,7 @@ Duration PreferredLeader::wait_for(NodeId member) const {
 }
 
 void PreferredLeader::count_failure(NodeId member) {
-    failures_[member] = std::min(failures_[member] + 1, doublings_max);
+    failures_[member] = std::min(failures_[member] + 1, wait_doublings_max);
 }
 
 void PreferredLeader::turn(Instant now) {

@@ -10,7 +10,7 @@
 namespace kvbus::node {
 namespace {
 
-constexpr Duration silence_max = std::chrono::seconds{2};  // Members greet each other every second.
+constexpr Duration unheard_max = std::chrono::seconds{2};  // Members greet each other every second.
 
 }  // namespace
 
@@ -60,7 +60,7 @@ void Witnesses::update_alarm(Instant now) {
     if (!has_witness && holders_.empty() && needed_holders_.empty()) return;
     std::vector<NodeId> holders = replica_.core.holders(), needed = replica_.core.needed_holders();
     const auto is_heard = [&](NodeId holder) {
-        return health_.last_heard(holder) != Instant{} && now - health_.last_heard(holder) < silence_max;
+        return health_.last_heard(holder) != Instant{} && now - health_.last_heard(holder) < unheard_max;
     };
     if (std::ranges::any_of(needed, is_heard)) needed.clear();
     if (holders == holders_ && needed == needed_holders_) return;

@@ -27,4 +27,3 @@ kvbus_library(storage
           wal/type_guard.cc history/block_file.cc history/history_files.cc history/history_reader.cc history/history_thread.cc
   DEPENDS kvbus_archive kvbus_storage_files kvbus_base kvbus_raft kvbus_machine kvbus_wire kvbus_node
   PRIVATE_DEPENDS RocksDB::rocksdb-shared PkgConfig::ISAL PkgConfig::ZSTD fmt::fmt)
-set_target_properties(kvbus_storage PROPERTIES UNITY_BUILD_BATCH_SIZE ${small_batch})

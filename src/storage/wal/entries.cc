@@ -98,8 +98,9 @@ Result<bool> WalEntryReader::read_record(std::string& record) {
 }
 
 Error WalEntryReader::damage() const {
-    return {Code::damaged, fmt::format("the record at byte {} of {} is not what was written",
-                                       position_.offset, file_name(position_.segment, segment_extension))};
+    return {Code::damaged,
+            fmt::format("the record at byte {} of {} is not what was written", position_.offset,
+                        log_file_name(position_.segment, segment_extension))};
 }
 
 }  // namespace kvbus::storage

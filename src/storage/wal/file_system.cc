@@ -89,7 +89,7 @@ class SegmentFileSystem final : public rocksdb::FileSystemWrapper {
         IOStatus status = target()->GetChildren(dir, options, names, debug);
         for (std::string& name : *names) {
             const auto segment = file_number(name, segment_extension);
-            if (segment && segments_.contains(*segment)) name = file_name(*segment, plain_wal_extension);
+            if (segment && segments_.contains(*segment)) name = log_file_name(*segment, plain_wal_extension);
         }
         return status;
     }

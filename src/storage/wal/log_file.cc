@@ -13,10 +13,10 @@ std::optional<std::uint64_t> file_number(const std::filesystem::path& path, std:
     const std::string name = path.filename();
     std::uint64_t number = 0;
     std::from_chars(name.data(), name.data() + name.size(), number);
-    return name == file_name(number, extension) ? std::optional(number) : std::nullopt;
+    return name == log_file_name(number, extension) ? std::optional(number) : std::nullopt;
 }
 
-std::string file_name(std::uint64_t number, std::string_view extension) {
+std::string log_file_name(std::uint64_t number, std::string_view extension) {
     return fmt::format("{:06}{}", number, extension);
 }
 

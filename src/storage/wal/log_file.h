@@ -20,7 +20,7 @@ constexpr std::string_view plain_wal_extension = ".log";
 // Returns 7 for "dir/000007.wal", and nothing for a name that RocksDB would not have chosen.
 [[nodiscard]] std::optional<std::uint64_t> file_number(const std::filesystem::path& path,
                                                        std::string_view extension);
-[[nodiscard]] std::string file_name(std::uint64_t number, std::string_view extension);
+[[nodiscard]] std::string log_file_name(std::uint64_t number, std::string_view extension);
 [[nodiscard]] bool has_log_file(const std::filesystem::path& dir, std::string_view extension);
 
 class LogFile {

@@ -48,7 +48,7 @@ bool Segments::is_enabled() const {
 }
 
 std::filesystem::path Segments::path_of(std::uint64_t segment) const {
-    return dir_ / file_name(segment, segment_extension);
+    return dir_ / log_file_name(segment, segment_extension);
 }
 
 std::optional<std::uint64_t> Segments::first_from(std::uint64_t segment) const {
